@@ -17,6 +17,26 @@ static void add_told(const struct td_drain *told, struct td_core *core)
 		initial->dispatchers = told->initial.dispatchers;
 }
 
+/* A kubelet may restart TiCDC's container before it stops the pod. The report stays about the process that ended with work, and so remembers it. */
+static bool was_replaced(const struct td_drain *told, const struct td_core *core)
+{
+	return core->goal.pod_leaves && told && told->process[0] && !told->is_drained &&
+	       td_counts_hold_work(&told->initial) && strcmp(told->process, core->status.id) != 0;
+}
+
+static void say_replaced(const struct td_account_from *from, struct td_core *core, struct td_words *words)
+{
+	memcpy(core->status.id, from->told->process, sizeof(core->status.id));
+	core->initial_known = false;
+	if (strcmp(words->phase, "Drained") != 0)
+		return;
+	*words = (struct td_words){.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
+	(void)snprintf(
+		words->message, sizeof(words->message),
+		"%.150s stops UNDRAINED: its TiCDC has ended before it was drained. It has restarted since, and is empty",
+		from->pod_name);
+}
+
 /* Which no other port or certificate would change. */
 static void say_not_running(const struct td_core *core, const char *pod, struct td_words *words)
 {
@@ -44,4 +64,6 @@ void td_account(const struct td_account_from *from, struct td_core *ret_core, st
 	if (from->ending->stays_shut && from->now_ms >= from->ending->deadline_ms && !td_state_is_end(core->state) &&
 	    strcmp(ret_words->phase, "Drained") != 0)
 		ret_words->reason = "TimedOut";
+	if (was_replaced(from->told, core))
+		say_replaced(from, ret_core, ret_words);
 }

@@ -89,6 +89,19 @@ def scenario_process_dies_and_the_sidecar_restarts():
         assert stop.status()["phase"] == "Undrained" and "Drained" not in said.phases(stop), said.of(stop)
 
 
+def scenario_process_dies_and_is_started_again():
+    """A busy kubelet may restart the container before it stops the pod. The new process is empty, but the work of the first one was lost."""
+    with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
+        stop = Stop(cluster).delete()
+        wait_for("its report counts its tables", lambda: stop.status().get("tables", "").endswith("/200"), 20)
+        kill(cluster, stop.pod)
+        wait_for("its container has ended", lambda: stop.event("exited"), 10)
+        cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/restart")
+        gone(stop, 100)
+        assert (stop.status()["phase"], stop.status()["reason"], stop.status()["captureID"]) == ("Undrained", "CaptureGone", stop.id), stop.status()
+        assert stop.status()["tables"].endswith("/200") and "Drained" not in said.phases(stop), said.of(stop)
+
+
 def scenario_process_dies_when_ticdc_has_no_coordinator():
     """Other pods' sidecars can do nothing about that, and say nothing that is not so."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:

@@ -36,10 +36,32 @@ static void what_there_was_at_first_is_kept_for_the_same_process_alone(void **st
 			    "ticdc-1 is empty: 3 changefeeds and 200 tables were moved");
 	assert_int_equal(seen.initial.dispatchers, 200);
 	(void)strcpy(told.process, "c-0");
+	told.is_drained = true;
 	assert_string_equal(tell(&core, &told, &ending, &seen).message,
 			    "ticdc-1 is empty: 3 changefeeds and 0 tables were moved");
 	assert_int_equal(seen.initial.dispatchers, 0);
 	assert_string_equal(tell(&core, NULL, &ending, &seen).phase, "Drained");
+}
+
+static void an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_drain(void **state)
+{
+	struct td_core core = {
+		.state = TD_STATE_DRAINED, .status.id = "c-1", .goal.pod_leaves = true, .initial_known = true};
+	const struct td_ending ending = {.ends = true};
+	struct td_drain told = {.process = "c-0", .initial = {.dispatchers = 200}};
+	struct td_core seen;
+
+	(void)state;
+	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Undrained");
+	assert_string_equal(tell(&core, &told, &ending, &seen).reason, "CaptureGone");
+	assert_string_equal(seen.status.id, "c-0");
+	assert_false(seen.initial_known);
+	core.state = TD_STATE_PROVING; /* the pod still waits for the new one */
+	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Draining");
+	core.state = TD_STATE_DRAINED;
+	told.initial.dispatchers = 0; /* it had restarted before the drain, and the report began with the id from before */
+	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Drained");
+	assert_string_equal(seen.status.id, "c-1");
 }
 
 static void a_process_that_is_silent_to_me_may_have_been_drained_by_another_sidecar(void **state)
@@ -71,6 +93,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_there_was_at_first_is_kept_for_the_same_process_alone),
+		cmocka_unit_test(an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_drain),
 		cmocka_unit_test(a_process_that_is_silent_to_me_may_have_been_drained_by_another_sidecar),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
 	};
