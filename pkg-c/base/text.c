@@ -5,6 +5,8 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,6 +25,17 @@ bool td_text_copy(char *into, size_t size, const char *text)
 		memcpy(into, text, len);
 	into[len] = '\0';
 	return fits;
+}
+
+void td_text_format(char *into, size_t size, const char *format, ...)
+{
+	char text[2048]; /* more than any of ours */
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	(void)td_text_copy(into, size, text);
 }
 
 static bool is_digit(char c)

@@ -9,6 +9,9 @@
 /* Copies text into into[size]. False when it did not fit: then into holds the cut text, terminated. NULL copies "". */
 bool td_text_copy(char *into, size_t size, const char *text);
 
+/* The same with a format: what is too long is cut between two characters, or no JSON could carry it. */
+void td_text_format(char *into, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
 /* Behind the byte order mark that editors on Windows put first. */
 const char *td_text_skip_mark(const char *text);
 

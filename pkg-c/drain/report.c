@@ -107,25 +107,18 @@ static json_t *make_body(struct td_report *report)
 static void send(struct td_report *report)
 {
 	bool creates = report->next == CREATE, status = report->next == STATUS;
-	json_t *body = make_body(report);
-	struct td_kube_request request = {.verb = creates ? TD_KUBE_CREATE : TD_KUBE_PATCH,
-					  .resource = &td_drainrequests,
-					  .namespace_ = report->context->namespace_,
-					  .name = creates ? NULL : report->name,
-					  .subresource = status ? "status" : NULL,
-					  .body = body};
-	struct td_error err;
+	const struct td_kube_request request = {.verb = creates ? TD_KUBE_CREATE : TD_KUBE_PATCH,
+						.resource = &td_drainrequests,
+						.name = creates ? NULL : report->name,
+						.subresource = status ? "status" : NULL,
+						.body = make_body(report)};
 
 	report->sent_ms = td_loop_now_ms(report->context->loop);
-	report->call = td_kube_start(report->context->kube, &request, on_answer, report, &err);
-	if (!report->call) {
-		fail(report, &err);
-		td_timer_arm(report->timer, PACE_MS);
-	} else if (status) {
+	report->call = td_kube_start(report->context->kube, &request, on_answer, report);
+	if (status) {
 		report->written = report->shown;
 		report->written_telling = report->telling;
 	}
-	json_decref(body);
 }
 
 /* The last word, or what stands for it, as often as others wait for it. */

@@ -16,22 +16,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define CONNECT_MS 3000
 #define BODY_MAX (4u << 20)
 #define URL_MAX 16384 /* selectors are long; servers take about this much */
 
+const char *const td_kube_dry_run[] = {"dryRun", "All", NULL};
+
 struct td_kube_client {
-	struct td_loop *loop;
 	struct td_http_client *http;
 	const struct td_kube_config *config;
-	char *user_agent; /* the whole header */
-	struct td_kube_call *calls;
+	const char *user_agent;
+	LIST_HEAD(, td_kube_call) calls;
 };
 
 struct td_kube_call {
-	struct td_kube_client *client;
-	struct td_kube_call *next, **link; /* link: what points to us */
+	LIST_ENTRY(td_kube_call) link;
 	struct td_http_call *http;
 	td_http_data_fn on_data;
 	td_kube_done_fn done;
@@ -52,33 +53,13 @@ static const struct {
 	[TD_KUBE_DELETE] = {"DELETE", "delete", "Content-Type: application/json", 10000, 10000},
 };
 
-struct td_kube_client *td_kube_client_new(struct td_loop *loop, struct td_http_client *http,
-					  const struct td_kube_config *config, const char *user_agent)
+struct td_kube_client *td_kube_client_new(struct td_http_client *http, const struct td_kube_config *config,
+					  const char *user_agent)
 {
 	struct td_kube_client *client = td_alloc(sizeof(*client));
 
-	client->loop = loop;
-	client->http = http;
-	client->config = config;
-	client->user_agent = td_format("User-Agent: %s", user_agent);
+	*client = (struct td_kube_client){.http = http, .config = config, .user_agent = user_agent};
 	return client;
-}
-
-/* Takes the call out of the client's list. */
-static void unlink_call(struct td_kube_call *call)
-{
-	*call->link = call->next;
-	if (call->next)
-		call->next->link = call->link;
-}
-
-static void link_call(struct td_kube_client *client, struct td_kube_call *call)
-{
-	call->next = client->calls;
-	call->link = &client->calls;
-	if (call->next)
-		call->next->link = &call->next;
-	client->calls = call;
 }
 
 struct td_kube_call *td_kube_cancel(struct td_kube_call *call)
@@ -86,7 +67,7 @@ struct td_kube_call *td_kube_cancel(struct td_kube_call *call)
 	if (!call)
 		return NULL;
 	td_http_cancel(call->http);
-	unlink_call(call);
+	LIST_REMOVE(call, link);
 	free(call);
 	return NULL;
 }
@@ -95,9 +76,8 @@ struct td_kube_client *td_kube_client_free(struct td_kube_client *client)
 {
 	if (!client)
 		return NULL;
-	while (client->calls)
-		td_kube_cancel(client->calls);
-	free(client->user_agent);
+	while (!LIST_EMPTY(&client->calls))
+		td_kube_cancel(LIST_FIRST(&client->calls));
 	free(client);
 	return NULL;
 }
@@ -149,7 +129,7 @@ static void on_http_done(const struct td_http_response *response, const struct t
 		object = take_answer(call, response, &result);
 	if (result.code != TD_OK)
 		td_error_wrap(&result, "%s", call->what);
-	unlink_call(call);
+	LIST_REMOVE(call, link);
 	free(call);
 	done(object, &result, done_userdata);
 	json_decref(object);
@@ -164,18 +144,17 @@ static bool on_http_data(const char *bytes, size_t len, void *userdata)
 
 /* ---- the request ---- */
 
-/* "patch drainrequests/status ns/name", "list pods in ns", "get nodes name" */
+/* "patch drainrequests/status ns/name", "list pods in ns" */
 static void describe(char *into, size_t size, const struct td_kube_request *request)
 {
 	const char *word = verbs[request->verb].word, *plural = request->resource->plural;
-	const char *namespace_ = request->namespace_ ? request->namespace_ : "";
 	const char *sub = request->subresource ? request->subresource : "";
 
 	if (request->name)
-		(void)snprintf(into, size, "%s %s%s%s %.64s%s%.64s", word, plural, *sub ? "/" : "", sub, namespace_,
-			       *namespace_ ? "/" : "", request->name);
+		(void)snprintf(into, size, "%s %s%s%s %.64s/%.64s", word, plural, *sub ? "/" : "", sub, request->namespace_,
+			       request->name);
 	else
-		(void)snprintf(into, size, "%s %s%s%.64s", word, plural, *namespace_ ? " in " : "", namespace_);
+		(void)snprintf(into, size, "%s %s in %.64s", word, plural, request->namespace_);
 }
 
 static bool append(struct td_buf *url, const char *before, const char *text)
@@ -203,8 +182,8 @@ static char *make_url(const char *server, const struct td_kube_request *request,
 	td_buf_init(&url, URL_MAX);
 	ok = td_buf_append_format(&url, "%s/%s%s/%s", server, *resource->group ? "apis/" : "api", resource->group,
 				  resource->version) &&
-	     (!request->namespace_ || append(&url, "/namespaces/", request->namespace_)) &&
-	     append(&url, "/", resource->plural) && (!request->name || append(&url, "/", request->name)) &&
+	     append(&url, "/namespaces/", request->namespace_) && append(&url, "/", resource->plural) &&
+	     (!request->name || append(&url, "/", request->name)) &&
 	     (!request->subresource || append(&url, "/", request->subresource));
 	for (const char *const *query = request->query; ok && query && *query; query += 2)
 		ok = append(&url, query == request->query ? "?" : "&", query[0]) && append(&url, "=", query[1]);
@@ -215,10 +194,9 @@ static char *make_url(const char *server, const struct td_kube_request *request,
 	return NULL;
 }
 
-static enum td_error_code send_request(struct td_kube_call *call, const struct td_kube_request *request, const char *url,
-				       const char *token_header, struct td_error *err)
+static void send_request(struct td_kube_client *client, struct td_kube_call *call, const struct td_kube_request *request,
+			 const char *url, const char *token_header)
 {
-	struct td_kube_client *client = call->client;
 	int64_t total_ms = request->timeout_ms ? request->timeout_ms : verbs[request->verb].total_ms;
 	int64_t idle_ms = verbs[request->verb].idle_ms;
 	char *body = request->body ? json_dumps(request->body, JSON_COMPACT) : NULL;
@@ -241,50 +219,36 @@ static enum td_error_code send_request(struct td_kube_call *call, const struct t
 		headers[count++] = token_header;
 	if (body)
 		headers[count++] = verbs[request->verb].content_type;
-	call->http = td_http_start(client->http, &http, call->on_data ? on_http_data : NULL, on_http_done, call, err);
+	call->http = td_http_start(client->http, &http, call->on_data ? on_http_data : NULL, on_http_done, call);
 	free(body);
-	return call->http ? TD_OK : err->code;
-}
-
-/* Token and URL, then the request. */
-static enum td_error_code prepare(struct td_kube_call *call, const struct td_kube_request *request, struct td_error *err)
-{
-	const struct td_kube_config *config = call->client->config;
-	char *token = NULL, *header = NULL, *url;
-
-	td_error_clear(err);
-	if (request->token)
-		token = td_copy_text(request->token);
-	else if (config->token_file)
-		token = td_file_read(config->token_file, err);
-	if (token)
-		header = td_kube_token_header(token, err);
-	url = err->code == TD_OK ? make_url(config->server, request, err) : NULL;
-	if (url)
-		(void)send_request(call, request, url, header, err);
-	free(url);
-	td_file_free(header);
-	td_file_free(token);
-	return err->code;
 }
 
 struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct td_kube_request *request,
-				   td_kube_done_fn done, void *userdata, struct td_error *err)
+				   td_kube_done_fn done, void *userdata)
 {
 	struct td_kube_call *call = td_alloc(sizeof(*call));
-	struct td_error own;
+	struct td_kube_request whole = *request;
+	char *token = td_copy_text(request->token), *header, *url;
+	struct td_error err = {.code = TD_OK};
 
 	assert((request->verb == TD_KUBE_LIST || request->verb == TD_KUBE_WATCH ||
 		(request->verb == TD_KUBE_CREATE && !request->subresource)) == !request->name);
-	if (!err)
-		err = &own;
-	*call = (struct td_kube_call){.client = client, .on_data = request->on_data, .done = done, .userdata = userdata};
-	describe(call->what, sizeof(call->what), request);
-	if (prepare(call, request, err) != TD_OK) {
-		td_error_wrap(err, "%s", call->what);
-		free(call);
-		return NULL;
-	}
-	link_call(client, call);
+	if (!whole.namespace_)
+		whole.namespace_ = client->config->namespace_;
+	*call = (struct td_kube_call){.on_data = request->on_data, .done = done, .userdata = userdata};
+	LIST_INSERT_HEAD(&client->calls, call, link);
+	describe(call->what, sizeof(call->what), &whole);
+	if (!token && client->config->token_file)
+		token = td_file_read(client->config->token_file, &err);
+	header = token ? td_kube_token_header(token, &err) : NULL;
+	url = err.code == TD_OK ? make_url(client->config->server, &whole, &err) : NULL;
+	if (url)
+		send_request(client, call, &whole, url, header);
+	else
+		call->http = td_http_fail(client->http, &err, on_http_done, call);
+	free(url);
+	td_file_free(header);
+	td_file_free(token);
+	json_decref(request->body);
 	return call;
 }

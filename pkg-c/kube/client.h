@@ -23,9 +23,9 @@ struct td_kube_call;
  * Otherwise object is NULL. May start and cancel other calls and free the client. */
 typedef void (*td_kube_done_fn)(json_t *object, const struct td_error *err, void *userdata);
 
-/* config is borrowed and must outlive the client; so must http. user_agent is copied. */
-struct td_kube_client *td_kube_client_new(struct td_loop *loop, struct td_http_client *http,
-					  const struct td_kube_config *config, const char *user_agent);
+/* All is borrowed and must outlive the client. user_agent: the whole header, "User-Agent: ...". */
+struct td_kube_client *td_kube_client_new(struct td_http_client *http, const struct td_kube_config *config,
+					  const char *user_agent);
 struct td_kube_client *td_kube_client_free(struct td_kube_client *client); /* cancels without callbacks; returns NULL */
 
 enum td_kube_verb {
@@ -38,15 +38,15 @@ enum td_kube_verb {
 	TD_KUBE_DELETE
 };
 
-/* Everything is borrowed for the time of td_kube_start. */
+/* Borrowed for the time of td_kube_start, but for the body. */
 struct td_kube_request {
 	enum td_kube_verb verb;
 	const struct td_kube_resource *resource;
-	const char *namespace_;	  /* NULL for cluster-scoped */
+	const char *namespace_;	  /* NULL: our own */
 	const char *name;	  /* NULL for list, watch and create, and only for them; a subresource is created with one */
 	const char *subresource;  /* "status", "eviction" or NULL */
 	const char *const *query; /* names and values by turns, ended by NULL; may be NULL */
-	json_t *body;		  /* may be NULL */
+	json_t *body;		  /* is taken; may be NULL */
 	int64_t timeout_ms;	  /* total; 0: 10 s, a minute for a list */
 
 	/* Somebody else's bearer token: the request is made with his rights alone, neither our token nor our certificate
@@ -58,9 +58,11 @@ struct td_kube_request {
 	td_http_data_fn on_data;
 };
 
-/* done is called exactly once, later, never from inside. NULL with *err set when the request makes no sense, or there is no token (no callback). */
+extern const char *const td_kube_dry_run[]; /* the query of a request that shall have no effect */
+
+/* done is called exactly once, later, never from inside: also when the request makes no sense, or there is no token. */
 struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct td_kube_request *request,
-				   td_kube_done_fn done, void *userdata, struct td_error *err);
+				   td_kube_done_fn done, void *userdata);
 struct td_kube_call *td_kube_cancel(struct td_kube_call *call); /* no callback follows. NULL is fine; returns NULL */
 
 #endif

@@ -33,7 +33,7 @@ struct td_informer {
 	struct td_error why; /* we ended the call */
 };
 
-static void pump(struct td_informer *informer);
+static void pump(void *userdata);
 
 struct td_informer *td_informer_free(struct td_informer *informer)
 {
@@ -48,17 +48,9 @@ struct td_informer *td_informer_free(struct td_informer *informer)
 
 /* ---- what comes ---- */
 
-static void tell(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
+static bool is_same(const struct td_kube_object *a, const struct td_kube_object *b, size_t value_size)
 {
-	struct td_informer *informer = userdata;
-	const struct td_informer_options *o = &informer->options;
-
-	if (before && after && strcmp(before->uid, after->uid) != 0) {
-		tell(before, NULL, informer);
-		tell(NULL, after, informer);
-	} else if (!(before && after && memcmp(before->value, after->value, o->value_size) == 0)) {
-		o->changed(before, after, o->userdata);
-	}
+	return a && b ? strcmp(a->uid, b->uid) == 0 && memcmp(a->value, b->value, value_size) == 0 : a == b;
 }
 
 static enum td_error_code fail(struct td_informer *informer, const char *why)
@@ -86,8 +78,8 @@ static enum td_error_code take_object(struct td_informer *informer, const char *
 	} else {
 		before = td_store_put(store, after);
 	}
-	if (type && (before || after))
-		tell(before, after, informer);
+	if (type && !is_same(before, after, o->value_size))
+		o->changed(o->userdata);
 	free(before);
 	return TD_OK;
 }
@@ -145,21 +137,16 @@ static void finish_list(struct td_informer *informer)
 	json_t *list = td_kube_parse(td_buf_text(&informer->framer.rest), informer->framer.rest.len, &informer->why);
 	const json_t *items = json_object_get(list, "items");
 	const char *version = td_json_text(list, "metadata.resourceVersion");
-	bool is_first = informer->reflector.confirmed_ms < 0;
-	struct td_store before;
 
 	if (list && !json_is_null(items) && !(json_is_array(items) && !json_array_size(items))) {
 		(void)fail(informer, "items is no array of objects");
 	} else if (list && td_reflector_listed(&informer->reflector, version, td_loop_now_ms(informer->loop)) != TD_OK) {
 		(void)fail(informer, "a list without a usable resourceVersion");
 	} else if (list) {
-		before = informer->store;
+		td_store_done(&informer->store);
 		informer->store = informer->fresh;
 		informer->fresh = (struct td_store){0};
-		td_store_pair(&before, &informer->store, tell, informer);
-		td_store_done(&before);
-		if (is_first)
-			o->synced(o->userdata);
+		o->changed(o->userdata);
 	}
 	json_decref(list);
 }
@@ -221,28 +208,20 @@ static void start(struct td_informer *informer, const struct td_reflector_action
 	td_framer_init(&informer->framer, is_watch ? TD_FRAMER_EVENTS : TD_FRAMER_ITEMS, OBJECT_MAX);
 	td_store_done(&informer->fresh);
 	td_error_clear(&informer->why);
-	informer->call = td_kube_start(informer->client, &request, on_done, informer, &informer->why);
+	informer->call = td_kube_start(informer->client, &request, on_done, informer);
 }
 
-/* Performs what is due. What cannot even be started is a failure like any other and is followed by a wait. */
-static void pump(struct td_informer *informer)
+/* Performs what is due. */
+static void pump(void *userdata)
 {
+	struct td_informer *informer = userdata;
 	int64_t now_ms = td_loop_now_ms(informer->loop);
 	struct td_reflector_action action = td_reflector_next(&informer->reflector, now_ms);
 
-	if (action.kind != TD_REFLECT_WAIT) {
+	if (action.kind == TD_REFLECT_WAIT)
+		td_timer_arm(informer->timer, action.until_ms - now_ms);
+	else
 		start(informer, &action);
-		if (informer->call)
-			return;
-		end_call(informer);
-		action = td_reflector_next(&informer->reflector, now_ms);
-	}
-	td_timer_arm(informer->timer, action.until_ms - now_ms);
-}
-
-static void on_timer(void *userdata)
-{
-	pump(userdata);
 }
 
 struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client *client,
@@ -255,7 +234,7 @@ struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client 
 	informer->options = *options;
 	/* Only the jitter depends on the seed: two processes must differ, nothing more. */
 	td_reflector_init(&informer->reflector, (uint64_t)td_loop_wall_ms(loop) ^ (uint64_t)(uintptr_t)informer);
-	informer->timer = td_timer_new(loop, on_timer, informer);
+	informer->timer = td_timer_new(loop, pump, informer);
 	td_timer_arm(informer->timer, 0); /* not from here: no handler is called before we return */
 	return informer;
 }

@@ -3,9 +3,8 @@
  * Of each object the user keeps one small struct of his own, which project() fills; with name, uid and resourceVersion
  * that is all that stays in memory, 18 MiB at most. During a list, however long, one object is there as JSON at a time.
  *
- * changed() tells each difference once the copy is whole again, also those that were missed while there was no
- * connection. Changes that leave the struct as it was are kept silent; the resourceVersion moves on all the same. An
- * object that was deleted and made again under its name (another uid) is told as deleted, then as new.
+ * changed() says that the copy is another one: after each whole list, and after each event that changes a struct or a uid. It does not say
+ * what has changed: users look at everything, so nothing depends on which event came first.
  *
  * Failures are followed by waits of 0.8 to 30 s (Retry-After respected) for as long as it takes; the copy stays, and
  * td_informer_staleness_ms says how old it is. */
@@ -28,9 +27,7 @@ struct td_informer_options {
 	size_t value_size;
 	void (*project)(const json_t *object, void *value);
 
-	/* before NULL: a new object; after NULL: a deleted one. Both are borrowed for the time of the call. */
-	void (*changed)(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata);
-	void (*synced)(void *userdata);				    /* the first list is complete and told; once */
+	void (*changed)(void *userdata);
 	void (*failed)(const struct td_error *err, void *userdata); /* each failed list or watch */
 	void *userdata;
 };

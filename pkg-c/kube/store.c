@@ -109,18 +109,3 @@ struct td_kube_object *td_store_take(struct td_store *store, const char *name)
 	memmove(&store->objects[at], &store->objects[at + 1], (--store->count - at) * sizeof(store->objects[0]));
 	return object;
 }
-
-void td_store_pair(const struct td_store *before, const struct td_store *after,
-		   void (*fn)(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata),
-		   void *userdata)
-{
-	size_t i = 0, j = 0;
-
-	while (i < before->count || j < after->count) {
-		int order = i == before->count	? 1
-			    : j == after->count ? -1
-						: strcmp(before->objects[i]->name, after->objects[j]->name);
-
-		fn(order <= 0 ? before->objects[i++] : NULL, order >= 0 ? after->objects[j++] : NULL, userdata);
-	}
-}

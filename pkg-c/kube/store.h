@@ -32,10 +32,4 @@ struct td_kube_object *td_store_put(struct td_store *store, struct td_kube_objec
 /* Gives the object to the caller. NULL: not there. */
 struct td_kube_object *td_store_take(struct td_store *store, const char *name);
 
-/* Calls fn for each name in either, in order, with the object that it has in each; NULL: none. Neither may change
- * meanwhile. */
-void td_store_pair(const struct td_store *before, const struct td_store *after,
-		   void (*fn)(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata),
-		   void *userdata);
-
 #endif

@@ -99,13 +99,6 @@ static void take(struct td_lease *lease, const json_t *object)
 			&view->record);
 }
 
-static void note_failure(struct td_lease *lease)
-{
-	lease->write_failed = lease->write_failed || lease->writes;
-	if (lease->view.failing_ms == INT64_MAX)
-		lease->view.failing_ms = td_loop_now_ms(lease->context->loop);
-}
-
 static void on_answer(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_lease *lease = userdata;
@@ -129,7 +122,9 @@ static void on_answer(json_t *object, const struct td_error *err, void *userdata
 		if (!lease->write_failed)
 			view->failing_ms = INT64_MAX;
 	} else {
-		note_failure(lease);
+		lease->write_failed = lease->write_failed || lease->writes;
+		if (view->failing_ms == INT64_MAX)
+			view->failing_ms = td_loop_now_ms(lease->context->loop);
 	}
 	lease->changed(lease->userdata);
 }
@@ -138,17 +133,12 @@ static void start(struct td_lease *lease, enum td_kube_verb verb, json_t *body)
 {
 	const struct td_kube_request request = {.verb = verb,
 						.resource = &leases,
-						.namespace_ = lease->context->namespace_,
 						.name = verb == TD_KUBE_CREATE ? NULL : lease->name,
 						.body = body,
 						.timeout_ms = ANSWER_MS};
-	struct td_error err;
 
 	lease->writes = verb != TD_KUBE_GET;
-	lease->call = td_kube_start(lease->context->kube, &request, on_answer, lease, &err);
-	if (!lease->call) /* there is no token, for instance */
-		note_failure(lease);
-	json_decref(body);
+	lease->call = td_kube_start(lease->context->kube, &request, on_answer, lease);
 }
 
 void td_lease_read(struct td_lease *lease)

@@ -26,7 +26,7 @@ struct td_lease_view {
 	int64_t failing_ms; /* since when the API server cannot be asked, gives no answer, or refuses to write it; INT64_MAX: none of it */
 };
 
-/* changed: an answer came, or none. Called from the loop, and only if the API server could be asked. */
+/* changed: an answer came, or none. Called from the loop. */
 struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata), void *userdata);
 struct td_lease *td_lease_free(struct td_lease *lease); /* returns NULL */
 

@@ -265,30 +265,21 @@ static void set_callbacks(struct td_http_call *call)
 	SET(CURLOPT_WRITEDATA, call);
 }
 
-struct td_http_call *td_http_call_new(struct td_loop *loop, const struct td_http_request *request, td_timer_fn on_timer,
-				      struct td_error *err)
+void td_http_call_prepare(struct td_http_call *call, const struct td_http_request *request)
 {
-	struct td_http_call *call;
-
-	if (check(request, err) != TD_OK)
-		return NULL;
-	call = td_alloc(sizeof(*call));
+	if (check(request, &call->stop) != TD_OK)
+		return;
 	call->idle_timeout_ms = request->idle_timeout_ms;
 	call->home = request->home;
 	td_buf_init(&call->body, request->body_max);
-	td_error_clear(&call->stop);
 	call->easy = curl_easy_init();
-	call->timer = td_timer_new(loop, on_timer, call);
 	set_callbacks(call);
 	set_headers(call, request);
 	set_request(call, request);
 	set_connection(call, request);
 	set_tls(call, &request->tls);
-	if (!call->lacks_option)
-		return call;
-	td_http_call_free(call);
-	(void)td_error_set(err, TD_ERR_INVALID, "this libcurl lacks an option that the request needs");
-	return NULL;
+	if (call->lacks_option)
+		(void)td_error_set(&call->stop, TD_ERR_INVALID, "this libcurl lacks an option that the request needs");
 }
 
 void td_http_call_free(struct td_http_call *call)

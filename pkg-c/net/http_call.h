@@ -7,6 +7,7 @@
 #include "net/http_client.h"
 
 #include <curl/curl.h>
+#include <sys/queue.h>
 
 enum td_call_state {
 	TD_CALL_QUEUED,	 /* libcurl does not know it yet */
@@ -16,7 +17,7 @@ enum td_call_state {
 };
 
 struct td_http_call {
-	struct td_http_call *prev, *next;
+	LIST_ENTRY(td_http_call) link;
 	struct td_http_client *client;
 	enum td_call_state state;
 	CURL *easy;
@@ -31,17 +32,15 @@ struct td_http_call {
 	size_t header_bytes;
 	bool headers_whole; /* the empty line after the last headers came */
 	struct td_buf body;
-	struct td_error stop; /* why a callback of ours made libcurl fail; code TD_OK: none did */
+	struct td_error stop; /* why it was never sent, or a callback of ours made libcurl fail; code TD_OK: neither */
 	td_http_data_fn on_data;
 	td_http_done_fn done;
 	void *userdata;
 	char reason[CURL_ERROR_SIZE];
 };
 
-/* Queued, with everything but its client, links and the user's callbacks. on_timer gets the call. NULL with *err set: a
- * request that cannot be sent (TD_ERR_INVALID). */
-struct td_http_call *td_http_call_new(struct td_loop *loop, const struct td_http_request *request, td_timer_fn on_timer,
-				      struct td_error *err);
+/* Sets libcurl's options for the request; or call->stop, if it cannot be sent. */
+void td_http_call_prepare(struct td_http_call *call, const struct td_http_request *request);
 void td_http_call_free(struct td_http_call *call); /* must be out of libcurl */
 
 /* How libcurl ended, as an error of ours; TD_OK: a complete answer. */

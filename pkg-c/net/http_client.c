@@ -23,21 +23,11 @@ struct td_http_client {
 	struct td_loop *loop;
 	CURLM *multi;
 	struct td_timer *timer; /* the one timer libcurl asks for */
-	struct td_http_call *calls;
+	LIST_HEAD(, td_http_call) calls;
 	bool inside; /* libcurl is on the stack */
 };
 
 /* ---- the life of a call ---- */
-
-static void call_link(struct td_http_call *call)
-{
-	struct td_http_client *client = call->client;
-
-	call->next = client->calls;
-	if (call->next)
-		call->next->prev = call;
-	client->calls = call;
-}
 
 /* Out of libcurl and out of the list. */
 static void call_detach(struct td_http_call *call)
@@ -47,12 +37,7 @@ static void call_detach(struct td_http_call *call)
 	client->inside = true;
 	(void)curl_multi_remove_handle(client->multi, call->easy); /* harmless when it never was added */
 	client->inside = false;
-	if (call->prev)
-		call->prev->next = call->next;
-	else
-		client->calls = call->next;
-	if (call->next)
-		call->next->prev = call->prev;
+	LIST_REMOVE(call, link);
 }
 
 /* Does what start and cancel had to leave undone while libcurl was on the stack. Calls no callback. */
@@ -62,13 +47,16 @@ static void settle(struct td_http_client *client)
 
 	if (client->inside)
 		return;
-	for (struct td_http_call *call = client->calls; call; call = next) {
-		next = call->next;
+	for (struct td_http_call *call = LIST_FIRST(&client->calls); call; call = next) {
+		next = LIST_NEXT(call, link);
 		if (call->state == TD_CALL_GIVEN_UP) {
 			call_detach(call);
 			td_http_call_free(call);
 		} else if (call->state == TD_CALL_QUEUED) {
-			(void)curl_multi_add_handle(client->multi, call->easy);
+			if (call->stop.code == TD_OK)
+				(void)curl_multi_add_handle(client->multi, call->easy);
+			else
+				td_timer_arm(call->timer, 0);
 			call->state = TD_CALL_RUNNING;
 		}
 	}
@@ -90,10 +78,10 @@ static void finish(struct td_http_call *call, const struct td_error *err)
 static void on_call_timer(void *userdata)
 {
 	struct td_http_call *call = userdata;
-	struct td_error err;
 
-	(void)td_error_set(&err, TD_ERR_TIMEOUT, "no data for %lld ms", (long long)call->idle_timeout_ms);
-	finish(call, &err);
+	if (call->stop.code == TD_OK)
+		(void)td_error_set(&call->stop, TD_ERR_TIMEOUT, "no data for %lld ms", (long long)call->idle_timeout_ms);
+	finish(call, &call->stop);
 }
 
 /* ---- libcurl's sockets and timer, and the loop ---- */
@@ -194,7 +182,7 @@ struct td_http_client *td_http_client_free(struct td_http_client *client)
 	if (!client)
 		return NULL;
 	assert(!client->inside);
-	for (struct td_http_call *call = client->calls; call; call = call->next)
+	for (struct td_http_call *call = LIST_FIRST(&client->calls); call; call = LIST_NEXT(call, link))
 		call->state = TD_CALL_GIVEN_UP;
 	settle(client);
 	(void)curl_multi_cleanup(client->multi);
@@ -203,18 +191,33 @@ struct td_http_client *td_http_client_free(struct td_http_client *client)
 	return NULL;
 }
 
-struct td_http_call *td_http_start(struct td_http_client *client, const struct td_http_request *request,
-				   td_http_data_fn on_data, td_http_done_fn done, void *userdata, struct td_error *err)
+static struct td_http_call *queue(struct td_http_client *client, td_http_data_fn on_data, td_http_done_fn done,
+				  void *userdata)
 {
-	struct td_http_call *call = td_http_call_new(client->loop, request, on_call_timer, err);
+	struct td_http_call *call = td_alloc(sizeof(*call));
 
-	if (!call)
-		return NULL;
-	call->client = client;
-	call->on_data = on_data;
-	call->done = done;
-	call->userdata = userdata;
-	call_link(call);
+	*call = (struct td_http_call){.client = client, .on_data = on_data, .done = done, .userdata = userdata};
+	call->timer = td_timer_new(client->loop, on_call_timer, call);
+	LIST_INSERT_HEAD(&client->calls, call, link);
+	return call;
+}
+
+struct td_http_call *td_http_start(struct td_http_client *client, const struct td_http_request *request,
+				   td_http_data_fn on_data, td_http_done_fn done, void *userdata)
+{
+	struct td_http_call *call = queue(client, on_data, done, userdata);
+
+	td_http_call_prepare(call, request);
+	settle(client);
+	return call;
+}
+
+struct td_http_call *td_http_fail(struct td_http_client *client, const struct td_error *why, td_http_done_fn done,
+				  void *userdata)
+{
+	struct td_http_call *call = queue(client, NULL, done, userdata);
+
+	call->stop = *why;
 	settle(client);
 	return call;
 }

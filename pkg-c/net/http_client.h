@@ -71,9 +71,13 @@ struct td_http_client *td_http_client_new(struct td_loop *loop);
 /* Cancels what is under way (without callbacks). Not from inside a callback of a request of its own. Returns NULL. */
 struct td_http_client *td_http_client_free(struct td_http_client *client);
 
-/* NULL with *err set to TD_ERR_INVALID: no http URL, a line break in method or header; then no callback follows. on_data may be NULL. err may be NULL. */
+/* Starting never fails: what cannot be sent (no http URL, a line break in method or header) ends in TD_ERR_INVALID. on_data may be NULL. */
 struct td_http_call *td_http_start(struct td_http_client *client, const struct td_http_request *request,
-				   td_http_data_fn on_data, td_http_done_fn done, void *userdata, struct td_error *err);
+				   td_http_data_fn on_data, td_http_done_fn done, void *userdata);
+
+/* A call that sends nothing, and ends with this error. So a request that cannot even be made has the same end as any other. */
+struct td_http_call *td_http_fail(struct td_http_client *client, const struct td_error *why, td_http_done_fn done,
+				  void *userdata);
 
 /* For a path or a query: a "&" or "/" in a name must not become a second parameter or another path. False: no room. */
 bool td_http_append_escaped(struct td_buf *url, const char *text, size_t len);

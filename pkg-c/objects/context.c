@@ -24,9 +24,8 @@ static void on_written(json_t *object, const struct td_error *err, void *userdat
 void td_context_record_of(const struct td_context *context, const struct td_event_subject *subject, const char *type,
 			  const char *reason, const char *message)
 {
-	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &events, .namespace_ = context->namespace_};
+	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &events};
 	char name[254], now[TD_TIME_TEXT_MAX], text[MESSAGE_MAX + 1];
-	struct td_error err;
 
 	/* Random, so that two processes do not meet. */
 	(void)snprintf(name, sizeof(name), "%.236s.%08x%08x", subject->name, arc4random(), arc4random());
@@ -40,9 +39,7 @@ void td_context_record_of(const struct td_context *context, const struct td_even
 				 "reason", reason, "message", td_json_string(text), "source", "component", "ticdc-drain",
 				 "reportingComponent", "ticdc-drain", "reportingInstance", context->config->pod_name,
 				 "firstTimestamp", now, "lastTimestamp", now, "count", 1);
-	if (!td_kube_start(context->kube, &request, on_written, NULL, &err))
-		on_written(NULL, &err, NULL);
-	json_decref(request.body);
+	(void)td_kube_start(context->kube, &request, on_written, NULL);
 }
 
 void td_context_record(const struct td_context *context, const char *type, const char *reason, const char *message)

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -29,19 +28,7 @@ static const struct {
 	[TD_STATE_TIMED_OUT] = {"Undrained", "TimedOut"},
 };
 
-static void say(struct td_words *ret, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* An error of TiCDC may be long, and in any language: it is cut between two characters, or no JSON could carry it. */
-static void say(struct td_words *ret, const char *format, ...)
-{
-	char text[2 * TD_TEXT_MAX];
-	va_list args;
-
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	(void)td_text_copy(ret->message, sizeof(ret->message), text);
-}
+#define say(words, ...) td_text_format((words)->message, sizeof((words)->message), __VA_ARGS__)
 
 /* "2 changefeeds and 40 tables"; the classic family has tables alone. A dispatcher of schema changes may be the last to leave. */
 static const char *amount(const struct td_core *core, const struct td_counts *counts, char into[64])

@@ -12,16 +12,9 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 
 void td_errand_send(struct td_errand *errand, const struct td_kube_request *request, td_kube_done_fn done, void *userdata)
 {
-	struct td_kube_request mine = *request;
-	struct td_error err;
-
-	mine.namespace_ = errand->context->namespace_;
 	errand->done = done;
 	errand->userdata = userdata;
-	errand->call = td_kube_start(errand->context->kube, &mine, on_done, errand, &err);
-	json_decref(mine.body);
-	if (!errand->call)
-		on_done(NULL, &err, errand);
+	errand->call = td_kube_start(errand->context->kube, request, on_done, errand);
 }
 
 void td_errand_look_at(struct td_errand *errand, int64_t at_ms)

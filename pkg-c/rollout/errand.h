@@ -15,7 +15,7 @@ struct td_errand {
 	void *userdata;
 };
 
-/* In the pods' namespace; takes the body. done is called once, perhaps from inside. */
+/* As td_kube_start(). */
 void td_errand_send(struct td_errand *errand, const struct td_kube_request *request, td_kube_done_fn done, void *userdata);
 
 /* Look at that time, or earlier. */

@@ -28,7 +28,7 @@ enum question {
 };
 
 static const struct td_kube_resource services = {"", "v1", "services"};
-static const char *const dry_run[] = {"dryRun", "All", NULL}, *const one[] = {"limit", "1", NULL};
+static const char *const one[] = {"limit", "1", NULL};
 
 static void on_done(json_t *object, const struct td_error *err, void *userdata);
 
@@ -82,7 +82,7 @@ static bool ask(struct td_questions *questions)
 		request.name = td_json_text(pod, "spec.subdomain");
 	} else if (questions->next >= TRY_POD && pod) {
 		request.verb = TD_KUBE_CREATE;
-		request.query = dry_run;
+		request.query = td_kube_dry_run;
 		request.subresource = questions->next == TRY_POD ? NULL : "eviction";
 		request.body = questions->next == TRY_POD ? td_successor_new(pod, td_makers_template(questions->lists, pod),
 									     questions->template.container)

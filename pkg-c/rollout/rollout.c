@@ -202,15 +202,8 @@ void td_rollout_changed(struct td_rollout *rollout)
 	td_errand_look_at(&rollout->errand, 0);
 }
 
-static void on_synced(void *userdata)
+static void on_template(void *userdata)
 {
-	td_rollout_changed(userdata);
-}
-
-static void on_template(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
 	td_rollout_changed(userdata);
 }
 
@@ -250,7 +243,6 @@ struct td_rollout *td_rollout_new(const struct td_context *context, const char *
 									   .value_size = sizeof(struct td_template),
 									   .project = td_template_project,
 									   .changed = on_template,
-									   .synced = on_synced,
 									   .failed = on_failed,
 									   .userdata = rollout});
 	rollout->facts = (struct td_facts){
@@ -260,8 +252,7 @@ struct td_rollout *td_rollout_new(const struct td_context *context, const char *
 
 struct td_rollout *td_rollout_free(struct td_rollout *rollout)
 {
-	if (rollout->errand.call)
-		td_kube_cancel(rollout->errand.call);
+	td_kube_cancel(rollout->errand.call);
 	td_informer_free(rollout->templates);
 	td_notice_done(&rollout->notice);
 	td_questions_done(&rollout->questions);

@@ -73,20 +73,17 @@ static void end_with_kube_error(struct request *request, const struct td_error *
 
 	if (status == 404)
 		end_with_error(request, 404, "CDC:ErrCaptureNotExist", "no drain of this capture was asked for");
+	else if (status == 401 || status == 403)
+		end_with_error(request, status, "", err->text);
 	else
-		end_with_error(request, status == 401 || status == 403 ? status : 502, "", err->text);
+		end_with_error(request, err->code == TD_ERR_INVALID ? 500 : 502, "", err->text);
 }
 
 static void ask_kube(struct request *request, struct td_kube_request *question, td_kube_done_fn done)
 {
-	struct td_error err;
-
 	question->resource = &td_drainrequests;
-	question->namespace_ = request->context->namespace_;
 	question->token = request->token;
-	request->kube_call = td_kube_start(request->context->kube, question, done, request, &err);
-	if (!request->kube_call)
-		end_with_error(request, 500, "", err.text);
+	request->kube_call = td_kube_start(request->context->kube, question, done, request);
 }
 
 static void on_read(json_t *object, const struct td_error *err, void *userdata)
@@ -128,14 +125,12 @@ static void on_made(json_t *object, const struct td_error *err, void *userdata)
 
 static void make_object(struct request *request)
 {
-	static const char *const dry_run[] = {"dryRun", "All", NULL};
 	json_t *body = td_drain_new_request(request->name, request->capture);
 
 	ask_kube(request,
 		 &(struct td_kube_request){
-			 .verb = TD_KUBE_CREATE, .query = request->rehearsed ? NULL : dry_run, .body = body},
+			 .verb = TD_KUBE_CREATE, .query = request->rehearsed ? NULL : td_kube_dry_run, .body = body},
 		 on_made);
-	json_decref(body);
 }
 
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)

@@ -54,6 +54,7 @@ struct td_app {
 	struct td_timer *timer, *beat, *again;
 	struct td_error failures[PART_COUNT]; /* why a part has not started; code TD_OK: it has */
 	uint64_t kube_failures;
+	bool is_synced;
 };
 
 static void look_later(struct td_app *app, int64_t delay_ms)
@@ -91,8 +92,14 @@ static void on_change(void *userdata)
 
 /* ---- informers and signals ---- */
 
-static void look_everywhere(struct td_app *app)
+static void look_everywhere(void *userdata)
 {
+	struct td_app *app = userdata;
+
+	if (!app->is_synced && td_informer_staleness_ms(app->pods) >= 0 && td_informer_staleness_ms(app->drains) >= 0) {
+		app->is_synced = true;
+		td_log(TD_LOG_INFO, "synced", NULL);
+	}
 	td_housekeeping_changed(app->housekeeping);
 	td_substitute_changed(app->substitute);
 	if (app->preflight)
@@ -100,19 +107,6 @@ static void look_everywhere(struct td_app *app)
 	if (app->rollout)
 		td_rollout_changed(app->rollout);
 	look_later(app, 0);
-}
-
-static void on_object(const struct td_kube_object *old, const struct td_kube_object *new, void *userdata)
-{
-	(void)old;
-	(void)new;
-	look_everywhere(userdata);
-}
-
-static void on_synced(void *userdata)
-{
-	td_log(TD_LOG_INFO, "synced", NULL);
-	look_everywhere(userdata);
 }
 
 static void on_kube_failed(const struct td_error *err, void *userdata)
@@ -246,8 +240,7 @@ static struct td_informer *follow(struct td_app *app, const struct td_kube_resou
 							     .label_selector = label_selector,
 							     .value_size = value_size,
 							     .project = project,
-							     .changed = on_object,
-							     .synced = on_synced,
+							     .changed = look_everywhere,
 							     .failed = on_kube_failed,
 							     .userdata = app});
 }
@@ -265,7 +258,7 @@ static struct td_context make_context(const struct td_app *app, struct td_kube_c
 		.config = config,
 		.loop = app->loop,
 		.kube = kube,
-		.ticdc = td_ticdc_client_new(app->loop, app->http, &ticdc),
+		.ticdc = td_ticdc_client_new(app->http, &ticdc),
 		.namespace_ = app->kube_config.namespace_,
 		.pod_name = config->pod_name,
 		.pod_uid = config->pod_uid,
@@ -275,7 +268,7 @@ static struct td_context make_context(const struct td_app *app, struct td_kube_c
 
 static void fill_contexts(struct td_app *app)
 {
-	struct td_kube_client *kube = td_kube_client_new(app->loop, app->http, &app->kube_config, "ticdc-drain-sidecar");
+	struct td_kube_client *kube = td_kube_client_new(app->http, &app->kube_config, "User-Agent: ticdc-drain-sidecar");
 	struct td_context *context = &app->context;
 
 	*context = make_context(app, kube, app->config);

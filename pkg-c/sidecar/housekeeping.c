@@ -149,16 +149,10 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 
 static void look_for_pod(struct td_housekeeping *housekeeping, const struct td_kube_object *object)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET,
-						.resource = &td_pods,
-						.namespace_ = housekeeping->context->namespace_,
-						.name = td_drain_of(object)->pod};
-	struct td_error err;
+	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = td_drain_of(object)->pod};
 
 	(void)td_text_copy(housekeeping->asked, sizeof(housekeeping->asked), object->name);
-	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping, &err);
-	if (!housekeeping->call)
-		td_timer_arm(housekeeping->timer, RETRY_MS);
+	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping);
 }
 
 /* ---- doing it ---- */
@@ -186,10 +180,8 @@ static void perform(struct td_housekeeping *housekeeping, const struct td_kube_o
 					     .wall_ms = td_loop_wall_ms(housekeeping->context->loop)};
 	struct td_kube_request request = {.verb = chore->deletes ? TD_KUBE_DELETE : TD_KUBE_PATCH,
 					  .resource = &td_drainrequests,
-					  .namespace_ = housekeeping->context->namespace_,
 					  .name = object->name,
 					  .subresource = chore->deletes ? NULL : "status"};
-	struct td_error err;
 
 	if (!chore->deletes) {
 		request.body = td_drain_status(&facts);
@@ -201,10 +193,7 @@ static void perform(struct td_housekeeping *housekeeping, const struct td_kube_o
 	(void)td_text_copy(housekeeping->tried, sizeof(housekeeping->tried), object->name);
 	housekeeping->missing[0] = housekeeping->asked[0] = '\0';
 	housekeeping->changed = false;
-	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping, &err);
-	if (!housekeeping->call)
-		td_timer_arm(housekeeping->timer, RETRY_MS);
-	json_decref(request.body);
+	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping);
 }
 
 /* The others before me had their time, and before them who helps the pod: he knows what became of it. */

@@ -37,30 +37,20 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 	td_timer_arm(preflight->timer, err->code == TD_OK ? 100 : RETRY_MS);
 }
 
-static void send(struct td_preflight *preflight, const struct td_kube_request *request)
-{
-	struct td_error err;
-
-	preflight->call = td_kube_start(preflight->context->kube, request, on_done, preflight, &err);
-	if (!preflight->call)
-		td_timer_arm(preflight->timer, RETRY_MS);
-	json_decref(request->body);
-}
-
 static void ask_about(struct td_preflight *preflight, const char *name, const struct td_kube_object *pod)
 {
-	send(preflight, &(struct td_kube_request){.verb = TD_KUBE_CREATE,
-						  .resource = &td_drainrequests,
-						  .namespace_ = preflight->context->namespace_,
-						  .body = td_drain_new_dry_run(name, pod->name, KEPT_S)});
+	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
+						.resource = &td_drainrequests,
+						.body = td_drain_new_dry_run(name, pod->name, KEPT_S)};
+
+	preflight->call = td_kube_start(preflight->context->kube, &request, on_done, preflight);
 }
 
 static void forget(struct td_preflight *preflight, const char *name)
 {
-	send(preflight, &(struct td_kube_request){.verb = TD_KUBE_DELETE,
-						  .resource = &td_drainrequests,
-						  .namespace_ = preflight->context->namespace_,
-						  .name = name});
+	const struct td_kube_request request = {.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = name};
+
+	preflight->call = td_kube_start(preflight->context->kube, &request, on_done, preflight);
 }
 
 /* How long an answer stays, before housekeeping deletes it. */
@@ -164,8 +154,7 @@ struct td_preflight *td_preflight_new(const struct td_context *context, const st
 
 struct td_preflight *td_preflight_free(struct td_preflight *preflight)
 {
-	if (preflight->call)
-		td_kube_cancel(preflight->call);
+	td_kube_cancel(preflight->call);
 	td_timer_free(preflight->timer);
 	free(preflight);
 	return NULL;

@@ -205,25 +205,22 @@ static void on_rehearsed(json_t *object, const struct td_error *err, void *userd
 		      err->text);
 }
 
-static void ask_kube(struct td_ready *ready, struct td_kube_request *request, td_kube_done_fn done)
-{
-	struct td_error err;
-
-	request->namespace_ = ready->context->namespace_;
-	ready->kube_call = td_kube_start(ready->context->kube, request, done, ready, &err);
-	if (!ready->kube_call)
-		retry(ready, "%s", err.text);
-}
-
 static void rehearse(struct td_ready *ready)
 {
-	static const char *const dry_run[] = {"dryRun", "All", NULL};
 	const struct td_context *o = ready->context;
-	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests, .query = dry_run};
+	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
+						.resource = &td_drainrequests,
+						.query = td_kube_dry_run,
+						.body = td_drain_new_report(o->pod_name, o->pod_name, o->pod_uid)};
 
-	request.body = td_drain_new_report(o->pod_name, o->pod_name, o->pod_uid);
-	ask_kube(ready, &request, on_rehearsed);
-	json_decref(request.body);
+	ready->kube_call = td_kube_start(o->kube, &request, on_rehearsed, ready);
+}
+
+static void read_my_pod(struct td_ready *ready, td_kube_done_fn done)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = ready->context->pod_name};
+
+	ready->kube_call = td_kube_start(ready->context->kube, &request, done, ready);
 }
 
 /* ---- my capture ---- */
@@ -253,11 +250,10 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 	struct td_ready *ready = userdata;
 	const struct td_context *o = ready->context;
 	const struct td_kube_object *mine = td_pod_find(o->pods, o->pod_name, o->pod_uid);
-	struct td_kube_request pod = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = o->pod_name};
 
 	ready->ticdc_call = NULL;
 	if (err->code != TD_OK && mine && td_pod_of(mine)->is_down && !is_starting(ready)) {
-		ask_kube(ready, &pod, on_down);
+		read_my_pod(ready, on_down);
 		return;
 	}
 	if (err->code != TD_OK) {
@@ -377,7 +373,6 @@ static void step(void *userdata)
 {
 	struct td_ready *ready = userdata;
 	const struct td_context *o = ready->context;
-	struct td_kube_request pod = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = o->pod_name};
 
 	if (ready->step == READY)
 		ready->step = DRAINABLE;
@@ -388,7 +383,7 @@ static void step(void *userdata)
 		check_selected(ready);
 		break;
 	case HOOK:
-		ask_kube(ready, &pod, on_pod);
+		read_my_pod(ready, on_pod);
 		break;
 	case RIGHTS:
 		rehearse(ready);
@@ -437,10 +432,8 @@ struct td_ready *td_ready_new(const struct td_context *context, bool *was_ready,
 
 struct td_ready *td_ready_free(struct td_ready *ready)
 {
-	if (ready->kube_call)
-		td_kube_cancel(ready->kube_call);
-	if (ready->ticdc_call)
-		td_ticdc_cancel(ready->ticdc_call);
+	td_kube_cancel(ready->kube_call);
+	td_ticdc_cancel(ready->ticdc_call);
 	td_timer_free(ready->timer);
 	free(ready);
 	return NULL;

@@ -16,8 +16,6 @@ struct td_trial {
 	const struct td_context *context;
 	const struct td_config *holds;
 	struct td_timer *timer;
-	struct td_kube_call *kube_call;
-	struct td_ticdc_call *ticdc_call;
 	void (*done)(const struct td_error *err, void *userdata);
 	void *userdata;
 };
@@ -48,7 +46,6 @@ static void on_moved(const struct td_answer *answer, const struct td_error *err,
 	struct td_trial *trial = userdata;
 
 	(void)answer;
-	trial->ticdc_call = NULL;
 	if (!refuses_user(trial, err))
 		end(trial, &(struct td_error){.code = TD_OK});
 }
@@ -59,14 +56,13 @@ static void on_family(const struct td_answer *answer, const struct td_error *err
 	struct td_trial *trial = userdata;
 	const struct td_context *o = trial->context;
 
-	trial->ticdc_call = NULL;
 	if (refuses_user(trial, err))
 		return;
 	if (err->code != TD_OK && !err->http_status)
 		end(trial, err);
 	else /* what it is may stay unclear, as in a cluster of one */
-		trial->ticdc_call = td_ticdc_post_move_table(o->ticdc, answer->family, &o->process, "default/" NOBODY,
-							     (struct td_table){1, 0}, NOBODY, on_moved, trial);
+		(void)td_ticdc_post_move_table(o->ticdc, answer->family, &o->process, "default/" NOBODY,
+					       (struct td_table){1, 0}, NOBODY, on_moved, trial);
 }
 
 /* ---- TiCDC ---- */
@@ -78,12 +74,11 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 	struct td_error why = *err;
 
 	(void)answer;
-	trial->ticdc_call = NULL;
 	if (err->code != TD_OK) {
 		td_error_wrap(&why, "no TiCDC of this pod answers at ticdc-address %s", o->config->ticdc_address);
 		end(trial, &why);
 	} else if (strcmp(o->config->ticdc_user, trial->holds->ticdc_user) != 0) {
-		trial->ticdc_call = td_ticdc_detect_family(o->ticdc, &o->process, on_family, trial);
+		(void)td_ticdc_detect_family(o->ticdc, &o->process, on_family, trial);
 	} else {
 		end(trial, err);
 	}
@@ -93,7 +88,7 @@ static void ask_ticdc(struct td_trial *trial)
 {
 	const struct td_context *o = trial->context;
 
-	trial->ticdc_call = td_ticdc_get_status(o->ticdc, &o->process, on_status, trial);
+	(void)td_ticdc_get_status(o->ticdc, &o->process, on_status, trial);
 }
 
 /* ---- the pods ---- */
@@ -103,7 +98,6 @@ static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 	struct td_trial *trial = userdata;
 	struct td_error why = *err;
 
-	trial->kube_call = NULL;
 	if (err->code == TD_OK && json_array_size(td_json_at(object, "items")) == 0)
 		(void)td_error_set(&why, TD_ERR_INVALID, "it does not select this pod");
 	if (why.code == TD_OK) {
@@ -120,19 +114,12 @@ static void begin(void *userdata)
 	const struct td_context *o = trial->context;
 	char *name = td_format("metadata.name=%s", o->pod_name);
 	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector", name, NULL};
-	struct td_error err;
+	const struct td_kube_request pods = {.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
 
-	if (strcmp(o->config->pod_selector, trial->holds->pod_selector) == 0) {
+	if (strcmp(o->config->pod_selector, trial->holds->pod_selector) == 0)
 		ask_ticdc(trial);
-	} else {
-		trial->kube_call = td_kube_start(
-			o->kube,
-			&(struct td_kube_request){
-				.verb = TD_KUBE_LIST, .resource = &td_pods, .namespace_ = o->namespace_, .query = query},
-			on_pods, trial, &err);
-		if (!trial->kube_call)
-			on_pods(NULL, &err, trial);
-	}
+	else
+		(void)td_kube_start(o->kube, &pods, on_pods, trial);
 	free(name);
 }
 
@@ -145,15 +132,4 @@ struct td_trial *td_trial_new(const struct td_context *context, const struct td_
 	trial->timer = td_timer_new(context->loop, begin, trial);
 	td_timer_arm(trial->timer, 0);
 	return trial;
-}
-
-struct td_trial *td_trial_free(struct td_trial *trial)
-{
-	if (!trial)
-		return NULL;
-	td_kube_cancel(trial->kube_call);
-	td_ticdc_cancel(trial->ticdc_call);
-	td_timer_free(trial->timer);
-	free(trial);
-	return NULL;
 }

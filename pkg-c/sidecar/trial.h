@@ -8,9 +8,8 @@
 struct td_trial;
 
 /* context: with these settings; its informers are not used. holds: what leads the daemon now: what is the same there needs no trial. done is
- * called every 5 s, until a trial succeeds or is freed. TD_OK: they lead to TiCDC and to my pod; else the error names the setting. */
+ * called every 5 s, until a trial succeeds. TD_OK: they lead to TiCDC and to my pod; else the error names the setting. */
 struct td_trial *td_trial_new(const struct td_context *context, const struct td_config *holds,
 			      void (*done)(const struct td_error *err, void *userdata), void *userdata);
-struct td_trial *td_trial_free(struct td_trial *trial); /* NULL is fine; returns NULL */
 
 #endif

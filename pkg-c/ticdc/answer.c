@@ -126,7 +126,7 @@ bool td_ticdc_read_status(const struct td_http_response *response, struct td_sta
 	return whole;
 }
 
-/* Row 3: exactly 202, and the integer must be there. */
+/* Exactly 202, and the integer must be there. */
 bool td_ticdc_read_left(const struct td_http_response *response, int64_t *ret, struct td_error *err)
 {
 	json_t *root = td_ticdc_answer_json(response, 202, 0, err);

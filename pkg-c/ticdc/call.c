@@ -1,8 +1,7 @@
 /* See call.h. This file holds the client, and sends questions as HTTP requests with their deadlines and limits. What an answer means is
  * not decided here.
  *
- * A call is in its client's list until it ends, and out of it before anybody hears: the receiver may free the client. A first question
- * that cannot be sent is told later like any other end, through a timer. */
+ * A call is in its client's list until it ends, and out of it before anybody hears: the receiver may free the client. */
 #include "ticdc/call.h"
 
 #include "base/buf.h"
@@ -23,25 +22,16 @@
 #define URL_MAX ((size_t)8 * 1024)
 
 struct td_ticdc_client {
-	struct td_loop *loop;
 	struct td_http_client *http;
-	char *ca_file, *certificate_file, *key_file, *user, *user_file, *password_file;
-	struct td_ticdc_call *calls;
+	struct td_ticdc_options options;
+	LIST_HEAD(, td_ticdc_call) calls;
 };
 
-struct td_ticdc_client *td_ticdc_client_new(struct td_loop *loop, struct td_http_client *http,
-					    const struct td_ticdc_options *options)
+struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http, const struct td_ticdc_options *options)
 {
 	struct td_ticdc_client *client = td_alloc(sizeof(*client));
 
-	*client = (struct td_ticdc_client){.loop = loop,
-					   .http = http,
-					   .ca_file = td_copy_text(options->tls.ca_file),
-					   .certificate_file = td_copy_text(options->tls.certificate_file),
-					   .key_file = td_copy_text(options->tls.key_file),
-					   .user = td_copy_text(options->user),
-					   .user_file = td_copy_text(options->user_file),
-					   .password_file = td_copy_text(options->password_file)};
+	*client = (struct td_ticdc_client){.http = http, .options = *options};
 	return client;
 }
 
@@ -49,14 +39,8 @@ struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client)
 {
 	if (!client)
 		return NULL;
-	while (client->calls)
-		td_ticdc_cancel(client->calls);
-	free(client->ca_file);
-	free(client->certificate_file);
-	free(client->key_file);
-	free(client->user);
-	free(client->user_file);
-	free(client->password_file);
+	while (!LIST_EMPTY(&client->calls))
+		td_ticdc_cancel(LIST_FIRST(&client->calls));
 	free(client);
 	return NULL;
 }
@@ -74,26 +58,12 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_pe
 	if (!td_text_copy(call->name, sizeof(call->name), peer->name) ||
 	    !td_text_copy(call->connect_to, sizeof(call->connect_to), peer->connect_to))
 		call->name[0] = '\0'; /* cut, it could be another one's address */
-	call->next = client->calls;
-	if (call->next)
-		call->next->previous = call;
-	client->calls = call;
+	LIST_INSERT_HEAD(&client->calls, call, link);
 	return call;
-}
-
-static void leave_client(struct td_ticdc_call *call)
-{
-	if (call->next)
-		call->next->previous = call->previous;
-	if (call->previous)
-		call->previous->next = call->next;
-	else
-		call->client->calls = call->next;
 }
 
 static void free_call(struct td_ticdc_call *call)
 {
-	td_timer_free(call->later);
 	if (call->release)
 		call->release(call);
 	free(call);
@@ -103,27 +73,10 @@ struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
 {
 	if (!call)
 		return NULL;
-	if (call->http)
-		td_http_cancel(call->http);
-	leave_client(call);
+	td_http_cancel(call->http);
+	LIST_REMOVE(call, link);
 	free_call(call);
 	return NULL;
-}
-
-static void end(struct td_ticdc_call *call, struct td_error *err)
-{
-	if (err->code != TD_OK)
-		td_error_wrap(err, "%s", call->asked);
-	leave_client(call);
-	call->tell(call, err);
-	free_call(call);
-}
-
-static void on_later(void *userdata)
-{
-	struct td_ticdc_call *call = userdata;
-
-	end(call, &call->why);
 }
 
 static void on_answer(const struct td_http_response *response, const struct td_error *transport, void *userdata)
@@ -138,8 +91,13 @@ static void on_answer(const struct td_http_response *response, const struct td_e
 		call->step(call, response, &err);
 	}
 	err.http_status = response->status;
-	if (!call->http)
-		end(call, &err);
+	if (call->http)
+		return; /* the step has asked the next question */
+	if (err.code != TD_OK)
+		td_error_wrap(&err, "%s", call->asked);
+	LIST_REMOVE(call, link);
+	call->tell(call, &err);
+	free_call(call);
 }
 
 static bool append_path(struct td_buf *url, const char *path, const char *changefeed)
@@ -156,12 +114,11 @@ static bool append_path(struct td_buf *url, const char *path, const char *change
 }
 
 static struct td_http_call *send_request(struct td_ticdc_call *call, const struct td_ticdc_question *question,
-					 const char *url, const char *user, const char *password, struct td_error *err)
+					 const char *url, const char *user, const char *password)
 {
-	const struct td_ticdc_client *client = call->client;
 	const char *const headers[] = {question->body ? "Content-Type: application/json" : NULL, NULL};
 
-	return td_http_start(client->http,
+	return td_http_start(call->client->http,
 			     &(struct td_http_request){
 				     .method = question->method,
 				     .url = url,
@@ -172,67 +129,57 @@ static struct td_http_call *send_request(struct td_ticdc_call *call, const struc
 				     .headers = headers,
 				     .body = question->body,
 				     .body_len = question->body ? strlen(question->body) : 0,
-				     .tls = {client->ca_file, client->certificate_file, client->key_file},
+				     .tls = call->client->options.tls,
 				     .connect_timeout_ms = CONNECT_MS,
 				     .total_timeout_ms = question->total_ms ? question->total_ms : SHORT_MS,
 				     .idle_timeout_ms = SILENCE_MS,
 				     .body_max = ANSWER_MAX,
 			     },
-			     question->on_data, on_answer, call, err);
+			     question->on_data, on_answer, call);
 }
 
 /* Who asks, where TiCDC may want to know. False with *err set: a file cannot be read. */
-static bool read_user(const struct td_ticdc_client *client, char **ret_user, char **ret_password, struct td_error *err)
+static bool read_user(const struct td_ticdc_options *o, char **ret_user, char **ret_password, struct td_error *err)
 {
-	*ret_user = client->user_file ? td_file_read(client->user_file, err) : td_copy_text(client->user);
+	*ret_user = o->user_file ? td_file_read(o->user_file, err) : td_copy_text(o->user);
 	if (!*ret_user)
-		return !client->user_file;
-	return !client->password_file || (*ret_password = td_file_read(client->password_file, err)) != NULL;
+		return !o->user_file;
+	return !o->password_file || (*ret_password = td_file_read(o->password_file, err)) != NULL;
 }
 
 /* For people: the address that is dialled, since the name may be there for the certificate alone. */
-static void tell_asked(struct td_ticdc_call *call, const char *method, const char *url)
+static void tell_asked(struct td_ticdc_call *call, const char *method, const char *scheme, const char *url)
 {
 	const char *name = call->name[0] ? strstr(url, call->name) : NULL,
 		   *address = call->connect_to[0] ? call->connect_to : call->name;
 	const char *path = name ? name + strlen(call->name) : "";
-	struct td_buf text;
 
-	td_buf_init(&text, URL_MAX);
-	(void)td_buf_append_format(&text, "%s %s://%s%.*s", method, call->client->ca_file ? "https" : "http", address,
-				   (int)strcspn(path, "?"), path);
-	(void)td_text_copy(call->asked, sizeof(call->asked), td_buf_text(&text));
-	td_buf_done(&text);
+	td_text_format(call->asked, sizeof(call->asked), "%s %s://%s%.*s", method, scheme, address, (int)strcspn(path, "?"),
+		       path);
 }
 
-void td_ticdc_ask(struct td_ticdc_call *call, const struct td_ticdc_question *question, td_ticdc_step_fn step,
-		  struct td_error *err)
+struct td_ticdc_call *td_ticdc_ask(struct td_ticdc_call *call, const struct td_ticdc_question *question,
+				   td_ticdc_step_fn step)
 {
-	const struct td_ticdc_client *client = call->client;
+	const struct td_ticdc_options *options = &call->client->options;
+	const char *scheme = options->tls.ca_file ? "https" : "http";
 	char *user = NULL, *password = NULL;
+	struct td_error err;
 	struct td_buf url;
 
 	td_buf_init(&url, URL_MAX);
-	if (!td_buf_append_format(&url, "%s://%s", client->ca_file ? "https" : "http", call->name) || !question->path ||
+	if (!td_buf_append_format(&url, "%s://%s", scheme, call->name) || !question->path ||
 	    !append_path(&url, question->path, question->changefeed) || !td_ticdc_is_address(call->name))
-		td_error_set(err, TD_ERR_INVALID, "no request can be made of this");
-	else if (strcmp(question->method, "GET") == 0 || read_user(client, &user, &password, err))
-		call->http = send_request(call, question, url.data, user, password, err);
+		td_error_set(&err, TD_ERR_INVALID, "no request can be made of this");
+	else if (strcmp(question->method, "GET") == 0 || read_user(options, &user, &password, &err))
+		call->http = send_request(call, question, url.data, user, password);
+	if (!call->http)
+		call->http = td_http_fail(call->client->http, &err, on_answer, call);
 	td_file_free(user);
 	td_file_free(password);
 	call->step = step;
-	tell_asked(call, question->method, td_buf_text(&url));
+	tell_asked(call, question->method, scheme, td_buf_text(&url));
 	td_buf_done(&url);
-}
-
-struct td_ticdc_call *td_ticdc_call_start(struct td_ticdc_call *call, const struct td_ticdc_question *question,
-					  td_ticdc_step_fn step)
-{
-	td_ticdc_ask(call, question, step, &call->why);
-	if (call->http)
-		return call;
-	call->later = td_timer_new(call->client->loop, on_later, call);
-	td_timer_arm(call->later, 0);
 	return call;
 }
 
@@ -251,5 +198,5 @@ struct td_ticdc_call *td_ticdc_call_for_one(struct td_ticdc_client *client, cons
 
 	call->answer = (struct td_answer){.kind = kind, .left = -1};
 	call->done = done;
-	return td_ticdc_call_start(call, question, step);
+	return td_ticdc_ask(call, question, step);
 }

@@ -2,7 +2,7 @@
  *
  *	struct drain { struct td_ticdc_call call; ... };			call comes first
  *	drain = td_ticdc_call_new(client, peer, sizeof(*drain), tell, NULL, userdata);
- *	return td_ticdc_call_start(&drain->call, &question, read_drain);
+ *	return td_ticdc_ask(&drain->call, &question, read_drain);
  *
  * An answer, whatever its status, goes to the step that came with its question. The step reads it, and then asks the next question, or
  * sets *err, or does neither: then the call has its value. When a step does not go on, or no answer came, tell passes value and error to
@@ -12,6 +12,8 @@
 
 #include "ticdc/client.h"
 
+#include <sys/queue.h>
+
 typedef void (*td_ticdc_step_fn)(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err);
 typedef void (*td_ticdc_tell_fn)(struct td_ticdc_call *call, const struct td_error *err);
 
@@ -20,7 +22,7 @@ struct td_ticdc_call {
 	struct td_answer answer; /* of a call with one value: it is put here */
 	/* The rest is call.c's. */
 	struct td_ticdc_client *client;
-	struct td_ticdc_call *previous, *next; /* the client's */
+	LIST_ENTRY(td_ticdc_call) link; /* the client's */
 	char name[TD_ADDRESS_MAX], connect_to[TD_ADDRESS_MAX];
 	const char *home;
 	td_ticdc_tell_fn tell;
@@ -28,9 +30,7 @@ struct td_ticdc_call {
 	void (*release)(struct td_ticdc_call *call);
 	struct td_http_call *http; /* the question under way */
 	td_ticdc_step_fn step;
-	char asked[200];	/* what, and of whom: stands in front of errors */
-	struct td_timer *later; /* the first question could not be sent: tells why */
-	struct td_error why;
+	char asked[200]; /* what, and of whom: stands in front of errors */
 };
 
 struct td_ticdc_question {
@@ -46,17 +46,13 @@ struct td_ticdc_question {
 void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, size_t size, td_ticdc_tell_fn tell,
 			void (*release)(struct td_ticdc_call *call), void *userdata);
 
-/* The first question. */
-struct td_ticdc_call *td_ticdc_call_start(struct td_ticdc_call *call, const struct td_ticdc_question *question,
-					  td_ticdc_step_fn step);
+/* The first question, or from a step the next one. Returns the call. */
+struct td_ticdc_call *td_ticdc_ask(struct td_ticdc_call *call, const struct td_ticdc_question *question,
+				   td_ticdc_step_fn step);
 
 /* Both, for a call with one value: kind says which. */
 struct td_ticdc_call *td_ticdc_call_for_one(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
 					    enum td_question_kind kind, const struct td_ticdc_question *question,
 					    td_ticdc_step_fn step, td_ticdc_answer_fn done, void *userdata);
-
-/* The next one, from a step. Sets *err when it cannot be sent. */
-void td_ticdc_ask(struct td_ticdc_call *call, const struct td_ticdc_question *question, td_ticdc_step_fn step,
-		  struct td_error *err);
 
 #endif

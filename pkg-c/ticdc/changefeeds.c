@@ -88,7 +88,7 @@ struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const
 
 	op->done = done;
 	td_buf_init(&op->text, (size_t)4 * 1024 * 1024);
-	return td_ticdc_call_start(
+	return td_ticdc_ask(
 		&op->call,
 		&(struct td_ticdc_question){.method = "GET",
 					    .path = "/api/v2/changefeeds?keyspace=" KEYSPACE "&namespace=" KEYSPACE},

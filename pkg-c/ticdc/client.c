@@ -130,8 +130,8 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, cons
 	struct captures_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell_captures, release_captures, userdata);
 
 	op->done = done;
-	return td_ticdc_call_start(&op->call, &(struct td_ticdc_question){.method = "GET", .path = "/api/v1/captures"},
-				   read_captures);
+	return td_ticdc_ask(&op->call, &(struct td_ticdc_question){.method = "GET", .path = "/api/v1/captures"},
+			    read_captures);
 }
 
 /* ---- what is accepted and done later ---- */

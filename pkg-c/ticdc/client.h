@@ -21,9 +21,8 @@ struct td_ticdc_options {
 	const char *password_file; /* read at each request, so that a rotated secret is used; NULL: none */
 };
 
-/* options are copied. */
-struct td_ticdc_client *td_ticdc_client_new(struct td_loop *loop, struct td_http_client *http,
-					    const struct td_ticdc_options *options);
+/* The strings of options are borrowed, and outlive the client. */
+struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http, const struct td_ticdc_options *options);
 struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client); /* cancels all without callbacks; NULL */
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call); /* no callback follows. NULL is fine; returns NULL */
 

@@ -41,7 +41,7 @@ static void read_drain(struct td_ticdc_call *call, const struct td_http_response
 		return;
 	}
 	if (td_ticdc_answer_is_unknown_route(response) || td_ticdc_read_left(response, &call->answer.left, err))
-		td_ticdc_ask(call, &move, read_move, err);
+		td_ticdc_ask(call, &move, read_move);
 }
 
 static void read_status(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
@@ -56,7 +56,7 @@ static void read_status(struct td_ticdc_call *call, const struct td_http_respons
 	if (classic)
 		call->answer.family = TD_FAMILY_CLASSIC;
 	else
-		td_ticdc_ask(call, &drain, read_drain, err);
+		td_ticdc_ask(call, &drain, read_drain);
 }
 
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,

@@ -86,7 +86,7 @@ static void read_status(struct td_ticdc_call *call, const struct td_http_respons
 	if (!td_ticdc_read_status(response, &op->load.status, &classic, err))
 		return;
 	if (classic)
-		td_ticdc_ask(call, &liveness, read_liveness, err);
+		td_ticdc_ask(call, &liveness, read_liveness);
 	else
 		finish(op, false, err);
 }
@@ -94,7 +94,7 @@ static void read_status(struct td_ticdc_call *call, const struct td_http_respons
 static void read_metrics(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
 	if (td_ticdc_answer_is(response, 200, "text/plain", err))
-		td_ticdc_ask(call, &(struct td_ticdc_question){.method = "GET", .path = "/status"}, read_status, err);
+		td_ticdc_ask(call, &(struct td_ticdc_question){.method = "GET", .path = "/status"}, read_status);
 }
 
 static bool feed_metrics(const char *bytes, size_t len, void *userdata)
@@ -113,5 +113,5 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const st
 	(void)td_text_copy(op->id, sizeof(op->id), id);
 	op->done = done;
 	td_ticdc_metrics_init(&op->metrics);
-	return td_ticdc_call_start(&op->call, &metrics, read_metrics);
+	return td_ticdc_ask(&op->call, &metrics, read_metrics);
 }

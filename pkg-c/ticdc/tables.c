@@ -89,7 +89,7 @@ static bool read_answer(struct tables_call *op, const struct td_http_response *r
 
 static void read_list(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err);
 
-static void ask_for_list(struct tables_call *op, struct td_error *err)
+static void ask_for_list(struct tables_call *op)
 {
 	char path[96];
 
@@ -97,7 +97,7 @@ static void ask_for_list(struct tables_call *op, struct td_error *err)
 	td_ticdc_ask(&op->call,
 		     &(struct td_ticdc_question){
 			     .method = "GET", .path = path, .changefeed = op->changefeed, .total_ms = LIST_MS},
-		     read_list, err);
+		     read_list);
 }
 
 static void read_list(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
@@ -106,7 +106,7 @@ static void read_list(struct td_ticdc_call *call, const struct td_http_response 
 
 	if (read_answer(op, response, read_nodes, err) && op->redo && op->mode == 0) {
 		op->mode = 1;
-		ask_for_list(op, err);
+		ask_for_list(op);
 	}
 }
 
@@ -131,7 +131,7 @@ static void read_detail(struct td_ticdc_call *call, const struct td_http_respons
 		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed has no maintainer");
 	} else {
 		op->redo = level_len && strcmp(level, "none") != 0;
-		ask_for_list(op, err);
+		ask_for_list(op);
 	}
 	json_decref(root);
 }
@@ -162,5 +162,5 @@ struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum t
 	if (td_ticdc_is_id(capture) && td_text_copy(op->capture, sizeof(op->capture), capture) &&
 	    td_text_copy(op->changefeed, sizeof(op->changefeed), changefeed))
 		question.path = path;
-	return td_ticdc_call_start(&op->call, &question, classic ? read_processor : read_detail);
+	return td_ticdc_ask(&op->call, &question, classic ? read_processor : read_detail);
 }

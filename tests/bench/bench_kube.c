@@ -166,15 +166,6 @@ static double status_mib(const char *field)
 	return kib / 1024;
 }
 
-static void synced(void *userdata)
-{
-	struct bench *bench = userdata;
-
-	bench->list_s = lap_s(bench);
-	bench->step = SETTLING;
-	td_timer_arm(bench->timer, SETTLE_MS);
-}
-
 static void on_timer(void *userdata)
 {
 	struct bench *bench = userdata;
@@ -190,16 +181,17 @@ static void on_timer(void *userdata)
 	bench->resident_mib = status_mib("VmRSS:");
 }
 
-static void changed(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
+static void changed(void *userdata)
 {
 	struct bench *bench = userdata;
-	double lap;
+	double lap = lap_s(bench);
 
-	(void)before;
-	(void)after;
-	if (bench->step == LISTING)
+	if (bench->step == LISTING) {
+		bench->list_s = lap;
+		bench->step = SETTLING;
+		td_timer_arm(bench->timer, SETTLE_MS);
 		return;
-	lap = lap_s(bench);
+	}
 	if (bench->step == IDLE) {
 		bench->step = CHANGING;
 		return;
@@ -226,11 +218,10 @@ static void measure(char *server, int pods)
 						    .value_size = sizeof(struct td_pod),
 						    .project = td_pod_project,
 						    .changed = changed,
-						    .synced = synced,
 						    .failed = failed,
 						    .userdata = &bench};
 	struct td_http_client *http = td_http_client_new(bench.loop);
-	struct td_kube_client *client = td_kube_client_new(bench.loop, http, &config, "bench");
+	struct td_kube_client *client = td_kube_client_new(http, &config, "User-Agent: bench");
 
 	bench.timer = td_timer_new(bench.loop, on_timer, &bench);
 	if (client && bench.timer && td_informer_new(bench.loop, client, &options))

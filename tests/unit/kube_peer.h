@@ -38,7 +38,7 @@ struct peer {
 	struct td_http_client *http;
 	struct td_kube_client *client;
 	struct td_kube_config config;
-	char server[64];
+	char server[64], namespace_[TD_NAMESPACE_MAX];
 	struct evhttp *evhttp;
 	struct evhttp_bound_socket *socket;
 	struct td_timer *watchdog;
@@ -223,7 +223,7 @@ static inline void peer_start(struct peer *peer, peer_fn handler, void *test)
 	struct sockaddr_in address;
 	socklen_t size = sizeof(address);
 
-	*peer = (struct peer){.handler = handler, .test = test};
+	*peer = (struct peer){.handler = handler, .test = test, .namespace_ = "ns"};
 	td_buf_init(&peer->log, 1 << 20);
 	peer->loop = td_loop_new();
 	assert_non_null(peer->loop);
@@ -237,9 +237,10 @@ static inline void peer_start(struct peer *peer, peer_fn handler, void *test)
 	assert_int_equal(getsockname(evhttp_bound_socket_get_fd(peer->socket), (struct sockaddr *)&address, &size), 0);
 	(void)snprintf(peer->server, sizeof(peer->server), "http://127.0.0.1:%d", ntohs(address.sin_port));
 	peer->config.server = peer->server;
+	peer->config.namespace_ = peer->namespace_;
 	peer->http = td_http_client_new(peer->loop);
 	assert_non_null(peer->http);
-	peer->client = td_kube_client_new(peer->loop, peer->http, &peer->config, "test/1");
+	peer->client = td_kube_client_new(peer->http, &peer->config, "User-Agent: test/1");
 	assert_non_null(peer->client);
 	peer->watchdog = td_timer_new(peer->loop, peer_on_watchdog, peer);
 	assert_non_null(peer->watchdog);

@@ -102,8 +102,7 @@ static inline struct td_http_request get_request(const char *url)
 static inline struct td_http_call *start(struct td_http_client *client, const struct td_http_request *request,
 					 td_http_data_fn on_data, struct outcome *outcome)
 {
-	struct td_error err;
-	struct td_http_call *call = td_http_start(client, request, on_data, outcome_on_done, outcome, &err);
+	struct td_http_call *call = td_http_start(client, request, on_data, outcome_on_done, outcome);
 
 	assert_non_null(call);
 	assert_int_equal(outcome->done, 0);

@@ -382,14 +382,7 @@ static inline void on_request(struct peer *peer, const struct peer_request *requ
 
 /* ---- the process ---- */
 
-static inline void on_object(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
-	td_rollout_changed(((struct cluster *)userdata)->rollout);
-}
-
-static inline void on_synced(void *userdata)
+static inline void on_change(void *userdata)
 {
 	td_rollout_changed(((struct cluster *)userdata)->rollout);
 }
@@ -406,8 +399,7 @@ static inline void start_rollout(struct cluster *cluster)
 					      .namespace_ = "ns",
 					      .value_size = sizeof(struct td_rollout_pod),
 					      .project = td_rollout_pod_project,
-					      .changed = on_object,
-					      .synced = on_synced,
+					      .changed = on_change,
 					      .failed = on_failed,
 					      .userdata = cluster};
 

@@ -59,13 +59,6 @@ static void look(void *userdata)
 	td_target_tell(test->target, false);
 }
 
-static void on_object(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
-	(void)userdata;
-}
-
 static void on_failed(const struct td_error *err, void *userdata)
 {
 	(void)userdata;
@@ -88,10 +81,9 @@ static void run(struct test *test, const char *drains_json, bool pod_leaves, int
 				       .pod_name = "ticdc-0",
 				       .pod_uid = "u"};
 	context->process.name = context->process.connect_to = test->peer.server + strlen("http://");
-	context->ticdc = test->ticdc = td_ticdc_client_new(context->loop, test->peer.http, &(struct td_ticdc_options){0});
-	follow(context,
-	       (struct td_informer_options){.changed = on_object, .synced = look, .failed = on_failed, .userdata = test},
-	       &test->pods, &test->drains);
+	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
+	follow(context, (struct td_informer_options){.changed = look, .failed = on_failed, .userdata = test}, &test->pods,
+	       &test->drains);
 	if (pod_leaves)
 		test->ending = (struct td_ending){.ends = true,
 						  .since_ms = td_loop_now_ms(context->loop),

@@ -31,11 +31,9 @@ static void done(json_t *object, const struct td_error *err, void *userdata)
 /* One call to its end. */
 static void call(struct peer *peer, const struct td_kube_request *request, struct result *result)
 {
-	struct td_error err;
-
 	json_decref(result->object);
 	*result = (struct result){.peer = peer, .wanted = 1};
-	assert_non_null(td_kube_start(peer->client, request, done, result, &err));
+	assert_non_null(td_kube_start(peer->client, request, done, result));
 	assert_int_equal(result->calls, 0);
 	peer_run(peer);
 }
@@ -58,7 +56,7 @@ static void client_builds_urls(void **state)
 		{{.resource = &pods, .namespace_ = "ns", .name = "a"}, "/api/v1/namespaces/ns/pods/a"},
 		{{.verb = TD_KUBE_LIST, .resource = &pods, .namespace_ = "ns"}, "/api/v1/namespaces/ns/pods"},
 		{{.resource = &pods, .name = "n", .query = query},
-		 "/api/v1/pods/n?labelSelector=a%3Db%2Cc%20in%20%28%C3%A9%29%26~&dryRun=All&empty="},
+		 "/api/v1/namespaces/ns/pods/n?labelSelector=a%3Db%2Cc%20in%20%28%C3%A9%29%26~&dryRun=All&empty="},
 		{{.resource = &requests, .namespace_ = "ns", .name = "a", .subresource = "status"},
 		 "/apis/drain.example.dev/v1alpha1/namespaces/ns/drainrequests/a/status"},
 		{{.resource = &pods, .namespace_ = "a/b", .name = "c?d#e%f g"},
@@ -75,16 +73,15 @@ static void client_builds_urls(void **state)
 	(void)state;
 	peer_start(&peer, answer_object, NULL);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct td_error err;
 		char expected[200];
 
-		if (!cases[i].expected) {
-			assert_null(td_kube_start(peer.client, &cases[i].request, done, NULL, &err));
-			assert_int_equal(err.code, TD_ERR_INVALID);
-			continue;
-		}
 		td_buf_clear(&peer.log);
 		call(&peer, &cases[i].request, &result);
+		if (!cases[i].expected) {
+			assert_int_equal(result.err.code, TD_ERR_INVALID);
+			assert_string_equal(td_buf_text(&peer.log), "");
+			continue;
+		}
 		(void)snprintf(expected, sizeof(expected), "GET %s\n", cases[i].expected);
 		assert_string_equal(td_buf_text(&peer.log), expected);
 	}
@@ -162,7 +159,7 @@ static void client_sends_verbs_headers_and_bodies(void **state)
 							.resource = &pods,
 							.namespace_ = "ns",
 							.name = named ? "a" : NULL,
-							.body = cases[i].expected[2][0] ? body : NULL};
+							.body = cases[i].expected[2][0] ? json_incref(body) : NULL};
 		struct result result = {0};
 		const void *expected = cases[i].expected;
 
@@ -368,13 +365,12 @@ static void client_calls_nobody_after_cancel_or_free(void **state)
 	struct result result = {0};
 	struct td_kube_call *calls[3];
 	struct td_timer *timer;
-	struct td_error err;
 
 	(void)state;
 	peer_start(&peer, answer_object, NULL);
 	result = (struct result){.peer = &peer, .wanted = 100};
 	for (int i = 0; i < 3; i++) {
-		calls[i] = td_kube_start(peer.client, &request, done, &result, &err);
+		calls[i] = td_kube_start(peer.client, &request, done, &result);
 		assert_non_null(calls[i]);
 	}
 	td_kube_cancel(calls[1]);
@@ -402,12 +398,11 @@ static void client_may_be_freed_by_an_answer(void **state)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &pods, .namespace_ = "ns", .name = "a"};
 	struct peer peer;
-	struct td_error err;
 
 	(void)state;
 	peer_start(&peer, answer_object, NULL);
-	assert_non_null(td_kube_start(peer.client, &request, done_and_free, &peer, &err));
-	assert_non_null(td_kube_start(peer.client, &request, done_and_free, &peer, &err));
+	assert_non_null(td_kube_start(peer.client, &request, done_and_free, &peer));
+	assert_non_null(td_kube_start(peer.client, &request, done_and_free, &peer));
 	peer_run(&peer);
 	peer_stop(&peer);
 }
@@ -421,7 +416,6 @@ static void token_may_be_long_but_not_endless(void **state)
 	int fd = mkstemp(path);
 	char *text = malloc(16384 + 2);
 	struct result result = {0};
-	struct td_error err;
 	struct peer peer;
 
 	(void)state;
@@ -433,8 +427,8 @@ static void token_may_be_long_but_not_endless(void **state)
 	write_token(path, text);
 	peer_start(&peer, answer_object, NULL);
 	peer.config.token_file = path;
-	assert_null(td_kube_start(peer.client, &request, done, NULL, &err));
-	assert_int_equal(err.code, TD_ERR_TOO_LARGE);
+	call(&peer, &request, &result);
+	assert_int_equal(result.err.code, TD_ERR_TOO_LARGE);
 	text[16384] = '\0';
 	write_token(path, text);
 	call(&peer, &request, &result);
@@ -497,7 +491,6 @@ static void client_speaks_for_somebody_else_with_his_token_alone(void **state)
 	int fd = mkstemp(path);
 	struct peer peer;
 	struct result result = {0};
-	struct td_error err;
 
 	(void)state;
 	assert_true(fd >= 0);
@@ -515,11 +508,11 @@ static void client_speaks_for_somebody_else_with_his_token_alone(void **state)
 		assert_null(strstr(result.err.text, "theirs"));
 	}
 	request.token = "";
-	assert_null(td_kube_start(peer.client, &request, done, NULL, &err));
-	assert_int_equal(err.code, TD_ERR_INVALID);
+	call(&peer, &request, &result);
+	assert_int_equal(result.err.code, TD_ERR_INVALID);
 	request.token = "evil\r\nHeader: x";
-	assert_null(td_kube_start(peer.client, &request, done, NULL, &err));
-	assert_null(strstr(err.text, "evil"));
+	call(&peer, &request, &result);
+	assert_null(strstr(result.err.text, "evil"));
 	peer_stop(&peer);
 	(void)unlink(path);
 }
@@ -528,17 +521,17 @@ static void client_says_why_it_could_not_start(void **state)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &pods, .namespace_ = "ns", .name = ".."};
 	char path[] = "/nonexistent/token";
+	struct result result = {0};
 	struct peer peer;
-	struct td_error err;
 
 	(void)state;
 	peer_start(&peer, answer_object, NULL);
-	assert_null(td_kube_start(peer.client, &request, done, NULL, &err));
-	assert_string_equal(err.text, "get pods ns/..: not the name of an object or namespace");
+	call(&peer, &request, &result);
+	assert_string_equal(result.err.text, "get pods ns/..: not the name of an object or namespace");
 	peer.config.token_file = path;
-	assert_null(td_kube_start(peer.client, &request, done, NULL, &err));
-	assert_string_equal(err.text, "get pods ns/..: /nonexistent/token: No such file or directory");
-	assert_null(td_kube_start(peer.client, &request, done, NULL, NULL));
+	call(&peer, &request, &result);
+	assert_string_equal(result.err.text, "get pods ns/..: /nonexistent/token: No such file or directory");
+	assert_int_equal(peer.requests, 0);
 	peer_stop(&peer);
 }
 

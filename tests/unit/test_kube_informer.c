@@ -2,6 +2,7 @@
 #include "kube_peer.h"
 
 #include "base/json.h"
+#include "base/text.h"
 #include "kube/informer.h"
 
 static const struct td_kube_resource pods = {"", "v1", "pods"};
@@ -23,6 +24,11 @@ struct test {
 	struct evhttp_request *open;
 	size_t piece; /* bytes of a piece of a stream; 0: whole */
 	const char *selector;
+	struct copy {
+		char name[8], uid[8], version[8];
+		int64_t x;
+	} before[8]; /* the objects at the last change */
+	int changes;
 };
 
 static void told(struct test *test)
@@ -42,27 +48,36 @@ static void project(const json_t *object, void *value)
 	(void)td_json_int(object, "x", value);
 }
 
-static void changed(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
+static void note(struct test *test, char sign, const char *name, const char *version)
 {
-	struct test *test = userdata;
-	const struct td_kube_object *object = after ? after : before;
-
-	if (before && after)
-		assert_string_equal(before->name, after->name);
-	assert_true(td_buf_append_format(&test->told, "%c%s@%s ",
-					 !before  ? '+'
-					 : !after ? '-'
-						  : '~',
-					 object->name, object->version));
-	told(test);
+	assert_true(td_buf_append_format(&test->told, "%c%s@%s ", sign, name, version));
 }
 
-static void synced(void *userdata)
+/* Notes how the copy differs from the one before. */
+static void changed(void *userdata)
 {
 	struct test *test = userdata;
+	struct copy now[8] = {0};
+	const struct td_kube_object *object;
 
+	for (const struct copy *old = test->before; old->name[0]; old++)
+		if (!(object = td_informer_get(test->informer, old->name)) || strcmp(object->uid, old->uid) != 0)
+			note(test, '-', old->name, old->version);
+	for (size_t i = 0; (object = td_informer_at(test->informer, i)); i++) {
+		const struct copy *old = test->before;
+
+		now[i].x = *(int64_t *)object->value;
+		assert_true(td_text_copy(now[i].name, 8, object->name) && td_text_copy(now[i].uid, 8, object->uid) &&
+			    td_text_copy(now[i].version, 8, object->version));
+		while (old->name[0] && (strcmp(old->name, object->name) != 0 || strcmp(old->uid, object->uid) != 0))
+			old++;
+		if (!old->name[0] || old->x != now[i].x)
+			note(test, old->name[0] ? '~' : '+', object->name, object->version);
+	}
+	memcpy(test->before, now, sizeof(now));
 	assert_true(td_informer_staleness_ms(test->informer) >= 0);
-	assert_true(td_buf_append_text(&test->told, "!synced "));
+	if (test->changes++ == 0)
+		assert_true(td_buf_append_text(&test->told, "!synced "));
 	told(test);
 }
 
@@ -119,7 +134,6 @@ static void start(struct test *test, const struct step *steps, const char *until
 						    .value_size = sizeof(int64_t),
 						    .project = project,
 						    .changed = changed,
-						    .synced = synced,
 						    .failed = failed,
 						    .userdata = test};
 
@@ -217,6 +231,7 @@ static void informer_is_silent_about_what_nobody_kept(void **state)
 	start(&test, steps, "~b@22 ");
 	peer_run(&test.peer);
 	assert_string_equal(td_buf_text(&test.told), "+a@1 +b@2 !synced (410) ~b@22 ");
+	assert_int_equal(test.changes, 3); /* two lists, and the last event */
 	assert_string_equal(td_informer_get(test.informer, "a")->version, "11");
 	stop(&test);
 }

@@ -88,63 +88,12 @@ static void store_keeps_one_object_of_each_name(void **state)
 	assert_int_equal(store.count, 0);
 }
 
-static void write_pair(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	if (before && after)
-		assert_string_equal(before->name, after->name);
-	assert_true(td_buf_append_format(userdata, "%s:%s>%s ", before ? before->name : after->name,
-					 before ? before->version : "", after ? after->version : ""));
-}
-
-/* Against two tables with a place for each name. */
-static void store_pairs_what_has_the_same_name(void **state)
-{
-	uint64_t seed = 42;
-	struct rng random = {.state = seed};
-
-	(void)state;
-	print_message("seed %llu\n", (unsigned long long)seed);
-	for (int round = 0; round < 2000; round++) {
-		struct td_store stores[2] = {{0}, {0}};
-		int versions[2][10] = {{0}, {0}};
-		struct td_buf told, expected;
-
-		td_buf_init(&told, 1000);
-		td_buf_init(&expected, 1000);
-		for (int i = 0; i < 12; i++) {
-			int side = (int)rng_below(&random, 2), number = (int)rng_below(&random, 10);
-			char name[] = {(char)('a' + number), 0}, version[8];
-
-			(void)snprintf(version, sizeof(version), "%d", i + 1);
-			put(&stores[side], name, version);
-			versions[side][number] = i + 1;
-		}
-		for (int i = 0; i < 10; i++) {
-			char before[8] = "", after[8] = "";
-
-			if (versions[0][i])
-				(void)snprintf(before, sizeof(before), "%d", versions[0][i]);
-			if (versions[1][i])
-				(void)snprintf(after, sizeof(after), "%d", versions[1][i]);
-			if (*before || *after)
-				assert_true(td_buf_append_format(&expected, "%c:%s>%s ", 'a' + i, before, after));
-		}
-		td_store_pair(&stores[0], &stores[1], write_pair, &told);
-		assert_string_equal(td_buf_text(&told), td_buf_text(&expected));
-		td_buf_done(&told);
-		td_buf_done(&expected);
-		td_store_done(&stores[0]);
-		td_store_done(&stores[1]);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(object_keeps_its_names_and_room_for_a_value),
 		cmocka_unit_test(object_needs_a_name),
 		cmocka_unit_test(store_keeps_one_object_of_each_name),
-		cmocka_unit_test(store_pairs_what_has_the_same_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -178,13 +178,10 @@ static void it_tells_since_when_nothing_can_be_asked(void **state)
 	test.lease = open_lease(&test, "ticdc-0");
 	assert_int_equal(read_lease(&test, test.lease)->failing_ms, INT64_MAX);
 	test.peer.config.token_file = (char *)"/nowhere/token";
-	td_lease_read(test.lease);
-	since_ms = td_lease_view(test.lease)->failing_ms;
+	since_ms = read_lease(&test, test.lease)->failing_ms;
 	assert_int_not_equal(since_ms, INT64_MAX);
 	peer_run_for(&test.peer, 5000);
-	td_lease_write(test.lease, true, &record);
-	assert_false(td_lease_is_busy(test.lease));
-	assert_int_equal(td_lease_view(test.lease)->failing_ms, since_ms);
+	assert_int_equal(write_lease(&test, test.lease, true, &record)->failing_ms, since_ms);
 	test.peer.config.token_file = NULL;
 	assert_int_equal(read_lease(&test, test.lease)->failing_ms, since_ms); /* it can be read, but was not written */
 	assert_int_equal(write_lease(&test, test.lease, true, &record)->failing_ms, INT64_MAX);

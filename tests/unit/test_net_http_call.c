@@ -462,7 +462,7 @@ static void endless_header_line_ends_the_call(void **state)
 	free(answer);
 }
 
-static void request_that_cannot_be_sent_is_refused_at_the_start(void **state)
+static void request_that_cannot_be_sent_ends_like_any_other(void **state)
 {
 	static const char *const bad_headers[] = {"X-Fine: 1", "Authorization: Bearer secret\n", NULL};
 	const struct script script = {.bytes = OK_ANSWER};
@@ -475,13 +475,13 @@ static void request_that_cannot_be_sent_is_refused_at_the_start(void **state)
 	requests[3].method = "GET / HTTP/1.1\r\nX: y";
 	bench_init(&bench, &script, 1);
 	for (int i = 0; i < 4; i++) {
-		struct td_error err;
+		const struct outcome *outcome = perform(&bench, &requests[i], NULL);
 
-		assert_null(td_http_start(bench.client, &requests[i], NULL, outcome_on_done, &bench.outcome, &err));
-		assert_int_equal(err.code, TD_ERR_INVALID);
-		assert_null(strstr(err.text, "secret"));
-		assert_null(td_http_start(bench.client, &requests[i], NULL, outcome_on_done, &bench.outcome, NULL));
+		assert_int_equal(outcome->err.code, TD_ERR_INVALID);
+		assert_null(strstr(outcome->err.text, "secret"));
 	}
+	bench.outcome.done = 0;
+	td_http_cancel(start(bench.client, &requests[0], NULL, &bench.outcome));
 	rig_run_for(&bench.rig, 10);
 	assert_int_equal(bench.outcome.done, 0);
 	bench_done(&bench);
@@ -512,7 +512,7 @@ int main(void)
 		cmocka_unit_test(body_over_the_limit_is_too_large_and_at_the_limit_is_fine),
 		cmocka_unit_test(headers_over_the_limit_are_too_large),
 		cmocka_unit_test(endless_header_line_ends_the_call),
-		cmocka_unit_test(request_that_cannot_be_sent_is_refused_at_the_start),
+		cmocka_unit_test(request_that_cannot_be_sent_ends_like_any_other),
 	};
 
 	return cmocka_run_group_tests_name("net/http_call", tests, NULL, NULL);

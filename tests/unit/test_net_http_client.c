@@ -305,7 +305,7 @@ static void done_may_start_and_cancel(void **state)
 	request = get_request(bench.url);
 	meddler.other = start(bench.client, &request, NULL, &bench.outcome);
 	rig_run_for(&bench.rig, 20);
-	assert_non_null(td_http_start(bench.client, &request, NULL, on_done_meddle, &meddler, NULL));
+	assert_non_null(td_http_start(bench.client, &request, NULL, on_done_meddle, &meddler));
 	rig_run(&bench.rig);
 	assert_int_equal(meddler.done, 1);
 	assert_int_equal(meddler.next.status, 200);
@@ -325,8 +325,8 @@ static void one_of_two_that_fail_together_may_cancel_the_other(void **state)
 	bench_init(&bench, &script, 1);
 	meddler_init(&first, &bench);
 	meddler_init(&second, &bench);
-	first.own = td_http_start(bench.client, &refused, NULL, on_done_meddle, &first, NULL);
-	second.own = td_http_start(bench.client, &refused, NULL, on_done_meddle, &second, NULL);
+	first.own = td_http_start(bench.client, &refused, NULL, on_done_meddle, &first);
+	second.own = td_http_start(bench.client, &refused, NULL, on_done_meddle, &second);
 	first.other = second.own;
 	second.other = first.own;
 	rig_run(&bench.rig);
@@ -351,7 +351,7 @@ static void data_callback_may_start_and_cancel_others(void **state)
 	request = get_request(bench.url);
 	meddler.other = start(bench.client, &request, NULL, &bench.outcome);
 	rig_run_for(&bench.rig, 20);
-	meddler.own = td_http_start(bench.client, &request, on_data_meddle, on_done_meddle, &meddler, NULL);
+	meddler.own = td_http_start(bench.client, &request, on_data_meddle, on_done_meddle, &meddler);
 	rig_run(&bench.rig);
 	assert_int_equal(meddler.next.status, 200);
 	assert_int_equal(meddler.done, 0); /* its stream goes on */
@@ -372,7 +372,7 @@ static void data_callback_may_cancel_its_own_call(void **state)
 	bench_init(&bench, scripts, 2);
 	meddler_init(&meddler, &bench);
 	request = get_request(bench.url);
-	meddler.own = td_http_start(bench.client, &request, on_data_cancel_own, on_done_meddle, &meddler, NULL);
+	meddler.own = td_http_start(bench.client, &request, on_data_cancel_own, on_done_meddle, &meddler);
 	rig_run(&bench.rig);
 	assert_int_equal(meddler.pieces, 1);
 	assert_int_equal(meddler.done, 0);

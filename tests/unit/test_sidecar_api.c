@@ -60,7 +60,7 @@ static void start(struct test *test)
 	struct td_error err;
 
 	peer_start(&test->peer, on_request, test);
-	test->ticdc = td_ticdc_client_new(test->peer.loop, test->peer.http, &(struct td_ticdc_options){0});
+	test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
 	test->server = td_http_server_new(test->peer.loop, &options, &err);
 	assert_non_null(test->server);
 	test->context = (struct td_context){.kube = test->peer.client,
@@ -104,7 +104,7 @@ static struct td_http_call *ask(struct test *test, const char *method, const cha
 
 	(void)snprintf(url, sizeof(url), "http://127.0.0.1:%d/api/v2/captures/%s/drain", td_http_server_port(test->server),
 		       capture);
-	call = td_http_start(test->peer.http, &request, NULL, on_answer, test, NULL);
+	call = td_http_start(test->peer.http, &request, NULL, on_answer, test);
 	assert_non_null(call);
 	return call;
 }

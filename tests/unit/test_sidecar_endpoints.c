@@ -96,7 +96,7 @@ static const char *get(struct test *test, const char *path)
 		.method = "GET", .url = url, .connect_timeout_ms = 1000, .idle_timeout_ms = 10000, .body_max = 100000};
 
 	(void)snprintf(url, sizeof(url), "http://127.0.0.1:%d%s", td_http_server_port(test->server), path);
-	assert_non_null(td_http_start(test->peer.http, &request, NULL, on_answer, test, NULL));
+	assert_non_null(td_http_start(test->peer.http, &request, NULL, on_answer, test));
 	peer_run(&test->peer);
 	return td_buf_text(&test->answer);
 }

@@ -66,14 +66,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	json_decref(body);
 }
 
-static void on_object(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
-	td_housekeeping_changed(((struct test *)userdata)->housekeeping);
-}
-
-static void on_synced(void *userdata)
+static void on_change(void *userdata)
 {
 	td_housekeeping_changed(((struct test *)userdata)->housekeeping);
 }
@@ -94,9 +87,7 @@ static void start(struct test *test, const char *pod, const char *drains)
 	peer_start(&test->peer, on_request, test);
 	*context = (struct td_context){
 		.config = &config, .loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns", .pod_name = pod};
-	follow(context,
-	       (struct td_informer_options){
-		       .changed = on_object, .synced = on_synced, .failed = on_failed, .userdata = test},
+	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed, .userdata = test},
 	       &test->pods_informer, &test->drains_informer);
 	test->housekeeping = td_housekeeping_new(context);
 	assert_non_null(test->housekeeping);

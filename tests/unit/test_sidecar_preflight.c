@@ -64,14 +64,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	json_decref(body);
 }
 
-static void on_object(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
-	td_preflight_changed(((struct test *)userdata)->preflight);
-}
-
-static void on_synced(void *userdata)
+static void on_change(void *userdata)
 {
 	td_preflight_changed(((struct test *)userdata)->preflight);
 }
@@ -93,9 +86,7 @@ static void start(struct test *test)
 					    .kube = test->peer.client,
 					    .namespace_ = "ns",
 					    .pod_name = "preflight"};
-	follow(&test->context,
-	       (struct td_informer_options){
-		       .changed = on_object, .synced = on_synced, .failed = on_failed, .userdata = test},
+	follow(&test->context, (struct td_informer_options){.changed = on_change, .failed = on_failed, .userdata = test},
 	       &test->pods_informer, &test->drains_informer);
 	test->preflight = td_preflight_new(&test->context, NULL);
 }

@@ -132,14 +132,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	}
 }
 
-static void on_object(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
-	(void)userdata;
-}
-
-static void on_synced(void *userdata)
+static void on_change(void *userdata)
 {
 	(void)userdata;
 }
@@ -174,9 +167,8 @@ static void start(struct test *test)
 				       .pod_name = "ticdc-0",
 				       .pod_uid = "u",
 				       .process.name = test->peer.server + strlen("http://")};
-	context->ticdc = test->ticdc = td_ticdc_client_new(context->loop, test->peer.http, &(struct td_ticdc_options){0});
-	follow(context, (struct td_informer_options){.changed = on_object, .synced = on_synced, .failed = on_failed},
-	       &test->pods, &test->drains);
+	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
+	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed}, &test->pods, &test->drains);
 	test->ready = td_ready_new(context, &test->was_ready, &test->family);
 	assert_non_null(test->ready);
 }

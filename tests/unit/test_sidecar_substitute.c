@@ -56,13 +56,6 @@ static void look(void *userdata)
 		td_substitute_changed(test->substitute);
 }
 
-static void on_object(const struct td_kube_object *before, const struct td_kube_object *after, void *userdata)
-{
-	(void)before;
-	(void)after;
-	look(userdata);
-}
-
 static void on_failed(const struct td_error *err, void *userdata)
 {
 	(void)userdata;
@@ -105,9 +98,8 @@ static int run(const char *pods, const char *drains, int64_t ms, bool sidecar_li
 	config.ticdc_address = test.peer.server + strlen("http://");
 	context.loop = test.peer.loop;
 	context.kube = test.peer.client;
-	context.ticdc = td_ticdc_client_new(context.loop, test.peer.http, &(struct td_ticdc_options){0});
-	follow(&context,
-	       (struct td_informer_options){.changed = on_object, .synced = look, .failed = on_failed, .userdata = &test},
+	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
+	follow(&context, (struct td_informer_options){.changed = look, .failed = on_failed, .userdata = &test},
 	       &followed_pods, &followed_drains);
 	test.substitute = td_substitute_new(&context);
 	peer_run_for(&test.peer, ms);

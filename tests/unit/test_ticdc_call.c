@@ -294,8 +294,7 @@ static void the_user_may_come_by_a_file_too(void **state)
 	(void)close(mkstemp(path));
 	write_file(path, "root\n");
 	td_ticdc_client_free(peer->client);
-	peer->client = td_ticdc_client_new(peer->loop, peer->http,
-					   &(struct td_ticdc_options){.user_file = path, .password_file = path});
+	peer->client = td_ticdc_client_new(peer->http, &(struct td_ticdc_options){.user_file = path, .password_file = path});
 	(void)ask(peer, DRAIN, NULL);
 	assert_string_equal(peer->authorization, "Basic cm9vdDpyb290");
 	assert_int_equal(unlink(path), 0);

@@ -113,8 +113,8 @@ static inline void on_request(struct evhttp_request *request, void *userdata)
 static inline void peer_client(struct peer *peer, const char *user, const char *password_file)
 {
 	td_ticdc_client_free(peer->client);
-	peer->client = td_ticdc_client_new(peer->loop, peer->http,
-					   &(struct td_ticdc_options){.user = user, .password_file = password_file});
+	peer->client =
+		td_ticdc_client_new(peer->http, &(struct td_ticdc_options){.user = user, .password_file = password_file});
 	assert_non_null(peer->client);
 }
 
