@@ -89,18 +89,34 @@ const char *td_json_text_of(const json_t *root, const char *path, const char *ke
 	return json_string_value(json_object_get(td_json_at(root, path), key));
 }
 
-json_t *td_json_named(const json_t *list, const char *name)
+const char *td_json_text_or(const json_t *root, const char *path, const char *otherwise)
+{
+	const char *text = td_json_text(root, path);
+
+	return text ? text : otherwise;
+}
+
+bool td_json_is(const json_t *root, const char *path, const char *wanted)
+{
+	const char *text = td_json_text(root, path);
+
+	return text && wanted && strcmp(text, wanted) == 0;
+}
+
+json_t *td_json_find(const json_t *list, const char *path, const char *wanted)
 {
 	json_t *item;
 	size_t i;
 
-	json_array_foreach (list, i, item) {
-		const char *its_name = td_json_text(item, "name");
-
-		if (name && its_name && strcmp(its_name, name) == 0)
+	json_array_foreach (list, i, item)
+		if (td_json_is(item, path, wanted))
 			return item;
-	}
 	return NULL;
+}
+
+json_t *td_json_named(const json_t *list, const char *name)
+{
+	return td_json_find(list, "name", name);
 }
 
 bool td_json_int(const json_t *root, const char *path, int64_t *ret)

@@ -22,11 +22,14 @@ json_t *td_json_at(const json_t *root, const char *path);
 
 /* The string at path, or NULL when missing or not a string. Borrowed. */
 const char *td_json_text(const json_t *root, const char *path);
+const char *td_json_text_or(const json_t *root, const char *path, const char *otherwise);
+bool td_json_is(const json_t *root, const char *path, const char *wanted); /* never when one of them is missing */
 
 /* The same for a key that has dots itself: that of a label or an annotation in the object at path. */
 const char *td_json_text_of(const json_t *root, const char *path, const char *key);
 
-/* The item of a list that has this "name"; NULL: there is none. Borrowed. */
+/* The first item of a list that has this text at path, or this "name"; NULL: there is none. Borrowed. */
+json_t *td_json_find(const json_t *list, const char *path, const char *wanted);
 json_t *td_json_named(const json_t *list, const char *name);
 
 /* False, and *ret untouched, when missing or of another type. */

@@ -46,9 +46,7 @@ static void set_hook(json_t *container, json_t *command)
 
 static const char *rollout_of(const json_t *text)
 {
-	const char *rollout = td_json_text(text, "rollout");
-
-	return rollout ? rollout : "NewPods";
+	return td_json_text_or(text, "rollout", "NewPods");
 }
 
 static bool is_wanted(const json_t *text, bool is_dry_run)

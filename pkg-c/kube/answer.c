@@ -16,44 +16,34 @@ json_t *td_kube_parse(const char *text, size_t len, struct td_error *err)
 
 enum td_error_code td_kube_error_from_status(struct td_error *err, int http_status, const json_t *status)
 {
-	const char *kind = td_json_text(status, "kind");
-	const char *reason = td_json_text(status, "reason"), *message = td_json_text(status, "message");
+	const char *reason = td_json_text_or(status, "reason", ""), *message = td_json_text(status, "message");
 	const char *cause = td_json_text(json_array_get(td_json_at(status, "details.causes"), 0), "message");
-	enum td_error_code code;
 	int64_t seconds;
 
-	if (!kind || strcmp(kind, "Status")) {
-		/* A 404 of this kind is about the path: seen where a CustomResourceDefinition was missing. */
-		const char *hint =
-			http_status == 404 ? ": no such resource; is its CustomResourceDefinition installed?" : "";
-
-		code = td_error_set(err, TD_ERR_HTTP, "%d without a Status%s", http_status, hint);
-		if (err)
-			err->http_status = http_status;
-		return code;
-	}
 	if (!message || !*message)
 		message = "no message";
 	if (!cause || strstr(message, cause)) /* only there stands which PodDisruptionBudget refuses an eviction */
 		cause = "";
-	code = td_error_set(err, TD_ERR_HTTP, "%d%s%s: %s%s%s", http_status, reason && *reason ? " " : "",
-			    reason ? reason : "", message, *cause ? " " : "", cause);
-	if (!err)
-		return code;
+	if (td_json_is(status, "kind", "Status"))
+		(void)td_error_set(err, TD_ERR_HTTP, "%d%s%s: %s%s%s", http_status, *reason ? " " : "", reason, message,
+				   *cause ? " " : "", cause);
+	else /* A 404 of this kind is about the path: seen where a CustomResourceDefinition was missing. */
+		(void)td_error_set(err, TD_ERR_HTTP, "%d without a Status%s", http_status,
+				   http_status == 404 ? ": no such resource; is its CustomResourceDefinition installed?"
+						      : "");
 	err->http_status = http_status;
 	if (td_json_int(status, "details.retryAfterSeconds", &seconds) && seconds > 0)
 		err->retry_after_ms = (seconds < RETRY_AFTER_MAX_S ? seconds : RETRY_AFTER_MAX_S) * 1000;
-	return code;
+	return TD_ERR_HTTP;
 }
 
 enum td_error_code td_kube_error_from_event(struct td_error *err, const json_t *status)
 {
-	const char *reason = td_json_text(status, "reason");
 	int64_t code;
 
 	if (!td_json_int(status, "code", &code) || code < 400 || code > 599)
 		code = 500;
-	if (reason && (!strcmp(reason, "Expired") || !strcmp(reason, "Gone")))
+	if (td_json_is(status, "reason", "Expired") || td_json_is(status, "reason", "Gone"))
 		code = 410;
 	return td_kube_error_from_status(err, (int)code, status);
 }

@@ -15,17 +15,10 @@
 
 static_assert(sizeof(struct td_kube_object) % alignof(max_align_t) == 0, "a value behind it is aligned for everything");
 
-static const char *text_at(const json_t *json, const char *path)
-{
-	const char *text = td_json_text(json, path);
-
-	return text ? text : "";
-}
-
 struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size, struct td_error *err)
 {
-	const char *name = text_at(json, "metadata.name"), *uid = text_at(json, "metadata.uid");
-	const char *version = text_at(json, "metadata.resourceVersion");
+	const char *name = td_json_text_or(json, "metadata.name", ""), *uid = td_json_text_or(json, "metadata.uid", "");
+	const char *version = td_json_text_or(json, "metadata.resourceVersion", "");
 	size_t name_size = strlen(name) + 1, uid_size = strlen(uid) + 1, version_size = strlen(version) + 1;
 	struct td_kube_object *object;
 	char *text;

@@ -64,14 +64,12 @@ void td_lease_decode(const char *text, struct td_record *ret)
 {
 	struct td_error ignored;
 	json_t *root = text ? td_json_parse(text, strlen(text), 0, &ignored) : NULL;
-	const char *since = td_json_text(root, "draining.since");
 	const json_t *id;
 	size_t i;
 
 	*ret = (struct td_record){.target = ""};
 	(void)td_text_copy(ret->target, sizeof(ret->target), td_json_text(root, "draining.capture"));
-	if (since)
-		(void)td_time_parse(since, &ret->start_wall_ms);
+	(void)td_time_parse(td_json_text(root, "draining.since"), &ret->start_wall_ms);
 	ret->initial = (struct td_counts){.maintainers = count_at(root, "draining.maintainers"),
 					  .dispatchers = count_at(root, "draining.dispatchers"),
 					  .triggers = count_at(root, "draining.triggers")};
@@ -95,8 +93,7 @@ static void take(struct td_lease *lease, const json_t *object)
 	}
 	(void)td_text_copy(lease->version, sizeof(lease->version), version);
 	(void)td_text_copy(view->holder, sizeof(view->holder), td_json_text(object, "spec.holderIdentity"));
-	td_lease_decode(json_string_value(json_object_get(td_json_at(object, "metadata.annotations"), RECORD)),
-			&view->record);
+	td_lease_decode(td_json_text_of(object, "metadata.annotations", RECORD), &view->record);
 }
 
 static void on_answer(json_t *object, const struct td_error *err, void *userdata)

@@ -13,9 +13,9 @@ bool td_advice_for_ticdc(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
 	const char *name = td_json_text(ticdc, "name"), *waits = td_json_text(ticdc, "state.waiting.reason");
-	const char *ended = td_json_text(ticdc, "state.terminated.reason"), *said = td_json_text(pod, "metadata.name");
+	const char *ended = td_json_text(ticdc, "state.terminated.reason"),
+		   *said = td_json_text_or(pod, "metadata.name", "POD");
 
-	said = said ? said : "POD";
 	if (!ended && waits && strcmp(waits, "CrashLoopBackOff") == 0)
 		ended = td_json_text(ticdc, "lastState.terminated.reason");
 	if (!name || (!waits && !ended))

@@ -2,6 +2,7 @@
 #include "objects/alike.h"
 
 #include "base/json.h"
+#include "objects/pod.h"
 #include "objects/quota.h"
 
 #include <math.h>
@@ -116,9 +117,7 @@ static bool has_hook(const json_t *spec, const json_t *pod)
 bool td_template_is_alike(const json_t *template, const json_t *pod)
 {
 	const json_t *spec = td_json_at(template, "spec"), *its_spec = td_json_at(pod, "spec");
-	const char *name = td_json_text(spec, "sidecar.name");
-	const json_t *plain = td_json_named(td_json_at(its_spec, "containers"), name);
-	const json_t *sidecar = plain ? plain : td_json_named(td_json_at(its_spec, "initContainers"), name);
+	const json_t *sidecar = td_pod_find_sidecar(pod);
 	int64_t grace_s = 0, its_grace_s = 0;
 	json_t *part = fixed_part(td_json_at(spec, "sidecar"), its_spec);
 	bool is_alike = sidecar && has_all(part, sidecar);

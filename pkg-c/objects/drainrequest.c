@@ -7,7 +7,6 @@
 #include "base/text.h"
 
 #include <ctype.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,19 +18,9 @@ const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1",
 
 /* ---- reading ---- */
 
-static void complain(struct td_drain *drain, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
 /* Only the first complaint is kept: one clear sentence is worth more than five. */
-static void complain(struct td_drain *drain, const char *format, ...)
-{
-	va_list args;
-
-	if (drain->invalid[0])
-		return;
-	va_start(args, format);
-	(void)vsnprintf(drain->invalid, sizeof(drain->invalid), format, args);
-	va_end(args);
-}
+#define complain(drain, ...)                                                                                                \
+	((drain)->invalid[0] ? (void)0 : td_text_format((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
 
 /* What stands there, as JSON; as much as leaves room for the rest of a complaint, because half a character could not be written back. */
 static const char *show(const json_t *value, char into[56])
@@ -87,14 +76,6 @@ static void read_spec(struct td_drain *drain, const json_t *spec)
 		complain(drain, "spec.podName or spec.captureID is missing: give exactly one");
 }
 
-static int64_t read_time(const json_t *object, const char *path)
-{
-	const char *text = td_json_text(object, path);
-	int64_t wall_ms = 0;
-
-	return text && td_time_parse(text, &wall_ms) ? wall_ms : 0;
-}
-
 /* One word, as ours are; another text counts as not there. */
 static void read_word(const json_t *object, const char *path, char *into, size_t size)
 {
@@ -128,49 +109,34 @@ static uint32_t read_total(const json_t *object, const char *path)
 	return (uint32_t)total;
 }
 
-static enum td_help read_help(const json_t *object, uint64_t *ret_helper)
-{
-	const json_t *condition;
-	size_t i;
-
-	json_array_foreach (td_json_at(object, "status.conditions"), i, condition) {
-		const char *type = td_json_text(condition, "type"), *status = td_json_text(condition, "status");
-
-		if (!type || !status || strcmp(type, "Helped") != 0)
-			continue;
-		*ret_helper = td_drain_hash(td_json_text(condition, "message") ? td_json_text(condition, "message") : "");
-		return strcmp(status, "True") == 0 ? TD_HELP_GIVEN : TD_HELP_WANTED;
-	}
-	return TD_HELP_NONE;
-}
-
 void td_drain_project(const json_t *object, void *value)
 {
 	struct td_drain *ret = value;
-	const json_t *annotations = td_json_at(object, "metadata.annotations");
-	const char *taken_by = td_json_text(object, "status.podUID"), *phase = td_json_text(object, "status.phase");
-	const char *selector = td_json_text(object, "status.selector"), *capture = td_json_text(object, "status.captureID");
-	const char *pod = td_json_text(object, "status.podName"), *reason = td_json_text(object, "status.reason");
+	const json_t *status = td_json_at(object, "status"),
+		     *helped = td_json_find(td_json_at(status, "conditions"), "type", "Helped");
+	const char *selector = td_json_text(status, "selector");
 
 	read_spec(ret, td_json_at(object, "spec"));
-	ret->created_wall_ms = read_time(object, "metadata.creationTimestamp");
-	ret->began_wall_ms = read_time(object, "status.startTime");
-	ret->over_wall_ms = read_time(object, "status.completionTime");
-	ret->is_answered = phase != NULL;
-	ret->is_drained = phase && strcmp(phase, "Drained") == 0;
-	ret->is_dry_run = phase && strcmp(phase, "DryRun") == 0;
-	ret->is_silent = reason && strcmp(reason, "NoAnswer") == 0;
-	if (ret->is_drained && !ret->capture[0] && capture)
-		(void)td_text_copy(ret->capture, sizeof(ret->capture), capture);
-	ret->is_over = ret->over_wall_ms != 0 || json_object_get(annotations, END_MARK);
-	ret->help = read_help(object, &ret->helper);
+	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	(void)td_time_parse(td_json_text(status, "startTime"), &ret->began_wall_ms);
+	(void)td_time_parse(td_json_text(status, "completionTime"), &ret->over_wall_ms);
+	ret->is_answered = td_json_text(status, "phase") != NULL;
+	ret->is_drained = td_json_is(status, "phase", "Drained");
+	ret->is_dry_run = td_json_is(status, "phase", "DryRun");
+	ret->is_silent = td_json_is(status, "reason", "NoAnswer");
+	ret->is_over = ret->over_wall_ms != 0 || json_object_get(td_json_at(object, "metadata.annotations"), END_MARK);
+	if (td_json_text(helped, "status")) {
+		ret->help = td_json_is(helped, "status", "True") ? TD_HELP_GIVEN : TD_HELP_WANTED;
+		ret->helper = td_drain_hash(td_json_text_or(helped, "message", ""));
+	}
 	ret->initial = (struct td_counts){.maintainers = read_total(object, "status.changefeeds"),
 					  .dispatchers = read_total(object, "status.tables")};
-	if (capture)
-		(void)td_text_copy(ret->process, sizeof(ret->process), capture);
-	(void)td_text_copy(ret->taken_by, sizeof(ret->taken_by), taken_by ? taken_by : "");
-	if (taken_by && !ret->pod[0] && pod)
-		(void)td_text_copy(ret->pod, sizeof(ret->pod), pod);
+	(void)td_text_copy(ret->process, sizeof(ret->process), td_json_text(status, "captureID"));
+	if (ret->is_drained && !ret->capture[0])
+		memcpy(ret->capture, ret->process, sizeof(ret->capture));
+	(void)td_text_copy(ret->taken_by, sizeof(ret->taken_by), td_json_text(status, "podUID"));
+	if (td_json_text(status, "podUID") && !ret->pod[0])
+		(void)td_text_copy(ret->pod, sizeof(ret->pod), td_json_text(status, "podName"));
 	ret->selector = selector ? td_drain_hash(selector) : 0;
 	if (ret->report_of[0] && ret->over_wall_ms) {
 		read_word(object, "status.phase", ret->phase, sizeof(ret->phase));

@@ -15,18 +15,9 @@ const struct td_kube_resource td_maker_resources[TD_MAKER_KIND_COUNT] = {
 	[TD_MAKER_CLUSTERS] = {"core.pingcap.com", "v1alpha1", "clusters"},
 };
 
-static const json_t *find_item(const json_t *list, const char *name, size_t len)
+static const json_t *find_item(const json_t *list, const char *name)
 {
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach (td_json_at(list, "items"), i, item) {
-		const char *its_name = td_json_text(item, "metadata.name");
-
-		if (its_name && strlen(its_name) == len && memcmp(its_name, name, len) == 0)
-			return item;
-	}
-	return NULL;
+	return td_json_find(td_json_at(list, "items"), "metadata.name", name);
 }
 
 /* ---- would a maker's pods be selected? ---- */
@@ -121,7 +112,7 @@ void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COU
 			    (!is_group && !td_json_named(td_json_at(maker, "spec.template.spec.containers"), container)))
 				continue;
 			is_known = add_replicas(ret, maker) && is_known;
-			cluster = name ? find_item(lists[TD_MAKER_CLUSTERS], name, strlen(name)) : NULL;
+			cluster = find_item(lists[TD_MAKER_CLUSTERS], name);
 			if (cluster && !ret->stopped[0])
 				look_at_cluster(ret, cluster);
 		}
@@ -155,11 +146,14 @@ const json_t *td_makers_template(json_t *const lists[TD_MAKER_KIND_COUNT], const
 	if (!pod_name || !api || !kind || !name || strncmp(api, "apps/", 5) != 0)
 		return NULL;
 	if (strcmp(kind, "StatefulSet") == 0) {
-		maker = find_item(lists[TD_MAKER_STATEFULSETS], name, strlen(name));
+		maker = find_item(lists[TD_MAKER_STATEFULSETS], name);
 		return is_held_back(maker, pod_name) ? NULL : td_json_at(maker, "spec.template");
 	}
 	if (strcmp(kind, "ReplicaSet") == 0 && strrchr(name, '-')) { /* its name is the Deployment's and a hash */
-		maker = find_item(lists[TD_MAKER_DEPLOYMENTS], name, (size_t)(strrchr(name, '-') - name));
+		char deployment[254];
+
+		td_text_format(deployment, sizeof(deployment), "%.*s", (int)(strrchr(name, '-') - name), name);
+		maker = find_item(lists[TD_MAKER_DEPLOYMENTS], deployment);
 		return json_is_true(td_json_at(maker, "spec.paused")) ? NULL : td_json_at(maker, "spec.template");
 	}
 	return NULL;

@@ -12,50 +12,42 @@
 
 const struct td_kube_resource td_pods = {"", "v1", "pods"};
 
-static bool is_ready(const json_t *object)
+/* The sidecar is an init container where its text was merged in that style. */
+static const json_t *find_sidecar(const json_t *object, const char *containers, const char *init_containers)
 {
-	const json_t *condition;
-	size_t i;
+	const json_t *sidecar = td_json_named(td_json_at(object, containers), TD_SIDECAR_NAME);
 
-	json_array_foreach (td_json_at(object, "status.conditions"), i, condition) {
-		const char *type = td_json_text(condition, "type"), *status = td_json_text(condition, "status");
-
-		if (type && status && strcmp(type, "Ready") == 0)
-			return strcmp(status, "True") == 0;
-	}
-	return false;
+	return sidecar ? sidecar : td_json_named(td_json_at(object, init_containers), TD_SIDECAR_NAME);
 }
 
-static const json_t *find_container(const json_t *object, const char *wanted, const char *containers,
-				    const char *init_containers)
+const json_t *td_pod_find_sidecar(const json_t *object)
 {
-	const char *const lists[] = {containers, init_containers};
-	const json_t *container = NULL;
+	return find_sidecar(object, "spec.containers", "spec.initContainers");
+}
 
-	for (size_t list = 0; !container && list < 2 && lists[list]; list++)
-		container = td_json_named(td_json_at(object, lists[list]), wanted);
-	return container;
+static const json_t *find_sidecar_status(const json_t *object)
+{
+	return find_sidecar(object, "status.containerStatuses", "status.initContainerStatuses");
 }
 
 static enum td_sidecar read_sidecar(const json_t *object)
 {
-	if (!find_container(object, TD_SIDECAR_NAME, "spec.containers", "spec.initContainers"))
+	if (!td_pod_find_sidecar(object))
 		return TD_SIDECAR_NONE;
-	return td_json_at(
-		       find_container(object, TD_SIDECAR_NAME, "status.containerStatuses", "status.initContainerStatuses"),
-		       "state.running")
-		       ? TD_SIDECAR_RUNS
-		       : TD_SIDECAR_DOWN;
+	return td_json_at(find_sidecar_status(object), "state.running") ? TD_SIDECAR_RUNS : TD_SIDECAR_DOWN;
 }
 
 int64_t td_pod_sidecar_restarts(const json_t *object)
 {
 	int64_t count = 0;
 
-	(void)td_json_int(
-		find_container(object, TD_SIDECAR_NAME, "status.containerStatuses", "status.initContainerStatuses"),
-		"restartCount", &count);
+	(void)td_json_int(find_sidecar_status(object), "restartCount", &count);
 	return count;
+}
+
+bool td_pod_is_over(const json_t *object)
+{
+	return td_json_is(object, "status.phase", "Succeeded") || td_json_is(object, "status.phase", "Failed");
 }
 
 static bool has_hook(const json_t *container, const char *wanted)
@@ -117,7 +109,7 @@ const json_t *td_pod_find_ticdc(const json_t *object)
 
 	if (!name)
 		name = find_only(object, false);
-	return name ? find_container(object, name, "status.containerStatuses", NULL) : NULL;
+	return td_json_named(td_json_at(object, "status.containerStatuses"), name);
 }
 
 static int64_t grace_ms(const json_t *object, const char *path)
@@ -132,10 +124,8 @@ static int64_t grace_ms(const json_t *object, const char *path)
 
 void td_pod_project(const json_t *object, void *value)
 {
-	const char *leaves = td_json_text(object, "metadata.deletionTimestamp"), *ip = td_json_text(object, "status.podIP");
-	const char *phase = td_json_text(object, "status.phase");
+	const char *leaves = td_json_text(object, "metadata.deletionTimestamp");
 	const json_t *ticdc = td_pod_find_ticdc(object);
-	const char *ended = td_json_text(ticdc, "state.terminated.finishedAt");
 	struct td_pod *pod = value;
 
 	if (leaves && !td_time_parse(leaves, &pod->leaves_wall_ms))
@@ -144,15 +134,13 @@ void td_pod_project(const json_t *object, void *value)
 		grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds" : "spec.terminationGracePeriodSeconds");
 	pod->restarts = -1;
 	(void)td_json_int(ticdc, "restartCount", &pod->restarts);
-	pod->ready = is_ready(object);
+	pod->ready = td_json_is(td_json_find(td_json_at(object, "status.conditions"), "type", "Ready"), "status", "True");
 	pod->sidecar = read_sidecar(object);
 	pod->is_down = td_json_at(ticdc, "state.waiting") || td_json_at(ticdc, "state.terminated");
-	if (ended)
-		(void)td_time_parse(ended, &pod->ended_wall_ms);
+	(void)td_time_parse(td_json_text(ticdc, "state.terminated.finishedAt"), &pod->ended_wall_ms);
 	pod->on_host_network = json_is_true(td_json_at(object, "spec.hostNetwork"));
-	if (phase && (strcmp(phase, "Succeeded") == 0 || strcmp(phase, "Failed") == 0))
-		ip = NULL; /* its containers have ended for good: the address may be another pod's by now */
-	(void)td_text_copy(pod->ip, sizeof(pod->ip), ip ? ip : "");
+	if (!td_pod_is_over(object)) /* else the address may be another pod's by now */
+		(void)td_text_copy(pod->ip, sizeof(pod->ip), td_json_text(object, "status.podIP"));
 }
 
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted)

@@ -41,6 +41,9 @@ bool td_pod_leaves(const struct td_kube_object *object);
 /* A container waits for this reason while the kubelet starts it, and nothing is wrong. */
 bool td_pod_is_start(const char *waiting_reason);
 
+bool td_pod_is_over(const json_t *object);		 /* its containers have ended for good */
+const json_t *td_pod_find_sidecar(const json_t *object); /* the container in its spec; NULL: it has none */
+
 /* What the kubelet says of TiCDC's container: others may run beside it. NULL: nothing, or it is not clear which one it is. */
 const json_t *td_pod_find_ticdc(const json_t *object);
 

@@ -50,11 +50,10 @@ static double add_containers(const json_t *pod, const char *list, const char *re
 	json_array_foreach (td_json_at(pod, "spec.containers"), i, container)
 		sum += read_amount(container, list, resource);
 	json_array_foreach (td_json_at(pod, "spec.initContainers"), i, container) {
-		const char *restarts = td_json_text(container, "restartPolicy");
 		double amount = read_amount(container, list, resource);
 
 		most = running + amount > most ? running + amount : most;
-		if (restarts && strcmp(restarts, "Always") == 0) {
+		if (td_json_is(container, "restartPolicy", "Always")) {
 			sum += amount;
 			running += amount;
 		}

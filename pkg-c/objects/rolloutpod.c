@@ -109,41 +109,31 @@ static bool read_waiting(const json_t *statuses, struct td_rollout_pod *ret)
 /* No node takes it: "0/3 nodes are available: 3 Insufficient cpu." */
 static void read_scheduling(const json_t *object, struct td_rollout_pod *ret)
 {
-	const json_t *condition;
-	size_t i;
+	const json_t *condition = td_json_find(td_json_at(object, "status.conditions"), "type", "PodScheduled");
 
-	json_array_foreach (td_json_at(object, "status.conditions"), i, condition) {
-		const char *type = td_json_text(condition, "type"), *status = td_json_text(condition, "status");
-		const char *message = td_json_text(condition, "message");
-
-		if (type && status && strcmp(type, "PodScheduled") == 0 && strcmp(status, "False") == 0)
-			(void)td_text_copy(ret->trouble, 200, message ? message : "no node takes it");
-	}
+	if (td_json_is(condition, "status", "False"))
+		(void)td_text_copy(ret->trouble, 200, td_json_text_or(condition, "message", "no node takes it"));
 }
 
 /* ---- the whole ---- */
 
 void td_rollout_pod_project(const json_t *object, void *value)
 {
-	const json_t *annotations = td_json_at(object, "metadata.annotations");
-	const char *renewed = json_string_value(json_object_get(annotations, TD_RENEWED));
-	const char *phase = td_json_text(object, "status.phase"),
-		   *created = td_json_text(object, "metadata.creationTimestamp");
+	const char *renewed = td_json_text_of(object, "metadata.annotations", TD_RENEWED);
 	struct td_rollout_pod *ret = value;
 	int64_t before;
 
 	td_pod_project(object, &ret->pod);
 	(void)td_text_copy(ret->made_with, sizeof(ret->made_with),
-			   json_string_value(json_object_get(annotations, TD_MADE_WITH)));
-	if (created)
-		(void)td_time_parse(created, &ret->created_wall_ms);
+			   td_json_text_of(object, "metadata.annotations", TD_MADE_WITH));
+	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
 	ret->owner = read_owner(object);
 	read_containers(object, ret);
 	(void)td_labels_read(td_json_at(object, "metadata.labels"), ret->labels, TD_LABELS_MAX);
-	ret->is_over = phase && (strcmp(phase, "Succeeded") == 0 || strcmp(phase, "Failed") == 0);
+	ret->is_over = td_pod_is_over(object);
 	ret->sidecar_restarts = td_pod_sidecar_restarts(object);
 	ret->is_init = td_json_named(td_json_at(object, "spec.initContainers"), TD_SIDECAR_NAME) != NULL;
-	ret->renews = renewed && td_text_to_int64(renewed, 0, INT32_MAX, &before) && before == ret->sidecar_restarts;
+	ret->renews = td_text_to_int64(renewed, 0, INT32_MAX, &before) && before == ret->sidecar_restarts;
 	if (!ret->pod.ready && !read_waiting(td_json_at(object, "status.containerStatuses"), ret) &&
 	    !read_waiting(td_json_at(object, "status.initContainerStatuses"), ret))
 		read_scheduling(object, ret);

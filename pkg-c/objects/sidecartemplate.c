@@ -52,9 +52,9 @@ static void read_conditions(const json_t *object, struct td_template *ret)
 
 	json_array_foreach (td_json_at(object, "status.conditions"), i, condition) {
 		size_t type = find_text(types, TD_CONDITION_COUNT, td_json_text(condition, "type"), TD_CONDITION_COUNT);
-		const char *since = td_json_text(condition, "lastTransitionTime");
 
-		if (type == TD_CONDITION_COUNT || !since || !td_time_parse(since, &ret->since[type].wall_ms))
+		if (type == TD_CONDITION_COUNT ||
+		    !td_time_parse(td_json_text(condition, "lastTransitionTime"), &ret->since[type].wall_ms))
 			continue;
 		ret->since[type].truth = (enum td_truth)find_text(truths, sizeof(truths) / sizeof(truths[0]),
 								  td_json_text(condition, "status"), TD_TRUTH_OPEN);

@@ -112,8 +112,7 @@ void td_find_admission(struct td_condition *ret, const struct td_template *templ
 {
 	const char *mark = td_json_text_of(answer, "metadata.annotations", TD_MADE_WITH);
 	const char *heard = td_json_text_of(answer, "metadata.annotations", "drain.ticdc.dev/rollout");
-	bool has_sidecar = has_container(answer, TD_SIDECAR_NAME) ||
-			   td_json_named(td_json_at(answer, "spec.initContainers"), TD_SIDECAR_NAME);
+	bool has_sidecar = td_pod_find_sidecar(answer);
 	bool is_wanted = template->goal != TD_ROLLOUT_REMOVE;
 
 	if (!answer) {

@@ -58,11 +58,10 @@ static void end_with_error(struct request *request, int status, const char *code
 /* What the object says, in TiCDC's spelling. */
 static void end_with_object(struct request *request, int status, const json_t *object)
 {
-	const char *phase = td_json_text(object, "status.phase"), *message = td_json_text(object, "status.message");
-
 	reply(request->exchange, status,
 	      json_pack("{s:s, s:s, s:s, s:s, s:O*, s:O*}", "capture_id", request->capture, "drain_request", request->name,
-			"phase", phase ? phase : "Pending", "message", message ? message : "", "changefeeds",
+			"phase", td_json_text_or(object, "status.phase", "Pending"), "message",
+			td_json_text_or(object, "status.message", ""), "changefeeds",
 			td_json_at(object, "status.changefeeds"), "tables", td_json_at(object, "status.tables")));
 	request_free(request);
 }

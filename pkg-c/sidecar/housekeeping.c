@@ -123,15 +123,12 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 /* The pod of this name is the one that is meant: of a request that no pod has taken up, any that may yet be served. */
 static bool is_meant(const struct td_housekeeping *housekeeping, const struct td_drain *drain, const json_t *object)
 {
-	const char *uid = td_json_text(object, "metadata.uid"),
-		   *meant = drain->report_of[0] ? drain->report_of : drain->taken_by;
+	const char *meant = drain->report_of[0] ? drain->report_of : drain->taken_by;
 	int64_t wall_ms = td_loop_wall_ms(housekeeping->context->loop);
-	struct td_pod pod = {0};
 
 	if (meant[0])
-		return uid && strcmp(uid, meant) == 0;
-	td_pod_project(object, &pod);
-	return pod.sidecar != TD_SIDECAR_NONE || wall_ms < drain->created_wall_ms + housekeeping->ahead_ms + STRANGER_MS;
+		return td_json_is(object, "metadata.uid", meant);
+	return td_pod_find_sidecar(object) || wall_ms < drain->created_wall_ms + housekeeping->ahead_ms + STRANGER_MS;
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)

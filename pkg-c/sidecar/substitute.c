@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define RESTART_MS 5000 /* so long a sidecar that is down has to come back by itself */
 #define SILENT_MS 10000 /* so long one that runs has to say the first word */
@@ -21,7 +22,7 @@
 #define LAST_TURN 2	/* of the release's own pod: the others have their password from one Secret */
 
 struct client {
-	struct client *next;
+	LIST_ENTRY(client) link;
 	int64_t since_ms; /* when it last needed somebody and had nobody */
 	int64_t back_ms;  /* since when its sidecar runs again; 0: it does not */
 	char pod_name[TD_NAME_MAX], pod_uid[TD_UID_MAX];
@@ -36,7 +37,7 @@ struct client {
 struct td_substitute {
 	const struct td_context *context;
 	struct td_timer *timer;
-	struct client *clients;
+	LIST_HEAD(, client) clients;
 };
 
 /* Only a pod that is Ready and stays helps others. */
@@ -104,33 +105,28 @@ static bool needs_watch(const struct td_substitute *substitute, const struct td_
 
 static void consider(struct td_substitute *substitute, const struct td_kube_object *pod)
 {
-	struct client *client = substitute->clients;
+	struct client *client;
 	const struct td_drain *drain;
 	bool is_watched = needs_watch(substitute, pod);
 
 	if (!is_wanted(substitute, pod, &drain) || (patience_ms(pod, drain, NULL) < 0 && !is_watched) ||
 	    (td_pod_leaves(pod) && td_pod_of(pod)->is_down)) /* there is nothing left to drain */
 		return;
-	while (client && strcmp(client->pod_uid, pod->uid) != 0)
-		client = client->next;
-	if (client) /* it has one */
-		return;
+	LIST_FOREACH (client, &substitute->clients, link)
+		if (strcmp(client->pod_uid, pod->uid) == 0)
+			return; /* it has an entry */
 	client = td_alloc(sizeof(*client));
-	*client = (struct client){.next = substitute->clients, .since_ms = td_loop_now_ms(substitute->context->loop)};
+	client->since_ms = td_loop_now_ms(substitute->context->loop);
 	(void)td_text_copy(client->pod_name, sizeof(client->pod_name), pod->name);
 	(void)td_text_copy(client->pod_uid, sizeof(client->pod_uid), pod->uid);
 	if (is_watched)
 		client->pulse = td_pulse_new(substitute->context, td_pod_of(pod)->ip, look_later, substitute);
-	substitute->clients = client;
+	LIST_INSERT_HEAD(&substitute->clients, client, link);
 }
 
-static void remove_client(struct td_substitute *substitute, struct client *client)
+static void remove_client(struct client *client)
 {
-	struct client **link = &substitute->clients;
-
-	while (*link != client)
-		link = &(*link)->next;
-	*link = client->next;
+	LIST_REMOVE(client, link);
 	td_target_free(client->target);
 	td_pulse_free(client->pulse);
 	free(client);
@@ -280,13 +276,13 @@ static void look(void *userdata)
 		if (pod && !td_pod_leaves(pod))
 			consider(substitute, pod);
 	}
-	for (struct client *client = substitute->clients, *next; client; client = next) {
-		next = client->next;
+	for (struct client *client = LIST_FIRST(&substitute->clients), *next; client; client = next) {
+		next = LIST_NEXT(client, link);
 		pod = td_pod_find(pods, client->pod_name, client->pod_uid);
 		if (is_mine && is_still_mine(substitute, client, pod))
 			serve(substitute, pod, client);
 		else if (!is_mine || pod || is_told(client))
-			remove_client(substitute, client);
+			remove_client(client);
 	}
 }
 
@@ -301,8 +297,8 @@ struct td_substitute *td_substitute_new(const struct td_context *context)
 
 struct td_substitute *td_substitute_free(struct td_substitute *substitute)
 {
-	while (substitute->clients)
-		remove_client(substitute, substitute->clients);
+	while (!LIST_EMPTY(&substitute->clients))
+		remove_client(LIST_FIRST(&substitute->clients));
 	td_timer_free(substitute->timer);
 	free(substitute);
 	return NULL;
