@@ -257,7 +257,7 @@ void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_
 		return; /* for another goal, about another process, or before a pause */
 	if (!why && tells_who(answer->kind)) {
 		if (!answer->status.id[0]) {
-			why = "the process does not know yet who it is";
+			why = "the process has no capture id yet";
 		} else if (core->status.id[0] && strcmp(core->status.id, answer->status.id) != 0) {
 			forget_process(core);
 			return;

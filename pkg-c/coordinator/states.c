@@ -1,4 +1,4 @@
-/* See states.h. One function for each state, in the order of a good life. A state says what it asks and how often, and leaves when what
+/* See states.h. One function for each state, in the order of a normal drain. A state says what it asks and how often, and leaves when what
  * was answered since it began allows it. What all have in common is in td_core_run_state, at the end. */
 #include "coordinator/states.h"
 
@@ -8,20 +8,44 @@
 #include <string.h>
 
 #define SECOND 1000
-#define PLACE_MS (2 * SECOND)  /* the first of those that leave is so much ahead; then TiCDC says whose turn it is */
-#define SCRAPE_MS (5 * SECOND) /* a process whose metrics take long is not silent: its status is asked meanwhile */
 
-/* So often: */
-#define REMIND_MS (10 * SECOND) /* what should not change is looked at, and TiCDC is told what it may forget */
-#define OTHERS_MS (5 * SECOND)	/* the other captures are looked at, while my drain does not get on */
+/* How often a question is asked. */
+#define EAGER_MS (SECOND / 4)	/* its next answer may open the gate, or get TiCDC's drain slot */
+#define BRISK_MS (SECOND / 2)	/* a state that should last only seconds waits for it */
+#define FOLLOW_MS SECOND	/* its answer is progress */
+#define RETRY_MS (2 * SECOND)	/* one answer is enough, or nothing is urgent */
 #define MOVE_MS (2 * SECOND)	/* what is left is moved one by one */
-#define RESIGN_MS (5 * SECOND)	/* TiCDC's coordinator is changed at first */
+#define LEAVING_MS (3 * SECOND) /* a drained pod that may stop at any moment is read */
+#define SCRAPE_MS (5 * SECOND)	/* a process whose metrics take long is not silent: its status is asked meanwhile */
+#define OTHERS_MS (5 * SECOND)	/* the other captures, while my drain does not get on */
+#define RESIGN_MS (5 * SECOND)	/* TiCDC's coordinator is changed, at first */
+#define REMIND_MS (10 * SECOND) /* what should not change is looked at, and TiCDC is told what it may forget */
+#define BUILD_MS (60 * SECOND)	/* the family, during a long drain */
 
-/* So long: */
-#define NO_ANSWER_MS (10 * SECOND)  /* a question fails until the drain goes on without its answer */
-#define SUCCESSOR_MS (10 * SECOND)  /* it takes until the successor of a pod that has gone is seen */
-#define NEWCOMER_MS (60 * SECOND)   /* a capture that is starting, or restarts, has until it must be able to take work */
-#define STANDSTILL_MS (60 * SECOND) /* nothing leaves until TiCDC counts as stuck */
+/* How long TiCDC takes. */
+#define BATCH_MS SECOND		     /* for the first ten moves of a drain */
+#define USUAL_DRAIN_MS (2 * SECOND)  /* for most drains */
+#define BEGIN_MS 2500		     /* to begin a drain that nothing is in the way of */
+#define PAUSE_MS (5 * SECOND)	     /* at most between two batches */
+#define SLOT_BUSY_MS (5 * SECOND)    /* at least to free its drain slot, after that capture has left */
+#define SLOT_FREE_MS (10 * SECOND)   /* at most for that, and to begin the next drain */
+#define TAKE_EFFECT_MS (10 * SECOND) /* at most to act on a drain call */
+#define LISTED_MS (15 * SECOND)	     /* to notice that a capture has come or ended */
+#define ELECTION_MS (20 * SECOND)    /* for a new coordinator: 15 s, and some to spare */
+
+/* How long the core waits. */
+#define PLACE_MS (2 * SECOND)	     /* the first of those that leave is so much ahead; then TiCDC says whose turn it is */
+#define HOOK_MS (10 * SECOND)	     /* for the hook of a pod that leaves */
+#define NO_ANSWER_MS (10 * SECOND)   /* for an answer that the drain can do without */
+#define SUCCESSOR_MS (10 * SECOND)   /* for the successor of a pod that has gone */
+#define SLOW_MS (10 * SECOND)	     /* for progress, until it looks for the cause */
+#define OLDER_BUILD_MS (11 * SECOND) /* for a drain that an older build prevents, although that build stays */
+#define GIVE_UP_MS (15 * SECOND)     /* for a silent process, a resignation or a hand-off that does not get on */
+#define OWN_MOVE_MS (20 * SECOND)    /* for a move that it has ordered itself */
+#define UNMOVABLE_MS (30 * SECOND)   /* for work that seems unmovable */
+#define NEWCOMER_MS (60 * SECOND)    /* for a capture that is starting, or restarts, to take work */
+#define STANDSTILL_MS (60 * SECOND)  /* for progress, until TiCDC counts as stuck */
+#define HAND_OFF_MS (60 * SECOND)    /* for a whole hand-off */
 
 static bool wants_drain(const struct td_core *core)
 {
@@ -63,9 +87,9 @@ static bool has_somewhere_to_go(struct td_core *core)
 	if (others->able && !core->goal.everything_goes)
 		return true;
 	if (!others->coordinator[0]) {
-		/* A change of coordinators takes up to 15 s. After that, only my restart helps TiCDC. */
+		/* After that, only my restart helps TiCDC. */
 		since_ms = core->headless_ms;
-		span_ms = 20 * SECOND;
+		span_ms = ELECTION_MS;
 	} else if (others->starting || core->goal.others_leave) {
 		span_ms = NEWCOMER_MS;
 		/* Waiting for one's place does not count; it has come when TiCDC drains me. */
@@ -84,7 +108,7 @@ static bool is_family_known(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_UNKNOWN && strcmp(core->family_of, core->others.coordinator) == 0)
 		return true;
-	td_core_ask_anew(core, TD_ASK_FAMILY, 2 * SECOND);
+	td_core_ask_anew(core, TD_ASK_FAMILY, RETRY_MS);
 	return td_core_fails(core, TD_ASK_FAMILY, NO_ANSWER_MS);
 }
 
@@ -96,8 +120,8 @@ static void idle(struct td_core *core)
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (is_marked(core))
 		td_core_become(core, TD_STATE_DRAINED);
-	else if (core->asks[TD_ASK_STATUS].fresh_ms < core->entered_ms + 10 * SECOND)
-		td_core_ask(core, TD_ASK_STATUS, core->status.id[0] ? REMIND_MS : SECOND / 2);
+	else if (core->asks[TD_ASK_STATUS].fresh_ms < core->entered_ms + TAKE_EFFECT_MS)
+		td_core_ask(core, TD_ASK_STATUS, core->status.id[0] ? REMIND_MS : BRISK_MS);
 }
 
 /* Its port refuses, and it has answered since this drain is wanted. */
@@ -111,18 +135,18 @@ static void look_for_a_stranger(struct td_core *core)
 {
 	if (td_core_is_fresh(core, TD_ASK_COUNTS) && !td_counts_hold_work(&core->counts))
 		td_core_become(core, TD_STATE_GONE);
-	else if (td_core_lasts(core, TD_ASK_CAPTURES, core->unregistered_ms, 15 * SECOND))
+	else if (td_core_lasts(core, TD_ASK_CAPTURES, core->unregistered_ms, LISTED_MS))
 		td_core_become(core, has_fallen_silent(core) ? TD_STATE_DIED : TD_STATE_GONE);
 }
 
 static void identifying(struct td_core *core)
 {
-	td_core_ask_anew(core, TD_ASK_STATUS, SECOND);
+	td_core_ask_anew(core, TD_ASK_STATUS, FOLLOW_MS);
 	if (!core->status.id[0])
 		return;
-	td_core_ask_anew(core, TD_ASK_CAPTURES, (core->others.able ? 2 : 1) * SECOND);
-	td_core_ask_anew(core, TD_ASK_COUNTS, 2 * SECOND);
-	td_core_ask_anew(core, TD_ASK_SHARING, 2 * SECOND);
+	td_core_ask_anew(core, TD_ASK_CAPTURES, core->others.able ? RETRY_MS : FOLLOW_MS);
+	td_core_ask_anew(core, TD_ASK_COUNTS, RETRY_MS);
+	td_core_ask_anew(core, TD_ASK_SHARING, RETRY_MS);
 	if (!td_core_is_fresh(core, TD_ASK_STATUS) && core->asks[TD_ASK_STATUS].failing_ms == INT64_MAX)
 		return;
 	if (wants_drain(core) && td_core_fails(core, TD_ASK_CAPTURES, NO_ANSWER_MS)) {
@@ -148,7 +172,7 @@ static bool is_last(struct td_core *core)
 {
 	const struct td_goal *goal = &core->goal;
 
-	return !core->others.leave || td_core_lasts(core, TD_ASK_CAPTURES, core->others_drain_ms, 10 * SECOND) ||
+	return !core->others.leave || td_core_lasts(core, TD_ASK_CAPTURES, core->others_drain_ms, SLOT_FREE_MS) ||
 	       (goal->deadline_ms && td_core_passed(core, goal->since_ms, (goal->deadline_ms - goal->since_ms) / 2));
 }
 
@@ -160,12 +184,12 @@ static void change_coordinator(struct td_core *core, int64_t pause_ms)
 
 static void moving_ownership(struct td_core *core)
 {
-	td_core_ask(core, TD_ASK_STATUS, SECOND / 2);
-	td_core_ask(core, TD_ASK_CAPTURES, 2 * SECOND);
+	td_core_ask(core, TD_ASK_STATUS, BRISK_MS);
+	td_core_ask(core, TD_ASK_CAPTURES, RETRY_MS);
 	if (!must_hand_over_office(core))
 		td_core_become(core, TD_STATE_IDENTIFYING); /* who coordinates TiCDC now may be of another build */
 	else if (has_somewhere_to_go(core) && is_last(core))
-		change_coordinator(core, 2 * SECOND);
+		change_coordinator(core, RETRY_MS);
 }
 
 /* TiCDC keeps its one drain slot for a capture that was drained and stays. A new coordinator has forgotten that, and drains mine. A drain that
@@ -173,7 +197,7 @@ static void moving_ownership(struct td_core *core)
 static void free_the_slot(struct td_core *core)
 {
 	if (core->goal.pod_leaves && core->others.slot_pod_stays &&
-	    (!core->others.draining || (!core->others.before && td_core_passed(core, core->entered_ms, 60 * SECOND))))
+	    (!core->others.draining || (!core->others.before && td_core_passed(core, core->entered_ms, STANDSTILL_MS))))
 		change_coordinator(core, RESIGN_MS);
 }
 
@@ -193,17 +217,17 @@ static void look_around(struct td_core *core)
 bool td_core_is_blocked(const struct td_core *core)
 {
 	return core->asks[TD_ASK_DRAIN].failing_ms == INT64_MAX &&
-	       td_core_lasts(core, TD_ASK_STATUS, core->blocked_ms, SECOND / 2);
+	       td_core_lasts(core, TD_ASK_STATUS, core->blocked_ms, BRISK_MS);
 }
 
 /* TiCDC has one drain slot, which gets free some 6 s after the capture that it was for has left: then it pays to ask often, and not before. */
 static int64_t pause_for_slot_ms(struct td_core *core)
 {
 	if (!td_core_is_blocked(core))
-		return core->left == 1 ? 2 * SECOND : SECOND / 2;
-	if (!td_core_passed(core, core->others_gone_ms, 5 * SECOND))
-		return 5 * SECOND;
-	return td_core_passed(core, core->others_gone_ms, 9 * SECOND) ? SECOND : SECOND / 4;
+		return core->left == 1 ? USUAL_DRAIN_MS : BRISK_MS;
+	if (!td_core_passed(core, core->others_gone_ms, SLOT_BUSY_MS))
+		return SLOT_BUSY_MS;
+	return td_core_passed(core, core->others_gone_ms, SLOT_FREE_MS - FOLLOW_MS) ? FOLLOW_MS : EAGER_MS;
 }
 
 /* TiCDC's answer says so before the process does. A native one says 1 to those that it has no time for; a classic one has time for all. */
@@ -220,9 +244,9 @@ static void asking(struct td_core *core)
 	/* The older build may be just about to go, and is listed for up to 15 s after its end: then TiCDC can drain. What is handed off comes back
 	 * meanwhile, so the wait comes first. */
 	bool may_begin = core->others.ended || core->others.leave || !core->goal.hook_waits;
-	int64_t zero_lasts_ms = (holds_work && !may_begin ? 11 : 15) * SECOND;
+	int64_t zero_lasts_ms = holds_work && !may_begin ? OLDER_BUILD_MS : LISTED_MS;
 
-	td_core_ask(core, TD_ASK_STATUS, td_core_is_blocked(core) ? SCRAPE_MS : SECOND);
+	td_core_ask(core, TD_ASK_STATUS, td_core_is_blocked(core) ? SCRAPE_MS : FOLLOW_MS);
 	if (is_marked(core) || has_begun(core)) {
 		/* Since the last read work may have come and gone, and left entries in the event broker. */
 		td_proof_void(core);
@@ -235,10 +259,10 @@ static void asking(struct td_core *core)
 		td_core_ask(core, TD_ASK_DRAIN, pause_for_slot_ms(core));
 		/* "0", and it stays Alive: a capture of an older build is among them (docs/ticdc.md). Or it is empty: that is proven below. */
 		if ((holds_work || !is_read) && td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, zero_lasts_ms) &&
-		    td_core_lasts(core, TD_ASK_STATUS, core->zero_ms, zero_lasts_ms - SECOND))
+		    td_core_lasts(core, TD_ASK_STATUS, core->zero_ms, zero_lasts_ms - FOLLOW_MS))
 			td_core_become(core, TD_STATE_HANDING_OFF);
-		else if (td_core_passed(core, core->entered_ms, 2500) && td_core_passed(core, place_ms, 2500) &&
-			 (!td_core_is_blocked(core) || td_core_passed(core, core->others_gone_ms, 10 * SECOND)))
+		else if (td_core_passed(core, core->entered_ms, BEGIN_MS) && td_core_passed(core, place_ms, BEGIN_MS) &&
+			 (!td_core_is_blocked(core) || td_core_passed(core, core->others_gone_ms, SLOT_FREE_MS)))
 			look_around(core);
 	}
 }
@@ -247,12 +271,12 @@ static void asking(struct td_core *core)
  * a maintainer cannot be moved by anybody, and replicates nothing. No more can a maintainer without tables, which may be a miscount. */
 static void move_what_is_forgotten(struct td_core *core)
 {
-	if (td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, 5 * SECOND) ||
+	if (td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, PAUSE_MS) ||
 	    td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, STANDSTILL_MS))
 		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
-	if (td_core_lasts(core, TD_ASK_MOVE, core->unmovable_ms, 30 * SECOND) ||
-	    (!core->counts.dispatchers && td_core_lasts(core, TD_ASK_COUNTS, core->zero_ms, 30 * SECOND) &&
-	     td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, 30 * SECOND)))
+	if (td_core_lasts(core, TD_ASK_MOVE, core->unmovable_ms, UNMOVABLE_MS) ||
+	    (!core->counts.dispatchers && td_core_lasts(core, TD_ASK_COUNTS, core->zero_ms, UNMOVABLE_MS) &&
+	     td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, UNMOVABLE_MS)))
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
@@ -262,26 +286,26 @@ static bool is_undone(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
 		return core->family == TD_FAMILY_UNDRAINABLE;
-	td_core_ask(core, TD_ASK_CAPTURES, 15 * SECOND);
-	if (td_core_passed(core, core->entered_ms, 60 * SECOND))
-		td_core_ask(core, TD_ASK_FAMILY, 60 * SECOND);
+	td_core_ask(core, TD_ASK_CAPTURES, LISTED_MS);
+	if (td_core_passed(core, core->entered_ms, BUILD_MS))
+		td_core_ask(core, TD_ASK_FAMILY, BUILD_MS);
 	return td_core_is_fresh(core, TD_ASK_CAPTURES) && is_family_known(core) && core->family == TD_FAMILY_UNDRAINABLE;
 }
 
 static void moving(struct td_core *core)
 {
 	/* TiCDC moves ten at a time; with each drain call it looks whether that was all. */
-	bool is_ending = core->left <= 10 && !td_core_passed(core, core->progress_ms, 5 * SECOND);
-	bool is_soon = is_ending || !td_core_passed(core, core->entered_ms, 3 * SECOND);
+	bool is_ending = core->left <= 10 && !td_core_passed(core, core->progress_ms, PAUSE_MS);
+	bool is_soon = is_ending || !td_core_passed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
 
 	/* Most drains are over after some two seconds, and none in the first one that has more than that to move. */
-	if (is_ending || td_core_passed(core, core->entered_ms, SECOND))
+	if (is_ending || td_core_passed(core, core->entered_ms, BATCH_MS))
 		td_core_ask(core, TD_ASK_DRAIN,
-			    is_soon && core->asks[TD_ASK_DRAIN].failing_ms == INT64_MAX ? SECOND / 4 : SECOND / 2);
+			    is_soon && core->asks[TD_ASK_DRAIN].failing_ms == INT64_MAX ? EAGER_MS : BRISK_MS);
 	if (is_ending && core->left <= 1)
-		td_core_ask_anew(core, TD_ASK_COUNTS, SECOND / 2);
-	else if (td_core_passed(core, core->entered_ms, 2 * SECOND))
-		td_core_ask(core, TD_ASK_COUNTS, SECOND);
+		td_core_ask_anew(core, TD_ASK_COUNTS, BRISK_MS);
+	else if (td_core_passed(core, core->entered_ms, USUAL_DRAIN_MS))
+		td_core_ask(core, TD_ASK_COUNTS, FOLLOW_MS);
 	td_core_ask(core, TD_ASK_STATUS, SCRAPE_MS);
 	if (must_hand_over_office(core)) {
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
@@ -292,10 +316,10 @@ static void moving(struct td_core *core)
 	} else if (!td_core_gives_way(core)) {
 		/* Nothing leaves: is there still somebody who could take it, and who is in the way? */
 		if (core->asks[TD_ASK_DRAIN].failing_ms != INT64_MAX ||
-		    td_core_lasts(core, TD_ASK_DRAIN, core->blocked_ms, 2 * SECOND) ||
-		    td_core_passed(core, core->progress_ms, 10 * SECOND))
+		    td_core_lasts(core, TD_ASK_DRAIN, core->blocked_ms, USUAL_DRAIN_MS) ||
+		    td_core_passed(core, core->progress_ms, SLOW_MS))
 			td_core_ask(core, TD_ASK_CAPTURES, OTHERS_MS);
-		if (td_core_lasts(core, TD_ASK_DRAIN, core->blocked_ms, 10 * SECOND))
+		if (td_core_lasts(core, TD_ASK_DRAIN, core->blocked_ms, SLOT_FREE_MS))
 			free_the_slot(core);
 		if (!td_core_is_fresh(core, TD_ASK_CAPTURES) || has_somewhere_to_go(core))
 			move_what_is_forgotten(core);
@@ -307,9 +331,9 @@ static void moving(struct td_core *core)
 static bool gives_back_office(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core) || !core->others.able ||
-	    td_core_passed(core, core->entered_ms, 15 * SECOND))
+	    td_core_passed(core, core->entered_ms, GIVE_UP_MS))
 		return false;
-	td_core_ask(core, TD_ASK_COUNTS, SECOND / 2);
+	td_core_ask(core, TD_ASK_COUNTS, BRISK_MS);
 	change_coordinator(core, RESIGN_MS);
 	return true;
 }
@@ -338,7 +362,7 @@ static void empty(struct td_core *core)
 static void drained(struct td_core *core)
 {
 	td_core_ask(core, TD_ASK_STATUS, REMIND_MS); /* another process is told by nothing else */
-	td_core_ask(core, TD_ASK_COUNTS, core->goal.pod_leaves ? 3 * SECOND : REMIND_MS);
+	td_core_ask(core, TD_ASK_COUNTS, core->goal.pod_leaves ? LEAVING_MS : REMIND_MS);
 	td_core_ask(core, TD_ASK_DRAIN, REMIND_MS);
 	if (wants_drain(core)) {
 		if (td_core_is_fresh(core, TD_ASK_COUNTS) && td_counts_hold_work(&core->counts))
@@ -355,22 +379,22 @@ static void handing_off(struct td_core *core)
 	bool is_another = is_family_known(core) && td_core_is_fresh(core, TD_ASK_FAMILY);
 	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE, office = is_coordinator(core) && core->others.able;
 
-	if (core->goal.pod_leaves && !core->goal.hook_waits && !td_core_passed(core, core->goal.since_ms, 10 * SECOND))
+	if (core->goal.pod_leaves && !core->goal.hook_waits && !td_core_passed(core, core->goal.since_ms, HOOK_MS))
 		return;
 	td_core_ask(core, TD_ASK_STATUS, SCRAPE_MS);
-	td_core_ask(core, TD_ASK_COUNTS, SECOND);
+	td_core_ask(core, TD_ASK_COUNTS, FOLLOW_MS);
 	td_core_ask(core, TD_ASK_CAPTURES, SCRAPE_MS);
 	if (office)
 		change_coordinator(core, RESIGN_MS);
-	if (!office || td_core_passed(core, core->entered_ms, 5 * SECOND))
+	if (!office || td_core_passed(core, core->entered_ms, RESIGN_MS))
 		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
 	if (may_drain && is_marked(core))
 		td_core_become(core, TD_STATE_MOVING);
 	else if (may_drain && is_another)
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (!core->goal.hook_waits || (!office && td_core_is_fresh(core, TD_ASK_COUNTS) && !core->counts.dispatchers) ||
-		 td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, 15 * SECOND) ||
-		 td_core_passed(core, core->entered_ms, 60 * SECOND))
+		 td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, GIVE_UP_MS) ||
+		 td_core_passed(core, core->entered_ms, HAND_OFF_MS))
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
@@ -410,12 +434,12 @@ bool td_state_is_end(enum td_state state)
  * who it is can be drained only by somebody whom it answers: he has this time to begin. */
 static bool is_unresponsive(struct td_core *core)
 {
-	if (core->goal.helped || !td_core_fails(core, TD_ASK_STATUS, (core->status.id[0] ? 15 : 30) * SECOND))
+	if (core->goal.helped || !td_core_fails(core, TD_ASK_STATUS, core->status.id[0] ? GIVE_UP_MS : 2 * GIVE_UP_MS))
 		return false;
 	return !core->status.id[0] ||
-	       (td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, 15 * SECOND) && core->unmovable_ms == INT64_MAX &&
-		td_core_passed(core, core->moved_ms, 20 * SECOND)) ||
-	       (td_core_fails(core, TD_ASK_STATUS, 60 * SECOND) && td_core_passed(core, core->progress_ms, STANDSTILL_MS));
+	       (td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, GIVE_UP_MS) && core->unmovable_ms == INT64_MAX &&
+		td_core_passed(core, core->moved_ms, OWN_MOVE_MS)) ||
+	       (td_core_fails(core, TD_ASK_STATUS, STANDSTILL_MS) && td_core_passed(core, core->progress_ms, STANDSTILL_MS));
 }
 
 /* Two witnesses: the kubelet, and its port, asked since my pod leaves and after its last answer. */

@@ -12,11 +12,11 @@ struct td_account_from {
 	const char *pod_name;
 	const struct td_kube_object *pod; /* NULL: not seen */
 	const struct td_drain *told;	  /* what its report or request says so far; NULL: there is none */
-	const char *const *changefeeds;	  /* see td_words_for() */
+	const char *const *changefeeds;	  /* see td_summary_make() */
 	int64_t now_ms;
 };
 
 /* ret_core: the core, with what there was at first by all that was told. */
-void td_account(const struct td_account_from *from, struct td_core *ret_core, struct td_words *ret_words);
+void td_account(const struct td_account_from *from, struct td_core *ret_core, struct td_summary *ret_summary);
 
 #endif

@@ -22,7 +22,7 @@ struct td_ending {
 	int64_t since_ms;    /* its first sign, by our own clock: dates of other machines decide nothing */
 	int64_t grace_ms;    /* the shortest that was granted */
 	int64_t deadline_ms; /* when TiCDC must be told to stop: the grace less a reserve for its own shutdown */
-	int64_t until_ms;    /* so long it is drained: the same, or when it is held, nearly all of the grace */
+	int64_t until_ms;    /* so long it is drained: the same, or if the gate stays shut, nearly all of the grace */
 };
 
 /* mine: my pod, or NULL while it has not been seen. ticdc_hook_ms, sidecar_hook_ms: since when they wait; INT64_MAX: they do not.

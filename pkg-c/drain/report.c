@@ -25,7 +25,7 @@ struct td_report {
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	bool has_core;
 	struct td_core core; /* as it was when it was shown */
-	struct td_words shown, written;
+	struct td_summary shown, written;
 	enum td_telling telling, written_telling;
 	bool namespace_goes;
 	int64_t sent_ms;
@@ -38,7 +38,7 @@ static void start(struct td_report *report, const char *name, const char *uid)
 {
 	report->call = td_kube_cancel(report->call);
 	report->next = report->creates ? CREATE : STATUS;
-	report->written = (struct td_words){.phase = "", .reason = ""};
+	report->written = (struct td_summary){.phase = "", .reason = ""};
 	report->sent_ms = 0;
 	report->failures = 0;
 	report->telling = TD_TELLS_PROGRESS;
@@ -93,7 +93,7 @@ static json_t *make_body(struct td_report *report)
 					     .pod_uid = o->pod_uid,
 					     .selector = o->config->pod_selector,
 					     .core = report->has_core ? &report->core : NULL,
-					     .words = &report->shown,
+					     .summary = &report->shown,
 					     .is_over = report->telling != TD_TELLS_PROGRESS,
 					     .helper = o->helps ? o->config->pod_name : NULL,
 					     .now_ms = td_loop_now_ms(o->loop),
@@ -167,7 +167,7 @@ struct td_report *td_report_free(struct td_report *report)
 }
 
 void td_report_show(struct td_report *report, const char *name, const char *uid, const struct td_core *core,
-		    const struct td_words *words, enum td_telling telling)
+		    const struct td_summary *summary, enum td_telling telling)
 {
 	if (strcmp(report->name, name) != 0 || strcmp(report->uid, uid) != 0) {
 		if (report->name[0] && report->telling == TD_TELLS_LAST && !has_tried(report))
@@ -179,7 +179,7 @@ void td_report_show(struct td_report *report, const char *name, const char *uid,
 	report->has_core = core != NULL;
 	if (core)
 		report->core = *core;
-	report->shown = *words;
+	report->shown = *summary;
 	report->telling = telling;
 	if (telling == TD_TELLS_LAST)
 		report->failures = 0; /* the last word has all its tries */

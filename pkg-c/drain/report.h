@@ -22,7 +22,7 @@ struct td_report *td_report_free(struct td_report *report); /* gives up what is 
 /* What the object of this name shall say from now on. Written when it differs from what it says, phases at once, progress once a second.
  * name: "": no object. uid: another one is another object. core: NULL leaves what is said of the capture. */
 void td_report_show(struct td_report *report, const char *name, const char *uid, const struct td_core *core,
-		    const struct td_words *words, enum td_telling telling);
+		    const struct td_summary *summary, enum td_telling telling);
 
 /* Its last word is written, or has been refused so often that it is not worth waiting for. */
 bool td_report_is_done(const struct td_report *report);

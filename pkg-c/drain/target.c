@@ -19,7 +19,7 @@ struct td_target {
 	const struct td_context *context;
 	struct td_driver *driver;
 	struct td_report *report, *request, *other; /* of the pod's end; the request that is served; one that is not */
-	struct td_words words;
+	struct td_summary summary;
 	char request_uid[TD_UID_MAX]; /* "": none */
 	int64_t request_ms;	      /* when it was taken up */
 	bool was_drained;	      /* it has been served once: work that comes back is moved without a deadline */
@@ -76,7 +76,7 @@ static void take_request(struct td_target *target, struct td_goal *goal, int64_t
 
 static void tell_people(struct td_target *target, enum td_telling telling)
 {
-	static const struct td_words ended[] = {
+	static const struct td_summary ended[] = {
 		{.phase = "Undrained",
 		 .reason = "CaptureGone",
 		 .message = "its capture has ended before it was drained; another one runs in the pod, and works"},
@@ -87,19 +87,19 @@ static void tell_people(struct td_target *target, enum td_telling telling)
 		 .reason = "CaptureGone",
 		 .message = "its capture has ended before it was looked at; another one runs in the pod, and works"}};
 	const struct td_core *core = td_target_core(target);
-	struct td_words twice = {.phase = "Failed", .reason = "Duplicate"};
+	struct td_summary twice = {.phase = "Failed", .reason = "Duplicate"};
 	bool is_over = telling != TD_TELLS_PROGRESS;
 	struct wish wish = find_wish(target);
 
 	if (!wish.request) {
-		td_report_show(target->request, "", "", core, &target->words, TD_TELLS_PROGRESS);
+		td_report_show(target->request, "", "", core, &target->summary, TD_TELLS_PROGRESS);
 	} else if (wish.has_ended) {
 		td_report_show(target->request, wish.request->name, wish.request->uid, NULL,
 			       &ended[td_drain_of(wish.request)->dry_run ? 2 : td_drain_of(wish.request)->is_drained],
 			       TD_TELLS_LAST);
 	} else if (core->state != TD_STATE_IDLE && (is_over || !core->goal.pod_leaves || !target->was_drained)) {
 		/* In Idle it is not known yet who runs in the pod. One that was drained and now stops is only proven once more. */
-		td_report_show(target->request, wish.request->name, wish.request->uid, &target->seen, &target->words,
+		td_report_show(target->request, wish.request->name, wish.request->uid, &target->seen, &target->summary,
 			       !is_over && td_state_is_end(core->state) && !core->goal.pod_leaves ? TD_TELLS_LAST : telling);
 	}
 	if (!wish.other || wish.has_ended || !core->status.id[0] || td_drain_of(wish.request)->dry_run) {
@@ -132,7 +132,7 @@ static void log_state(struct td_target *target)
 		return;
 	target->logged = core->state;
 	td_log(TD_LOG_INFO, "drain", "pod", target->context->pod_name, "state", td_state_name(core->state), "family",
-	       td_family_name(core->family), "message", target->words.message, NULL);
+	       td_family_name(core->family), "message", target->summary.message, NULL);
 }
 
 /* Does TiCDC's process still run? The kubelet may speak of the one before it: a container that waits to be started is none that has answered
@@ -195,7 +195,7 @@ void td_target_look(struct td_target *target, const struct td_ending *ending, bo
 					     .told = told,
 					     .changefeeds = td_driver_changefeeds(target->driver),
 					     .now_ms = now_ms},
-		   &target->seen, &target->words);
+		   &target->seen, &target->summary);
 	log_state(target);
 }
 
@@ -205,14 +205,14 @@ static bool is_silent(const struct td_target *target, const struct td_drain *tol
 	const struct td_core *core = td_target_core(target);
 	const struct td_drain *report = td_drain_report_of(target->context->drains, target->context->pod_uid);
 
-	return (target->words.wants_help && (core->goal.helped || (told && told->help != TD_HELP_NONE))) ||
-	       (report && report->is_over && (!target->speaks || target->words.wants_help));
+	return (target->summary.wants_help && (core->goal.helped || (told && told->help != TD_HELP_NONE))) ||
+	       (report && report->is_over && (!target->speaks || target->summary.wants_help));
 }
 
 /* The pod's own sidecar has spoken its last word; or another helper drains it, and TiCDC refuses me. */
 static bool is_told_by_another(const struct td_target *target, const struct td_drain *told)
 {
-	bool is_refused = target->words.wants_help || td_target_core(target)->asks[TD_ASK_DRAIN].failing_ms != INT64_MAX;
+	bool is_refused = target->summary.wants_help || td_target_core(target)->asks[TD_ASK_DRAIN].failing_ms != INT64_MAX;
 
 	return told && ((told->is_over && told->help == TD_HELP_NONE) ||
 			(is_refused && told->help == TD_HELP_GIVEN && !target->gives));
@@ -226,7 +226,7 @@ static bool is_silent_helper(const struct td_target *target, const struct td_dra
 
 	if (is_told_by_another(target, told))
 		return true;
-	if (target->words.wants_help)
+	if (target->summary.wants_help)
 		return telling == TD_TELLS_PROGRESS && target->speaks && !target->gives;
 	return core->state == TD_STATE_IDLE ||
 	       (core->state == TD_STATE_IDENTIFYING && now_ms - core->entered_ms < FIRST_LOOK_MS);
@@ -245,15 +245,15 @@ void td_target_tell(struct td_target *target, bool is_over)
 	    (o->helps ? is_silent_helper(target, told, telling) : is_silent(target, told)))
 		return;
 	if (o->helps && telling == TD_TELLS_LAST)
-		td_words_when_gone(core, o->pod_name, &target->words);
+		td_summary_when_gone(core, o->pod_name, &target->summary);
 	target->speaks = o->helps || core->goal.pod_leaves;
-	target->gives = o->helps && !target->words.wants_help;
+	target->gives = o->helps && !target->summary.wants_help;
 	if (is_over && !target->is_over)
-		td_context_record(o, target->words.is_fault ? "Warning" : "Normal", target->words.phase,
-				  target->words.message);
+		td_context_record(o, target->summary.is_fault ? "Warning" : "Normal", target->summary.phase,
+				  target->summary.message);
 	target->is_over = is_over;
 	(void)snprintf(name, sizeof(name), "%.200s-%.8s", o->pod_name, o->pod_uid);
-	td_report_show(target->report, core->goal.pod_leaves ? name : "", "", &target->seen, &target->words, telling);
+	td_report_show(target->report, core->goal.pod_leaves ? name : "", "", &target->seen, &target->summary, telling);
 	tell_people(target, telling);
 }
 
@@ -274,9 +274,9 @@ const struct td_core *td_target_core(const struct td_target *target)
 	return td_driver_core(target->driver);
 }
 
-const struct td_words *td_target_words(const struct td_target *target)
+const struct td_summary *td_target_summary(const struct td_target *target)
 {
-	return &target->words;
+	return &target->summary;
 }
 
 struct td_target *td_target_new(const struct td_context *context, const struct td_memory *memory,

@@ -5,7 +5,7 @@
 
 #include "drain/ending.h"
 #include "objects/context.h"
-#include "objects/words.h"
+#include "objects/summary.h"
 
 struct td_target;
 
@@ -21,7 +21,7 @@ void td_target_look(struct td_target *target, const struct td_ending *ending, bo
 void td_target_manage(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
-const struct td_words *td_target_words(const struct td_target *target); /* as of the last look */
+const struct td_summary *td_target_summary(const struct td_target *target); /* as of the last look */
 
 /* Lets the objects say that. is_over: the pod stops now, and this is the last word. It is an event of the pod, too. */
 void td_target_tell(struct td_target *target, bool is_over);

@@ -144,7 +144,7 @@ void td_lease_read(struct td_lease *lease)
 		start(lease, TD_KUBE_GET, NULL);
 }
 
-void td_lease_write(struct td_lease *lease, bool hold, const struct td_record *record)
+void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_record *record)
 {
 	char now[TD_TIME_TEXT_MAX];
 	json_t *text, *body;
@@ -156,7 +156,8 @@ void td_lease_write(struct td_lease *lease, bool hold, const struct td_record *r
 	text = encode(record);
 	body = json_pack("{s:s, s:s, s:{s:s, s:{s:o}}, s:{s:s, s:s, s:s*}}", "apiVersion", "coordination.k8s.io/v1", "kind",
 			 "Lease", "metadata", "name", lease->name, "annotations", RECORD, text, "spec", "holderIdentity",
-			 hold ? lease->me : "", "renewTime", now, "acquireTime", hold && !lease->view.is_mine ? now : NULL);
+			 is_mine ? lease->me : "", "renewTime", now, "acquireTime",
+			 is_mine && !lease->view.is_mine ? now : NULL);
 	if (lease->view.exists) /* a patch that names the version is refused when it is another one by now */
 		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion", json_string(lease->version));
 	start(lease, lease->view.exists ? TD_KUBE_PATCH : TD_KUBE_CREATE, body);

@@ -267,26 +267,26 @@ static json_t *date(const struct td_drain_facts *facts, int64_t at_ms)
 	return json_string(text);
 }
 
-static bool is_progressing(const struct td_words *words)
+static bool is_progressing(const struct td_summary *summary)
 {
-	return strcmp(words->phase, "Pending") == 0 || strcmp(words->phase, "Draining") == 0;
+	return strcmp(summary->phase, "Pending") == 0 || strcmp(summary->phase, "Draining") == 0;
 }
 
 /* Progressing and Drained change when the drain ends, and not before. */
 static json_t *condition(const struct td_drain_facts *facts, const char *type, bool is_true, const char *message)
 {
-	bool has_begun = is_progressing(facts->words) && facts->core && facts->core->goal.since_ms;
+	bool has_begun = is_progressing(facts->summary) && facts->core && facts->core->goal.since_ms;
 
 	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False", "reason",
-			 facts->words->reason, "message", td_json_string(message), "lastTransitionTime",
+			 facts->summary->reason, "message", td_json_string(message), "lastTransitionTime",
 			 date(facts, has_begun ? facts->core->goal.since_ms : facts->now_ms));
 }
 
 /* A helper that TiCDC refuses, too, wants another one. NULL: the pod's own sidecar drains it. */
 static json_t *helped(const struct td_drain_facts *facts)
 {
-	if (facts->words->wants_help)
-		return condition(facts, "Helped", false, facts->words->message);
+	if (facts->summary->wants_help)
+		return condition(facts, "Helped", false, facts->summary->message);
 	return facts->helper ? condition(facts, "Helped", true, facts->helper) : NULL;
 }
 
@@ -309,14 +309,14 @@ static void add_core(json_t *status, const struct td_drain_facts *facts)
 
 json_t *td_drain_status(const struct td_drain_facts *facts)
 {
-	const struct td_words *words = facts->words;
-	json_t *status =
-		json_pack("{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", words->phase, "reason",
-			  words->reason, "message", td_json_string(words->message), "podName",
-			  facts->pod[0] ? facts->pod : NULL, "podUID", facts->pod_uid, "selector", facts->selector,
-			  "completionTime", facts->is_over ? date(facts, facts->now_ms) : json_null(), "conditions",
-			  condition(facts, "Progressing", is_progressing(words), words->message),
-			  condition(facts, "Drained", strcmp(words->phase, "Drained") == 0, words->message), helped(facts));
+	const struct td_summary *summary = facts->summary;
+	json_t *status = json_pack("{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase, "reason",
+				   summary->reason, "message", td_json_string(summary->message), "podName",
+				   facts->pod[0] ? facts->pod : NULL, "podUID", facts->pod_uid, "selector", facts->selector,
+				   "completionTime", facts->is_over ? date(facts, facts->now_ms) : json_null(), "conditions",
+				   condition(facts, "Progressing", is_progressing(summary), summary->message),
+				   condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message),
+				   helped(facts));
 
 	if (facts->core)
 		add_core(status, facts);

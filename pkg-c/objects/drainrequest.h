@@ -5,7 +5,7 @@
 
 #include "coordinator/core.h"
 #include "kube/informer.h"
-#include "objects/words.h"
+#include "objects/summary.h"
 
 #include <jansson.h>
 
@@ -81,7 +81,7 @@ struct td_drain_facts {
 	const char *pod, *pod_uid;
 	const char *selector;	    /* --pod-selector */
 	const struct td_core *core; /* NULL: what is said of the capture stays */
-	const struct td_words *words;
+	const struct td_summary *summary;
 	bool is_over;
 	const char *helper;	 /* the other pod whose sidecar writes it; NULL: its own does */
 	int64_t now_ms, wall_ms; /* to turn the core's times into dates */

@@ -51,16 +51,16 @@ void td_settings_recall(struct td_config *ret, const struct td_config *options, 
 		td_config_copy(ret, options);
 }
 
-void td_settings_load(struct td_config *ret, const struct td_config *options, struct td_settings_text *holds)
+void td_settings_load(struct td_config *ret, const struct td_config *options, struct td_settings_text *in_use)
 {
 	struct td_settings_text now;
 	struct td_error err;
 
 	if (read_text(&now, options->settings, &err) == TD_OK &&
 	    td_settings_apply(ret, options, now.text, now.len, &err) == TD_OK)
-		*holds = now;
+		*in_use = now;
 	else
-		td_settings_recall(ret, options, holds);
+		td_settings_recall(ret, options, in_use);
 }
 
 static void on_change(void *userdata)
@@ -95,7 +95,7 @@ static void look(void *userdata)
 	file->is_right = err.code == TD_OK;
 	if (!file->is_right)
 		o->refused(&err, o->userdata);
-	else if (!is_same(&now, o->holds))
+	else if (!is_same(&now, o->in_use))
 		o->changed(o->userdata);
 }
 
@@ -103,7 +103,7 @@ struct td_settings_file *td_settings_file_new(const struct td_settings_file_opti
 {
 	struct td_settings_file *file = td_alloc(sizeof(*file));
 
-	*file = (struct td_settings_file){.options = *options, .seen = *options->holds, .is_right = true};
+	*file = (struct td_settings_file){.options = *options, .seen = *options->in_use, .is_right = true};
 	file->timer = td_timer_new(options->loop, look, file);
 	if (options->config->settings[0])
 		td_timer_arm(file->timer, 0);

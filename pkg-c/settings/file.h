@@ -1,4 +1,4 @@
-/* The settings file while the daemon runs: what of it holds, and what becomes of a change. */
+/* The settings file while the daemon runs: which text is in use, and what becomes of a change. */
 #ifndef TD_SETTINGS_FILE_H
 #define TD_SETTINGS_FILE_H
 
@@ -8,17 +8,17 @@
 
 #include <stddef.h>
 
-/* The text that holds, so that a daemon that starts again while the file is wrong has it. Starts as {0}: no settings. */
+/* The text in use, so that a daemon that starts again while the file is wrong has it. Starts as {0}: no settings. */
 struct td_settings_text {
 	size_t len;
 	char text[TD_FILE_MAX + 1];
 };
 
-/* The options with the settings over them: those of the file or, when it is wrong, those that held before. Says nothing about that: the
+/* The options with the settings over them: those of the file or, when it is wrong, those that were in use. Says nothing about that: the
  * file is looked at again by td_settings_file_new. */
-void td_settings_load(struct td_config *ret, const struct td_config *options, struct td_settings_text *holds);
+void td_settings_load(struct td_config *ret, const struct td_config *options, struct td_settings_text *in_use);
 
-/* The options with the settings of a text over them that held once. */
+/* The options with the settings of a text over them that was in use. */
 void td_settings_recall(struct td_config *ret, const struct td_config *options, const struct td_settings_text *text);
 
 struct td_settings_file;
@@ -27,8 +27,8 @@ struct td_settings_file;
 struct td_settings_file_options {
 	struct td_loop *loop;
 	const struct td_config *config; /* the options alone */
-	const struct td_settings_text *holds;
-	void (*changed)(void *userdata);			     /* other settings must hold from now on */
+	const struct td_settings_text *in_use;
+	void (*changed)(void *userdata);			     /* other settings are to be used from now on */
 	void (*refused)(const struct td_error *err, void *userdata); /* once for each content */
 	void *userdata;
 };

@@ -133,11 +133,11 @@ static void on_settings_changed(void *userdata)
 	td_loop_stop(app->loop);
 }
 
-static void refuse_settings(const struct td_app *app, const struct td_error *err, const char *what_holds)
+static void refuse_settings(const struct td_app *app, const struct td_error *err, const char *what_stays)
 {
 	char text[2 * sizeof(err->text)];
 
-	(void)snprintf(text, sizeof(text), "%s; %s", err->text, what_holds);
+	(void)snprintf(text, sizeof(text), "%s; %s", err->text, what_stays);
 	td_log(TD_LOG_WARN, "settings_refused", "message", text, NULL);
 	td_context_record(&app->context, "Warning", "WrongSettings", text);
 }
@@ -147,7 +147,8 @@ static void on_settings_refused(const struct td_error *err, void *userdata)
 	const struct td_app *app = userdata;
 
 	refuse_settings(app, err,
-			app->kept->settings.len ? "the settings from before still hold" : "the options alone hold");
+			app->kept->settings.len ? "the previous settings stay in use"
+						: "the sidecar uses its options alone");
 }
 
 /* What leads to TiCDC stays until other settings have led there, too. In a container that starts again it is the options: the file may have
@@ -170,7 +171,7 @@ static void on_tried(const struct td_error *err, void *userdata)
 		app->kept->way = app->kept->settings;
 		on_settings_changed(app);
 	} else if (td_ready_has_answer(app->ready) && strcmp(app->misled.text, err->text) != 0) {
-		refuse_settings(app, err, "what has led to TiCDC before still holds");
+		refuse_settings(app, err, "the previous settings stay in use");
 		app->misled = *err;
 	}
 }
@@ -202,11 +203,11 @@ static void tell_endpoints(struct td_endpoints_state *ret, void *userdata)
 {
 	static const struct td_core idle;
 	const struct td_app *app = userdata;
-	const char *failure = find_failure(app), *missing = td_ready_missing(app->ready);
+	const char *failure = find_failure(app), *missing = td_ready_why_not_ready(app->ready);
 
 	*ret = (struct td_endpoints_state){.version = app->version,
 					   .not_ready = missing && failure ? failure : missing,
-					   .lacks = failure ? failure : td_ready_lacks(app->ready),
+					   .not_drainable = failure ? failure : td_ready_why_not_drainable(app->ready),
 					   .core = app->target ? td_target_core(app->target) : &idle,
 					   .drains = app->drains,
 					   .wall_ms = td_loop_wall_ms(app->loop),
@@ -357,7 +358,7 @@ static bool start(struct td_app *app, struct td_error *err)
 	fill_contexts(app);
 	app->settings = td_settings_file_new(&(struct td_settings_file_options){.loop = app->loop,
 										.config = app->options,
-										.holds = &kept->settings,
+										.in_use = &kept->settings,
 										.changed = on_settings_changed,
 										.refused = on_settings_refused,
 										.userdata = app});

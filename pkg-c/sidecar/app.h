@@ -15,13 +15,13 @@ struct td_kept {
 	bool was_ready;
 	enum td_family family; /* as the readiness check has found it */
 	struct td_memory process;
-	struct td_settings_text settings;  /* that hold, but for where they lead: */
+	struct td_settings_text settings;  /* in use, but for where they lead: */
 	struct td_settings_text way;	   /* that is as in these, which have led to TiCDC; {0}: as in the options */
 	char namespace_[TD_NAMESPACE_MAX]; /* my pod's; "": never read */
 	enum td_network network;
 };
 
-/* Runs until SIGTERM or SIGINT, or until other settings hold: then it must be started again. Returns the exit status. */
+/* Runs until SIGTERM or SIGINT, or until the settings change: then it must be started again. Returns the exit status. */
 int td_app_run(const struct td_config *options, const char *version, struct td_kept *kept);
 
 #endif

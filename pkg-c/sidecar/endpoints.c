@@ -57,7 +57,8 @@ static bool append_left(struct td_buf *out, const char *name, const char *help, 
 
 static bool append_state(struct td_buf *out, const struct td_core *core)
 {
-	bool whole = append_head(out, "ticdc_drain_state", "gauge", "1 for what the drain of this pod's capture is at.");
+	bool whole = append_head(out, "ticdc_drain_state", "gauge",
+				 "1 for the current state of the drain of this pod's capture.");
 
 	for (int i = 0; i < TD_STATE_COUNT; i++)
 		whole = whole && td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
@@ -154,10 +155,10 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	/* A text that lacks a line would look like one without that metric. */
 	if (append_version(&out, state.version) &&
 	    append(&out, "ticdc_drain_ready", "gauge", "1 while everything is there that a drain of this pod needs.",
-		   !state.lacks) &&
+		   !state.not_drainable) &&
 	    append(&out, "ticdc_drain_hook_waiting", "gauge", "1 while TiCDC's preStop hook waits.", state.hook_waits) &&
 	    append(&out, "ticdc_drain_settings_ok", "gauge",
-		   "0 while the settings file is wrong, and what held before still holds.", state.settings_are_right) &&
+		   "0 while the settings file is wrong, and the previous settings stay in use.", state.settings_are_right) &&
 	    append_state(&out, state.core) &&
 	    append_left(&out, "ticdc_drain_changefeeds_left", "Changefeeds that this pod's process runs, as it said last.",
 			state.core, state.core->counts.maintainers) &&

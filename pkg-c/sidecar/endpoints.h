@@ -9,8 +9,8 @@
 /* What they tell, as things stand. Strings are borrowed for the time of the answer. */
 struct td_endpoints_state {
 	const char *version;
-	const char *not_ready; /* why; NULL: ready */
-	const char *lacks;     /* what a drain would lack now; NULL: nothing */
+	const char *not_ready;	   /* why; NULL: ready */
+	const char *not_drainable; /* what a drain would lack now; NULL: nothing */
 	const struct td_core *core;
 	const struct td_informer *drains;
 	int64_t wall_ms;

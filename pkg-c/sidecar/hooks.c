@@ -5,11 +5,11 @@
 
 #define REPORT_MS 3000 /* the sidecar's own hook waits so long for the last word to be written */
 
-static void open_gate(struct td_hooks *hooks, const struct td_words *words)
+static void open_gate(struct td_hooks *hooks, const struct td_summary *summary)
 {
-	td_log(words->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod", hooks->context->pod_name, "phase",
-	       words->phase, "reason", words->reason, "message", words->message, NULL);
-	td_gate_open(hooks->gate, TD_HOOK_TICDC, words->message);
+	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod", hooks->context->pod_name, "phase",
+	       summary->phase, "reason", summary->reason, "message", summary->message, NULL);
+	td_gate_open(hooks->gate, TD_HOOK_TICDC, summary->message);
 	hooks->opened_ms = td_loop_now_ms(hooks->context->loop);
 }
 
@@ -51,7 +51,7 @@ static void dismiss_alone(struct td_hooks *hooks, enum td_hook hook, int64_t now
 void td_hooks_serve(struct td_hooks *hooks, int64_t now_ms)
 {
 	const struct td_core *core = td_target_core(hooks->target);
-	const struct td_words *words = td_target_words(hooks->target);
+	const struct td_summary *summary = td_target_summary(hooks->target);
 
 	if (!hooks->ending->ends) {
 		hooks->opened_ms = INT64_MAX; /* of an end that was only assumed */
@@ -59,9 +59,9 @@ void td_hooks_serve(struct td_hooks *hooks, int64_t now_ms)
 		dismiss_alone(hooks, TD_HOOK_SIDECAR, now_ms);
 		return;
 	}
-	td_gate_tell(hooks->gate, words->message);
+	td_gate_tell(hooks->gate, summary->message);
 	if (core->goal.hook_waits && may_stop(hooks, now_ms))
-		open_gate(hooks, words);
+		open_gate(hooks, summary);
 	/* Mine waits for TiCDC's, or until that can no more be expected; and then for the last word. */
 	if (td_gate_waiting_since_ms(hooks->gate, TD_HOOK_TICDC) != INT64_MAX)
 		return;

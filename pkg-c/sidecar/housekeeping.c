@@ -41,7 +41,7 @@ struct chore {
 	int64_t due_wall_ms; /* NEVER: nothing to do */
 	bool may_be_theirs;  /* its pod is not among ours: is it another cluster's? */
 	bool deletes;
-	struct td_words words; /* else: the last word to write */
+	struct td_summary summary; /* else: the last word to write */
 };
 
 /* So long whoever is concerned has time to write a first status. */
@@ -73,10 +73,10 @@ static void look_at_report(const struct td_housekeeping *housekeeping, const str
 		*ret = (struct chore){.due_wall_ms = drain->is_answered ? wall_ms : unanswered_ms(housekeeping, drain),
 				      .may_be_theirs = is_pod_name(drain->pod),
 				      .deletes = !drain->is_answered,
-				      .words = {.phase = drain->is_drained ? "Drained" : "Undrained",
-						.reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
+				      .summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
+						  .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
 		(void)snprintf(
-			ret->words.message, sizeof(ret->words.message), "%.150s %s", drain->pod,
+			ret->summary.message, sizeof(ret->summary.message), "%.150s %s", drain->pod,
 			drain->is_drained
 				? "was empty at its last report, and has stopped"
 				: "stopped without a last report: its sidecar was killed (out of memory? --force?), or "
@@ -92,26 +92,26 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 		if (drain->ttl_s >= 0)
 			*ret = (struct chore){.due_wall_ms = drain->over_wall_ms + drain->ttl_s * 1000, .deletes = true};
 	} else if (drain->invalid[0]) {
-		*ret = (struct chore){.due_wall_ms = wall_ms, .words = {.phase = "Failed", .reason = "InvalidRequest"}};
-		(void)snprintf(ret->words.message, sizeof(ret->words.message), "%s", drain->invalid);
+		*ret = (struct chore){.due_wall_ms = wall_ms, .summary = {.phase = "Failed", .reason = "InvalidRequest"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s", drain->invalid);
 	} else if (drain->taken_by[0]) {
 		if (!is_ours(housekeeping, drain) || td_pod_is_there(housekeeping->context->pods, drain->taken_by))
 			return;
 		*ret = (struct chore){.due_wall_ms = wall_ms,
 				      .may_be_theirs = is_pod_name(drain->pod),
-				      .words = {.phase = drain->is_drained ? "Drained"
-							 : drain->dry_run  ? "Failed"
-									   : "Undrained",
-						.reason = "PodGone"}};
-		(void)snprintf(ret->words.message, sizeof(ret->words.message), "%s",
+				      .summary = {.phase = drain->is_drained ? "Drained"
+							   : drain->dry_run  ? "Failed"
+									     : "Undrained",
+						  .reason = "PodGone"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s",
 			       drain->is_drained ? "the pod was drained, and is gone"
 			       : drain->dry_run	 ? "the pod was gone before it could be checked"
 						 : "the pod was gone before it was drained");
 	} else if (!drain->is_answered && !td_pod_find(housekeeping->context->pods, drain->pod, NULL)) {
 		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : RESTART_MS),
 				      .may_be_theirs = is_pod_name(drain->pod),
-				      .words = {.phase = "Failed", .reason = "NotFound"}};
-		(void)snprintf(ret->words.message, sizeof(ret->words.message), "%s \"%s\": no TiCDC pod %s",
+				      .summary = {.phase = "Failed", .reason = "NotFound"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s \"%s\": no TiCDC pod %s",
 			       drain->pod[0] ? "spec.podName" : "spec.captureID",
 			       drain->pod[0] ? drain->pod : drain->capture,
 			       drain->pod[0] ? "has this name" : "with a sidecar runs this capture");
@@ -171,7 +171,7 @@ static void perform(struct td_housekeeping *housekeeping, const struct td_kube_o
 	const struct td_drain_facts facts = {.pod = drain->pod,
 					     .pod_uid = drain->report_of[0] ? drain->report_of : drain->taken_by,
 					     .selector = housekeeping->context->config->pod_selector,
-					     .words = &chore->words,
+					     .summary = &chore->summary,
 					     .is_over = true,
 					     .now_ms = td_loop_now_ms(housekeeping->context->loop),
 					     .wall_ms = td_loop_wall_ms(housekeeping->context->loop)};
@@ -184,8 +184,8 @@ static void perform(struct td_housekeeping *housekeeping, const struct td_kube_o
 		request.body = td_drain_status(&facts);
 		/* Whoever writes first has done it: the next one's version is too old. */
 		(void)json_object_set_new(request.body, "metadata", json_pack("{s:s}", "resourceVersion", object->version));
-		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason", chore->words.reason, "message",
-		       chore->words.message, NULL);
+		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason", chore->summary.reason, "message",
+		       chore->summary.message, NULL);
 	}
 	(void)td_text_copy(housekeeping->tried, sizeof(housekeeping->tried), object->name);
 	housekeeping->missing[0] = housekeeping->asked[0] = '\0';

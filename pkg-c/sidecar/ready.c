@@ -439,7 +439,7 @@ struct td_ready *td_ready_free(struct td_ready *ready)
 	return NULL;
 }
 
-const char *td_ready_missing(const struct td_ready *ready)
+const char *td_ready_why_not_ready(const struct td_ready *ready)
 {
 	return ready->is_again ? NULL : ready->missing;
 }
@@ -449,7 +449,7 @@ bool td_ready_has_answer(const struct td_ready *ready)
 	return ready->step > ANSWERS;
 }
 
-const char *td_ready_lacks(const struct td_ready *ready)
+const char *td_ready_why_not_drainable(const struct td_ready *ready)
 {
 	return ready->is_again && !ready->missing[0] ? NULL : ready->missing;
 }

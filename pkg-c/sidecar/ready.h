@@ -13,11 +13,11 @@ struct td_ready *td_ready_new(const struct td_context *context, bool *was_ready,
 struct td_ready *td_ready_free(struct td_ready *ready); /* returns NULL */
 
 /* NULL: ready. Else what is missing, and what to do about it. */
-const char *td_ready_missing(const struct td_ready *ready);
+const char *td_ready_why_not_ready(const struct td_ready *ready);
 
 bool td_ready_has_answer(const struct td_ready *ready); /* TiCDC's process has */
 
 /* The same as of now, for an alert: a pod that is ready is asked again every 5 minutes whether TiCDC still takes its sidecar's user. */
-const char *td_ready_lacks(const struct td_ready *ready);
+const char *td_ready_why_not_drainable(const struct td_ready *ready);
 
 #endif

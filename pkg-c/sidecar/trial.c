@@ -14,7 +14,7 @@
 
 struct td_trial {
 	const struct td_context *context;
-	const struct td_config *holds;
+	const struct td_config *in_use;
 	struct td_timer *timer;
 	void (*done)(const struct td_error *err, void *userdata);
 	void *userdata;
@@ -77,7 +77,7 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 	if (err->code != TD_OK) {
 		td_error_wrap(&why, "no TiCDC of this pod answers at ticdc-address %s", o->config->ticdc_address);
 		end(trial, &why);
-	} else if (strcmp(o->config->ticdc_user, trial->holds->ticdc_user) != 0) {
+	} else if (strcmp(o->config->ticdc_user, trial->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(o->ticdc, &o->process, on_family, trial);
 	} else {
 		end(trial, err);
@@ -116,19 +116,19 @@ static void begin(void *userdata)
 	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector", name, NULL};
 	const struct td_kube_request pods = {.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
 
-	if (strcmp(o->config->pod_selector, trial->holds->pod_selector) == 0)
+	if (strcmp(o->config->pod_selector, trial->in_use->pod_selector) == 0)
 		ask_ticdc(trial);
 	else
 		(void)td_kube_start(o->kube, &pods, on_pods, trial);
 	free(name);
 }
 
-struct td_trial *td_trial_new(const struct td_context *context, const struct td_config *holds,
+struct td_trial *td_trial_new(const struct td_context *context, const struct td_config *in_use,
 			      void (*done)(const struct td_error *err, void *userdata), void *userdata)
 {
 	struct td_trial *trial = td_alloc(sizeof(*trial));
 
-	*trial = (struct td_trial){.context = context, .holds = holds, .done = done, .userdata = userdata};
+	*trial = (struct td_trial){.context = context, .in_use = in_use, .done = done, .userdata = userdata};
 	trial->timer = td_timer_new(context->loop, begin, trial);
 	td_timer_arm(trial->timer, 0);
 	return trial;

@@ -47,7 +47,7 @@ def scenario_wrong_settings_leave_the_old_ones():
         cluster.set_settings("# as before\non-timeout: Wait\n")
         event = wait_for("an event tells it", lambda: next((event for event in cluster.events() if event["reason"] == "WrongSettings" and
                                                              event["involvedObject"]["uid"] == stop.uid), None), 15)
-        assert 'line 2: on-timeout: neither Release nor Hold: "Wait"; the settings from before still hold' in event["message"], event
+        assert 'line 2: on-timeout: neither Release nor Hold: "Wait"; the previous settings stay in use' in event["message"], event
         assert settings_ok(cluster, stop.pod) == "0"
         before = daemon_of(cluster, stop.pod)
         os.kill(before, signal.SIGKILL)
@@ -67,7 +67,7 @@ def scenario_settings_that_lead_to_no_ticdc():
                                ("ticdc-user: nobody", 'refuses ticdc-user "nobody"'), ("pod-selector: app=none", "app=none: it does not select this pod")):
             set_and_wait(cluster, stop.pod, f"{setting}\nlog-level: info\n")
             wait_for(f"an event tells {words}", lambda w=words: any(
-                event["reason"] == "WrongSettings" and w in event["message"] and "before still holds" in event["message"] and
+                event["reason"] == "WrongSettings" and w in event["message"] and "previous settings stay in use" in event["message"] and
                 event["involvedObject"]["uid"] == stop.uid for event in cluster.events()), 20)
             assert settings_ok(cluster, stop.pod) == "0"
             assert all(cluster.is_ready(pod) for pod in cluster.pods)

@@ -9,17 +9,17 @@
 static void answer(const struct td_drain *drain)
 {
 	static const struct td_core core;
-	struct td_words words = {.phase = "Failed", .reason = "InvalidRequest"};
+	struct td_summary summary = {.phase = "Failed", .reason = "InvalidRequest"};
 	const struct td_drain_facts facts = {.pod = drain->pod,
 					     .pod_uid = drain->taken_by,
 					     .selector = "a=b",
 					     .core = &core,
-					     .words = &words,
+					     .summary = &summary,
 					     .is_over = true};
 	json_t *status;
 	char *text;
 
-	(void)snprintf(words.message, sizeof(words.message), "%s", drain->invalid);
+	(void)snprintf(summary.message, sizeof(summary.message), "%s", drain->invalid);
 	status = td_drain_status(&facts);
 	text = json_dumps(status, 0);
 	must(text != NULL);

@@ -24,7 +24,7 @@ enum arch {
 
 struct capture {
 	bool runs, listed;
-	bool is_old;		    /* a build without the drain protocol (6.4, row 12) */
+	bool is_old;		    /* a build without the drain protocol (6.4) */
 	int liveness;		    /* as its family says it */
 	int64_t list_ms, delist_ms; /* it joins and leaves TiCDC's list then */
 	int64_t place;		    /* in the election: the lowest wins */
@@ -41,8 +41,8 @@ struct piece {
 
 struct feed {
 	int64_t retry_ms; /* in backoff until then: it has no maintainer */
-	bool keeps;   /* and its tables stay where they are (rows 9 and 10); normally they are closed within a second (E) */
-	bool tracked; /* by the running drain (6.4) */
+	bool keeps;	  /* and its tables stay where they are; normally they are closed within a second (E) */
+	bool tracked;	  /* by the running drain (6.4) */
 };
 
 struct ticdc {
@@ -56,7 +56,7 @@ struct ticdc {
 	struct {
 		int capture;
 		int64_t end_ms;
-	} entries[ENTRIES_MAX]; /* of what has left: in the event broker, or a replica that closes (rows 7 and 19) */
+	} entries[ENTRIES_MAX]; /* of what has left: in the event broker, or a replica that closes */
 	int coordinator;
 	int64_t place_next;
 	int64_t ready_ms;  /* the coordinator's bootstrap ends */
@@ -70,7 +70,7 @@ struct ticdc {
 	int linger_permille; /* of pieces that leave an entry behind */
 	bool shares_data;    /* what an event broker holds is read by other captures */
 	int churn_permille;  /* in each tick: tables that are dropped and made again */
-	bool asleep;	     /* classic: the coordinator moves nothing and counts nothing (row 18) */
+	bool asleep;	     /* classic: the coordinator moves nothing and counts nothing */
 };
 
 void ticdc_init(struct ticdc *t, enum arch arch, struct rng *rng);

@@ -21,8 +21,8 @@ enum fault_kind {
 	FAULT_BACKOFF,	/* a changefeed waits for a retry */
 	FAULT_SIDECAR,	/* a sidecar is killed, and starts again */
 	FAULT_PAUSE,	/* a machine stands still, but for TiCDC's leases */
-	FAULT_ASLEEP,	/* classic: the coordinator does nothing (row 18) */
-	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon (row 24) */
+	FAULT_ASLEEP,	/* classic: the coordinator does nothing */
+	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon */
 	FAULT_MISCOUNT, /* its metrics count a maintainer too much (E) */
 	FAULT_COUNT
 };

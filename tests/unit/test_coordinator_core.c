@@ -138,7 +138,7 @@ static void answers_about_another_process_count_for_nothing(void **state)
 	script_drain(&s);
 	td_core_answer(&s.core, &status, s.now_ms);
 	assert_int_equal(s.core.left, -1);
-	td_core_answer(&s.core, &drain, s.now_ms); /* row 5: it was asked about the one before */
+	td_core_answer(&s.core, &drain, s.now_ms); /* it was asked about the one before */
 	assert_int_equal(s.core.left, -1);
 	s.status = status.status;
 	script_turn(&s);

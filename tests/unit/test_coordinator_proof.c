@@ -33,7 +33,7 @@ static void a_zero_that_was_asked_for_before_the_read_proves_nothing(void **stat
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.left = 0; /* row 9: TiCDC does not count what is here */
+	s.left = 0; /* TiCDC does not count what is here */
 	s.status.liveness = TD_STOPPING;
 	script_pass(&s, 1100);
 	s.silent[TD_ASK_DRAIN] = true;
@@ -49,7 +49,7 @@ static void a_zero_without_stopping_proves_nothing(void **state)
 	(void)state;
 	begin_empty(&s, TD_FAMILY_NATIVE, 11);
 	s.counts.brokers = 0;
-	s.status.liveness = TD_DRAINING; /* row 12: nothing was done */
+	s.status.liveness = TD_DRAINING; /* nothing was done */
 	script_pass(&s, 10000);
 	assert_false(script_is_empty(&s));
 }
@@ -291,7 +291,7 @@ static void classic_process_is_read_twice(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_CLASSIC);
-	script_leave_nothing(&s); /* it never held anything, so TiCDC does not mark it (row 20) */
+	script_leave_nothing(&s); /* it never held anything, so TiCDC does not mark it */
 	script_delete(&s);
 	script_until(&s, TD_STATE_EMPTY, 2000);
 	assert_true(s.asked[TD_ASK_COUNTS] >= 3); /* the first read tells what there is to move */
@@ -304,7 +304,7 @@ static void classic_zero_without_an_empty_read_proves_nothing(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_CLASSIC);
-	s.left = 0; /* rows 17 and 18 */
+	s.left = 0;
 	script_delete(&s);
 	script_pass(&s, 60000);
 	assert_false(script_is_empty(&s));
@@ -341,7 +341,7 @@ static void work_that_comes_back_after_the_proof_is_seen(void **state)
 	begin_empty(&s, TD_FAMILY_NATIVE, 11);
 	s.counts.brokers = 0;
 	script_until(&s, TD_STATE_EMPTY, 1000);
-	s.counts.dispatchers = 1; /* row 11 */
+	s.counts.dispatchers = 1;
 	s.left = 1;
 	script_until(&s, TD_STATE_MOVING, 3000);
 	script_pass(&s, 5000);

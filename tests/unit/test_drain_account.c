@@ -5,10 +5,10 @@
 
 static const char *const no_changefeeds[] = {NULL};
 
-static struct td_words tell(const struct td_core *core, const struct td_drain *told, const struct td_ending *ending,
-			    struct td_core *ret_core)
+static struct td_summary tell(const struct td_core *core, const struct td_drain *told, const struct td_ending *ending,
+			      struct td_core *ret_core)
 {
-	struct td_words words;
+	struct td_summary summary;
 
 	td_account(&(struct td_account_from){.core = core,
 					     .ending = ending,
@@ -16,8 +16,8 @@ static struct td_words tell(const struct td_core *core, const struct td_drain *t
 					     .told = told,
 					     .changefeeds = no_changefeeds,
 					     .now_ms = 90000},
-		   ret_core, &words);
-	return words;
+		   ret_core, &summary);
+	return summary;
 }
 
 static void what_there_was_at_first_is_kept_for_the_same_process_alone(void **state)

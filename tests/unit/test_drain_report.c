@@ -18,10 +18,10 @@ struct test {
 static void show(struct test *test, const char *phase, const char *message, bool is_over)
 {
 	static const struct td_core core;
-	struct td_words words = {.phase = phase, .reason = "R"};
+	struct td_summary summary = {.phase = phase, .reason = "R"};
 
-	(void)snprintf(words.message, sizeof(words.message), "%s", message);
-	td_report_show(test->report, "ticdc-0-u", "", &core, &words, is_over ? TD_TELLS_LAST : TD_TELLS_PROGRESS);
+	(void)snprintf(summary.message, sizeof(summary.message), "%s", message);
+	td_report_show(test->report, "ticdc-0-u", "", &core, &summary, is_over ? TD_TELLS_LAST : TD_TELLS_PROGRESS);
 }
 
 static void on_changed(void *userdata)
@@ -120,12 +120,12 @@ static void report_is_made_kept_up_to_date_and_closed_once(void **state)
 static void an_end_can_be_taken_back_until_the_last_word(void **state)
 {
 	static const struct td_core core;
-	struct td_words words = {.phase = "Drained", .reason = "R", .message = "done"};
+	struct td_summary summary = {.phase = "Drained", .reason = "R", .message = "done"};
 	struct test test = {0};
 
 	(void)state;
 	start(&test, true);
-	td_report_show(test.report, "ticdc-0-u", "", &core, &words, TD_TELLS_END);
+	td_report_show(test.report, "ticdc-0-u", "", &core, &summary, TD_TELLS_END);
 	assert_written(&test, 5000, "new; Drained done, over; ");
 	show(&test, "Draining", "3 came back", false);
 	assert_written(&test, 5000, "Draining 3 came back; ");

@@ -123,7 +123,7 @@ static void who_is_helped_waits_and_leaves_the_word_to_the_helper(void **state)
 
 	(void)state;
 	run(&test, REPORT(HELPED), true, 7000);
-	assert_true(td_target_words(test.target)->wants_help);
+	assert_true(td_target_summary(test.target)->wants_help);
 	test.written = 0;
 	peer_run_for(&test.peer, 60000);
 	assert_int_equal(test.written, 0);
@@ -143,10 +143,10 @@ static void who_wants_help_says_so_once(void **state)
 	(void)state;
 	for (int i = 0; i < 2; i++) {
 		run(&test, told[i], i == 0, 7000);
-		assert_true(td_target_words(test.target)->wants_help);
+		assert_true(td_target_summary(test.target)->wants_help);
 		test.written = 0;
 		peer_run_for(&test.peer, 15000);
-		assert_true(td_target_words(test.target)->wants_help);
+		assert_true(td_target_summary(test.target)->wants_help);
 		assert_int_equal(test.written, 0);
 		peer_run_for(&test.peer, 20000);
 		assert_int_equal(td_target_core(test.target)->state, TD_STATE_UNRESPONSIVE);
@@ -266,8 +266,8 @@ static void a_pod_whose_ticdc_does_not_run_is_called_so(void **state)
 			"{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"podName\":\"ticdc-0\",\"dryRun\":%s}}",
 			cases[i].dry_run);
 		run(&test, json, false, 40000);
-		assert_string_equal(td_target_words(test.target)->message, cases[i].message);
-		assert_string_equal(td_target_words(test.target)->reason, "NotRunning");
+		assert_string_equal(td_target_summary(test.target)->message, cases[i].message);
+		assert_string_equal(td_target_summary(test.target)->reason, "NotRunning");
 		stop(&test);
 	}
 	pods_json = "";

@@ -111,16 +111,16 @@ static void every_status_fits_and_fills_the_schema(void **state)
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
 		struct td_core core = {.initial_known = true, .status = {.id = "c"}, .state = (enum td_state)i};
-		struct td_words words;
+		struct td_summary summary;
 		const struct td_drain_facts facts = {.pod = "ticdc-1",
 						     .pod_uid = "0123",
 						     .selector = "app=ticdc",
 						     .core = &core,
-						     .words = &words,
+						     .summary = &summary,
 						     .is_over = true};
 		json_t *patch;
 
-		td_words_for(&core, "ticdc-1", (const char *const[]){NULL}, 0, &words);
+		td_summary_make(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
 		patch = td_drain_status(&facts);
 		assert_non_null(patch);
 		assert_fits(schema("status"), json_object_get(patch, "status"), "status");
@@ -169,12 +169,12 @@ static void people_find_every_phase_and_reason(void **state)
 	(void)fclose(file);
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
 		const struct td_core core = {.state = (enum td_state)i};
-		struct td_words words;
+		struct td_summary summary;
 		char reason[64], phase[64];
 
-		td_words_for(&core, "ticdc-1", (const char *const[]){NULL}, 0, &words);
-		(void)snprintf(reason, sizeof(reason), "`%s`", words.reason);
-		(void)snprintf(phase, sizeof(phase), "| %s |", words.phase);
+		td_summary_make(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
+		(void)snprintf(reason, sizeof(reason), "`%s`", summary.reason);
+		(void)snprintf(phase, sizeof(phase), "| %s |", summary.phase);
 		if (!strstr(guide, reason) || !strstr(guide, phase))
 			fail_msg("docs/operations.md does not explain %s%s", phase, reason);
 	}

@@ -170,12 +170,12 @@ static void a_status_turns_our_times_into_dates_and_counts_what_has_moved(void *
 				     .initial_known = true,
 				     .initial = {.maintainers = 2, .dispatchers = 40},
 				     .counts = {.maintainers = 3, .dispatchers = 16}};
-	const struct td_words words = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
+	const struct td_summary summary = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
 	const struct td_drain_facts facts = {.pod = "ticdc-1",
 					     .pod_uid = "u-1",
 					     .selector = "app=ticdc",
 					     .core = &core,
-					     .words = &words,
+					     .summary = &summary,
 					     .now_ms = 6000,
 					     .wall_ms = 61000};
 	json_t *patch = td_drain_status(&facts);
@@ -196,9 +196,9 @@ static void a_classic_capture_has_no_changefeeds_to_count(void **state)
 				     .family = TD_FAMILY_CLASSIC,
 				     .initial_known = true,
 				     .initial = {.dispatchers = 40}};
-	const struct td_words words = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
+	const struct td_summary summary = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
 	const struct td_drain_facts facts = {
-		.pod = "ticdc-1", .pod_uid = "u-1", .selector = "app=ticdc", .core = &core, .words = &words};
+		.pod = "ticdc-1", .pod_uid = "u-1", .selector = "app=ticdc", .core = &core, .summary = &summary};
 	json_t *patch = td_drain_status(&facts);
 
 	(void)state;
@@ -219,12 +219,12 @@ static void who_wants_help_and_who_gives_it_can_be_read(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct td_words words = {
+		const struct td_summary summary = {
 			.phase = "Pending", .reason = "R", .message = "m", .wants_help = cases[i].wants_help};
 		const struct td_drain_facts facts = {.pod = "ticdc-1",
 						     .pod_uid = "u-1",
 						     .selector = "s",
-						     .words = &words,
+						     .summary = &summary,
 						     .helper = cases[i].helps ? "ticdc-0" : NULL};
 		json_t *object = td_drain_new_request("r", "c-1"), *status = td_drain_status(&facts);
 		struct td_drain drain = {0};

@@ -15,7 +15,7 @@ struct test {
 	char folder[64], path[96];
 	int version; /* of the ConfigMap */
 	struct td_config options;
-	struct td_settings_text holds;
+	struct td_settings_text in_use;
 	struct td_loop *loop;
 	struct td_settings_file *file;
 	int changes, refusals;
@@ -74,14 +74,14 @@ static const char *start(struct test *test)
 	static char level[16];
 	const struct td_settings_file_options options = {.loop = test->loop,
 							 .config = &test->options,
-							 .holds = &test->holds,
+							 .in_use = &test->in_use,
 							 .changed = on_changed,
 							 .refused = on_refused,
 							 .userdata = test};
 	struct td_config config;
 
 	td_settings_file_free(test->file);
-	td_settings_load(&config, &test->options, &test->holds);
+	td_settings_load(&config, &test->options, &test->in_use);
 	(void)snprintf(level, sizeof(level), "%s", config.log_level);
 	td_config_done(&config);
 	test->file = td_settings_file_new(&options);

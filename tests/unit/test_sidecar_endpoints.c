@@ -71,7 +71,7 @@ static void look(struct td_endpoints_state *ret, void *userdata)
 
 	*ret = (struct td_endpoints_state){.version = "v1",
 					   .not_ready = test->not_ready,
-					   .lacks = test->not_ready,
+					   .not_drainable = test->not_ready,
 					   .core = &test->core,
 					   .drains = &test->drains,
 					   .wall_ms = 11100000, /* 03:05:00 */

@@ -78,7 +78,7 @@ static void a_closed_port_is_told_from_silence(void **state)
 
 static void small_calls_wait_five_seconds(void **state)
 {
-	static const enum what small[] = {STATUS, CAPTURES, DRAIN, RESIGN, MOVE, MOVE_CLASSIC, FAMILY, HOLDING};
+	static const enum what small[] = {STATUS, CAPTURES, DRAIN, RESIGN, MOVE, MOVE_CLASSIC, FAMILY, LOAD};
 	static const struct rule silence[] = {{"*", 0, NULL, NULL}, {0}};
 	struct peer *peer = *state;
 
@@ -140,10 +140,10 @@ static void metrics_may_take_minutes_but_not_fall_silent(void **state)
 
 	evhttp_set_timeout(peer->server, 3600);
 	evhttp_set_cb(peer->server, "/metrics", on_metrics, &trickle);
-	assert_string_equal(ask(peer, HOLDING, rules), ID " 0: 0 0 0 0");
+	assert_string_equal(ask(peer, LOAD, rules), ID " 0: 0 0 0 0");
 	trickle.pieces = 30;
 	trickle.pause_s = 61;
-	assert_string_equal(ask(peer, HOLDING, rules), "ERR");
+	assert_string_equal(ask(peer, LOAD, rules), "ERR");
 	assert_int_equal(peer->err.code, TD_ERR_TIMEOUT);
 }
 
@@ -208,7 +208,7 @@ static void cancelled_calls_stay_silent(void **state)
 
 	peer->rules = status_rules;
 	td_ticdc_cancel(start(peer, STATUS));
-	assert_non_null(start(peer, HOLDING));
+	assert_non_null(start(peer, LOAD));
 	assert_non_null(td_ticdc_get_status(peer->client, &(struct td_ticdc_peer){.name = "bad"}, on_status,
 					    peer)); /* waits in its timer */
 	assert_non_null(start(peer, TABLES));
@@ -233,7 +233,7 @@ static void the_client_may_be_freed_by_whoever_hears(void **state)
 	peer->rules = status_rules;
 	assert_non_null(
 		td_ticdc_get_status(peer->client, &(struct td_ticdc_peer){.name = peer->address}, free_client, peer));
-	assert_non_null(start(peer, HOLDING));
+	assert_non_null(start(peer, LOAD));
 	peer_run(peer);
 	assert_int_equal(peer->ended, 1);
 	assert_string_equal(peer->got, ID " 0");
@@ -253,7 +253,7 @@ static void write_file(const char *path, const char *text)
 static void credentials_go_with_changes_and_are_read_each_time(void **state)
 {
 	static const enum what changes[] = {DRAIN, RESIGN, MOVE, MOVE_CLASSIC},
-			       reads[] = {STATUS, CAPTURES, HOLDING, TABLES, TABLES_CLASSIC};
+			       reads[] = {STATUS, CAPTURES, LOAD, TABLES, TABLES_CLASSIC};
 	struct peer *peer = *state;
 	char path[] = "/tmp/ticdc_password_XXXXXX", long_password[20000];
 	int fd = mkstemp(path);

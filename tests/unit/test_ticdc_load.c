@@ -40,7 +40,7 @@ static void a_process_is_read_whole_or_not_at_all(void **state)
 	} cases[] = {
 		{{METRICS_OF(NEW), AFTER(ID, ",'liveness':2")}, ID " 2: 1 6 1 5 default/orders default/search"},
 		{{METRICS_OF(OLD), AFTER(ID, ""), LIVENESS_OF(ID, "1")}, ID " 1: 0 3 0 0 default/orders default/search"},
-		{{METRICS_OF(NEW), AFTER(OTHER, ",'liveness':0")}, "ERR"}, /* restarted meanwhile (rows 5, 6) */
+		{{METRICS_OF(NEW), AFTER(OTHER, ",'liveness':0")}, "ERR"}, /* restarted meanwhile */
 		{{METRICS_OF(OLD), AFTER(ID, ""), LIVENESS_OF(OTHER, "0")}, "ERR"},
 		{{METRICS_OF(NEW), AFTER("", ",'liveness':0")}, "ERR"},		 /* not yet somebody */
 		{{METRICS_OF(NEW), AFTER(ID, ""), LIVENESS_OF(ID, "0")}, "ERR"}, /* another architecture's metrics */
@@ -55,7 +55,7 @@ static void a_process_is_read_whole_or_not_at_all(void **state)
 	struct peer *peer = *state;
 
 	for (size_t i = 0; i < COUNT(cases); i++)
-		if (strcmp(ask(peer, HOLDING, cases[i].rules), cases[i].read) != 0)
+		if (strcmp(ask(peer, LOAD, cases[i].rules), cases[i].read) != 0)
 			fail_msg("case %zu: \"%s\" (%s)", i, peer->got, peer->err.text);
 }
 

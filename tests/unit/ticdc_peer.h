@@ -260,7 +260,7 @@ static inline void on_accepted(const struct td_answer *answer, const struct td_e
 	ended(peer, err);
 }
 
-enum what { STATUS, CAPTURES, HOLDING, SHARING, DRAIN, RESIGN, MOVE, MOVE_CLASSIC, TABLES, TABLES_CLASSIC, FAMILY };
+enum what { STATUS, CAPTURES, LOAD, SHARING, DRAIN, RESIGN, MOVE, MOVE_CLASSIC, TABLES, TABLES_CLASSIC, FAMILY };
 
 static inline struct td_ticdc_call *start(struct peer *peer, enum what what)
 {
@@ -272,7 +272,7 @@ static inline struct td_ticdc_call *start(struct peer *peer, enum what what)
 		return td_ticdc_get_status(client, &to, on_status, peer);
 	case CAPTURES:
 		return td_ticdc_get_captures(client, &to, on_captures, peer);
-	case HOLDING:
+	case LOAD:
 		return td_ticdc_get_load(client, &to, ID, on_load, peer);
 	case SHARING:
 		return td_ticdc_get_sharing(client, &to, on_sharing, peer);

@@ -229,7 +229,7 @@ class Cluster:
         return self.changefeeds[name]
 
     def pause(self, changefeed, state="stopped", closing_ms=None):
-        """Gone from the books at once, while its dispatchers take a while to close (section 11, row 27)."""
+        """Gone from the books at once, while its dispatchers take a while to close (section 11)."""
         changefeed.state = state
         changefeed.lose_maintainer()
         self.cancel_maintainer_operator(changefeed)

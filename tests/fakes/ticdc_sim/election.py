@@ -2,7 +2,7 @@
 
 Claims: resign deletes the key and the process queues again at the end; a draining process does not queue, and if it wins it resigns at
 once; a dead process keeps its key until its lease ends; bootstrap needs an answer of every registered process. Fault: one that lost
-the election keeps its object, and answers by it (row 26).
+the election keeps its object, and answers by it.
 """
 
 from . import classic, settling

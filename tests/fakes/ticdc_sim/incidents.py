@@ -52,7 +52,7 @@ def _lose_lease(cluster, capture):
 
 
 def _fence(cluster, capture):
-    """The etcd session was lost: liveness goes to 2 with the work still there (section 11, row 24)."""
+    """The etcd session was lost: liveness goes to 2 with the work still there (section 11)."""
     for liveness in range(capture.liveness + 1, 3):
         cluster.set_liveness(capture, liveness)
 
@@ -85,7 +85,7 @@ def step(cluster, now):
 
 
 def _back_off(cluster):
-    """Its sink met an error: its maintainer goes, then its dispatchers on all captures, until it is tried again (3.3, E; rows 9, 10, 17)."""
+    """Its sink met an error: its maintainer goes, then its dispatchers on all captures, until it is tried again (3.3, E)."""
     fault = cluster.faults.find("backoff") or {}
     for changefeed in cluster.changefeeds.values():
         named = changefeed.id in fault.get("changefeeds", ())
@@ -101,7 +101,7 @@ def _back_off(cluster):
 
 
 def _forget_spans(cluster, now):
-    """A maintainer waits for the last answer to its bootstrap request (row 12). Without the fault it has it soon."""
+    """A maintainer waits for the last answer to its bootstrap request. Without the fault it has it soon."""
     fault = cluster.faults.find("unbootstrapped") or {}
     for changefeed_id in set(fault.get("changefeeds", ())) & set(cluster.changefeeds):
         cluster.changefeeds[changefeed_id].bootstrapped = False
@@ -109,7 +109,7 @@ def _forget_spans(cluster, now):
 
 
 def _move_elsewhere(cluster, capture):
-    """Somebody else's moves: move_table adopts them, and says 200 (row 22)."""
+    """Somebody else's moves: move_table adopts them, and says 200."""
     others = [c for c in cluster.members() if c is not capture and not c.liveness]
     for changefeed, _ in cluster.living_maintainers() if others else ():
         for span in changefeed.spans.values():
@@ -126,7 +126,7 @@ def _turn_back(cluster):
 
 
 def _believe_empty(cluster, capture):
-    """Maintainers believe that what runs here runs elsewhere (row 13). Clearing the fault does not mend it; a bootstrap does."""
+    """Maintainers believe that what runs here runs elsewhere. Clearing the fault does not mend it; a bootstrap does."""
     others = [c for c in cluster.members() if c is not capture]
     for changefeed in cluster.changefeeds.values() if others else ():
         for span in changefeed.spans.values():

@@ -1,7 +1,7 @@
 """N1's drain: one session in the coordinator's memory, its answers row by row (section 6.4), and what it does in the background.
 
-Claims: decision rows 3 to 12, 14 and 15; epoch; changefeeds tracked at the start only; draining, then stopping; acknowledged destinations;
-the clear phase; the memory of the completed target; nothing survives a change of coordinator. Leaves out PD errors (row 13).
+Claims: the decisions of the drain call; epoch; changefeeds tracked at the start only; draining, then stopping; acknowledged destinations;
+the clear phase; the memory of the completed target; nothing survives a change of coordinator. Leaves out PD errors.
 """
 
 from . import errors

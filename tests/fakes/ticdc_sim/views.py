@@ -38,7 +38,7 @@ def changefeeds(cluster, state, keyspace=None):
 
 
 def is_hidden(cluster, changefeed_id):
-    """Fault: it belongs to a keyspace that nobody asks about (row 23)."""
+    """Fault: it belongs to a keyspace that nobody asks about."""
     fault = cluster.faults.find("hidden_changefeeds")
     return bool(fault) and changefeed_id in fault.get("changefeeds", ())
 

@@ -1,5 +1,5 @@
 /* What people read in a status, an event and the log: always something, always whole, and what to do where there is something to do. */
-#include "objects/words.h"
+#include "objects/summary.h"
 
 #include "base_test.h"
 
@@ -28,12 +28,12 @@ static struct td_core core_in(enum td_state state)
 	return core;
 }
 
-static struct td_words words_for(const struct td_core *core, const char *pod)
+static struct td_summary words_for(const struct td_core *core, const char *pod)
 {
-	struct td_words words;
+	struct td_summary summary;
 
-	td_words_for(core, pod, nobody, 90000, &words);
-	return words;
+	td_summary_make(core, pod, nobody, 90000, &summary);
+	return summary;
 }
 
 static void assert_says(const struct td_core *core, const char *message)
@@ -48,18 +48,18 @@ static void every_state_has_words_and_all_that_concern_the_pod_name_it(void **st
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
 		const struct td_core core = core_in((enum td_state)i);
-		struct td_words words = words_for(&core, POD);
+		struct td_summary summary = words_for(&core, POD);
 		bool known = false;
 
-		assert_non_null(words.phase);
-		assert_non_null(words.reason);
+		assert_non_null(summary.phase);
+		assert_non_null(summary.reason);
 		for (size_t p = 0; p < COUNT(phases); p++)
-			known = known || strcmp(words.phase, phases[p]) == 0;
-		assert_true(known && words.reason[0] && words.message[0]);
+			known = known || strcmp(summary.phase, phases[p]) == 0;
+		assert_true(known && summary.reason[0] && summary.message[0]);
 		/* Counts that go down stand beside the pod's name already. */
 		if (i != TD_STATE_IDLE && i != TD_STATE_IDENTIFYING && i != TD_STATE_MOVING && i != TD_STATE_HANDING_OFF &&
-		    !strstr(words.message, POD))
-			fail_msg("%s: \"%s\" does not name the pod", td_state_name(core.state), words.message);
+		    !strstr(summary.message, POD))
+			fail_msg("%s: \"%s\" does not name the pod", td_state_name(core.state), summary.message);
 	}
 }
 
@@ -193,11 +193,11 @@ static void a_pod_that_has_gone_is_drained_or_it_is_not(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct td_core core = core_in(cases[i].state);
-		struct td_words words = words_for(&core, POD);
+		struct td_summary summary = words_for(&core, POD);
 
-		td_words_when_gone(&core, POD, &words);
-		assert_string_equal(words.phase, cases[i].phase);
-		assert_string_equal(words.reason, cases[i].reason);
+		td_summary_when_gone(&core, POD, &summary);
+		assert_string_equal(summary.phase, cases[i].phase);
+		assert_string_equal(summary.reason, cases[i].reason);
 	}
 }
 
@@ -273,20 +273,20 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **state)
 {
 	struct td_core core = core_in(TD_STATE_PROVING);
-	struct td_words words = words_for(&core, POD);
+	struct td_summary summary = words_for(&core, POD);
 
 	(void)state;
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_counts){0};
-	td_words_when_gone(&core, POD, &words);
-	assert_string_equal(words.phase, "Undrained");
-	assert_string_equal(words.message,
+	td_summary_when_gone(&core, POD, &summary);
+	assert_string_equal(summary.phase, "Undrained");
+	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped, and its own sidecar did not run at the end. It looked empty to "
 			    "another pod's sidecar, which had no time to prove that");
 	core.counts.dispatchers = 3;
-	words = words_for(&core, POD);
-	td_words_when_gone(&core, POD, &words);
-	assert_string_equal(words.message,
+	summary = words_for(&core, POD);
+	td_summary_when_gone(&core, POD, &summary);
+	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped UNDRAINED: its own sidecar did not run, and another one had no "
 			    "time to finish, 0 changefeeds and 3 tables were not moved");
 }
@@ -445,22 +445,22 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	static char names[20][32];
 	const char *many[COUNT(names) + 1] = {NULL};
 	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
-	struct td_words words;
+	struct td_summary summary;
 	const char *last;
 
 	(void)state;
-	td_words_for(&core, POD, two, 0, &words);
-	assert_null(strstr(words.message, "orders")); /* they can be moved */
+	td_summary_make(&core, POD, two, 0, &summary);
+	assert_null(strstr(summary.message, "orders")); /* they can be moved */
 	core.unmovable_ms = 0;
-	td_words_for(&core, POD, two, 0, &words);
-	assert_non_null(strstr(words.message, ", because these have no maintainer: orders, bills"));
+	td_summary_make(&core, POD, two, 0, &summary);
+	assert_non_null(strstr(summary.message, ", because these have no maintainer: orders, bills"));
 
 	for (size_t i = 0; i < COUNT(names); i++) {
 		(void)snprintf(names[i], sizeof(names[i]), "changefeed-of-team-%zu-end", i + 10);
 		many[i] = names[i];
 	}
-	td_words_for(&core, POD, many, 0, &words);
-	last = words.message + strlen(words.message) - strlen("-end");
+	td_summary_make(&core, POD, many, 0, &summary);
+	last = summary.message + strlen(summary.message) - strlen("-end");
 	assert_string_equal(last, "-end"); /* "changefeed-of-team-1" would be another one */
 }
 

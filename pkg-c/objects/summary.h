@@ -1,10 +1,10 @@
-/* The words for what the core is at: the same ones in the object's status, in events, in the log, and for the hook. Pure. */
-#ifndef TD_OBJECTS_WORDS_H
-#define TD_OBJECTS_WORDS_H
+/* Phase, reason and message of a drain: the same ones in the object's status, in events, in the log, and for the hook. Pure. */
+#ifndef TD_OBJECTS_SUMMARY_H
+#define TD_OBJECTS_SUMMARY_H
 
 #include "coordinator/core.h"
 
-struct td_words {
+struct td_summary {
 	const char *phase;	   /* Pending, Draining, Drained, Undrained, DryRun */
 	const char *reason;	   /* one word for why, in CamelCase */
 	bool is_fault;		   /* work was left behind, and others could have taken it */
@@ -13,10 +13,10 @@ struct td_words {
 };
 
 /* pod: the name of my pod. changefeeds: that have tables here, ended by NULL; named where nobody can move them. */
-void td_words_for(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
-		  struct td_words *ret);
+void td_summary_make(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
+		     struct td_summary *ret);
 
 /* The same for a pod that is gone, from what was said of it last. */
-void td_words_when_gone(const struct td_core *core, const char *pod, struct td_words *ret);
+void td_summary_when_gone(const struct td_core *core, const char *pod, struct td_summary *ret);
 
 #endif

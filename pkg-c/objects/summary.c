@@ -1,6 +1,6 @@
-/* See words.h. For the person on call: shortest first, in words that an operator of TiCDC knows (changefeed, table, capture), and normal
+/* See summary.h. For the person on call: shortest first, in words that an operator of TiCDC knows (changefeed, table, capture), and normal
  * progress never sounds like a fault. */
-#include "objects/words.h"
+#include "objects/summary.h"
 
 #include "base/text.h"
 
@@ -9,7 +9,7 @@
 
 static const struct {
 	const char *phase, *reason;
-} words[TD_STATE_COUNT] = {
+} states[TD_STATE_COUNT] = {
 	[TD_STATE_IDLE] = {"Pending", "Idle"},
 	[TD_STATE_IDENTIFYING] = {"Pending", "Identifying"},
 	[TD_STATE_MOVING_OWNERSHIP] = {"Pending", "MovingOwnership"},
@@ -28,7 +28,7 @@ static const struct {
 	[TD_STATE_TIMED_OUT] = {"Undrained", "TimedOut"},
 };
 
-#define say(words, ...) td_text_format((words)->message, sizeof((words)->message), __VA_ARGS__)
+#define say(summary, ...) td_text_format((summary)->message, sizeof((summary)->message), __VA_ARGS__)
 
 /* "2 changefeeds and 40 tables"; the classic family has tables alone. A dispatcher of schema changes may be the last to leave. */
 static const char *amount(const struct td_core *core, const struct td_counts *counts, char into[64])
@@ -47,7 +47,7 @@ static const char *amount(const struct td_core *core, const struct td_counts *co
 }
 
 /* Nobody can take the work now, and somebody may soon. */
-static void say_nowhere(const struct td_core *core, const char *pod, struct td_words *ret)
+static void say_nowhere(const struct td_core *core, const char *pod, struct td_summary *ret)
 {
 	const char *drained = core->others.slot_pod;
 
@@ -62,7 +62,7 @@ static void say_nowhere(const struct td_core *core, const char *pod, struct td_w
 #define LASTS_MS 5000
 #define HEADLESS_MS 25000
 
-static void say_asking(const struct td_core *core, const char *pod, struct td_words *ret)
+static void say_asking(const struct td_core *core, const char *pod, struct td_summary *ret)
 {
 	const struct td_others *others = &core->others;
 
@@ -128,7 +128,7 @@ static const char *last_known(const struct td_core *core, char into[96])
 }
 
 /* Work was left behind: that must never sound like progress. */
-static void say_undrained(const struct td_core *core, const char *pod, int64_t now_ms, struct td_words *ret)
+static void say_undrained(const struct td_core *core, const char *pod, int64_t now_ms, struct td_summary *ret)
 {
 	const char *what = core->goal.pod_leaves ? "stops UNDRAINED" : "was NOT drained";
 	long long seconds = (long long)(now_ms - core->goal.since_ms) / 1000;
@@ -164,7 +164,7 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 }
 
 /* A dry run that found nothing out: no drain was asked for, so none is left undone. */
-static void say_unseen(const struct td_core *core, const char *pod, int64_t now_ms, struct td_words *ret)
+static void say_unseen(const struct td_core *core, const char *pod, int64_t now_ms, struct td_summary *ret)
 {
 	ret->phase = "Failed";
 	ret->is_fault = true;
@@ -179,7 +179,7 @@ static void say_unseen(const struct td_core *core, const char *pod, int64_t now_
 }
 
 /* As many as fit: half a name may be somebody else's. */
-static void name_changefeeds(const char *const *changefeeds, struct td_words *ret)
+static void name_changefeeds(const char *const *changefeeds, struct td_summary *ret)
 {
 	size_t used = strlen(ret->message);
 
@@ -196,12 +196,12 @@ static void name_changefeeds(const char *const *changefeeds, struct td_words *re
 	}
 }
 
-void td_words_for(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
-		  struct td_words *ret)
+void td_summary_make(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
+		     struct td_summary *ret)
 {
 	char left[64], all[64], rested[96];
 
-	*ret = (struct td_words){.phase = words[core->state].phase, .reason = words[core->state].reason};
+	*ret = (struct td_summary){.phase = states[core->state].phase, .reason = states[core->state].reason};
 	if (core->goal.dry_run && td_state_is_end(core->state) && core->state != TD_STATE_DRY_RUN) {
 		say_unseen(core, pod, now_ms, ret);
 		return;
@@ -280,13 +280,13 @@ void td_words_for(const struct td_core *core, const char *pod, const char *const
 	}
 }
 
-void td_words_when_gone(const struct td_core *core, const char *pod, struct td_words *ret)
+void td_summary_when_gone(const struct td_core *core, const char *pod, struct td_summary *ret)
 {
 	char left[96];
 
 	if (strcmp(ret->phase, "Pending") != 0 && strcmp(ret->phase, "Draining") != 0)
 		return;
-	*ret = (struct td_words){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
+	*ret = (struct td_summary){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
 	if (looks_empty(core)) { /* a process that is told to stop closes its tables, and may be read then */
 		say(ret,
 		    "%s has stopped, and its own sidecar did not run at the end. It looked empty to another pod's sidecar, "
