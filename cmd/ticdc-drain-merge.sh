@@ -591,8 +591,11 @@ END
     [ "$remove" ] || die "The release itself says that no new pod gets a sidecar ($goal). First: $(value sidecarTemplate.rollout=NewPods)" ;;
   esac
   if [ "$remove" ]; then
-    [ -z "$by_release" ] || die "The release itself brings the sidecars. First: $(value sidecarTemplate.enabled=false)"
-    k delete sidecartemplate "$release" --ignore-not-found >/dev/null || exit 1
+    case $by_release/$goal in
+    /*) k delete sidecartemplate "$release" --ignore-not-found >/dev/null || exit 1 ;;
+    */Remove) ;;
+    *) die "The release itself brings the sidecars. First: $(value sidecarTemplate.enabled=false)" ;;
+    esac
   elif [ "$text" ] && [ -z "$by_release" ]; then
     printf '%s\n' "$text" | k apply --validate=false -f - >/dev/null || exit 1
     applied=1

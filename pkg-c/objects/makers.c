@@ -47,8 +47,8 @@ static const char *find_label(const json_t *maker, bool is_group, const char *ke
 	return value;
 }
 
-/* The pods of a group get labels that are not known here. */
-static bool is_selected(const char *selector, const json_t *maker, bool is_group)
+/* guesses: a label that is not known here may be among those that TiDB Operator gives the pods of a group. */
+static bool is_selected(const char *selector, const json_t *maker, bool is_group, bool guesses)
 {
 	for (const char *term = selector; *term; term += strcspn(term, ","), term += *term == ',') {
 		const char *label, *value;
@@ -59,7 +59,8 @@ static bool is_selected(const char *selector, const json_t *maker, bool is_group
 			continue;
 		value = term + len + (term[len] == '=');
 		label = find_label(maker, is_group, key);
-		if (label ? strlen(label) != strcspn(value, ",") || strncmp(label, value, strlen(label)) != 0 : !is_group)
+		if (label ? strlen(label) != strcspn(value, ",") || strncmp(label, value, strlen(label)) != 0
+			  : !(is_group && guesses))
 			return false;
 	}
 	return true;
@@ -93,8 +94,23 @@ static void look_at_cluster(struct td_makers *makers, const json_t *cluster)
 			       is_paused ? "\"paused\":false" : "\"suspendAction\":null");
 }
 
-void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COUNT], const char *pod_selector,
-		    const char *container)
+/* An operator would take back what is changed below it. */
+static void say_how_to_scale(struct td_makers *makers, int kind, const json_t *maker)
+{
+	const json_t *cluster = td_json_find(td_json_at(maker, "metadata.ownerReferences"), "kind", "TidbCluster");
+
+	if (cluster)
+		td_text_format(makers->scale, sizeof(makers->scale),
+			       "kubectl patch tidbcluster %s --type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'",
+			       td_json_text_or(cluster, "name", "NAME"));
+	else
+		td_text_format(makers->scale, sizeof(makers->scale),
+			       "kubectl patch %s %s --type=merge -p '{\"spec\":{\"replicas\":2}}'",
+			       td_maker_resources[kind].plural, td_json_text_or(maker, "metadata.name", "NAME"));
+}
+
+static void read_selected(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COUNT], const char *pod_selector,
+			  const char *container, bool guesses)
 {
 	bool is_known = true;
 
@@ -108,10 +124,12 @@ void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COU
 			const char *name = is_group ? td_json_text(maker, "spec.cluster.name") : NULL;
 
 			/* Others may have the labels, too: an exporter beside TiCDC, for example. */
-			if (!is_selected(pod_selector, maker, is_group) ||
+			if (!is_selected(pod_selector, maker, is_group, guesses) ||
 			    (!is_group && !td_json_named(td_json_at(maker, "spec.template.spec.containers"), container)))
 				continue;
 			is_known = add_replicas(ret, maker) && is_known;
+			if (ret->wanted == 1 && !ret->scale[0])
+				say_how_to_scale(ret, kind, maker);
 			cluster = find_item(lists[TD_MAKER_CLUSTERS], name);
 			if (cluster && !ret->stopped[0])
 				look_at_cluster(ret, cluster);
@@ -119,6 +137,14 @@ void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COU
 	}
 	if (!is_known)
 		ret->wanted = -1;
+}
+
+void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COUNT], const char *pod_selector,
+		    const char *container)
+{
+	read_selected(ret, lists, pod_selector, container, false);
+	if (ret->wanted < 0)
+		read_selected(ret, lists, pod_selector, container, true);
 }
 
 /* ---- the template ---- */

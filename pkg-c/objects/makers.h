@@ -15,6 +15,7 @@ extern const struct td_kube_resource td_maker_resources[TD_MAKER_KIND_COUNT];
 struct td_makers {
 	int64_t wanted;	   /* how many pods there should be; -1: not known */
 	char stopped[256]; /* why no new pod would be made, and the command that ends it; "": one would */
+	char scale[400];   /* the command that makes it two pods; "": not known */
 };
 
 /* lists: the answers to LIST in the pods' namespace; NULL: could not be read. A maker counts when its pods would have TiCDC's container and the labels of

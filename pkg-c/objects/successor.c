@@ -53,6 +53,16 @@ static void add_claims(json_t *spec, const json_t *pod)
 	}
 }
 
+/* Policies may forbid pods without an owner. To block the owner's deletion would need a right of its own. */
+static json_t *copy_owners(const json_t *pod)
+{
+	json_t *owners = json_deep_copy(td_json_at(pod, "metadata.ownerReferences"));
+
+	for (size_t i = 0; i < json_array_size(owners); i++)
+		(void)json_object_del(json_array_get(owners, i), "blockOwnerDeletion");
+	return owners;
+}
+
 json_t *td_successor_new(const json_t *pod, const json_t *pod_template, const char *container)
 {
 	const json_t *like = pod_template ? pod_template : pod;
@@ -67,9 +77,10 @@ json_t *td_successor_new(const json_t *pod, const json_t *pod_template, const ch
 		(void)json_object_del(annotations, TD_RENEWED);
 	}
 	/* The old pod still has its name. */
-	return json_pack("{s:s, s:s, s:{s:o, s:O*, s:o*}, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", "name",
+	return json_pack("{s:s, s:s, s:{s:o, s:O*, s:o*, s:o*}, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", "name",
 			 json_sprintf("%.200s-new", td_json_text(pod, "metadata.name")), "labels",
-			 td_json_at(like, "metadata.labels"), "annotations", annotations, "spec", spec);
+			 td_json_at(like, "metadata.labels"), "annotations", annotations, "ownerReferences",
+			 copy_owners(pod), "spec", spec);
 }
 
 json_t *td_successor_new_eviction(const char *name, const char *uid)

@@ -13,6 +13,7 @@
 #define RENEWAL_MS                                                                                                          \
 	60000 /* a kubelet that has not restarted a sidecar by then had no reason to: the image is the one that runs */
 #define EMPTY_MS 60000	 /* so long a drained pod counts as empty: a new coordinator of TiCDC may not know of the drain */
+#define STUCK_MS 420000	 /* a new pod waits a minute for TiCDC to join, and five for replication */
 #define MISSING_MS 60000 /* a new pod comes within that, where nothing is wrong */
 
 /* ---- what only time tells ---- */
@@ -99,19 +100,24 @@ static void read_pod(struct td_plan_pod *ret, struct td_facts *facts, const stru
 		     const struct td_facts_pod *seen)
 {
 	const struct td_rollout_pod *pod = td_rollout_pod_of(seen->object);
-	bool flaps = seen->changes >= FLAPS;
+	bool flaps = seen->changes >= FLAPS, is_steady = td_errand_is_past(facts->errand, seen->since_ms + STEADY_MS);
+	bool is_stuck = !pod->pod.ready && td_errand_is_past(facts->errand, seen->since_ms + STUCK_MS);
 
 	*ret = (struct td_plan_pod){
 		.name = seen->object->name,
-		.trouble = flaps && !pod->trouble[0] ? "its containers start again and again" : pod->trouble,
+		.trouble = pod->trouble[0] ? pod->trouble
+			   : flaps	   ? "its containers start again and again"
+			   : is_stuck	   ? "it has been waiting for 7 minutes"
+					   : "",
 		.refusal = strcmp(facts->last.uid, seen->uid) == 0 ? facts->refusal : "",
 		.lacks = find_lacks(facts, template, seen->object),
 		.is_outside = template->only[0] && !td_rollout_pod_is_of(pod, template->only),
 		.leaves = td_pod_leaves(seen->object) || strcmp(facts->replaced.uid, seen->uid) == 0,
 		.is_ready = pod->pod.ready && !flaps,
-		.is_steady = td_errand_is_past(facts->errand, seen->since_ms + STEADY_MS) || flaps,
+		.is_steady = is_steady || flaps,
 		.renews = seen->renews_since_ms && !td_errand_is_past(facts->errand, seen->renews_since_ms + RENEWAL_MS),
 		.is_empty = !pod->pod.ip[0] || (pod->pod.is_down && !pod->pod.ready),
+		.is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0],
 		.is_successor = seen->is_successor,
 	};
 	read_drain(ret, facts->errand->context->drains, seen->object);

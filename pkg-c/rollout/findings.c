@@ -243,9 +243,10 @@ void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
 	} else if (seen->is_silent && seen->pod) {
 		find_silence(ret, seen);
 	} else if (seen->count == 1) {
-		find(ret, TD_TRUTH_FALSE, "OnlyOnePod",
-		     "there is only one TiCDC pod, and its work has nowhere to go: scale to 2");
+		find(ret, TD_TRUTH_FALSE, "OnlyOnePod", "there is only one TiCDC pod, and its work has nowhere to go: %s",
+		     seen->scale[0] ? seen->scale : "run two");
 	} else {
-		find(ret, TD_TRUTH_TRUE, "Found", "there are %lld TiCDC pods", (long long)seen->count);
+		find(ret, TD_TRUTH_TRUE, "Found", "there are %lld of %lld TiCDC pods", (long long)seen->there,
+		     (long long)seen->count);
 	}
 }

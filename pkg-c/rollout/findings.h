@@ -27,7 +27,8 @@ void td_find_token(struct td_condition *ret, const char *secret, const struct td
 struct td_pods_seen {
 	const struct td_template *template;
 	const char *selector;	   /* of the pods */
-	int64_t count;		   /* how many there should be */
+	int64_t count, there;	   /* how many there should be, and are */
+	const char *scale;	   /* as in struct td_makers */
 	const json_t *pod;	   /* one of them; NULL: not read yet */
 	json_t *const *makers;	   /* lists, as td_makers_read() takes them */
 	const char *ticdc_address; /* where TiCDC is asked */

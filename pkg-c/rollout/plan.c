@@ -1,6 +1,8 @@
 /* See plan.h. First which pod comes next, then what is to be said of it: the first thing that applies. */
 #include "rollout/plan.h"
 
+#include "base/text.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -25,11 +27,11 @@ static bool is_broken(const struct td_plan_pod *pod)
 /* Look wants what AllPods would, and does nothing of it. */
 static enum need find_need(const struct td_plan_facts *facts, const struct td_plan_pod *pod)
 {
-	bool may_go = facts->goal != TD_ROLLOUT_NEW_PODS && !pod->is_outside;
+	unsigned lacks = pod->is_outside ? TD_LACKS_NOTHING : pod->lacks;
 
-	if (has_begun(pod) || (may_go && pod->lacks & TD_LACKS_TEXT))
+	if (has_begun(pod) || (facts->goal != TD_ROLLOUT_NEW_PODS && lacks & TD_LACKS_TEXT))
 		return NEEDS_NEW_POD;
-	return pod->lacks & (TD_LACKS_IMAGE | TD_LACKS_COMPARISON) ? NEEDS_IMAGE : NEEDS_NOTHING;
+	return lacks & (TD_LACKS_IMAGE | TD_LACKS_COMPARISON) ? NEEDS_IMAGE : NEEDS_NOTHING;
 }
 
 /* It is new, and would have to be replaced again. */
@@ -49,14 +51,21 @@ static int rank(const struct td_plan_facts *facts, const struct td_plan_pod *pod
 	return begun ? 3 : is_in_vain(facts, pod) ? 2 : 1;
 }
 
-/* The last one first, as a StatefulSet does it. */
+/* The last one first, as a StatefulSet does it. But the first of those that are broken: it creates no pod behind one that is not Ready. */
+static bool comes_before(const struct td_plan_facts *facts, const struct td_plan_pod *a, const struct td_plan_pod *b)
+{
+	if (rank(facts, a) != rank(facts, b))
+		return rank(facts, a) > rank(facts, b);
+	return (strverscmp(a->name, b->name) < 0) == is_broken(a);
+}
+
 static size_t choose(const struct td_plan_facts *facts)
 {
 	size_t next = NONE;
 
 	for (size_t i = 0; i < facts->count; i++)
 		if (rank(facts, &facts->pods[i]) &&
-		    (next == NONE || rank(facts, &facts->pods[i]) >= rank(facts, &facts->pods[next])))
+		    (next == NONE || comes_before(facts, &facts->pods[i], &facts->pods[next])))
 			next = i;
 	return next;
 }
@@ -97,6 +106,13 @@ __attribute__((format(printf, 5, 6))) static void say(struct td_plan *plan, enum
 	plan->reason = reason;
 }
 
+static const char *stays(const struct td_plan_pod *pod)
+{
+	return pod->drain == TD_PLAN_DRAINED || pod->drain == TD_PLAN_WAS_DRAINED
+		       ? "is drained and gets no work, but is not replaced"
+		       : "stays as it is";
+}
+
 /* Another pod has to be there first, or this one. */
 static void wait_for(const struct td_plan_facts *facts, struct td_plan *plan, size_t i)
 {
@@ -116,31 +132,37 @@ static void wait_for(const struct td_plan_facts *facts, struct td_plan *plan, si
 		    "%s is not Ready yet, or not for long enough: kubectl describe pod %s", pod->name, pod->name);
 }
 
-static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *plan)
+static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
 {
 	const struct td_condition *maker = &facts->answers[TD_CONDITION_POD_RECREATED];
 	bool is_stopped = maker->truth == TD_TRUTH_FALSE;
+	char cure[sizeof(maker->message)] = "";
 
 	plan->is_stalled = is_stopped || facts->is_missing_long;
-	if (is_stopped)
-		say(plan, TD_STEP_ASK, NONE, "Paused", "there are %zu of %lld pods: %s", facts->count,
-		    (long long)facts->wanted, maker->message);
-	else if (facts->replaced[0] && !facts->is_missing_long)
+	if (facts->replaced[0] && !plan->is_stalled) {
 		say(plan, TD_STEP_ASK, NONE, "Replacing", "%s is being replaced: the new pod is not created yet",
 		    facts->replaced);
-	else
-		say(plan, TD_STEP_ASK, NONE, "WaitingForPod",
-		    "there are %zu of %lld pods: kubectl get events --field-selector type=Warning says why no new pod is "
-		    "created",
-		    facts->count, (long long)facts->wanted);
+		return;
+	}
+	if (next != NONE && is_broken(&facts->pods[next]))
+		td_text_format(cure, sizeof(cure),
+			       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: kubectl delete pod %s",
+			       facts->pods[next].name, facts->pods[next].name);
+	else if (maker->truth == TD_TRUTH_UNKNOWN)
+		td_text_format(cure, sizeof(cure), ". If you have scaled in, set rollout to Look, and back to %s",
+			       td_rollout_goal_name(facts->goal));
+	say(plan, TD_STEP_ASK, NONE, is_stopped ? "Paused" : "WaitingForPod", "there are %zu of %lld pods: %s%s",
+	    facts->count, (long long)facts->wanted,
+	    is_stopped ? maker->message : "kubectl get events --field-selector type=Warning says why no new pod is created",
+	    is_stopped ? "" : cure);
 }
 
 /* True: nothing speaks against a new pod in place of this one. Else that is said. */
 static bool may_replace(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
 {
-	const struct td_condition *no = NULL, *answers[] = {&facts->answers[TD_CONDITION_EVICTION_ALLOWED],
-							    &facts->answers[TD_CONDITION_POD_ADMITTED],
-							    &facts->answers[TD_CONDITION_POD_RECREATED]};
+	static const enum td_condition_type needed[] = {TD_CONDITION_EVICTION_ALLOWED, TD_CONDITION_SIDECARS_AUTHORIZED,
+							TD_CONDITION_POD_ADMITTED, TD_CONDITION_POD_RECREATED};
+	const struct td_condition *no = NULL;
 	bool is_own;
 
 	if (facts->about != next) {
@@ -148,15 +170,16 @@ static bool may_replace(const struct td_plan_facts *facts, struct td_plan *plan,
 		    facts->silence[0] ? " There is no answer yet: " : "", facts->silence);
 		return false;
 	}
-	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++)
-		if (answers[i]->truth == TD_TRUTH_FALSE)
-			no = answers[i];
+	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
+		if (facts->answers[needed[i]].truth == TD_TRUTH_FALSE &&
+		    (needed[i] != TD_CONDITION_SIDECARS_AUTHORIZED || facts->goal != TD_ROLLOUT_REMOVE))
+			no = &facts->answers[needed[i]];
 	if (!no)
 		return true;
 	is_own = strcmp(no->reason, "Paused") == 0 || strcmp(no->reason, "TooOld") == 0;
 	plan->is_stalled = true;
-	say(plan, TD_STEP_ASK, next, is_own ? no->reason : "Refused", "%s stays as it is: %s", facts->pods[next].name,
-	    no->message);
+	say(plan, TD_STEP_ASK, next, is_own ? no->reason : "Refused", "%s %s: %s", facts->pods[next].name,
+	    stays(&facts->pods[next]), no->message);
 	return false;
 }
 
@@ -198,8 +221,9 @@ static void work_on(const struct td_plan_facts *facts, struct td_plan *plan, siz
 		    pod->name, pod->name, td_rollout_goal_name(facts->goal));
 	} else if (hindrance != NONE) {
 		wait_for(facts, plan, hindrance);
-	} else if (plan->pods > (int64_t)facts->count && !is_broken(pod)) {
-		wait_for_missing(facts, plan);
+	} else if (plan->pods > (int64_t)facts->count &&
+		   !(is_broken(pod) && (pod->is_empty || find_need(facts, pod) == NEEDS_IMAGE))) {
+		wait_for_missing(facts, plan, next); /* no TiCDC that runs is taken away meanwhile */
 	} else if (find_need(facts, pod) == NEEDS_NEW_POD) {
 		if (may_replace(facts, plan, next))
 			replace(pod, plan, next);
@@ -218,6 +242,10 @@ static void look(const struct td_plan_facts *facts, struct td_plan *plan, size_t
 {
 	size_t about = next == NONE ? facts->count - 1 : next;
 
+	if (facts->is_missing_long) {
+		wait_for_missing(facts, plan, NONE);
+		return;
+	}
 	if (facts->count && !may_replace(facts, plan, about))
 		return;
 	plan->is_ready = true;
@@ -226,40 +254,72 @@ static void look(const struct td_plan_facts *facts, struct td_plan *plan, size_t
 	    (long long)(plan->pods - plan->updated), (long long)plan->pods);
 }
 
-static void rest(const struct td_plan_facts *facts, struct td_plan *plan)
+/* People remove the release's account after Ready, and a sidecar that stays needs it. */
+static bool keeps_sidecar(const struct td_plan_facts *facts, struct td_plan *plan)
 {
-	size_t hindrance = find_hindrance(facts, NONE), last = facts->count - 1;
-	bool has_old = false, has_its = facts->goal == TD_ROLLOUT_NEW_PODS || !facts->only[0];
-
 	for (size_t i = 0; i < facts->count; i++) {
-		has_old = has_old || (facts->pods[i].lacks && !facts->pods[i].leaves);
-		has_its = has_its || !facts->pods[i].is_outside;
+		const struct td_plan_pod *pod = &facts->pods[i];
+
+		if (pod->leaves || !(pod->lacks || pod->is_merged))
+			continue;
+		say(plan, TD_STEP_ASK, i, "NotRemoved", "%s still has the sidecar: %s", pod->name,
+		    pod->is_merged ? "it is a part of the owner's pod template. Take it out there (docs/merge.md)"
+				   : "rolloutOnly names another owner. Clear that value");
+		return true;
 	}
-	/* Later on, TiCDC pods come and go, and that is not the rollout's business, unless one of them is stuck. */
-	if (hindrance != NONE)
-		wait_for(facts, plan, hindrance);
-	if (hindrance != NONE && (!facts->was_done || plan->is_stalled))
-		return;
-	if (plan->pods > (int64_t)facts->count && (!facts->was_done || facts->is_missing_long)) {
-		wait_for_missing(facts, plan);
-		return;
+	return false;
+}
+
+static void say_done(const struct td_plan_facts *facts, struct td_plan *plan)
+{
+	const struct td_plan_pod *old = NULL, *failed = NULL;
+	size_t last = facts->count - 1;
+
+	for (const struct td_plan_pod *pod = facts->pods; pod < facts->pods + facts->count; pod++) {
+		old = pod->lacks && !pod->leaves ? pod : old;
+		failed = pod == old && pod->drain == TD_PLAN_NOT_DRAINED ? pod : failed;
 	}
-	plan->is_stalled = !has_its; /* with a typing error all would look done */
-	plan->is_ready = has_its;
-	if (!has_its)
-		say(plan, TD_STEP_ASK, last, "NoPods",
-		    "no pod belongs to %s: rolloutOnly must name a StatefulSet, Deployment, TidbCluster or TiCDCGroup",
-		    facts->only);
-	else if (!has_old)
+	plan->is_ready = true;
+	if (!old)
 		say(plan, TD_STEP_ASK, last, "Complete",
 		    facts->goal == TD_ROLLOUT_REMOVE ? "no pod has the sidecar any more"
 						     : "all pods match the SidecarTemplate");
+	else if (failed)
+		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
+		    "running pods stay. The drain of %s has failed, and TiCDC may give it no work until it restarts: "
+		    "kubectl get drain %s -o wide",
+		    failed->name, failed->request);
 	else if (facts->only[0] && facts->goal != TD_ROLLOUT_NEW_PODS)
 		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
 		    "the pods of %s match the SidecarTemplate. Other pods change when they are next created", facts->only);
 	else
 		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
 		    "pods get the current sidecar when they are next created. To replace running pods: rollout: AllPods");
+}
+
+static void rest(const struct td_plan_facts *facts, struct td_plan *plan)
+{
+	size_t hindrance = find_hindrance(facts, NONE);
+	bool has_its = !facts->only[0];
+
+	for (size_t i = 0; i < facts->count; i++)
+		has_its = has_its || !facts->pods[i].is_outside;
+	/* Later on, TiCDC pods come and go, and that is not the rollout's business, unless one of them is stuck. */
+	if (hindrance != NONE)
+		wait_for(facts, plan, hindrance);
+	if (hindrance != NONE && (!facts->was_done || plan->is_stalled))
+		return;
+	if (plan->pods > (int64_t)facts->count && (!facts->was_done || facts->is_missing_long)) {
+		wait_for_missing(facts, plan, NONE);
+		return;
+	}
+	plan->is_stalled = !has_its || (facts->goal == TD_ROLLOUT_REMOVE && keeps_sidecar(facts, plan));
+	if (!has_its) /* with a typing error all would look done */
+		say(plan, TD_STEP_ASK, facts->count - 1, "NoPods",
+		    "no pod belongs to %s: rolloutOnly must name a StatefulSet, Deployment, TidbCluster or TiCDCGroup",
+		    facts->only);
+	else if (!plan->is_stalled)
+		say_done(facts, plan);
 }
 
 /* ---- the whole ---- */
@@ -298,6 +358,6 @@ void td_plan_make(const struct td_plan_facts *facts, struct td_plan *ret)
 	if (ret->step <= TD_STEP_ASK || !facts->pods[ret->pod].refusal[0])
 		return;
 	ret->is_stalled = ret->step != TD_STEP_EVICT; /* a budget often allows that a moment later */
-	say(ret, ret->step, ret->pod, "Refused", "%s stays as it is. This is tried again: %s", facts->pods[ret->pod].name,
-	    facts->pods[ret->pod].refusal);
+	say(ret, ret->step, ret->pod, "Refused", "%s %s. This is tried again: %s", facts->pods[ret->pod].name,
+	    stays(&facts->pods[ret->pod]), facts->pods[ret->pod].refusal);
 }

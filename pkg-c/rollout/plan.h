@@ -35,6 +35,7 @@ struct td_plan_pod {
 	bool is_steady;	   /* that has not changed for a while */
 	bool renews;	   /* its sidecar restarts with another image */
 	bool is_empty;	   /* no TiCDC runs in it */
+	bool is_merged;	   /* its sidecar is a part of its owner's pod template */
 	bool is_successor; /* it was made after this rollout had replaced a pod */
 };
 

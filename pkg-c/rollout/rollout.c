@@ -62,6 +62,8 @@ static void find_pods(struct td_rollout *rollout, const struct td_template *temp
 		td_find_pods(found, &(struct td_pods_seen){.template = template,
 							   .selector = config->pod_selector,
 							   .count = count,
+							   .there = (int64_t)rollout->facts.plan.count,
+							   .scale = rollout->questions.makers.scale,
 							   .pod = rollout->questions.pod,
 							   .makers = rollout->questions.lists,
 							   .ticdc_address = config->ticdc_address,

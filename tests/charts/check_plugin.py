@@ -169,6 +169,7 @@ ROWS = [
     ("rollout ticdc --remove", "done", 0, "ticdc-1 ticdc-0", "", ""),
     ("rollout ticdc --remove", "two sets, done", 1, "", "other-0 ticdc-0 ticdc-1", "AllPods"),
     ("upgrade", "done", 0, "", "ticdc-0 ticdc-1", "NewPods"),
+    ("upgrade ticdc", "two sets, done", 0, "", "other-0 ticdc-0 ticdc-1", "NewPods ticdc"),
     ("upgrade", "bare", 1, "", "", ""),
     ("upgrade --remove", "done", 1, "", "ticdc-0 ticdc-1", "AllPods"),
     ("rollout", "brought: Look", 1, "", "", "Look"),
@@ -177,6 +178,7 @@ ROWS = [
     ("upgrade", "brought: AllPods", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
     ("upgrade", "image of the last release, done", 0, "", "ticdc-0 ticdc-1", "NewPods"),
     ("rollout", "image of the last release", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "NewPods"),
+    ("rollout --remove --force", "done, own pod is down", 0, "ticdc-1 ticdc-0", "", ""),
 
     ("check", "older", 0, "", "", ""),
     ("status", "older", 0, "", "", ""),
@@ -212,7 +214,9 @@ class Lines(Managed):
             if "two sets" in situation:
                 self.api.objects["statefulsets"].append(
                     {**self.set, "metadata": {**self.set["metadata"], "name": "other"}, "spec": {**self.set["spec"], "replicas": 1}})
-        if "image of the last" in situation:
+        if "own pod is down" in situation:
+            self.own_pod["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "ImagePullBackOff"}})
+        if "image of the last" in situation or "own pod is down" in situation:
             self.api.controller = lambda: None
         if "two sets" in situation:
             self.add_pod("other-0", sidecar=False, owner="other")
@@ -264,6 +268,14 @@ class Rollout(Lines):
         self.assertRegex(lines[0], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables\)$")
         self.assertIn("--force", done.stderr)
 
+    def test_force_drains_first(self):
+        """A refusal comes before any drain, so the pods still have all their work."""
+        self.install()
+        self.stuck = {"uid-of-ticdc-1": "Refused", "uid-of-ticdc-0": "Refused"}
+        done = self.run_plugin("rollout", "--force", way=1)
+        self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
+        self.assertEqual([drain["spec"]["podName"] for drain in self.api.objects["drainrequests"]], self.api.made)
+
     def test_own_pod_does_not_run(self):
         """Then nothing looks at what is wanted: that is said, and how to see why."""
         self.install()
@@ -280,6 +292,24 @@ class Rollout(Lines):
         self.api.controller = lambda: [item["spec"].pop("rollout", None) for item in self.api.objects["sidecartemplates"]]
         self.assertRegex(self.run_plugin("rollout", way=1).stderr, "too old: kubectl .* apply -f .*/cluster")
 
+    def test_one_odd_look_ends_nothing(self):
+        """Ctrl-C reaches the programs that a look is made of before it reaches the plugin: that is neither the end of the rollout, nor of its template."""
+        self.install()
+        looks, step = [], self.api.controller
+
+        def hide_once():
+            looks.append(1)
+            if len(looks) == 5:
+                self.hidden = self.api.objects["sidecartemplates"].pop()
+            elif len(looks) == 6:
+                self.api.objects["sidecartemplates"].append(self.hidden)
+            step()
+        self.api.controller = hide_once
+        with open(self.path("busybox sh") + "/date", "a", encoding="utf-8") as out:
+            out.write(f"[ $(wc -l <{self.path('looks')}) != 2 ]\n")
+        done = self.run_plugin("rollout", way=1)
+        self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
+
     def test_interrupted(self):
         """Nothing changes about the rollout, and that is said."""
         self.install()
@@ -289,7 +319,7 @@ class Rollout(Lines):
             self.assertIn("Draining", running.stdout.readline())
             os.killpg(running.pid, signal.SIGINT)
             said = running.communicate()[1]
-        self.assertEqual(running.returncode, 130)
+        self.assertEqual(running.returncode, 130, said)
         self.assertIn("goes on without this command. The same command again", said)
         self.assertEqual(self.api.objects["sidecartemplates"][0]["spec"]["rollout"], "AllPods")
 
@@ -327,6 +357,16 @@ class Check(Managed):
         self.assertEqual(done.returncode, 1, done)
         self.assertRegex(done.stdout, r"^WRONG  no pod has the labels a=b: helm upgrade ticdc-drain .* --set 'podSelector=app=cdc\\,team=x'\n"
                                       rf"WRONG  no token: kubectl -n {NAMESPACE} .* delete secret s\nNEXT   fix what is WRONG.* check\n$")
+
+    def test_silence_is_no_success(self):
+        """The release's own pod runs, and writes no status."""
+        self.install()
+        self.api.controller = lambda: None
+        self.bring_template(rollout="AllPods")
+        done = self.run_plugin("check")
+        self.assertEqual((done.returncode, "has not looked at the SidecarTemplate: is its image" in done.stdout), (1, True), done)
+        self.api.add("events", "e", reason="RolloutNotPossible", message="it lacks a right", involvedObject={"name": "ticdc-drain-preflight-x"})
+        self.assertIn("has not looked at the SidecarTemplate: it lacks a right", self.run_plugin("check", way=1).stdout)
 
     def test_the_release_has_another_text(self):
         """After `helm upgrade`, where the plugin made the SidecarTemplate: that is the next step, and no fault."""

@@ -241,6 +241,30 @@ def scenario_rollout_meets_changes(name):
         return world.finish()
 
 
+class InOrder(Rollout):
+    """Kubernetes's default: the StatefulSet creates no pod while one with a lower number is not Ready."""
+
+    def bare_statefulset(self, replicas):
+        statefulset = super().bare_statefulset(replicas)
+        del statefulset["spec"]["podManagementPolicy"]
+        return statefulset
+
+
+def scenario_rollout_out_of_broken_sidecars(name):
+    """No pod is Ready, and TiCDC works in all of them. Taken from the last pod on, none would come back."""
+    with InOrder(name, "NewPods", deploy=False, pods=2, grace=45) as world:
+        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.deploy_bare()
+        world.kubectl("set", "image", "pods", "-l", PODS, "ticdc-drain=registry.local/missing:1")
+        wait_for("no pod is Ready", lambda: not any(map(is_ready, world.pods())), 90)
+        before, began = world.pods(), time.time()
+        world.set_values("Remove")
+        assert world.wait_ready()["reason"] == "Complete" and not world.sidecars()
+        world.replaced("Remove, all sidecars broken", before[::-1], began)
+        world.wait_settled()
+        return world.finish()
+
+
 def look_and_roll_out(world, operator, before):
     """The commands of docs/operators.md."""
     steps, began = guide.blocks("operators.md"), time.time()

@@ -204,9 +204,40 @@ static void a_successor_is_made_from_the_owners_template_of_today(void **state)
 	done(lists);
 }
 
+static void a_group_is_guessed_to_have_a_label_only_where_none_is_known_to(void **state)
+{
+	static const char groups[] = GROUP("a", "3", "one", "\"team\": \"a\"") ", " GROUP("b", "2", "other", "");
+	struct td_makers makers = read_makers("team=a", "", "", groups, CLUSTER("other", "\"paused\": true"));
+
+	(void)state;
+	assert_int_equal(makers.wanted, 3);
+	assert_string_equal(makers.stopped, "");
+	assert_int_equal(read_makers("added=later", "", "", groups, "").wanted, 5);
+}
+
+static void a_single_pod_gets_a_second_one_from_what_really_makes_it(void **state)
+{
+	static const char of_operator[] = "{\"metadata\": {\"name\": \"basic-ticdc\", \"ownerReferences\": [{\"kind\": "
+					  "\"TidbCluster\", \"name\": \"basic\"}]}, "
+					  "\"spec\": {\"template\": {\"metadata\": {\"labels\": {" TICDC
+					  "}}, \"spec\": {\"containers\": [{\"name\": \"ticdc\"}]}}}}";
+	struct td_makers makers =
+		read_makers("app=ticdc", MAKER("off", "0", TICDC, "") ", " MAKER("a", "1", TICDC, ""), "", "", "");
+
+	(void)state;
+	assert_string_equal(makers.scale, "kubectl patch statefulsets a --type=merge -p '{\"spec\":{\"replicas\":2}}'");
+	makers = read_makers("app=ticdc", of_operator, "", "", "");
+	assert_string_equal(makers.scale,
+			    "kubectl patch tidbcluster basic --type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'");
+	makers = read_makers("pingcap.com/group=cdc", "", "", GROUP("cdc", "1", "basic", ""), "");
+	assert_string_equal(makers.scale, "kubectl patch ticdcgroups cdc --type=merge -p '{\"spec\":{\"replicas\":2}}'");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_group_is_guessed_to_have_a_label_only_where_none_is_known_to),
+		cmocka_unit_test(a_single_pod_gets_a_second_one_from_what_really_makes_it),
 		cmocka_unit_test(the_wanted_pods_are_those_of_all_makers_that_fit),
 		cmocka_unit_test(the_pods_of_a_group_have_the_operators_labels),
 		cmocka_unit_test(a_paused_cluster_makes_no_pods),

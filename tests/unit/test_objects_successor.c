@@ -91,9 +91,23 @@ static void a_running_sidecar_gets_a_new_image(void **state)
 	}
 }
 
+static void it_has_the_owner_of_the_old_pod(void **state)
+{
+	json_t *pod = json_pack("{s:{s:s, s:[{s:s, s:b}]}, s:{}}", "metadata", "name", "ticdc-0", "ownerReferences", "name",
+				"ticdc", "blockOwnerDeletion", true, "spec");
+	json_t *successor = td_successor_new(pod, NULL, "ticdc");
+	const json_t *owner = td_json_named(td_json_at(successor, "metadata.ownerReferences"), "ticdc");
+
+	(void)state;
+	assert_int_equal(json_object_size(owner), 1);
+	json_decref(successor);
+	json_decref(pod);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(it_has_the_owner_of_the_old_pod),
 		cmocka_unit_test(a_new_pod_is_as_the_old_one_was_without_its_sidecar),
 		cmocka_unit_test(where_it_is_known_the_owners_template_counts),
 		cmocka_unit_test(a_running_sidecar_gets_a_new_image),

@@ -225,11 +225,17 @@ static void the_pods(void **state)
 		td_find_pods(&found, &(struct td_pods_seen){.template = &template,
 							    .selector = "app=ticdc",
 							    .count = cases[i].count,
+							    .there = 2,
+							    .scale = "kubectl patch it",
 							    .pod = cases[i].pod,
 							    .makers = cases[i].makers,
 							    .ticdc_address = cases[i].address,
 							    .is_silent = cases[i].is_silent});
-		assert_found(&found, cases[i].truth, cases[i].reason, "", cases[i].set);
+		assert_found(&found, cases[i].truth, cases[i].reason,
+			     cases[i].truth == TD_TRUTH_TRUE ? "2 of 3"
+			     : cases[i].count == 1	     ? "kubectl patch it"
+							     : "",
+			     cases[i].set);
 	}
 	json_decref(pod);
 	json_decref(other);

@@ -28,6 +28,7 @@ enum {
 	DRAINS = 'd',
 	DRAINED = 'D',
 	NOT_DRAINED = 'F',
+	MERGED = 'm',
 };
 
 struct situation {
@@ -36,7 +37,7 @@ struct situation {
 	const char *pods; /* ticdc-0, ticdc-1 and so on */
 	int64_t wanted;
 	/* What the API server has said about the pod that comes next. "": all is well; "?": nothing; else one of these says no: "maker", "paused", "old",
-	 * "new", "budget"; "unknown": nothing may be read about what makes the pods */
+	 * "new", "budget", "token"; "unknown": nothing may be read about what makes the pods */
 	const char *said;
 	const char *rival, *refusal, *replaced, *only, *silence;
 	bool is_of_other_version, is_from_plugin, was_done, is_missing_long;
@@ -59,6 +60,10 @@ static const struct situation situations[] = {
 	{"a look names what is in the way", LOOK, "o o", .said = "budget", .reason = "Refused", .step = TD_STEP_ASK,
 	 .pod = 1, .state = STALLED, .says = "my-budget"},
 	{"a look waits for no pod", LOOK, "o on", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1, .state = READY},
+	{"a look says that a pod has been missing for long", LOOK, "o o", 3, .is_missing_long = true,
+	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED, .says = "2 of 3 pods"},
+	{"a look names a missing token", LOOK, "o o", .said = "token", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1,
+	 .state = STALLED, .says = "no token"},
 	{"a look gives no new image", LOOK, "i i", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1, .state = READY},
 
 	/* New pods */
@@ -123,6 +128,11 @@ static const struct situation situations[] = {
 	{"a pod that cannot be drained", ALL, "o oF", .reason = "NotDrained", .step = TD_STEP_NONE, .pod = 1,
 	 .state = STALLED, .says = "kubectl delete drain request-1"},
 	{"a scale-in in between: the owner wants two", ALL, "o o", 2, .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
+	{"a scale-in of an owner that is not known", ALL, "o o", 3, "unknown", .is_missing_long = true,
+	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED,
+	 .says = "If you have scaled in, set rollout to Look, and back to AllPods"},
+	{"a rollout is called off after a drain has failed", NEW, "o oF", .reason = "OnlyNewPods", .step = TD_STEP_ASK,
+	 .pod = 1, .state = READY, .says = "no work until it restarts: kubectl get drain request-1"},
 	{"what makes the pods may not be read: that stops nothing", ALL, "o o", .said = "unknown", .reason = "Draining",
 	 .step = TD_STEP_DRAIN, .pod = 1},
 
@@ -132,6 +142,9 @@ static const struct situation situations[] = {
 	{"the policies know no rollout", ALL, "o o", .said = "old", .reason = "TooOld", .step = TD_STEP_ASK, .pod = 1,
 	 .state = STALLED},
 	{"a budget", ALL, "o o", .said = "budget", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1, .state = STALLED},
+	{"the new sidecar would have no token", ALL, "o o", .said = "token", .reason = "Refused", .step = TD_STEP_ASK,
+	 .pod = 1, .state = STALLED, .says = "no token"},
+	{"a removal needs no token", REMOVE, "o o", .said = "token", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
 	{"no new pod would be made", ALL, "o o", .said = "maker", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1,
 	 .state = STALLED},
 	{"the operator is paused", ALL, "o o", .said = "paused", .reason = "Paused", .step = TD_STEP_ASK, .pod = 1,
@@ -144,7 +157,7 @@ static const struct situation situations[] = {
 	{"also when it lacks nothing any more", ALL, "o D o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
 	{"but not while another one is missing", ALL, "o oD n", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 2},
 	{"nor when the new pod would be refused by now", ALL, "o oD o", .said = "new", .reason = "Refused",
-	 .step = TD_STEP_ASK, .pod = 1, .state = STALLED},
+	 .step = TD_STEP_ASK, .pod = 1, .state = STALLED, .says = "ticdc-1 is drained and gets no work"},
 
 	/* So does one that somebody else drains */
 	{"it comes first when it is to be replaced anyhow", ALL, "oT o o", .reason = "Replacing", .step = TD_STEP_EVICT,
@@ -158,9 +171,14 @@ static const struct situation situations[] = {
 	{"a broken pod goes first", ALL, "o onwe o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
 	{"it is drained when its TiCDC runs", ALL, "o onw o", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
 	{"before one whose drain has begun", ALL, "oD onwe o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"one of two", ALL, "onwe onwe -", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"then its successor, before the other one", ALL, "onwe nj -", .reason = "WaitingForPod", .step = TD_STEP_NONE,
-	 .pod = 1},
+	{"the first of two: a StatefulSet creates no pod behind one that is not Ready", ALL, "onwe onwe -",
+	 .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 0},
+	{"then its successor, before the other one", ALL, "nj onwe -", .reason = "WaitingForPod", .step = TD_STEP_NONE,
+	 .pod = 0},
+	{"one whose TiCDC works stays while another one is missing", REMOVE, "onw onw", 3, .replaced = "ticdc-2",
+	 .reason = "Replacing", .step = TD_STEP_ASK, .pod = -1},
+	{"it may be the reason for that", REMOVE, "onw onw", 3, .is_missing_long = true, .reason = "WaitingForPod",
+	 .step = TD_STEP_ASK, .pod = -1, .state = STALLED, .says = "kubectl delete pod ticdc-0"},
 	{"a StatefulSet makes no further pod while one is not Ready", ALL, "onwe", 3, .reason = "Replacing",
 	 .step = TD_STEP_EVICT, .pod = 0},
 	{"Remove reaches it, too", REMOVE, "o onwe o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
@@ -169,17 +187,21 @@ static const struct situation situations[] = {
 
 	/* Only one owner's pods */
 	{"others are not replaced", ALL, "ox o ox", .only = "cdc2", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"others get a new image", ALL, "ox - oix", .only = "cdc2", .reason = "NewImage", .step = TD_STEP_NEW_IMAGE,
-	 .pod = 2},
+	{"others get no new image", NEW, "ix i ix", .only = "cdc2", .reason = "NewImage", .step = TD_STEP_NEW_IMAGE,
+	 .pod = 1},
+	{"no pod of that owner could get one", NEW, "ix ix", .only = "typo", .reason = "NoPods", .step = TD_STEP_ASK,
+	 .pod = 1, .state = STALLED},
 	{"it is done without the others", ALL, "ox - ox", .only = "cdc2", .reason = "OnlyNewPods", .step = TD_STEP_ASK,
 	 .pod = 2, .state = READY, .says = "cdc2"},
 	{"no pod is of that owner", ALL, "ox ox", .only = "typo", .reason = "NoPods", .step = TD_STEP_ASK, .pod = 1,
 	 .state = STALLED, .says = "rolloutOnly"},
-	{"others keep their sidecar", REMOVE, "ox - ox", .only = "cdc2", .reason = "OnlyNewPods", .step = TD_STEP_ASK,
-	 .pod = 2, .state = READY},
+	{"others keep their sidecar: the release must stay", REMOVE, "ox - ox", .only = "cdc2", .reason = "NotRemoved",
+	 .step = TD_STEP_ASK, .pod = 0, .state = STALLED, .says = "rolloutOnly"},
 
 	/* Remove */
 	{"sidecars leave with their pods", REMOVE, "o o -", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
+	{"a sidecar of the owner's own template would come back", REMOVE, "- m", .reason = "NotRemoved", .step = TD_STEP_ASK,
+	 .pod = 1, .state = STALLED, .says = "docs/merge.md"},
 	{"all are gone", REMOVE, "- -", .reason = "Complete", .step = TD_STEP_ASK, .pod = 1, .state = READY,
 	 .says = "no pod has the sidecar"},
 
@@ -246,6 +268,7 @@ static size_t read_pods(const char *text, struct td_plan_pod pods[PODS_MAX])
 				     strchr(word, TAKEN_AND_WAS_DRAINED),
 			.has_begun = strchr(word, WAS_DRAINED),
 			.is_successor = strchr(word, SUCCESSOR),
+			.is_merged = strchr(word, MERGED),
 		};
 		(void)snprintf(pods[count].request, sizeof(pods[count].request), "request-%zu", count);
 		count++;
@@ -266,6 +289,7 @@ static void set_answers(const char *said, struct td_condition answers[TD_CONDITI
 		{"old", TD_CONDITION_POD_ADMITTED, TD_TRUTH_FALSE, "TooOld", "the cluster-wide part is too old"},
 		{"new", TD_CONDITION_POD_ADMITTED, TD_TRUTH_FALSE, "Refused", "exceeded quota"},
 		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_TRUTH_FALSE, "Refused", "my-budget"},
+		{"token", TD_CONDITION_SIDECARS_AUTHORIZED, TD_TRUTH_FALSE, "NoToken", "the sidecars have no token"},
 		{"unknown", TD_CONDITION_POD_RECREATED, TD_TRUTH_UNKNOWN, "NoRight", "it may not be read"},
 	};
 
@@ -353,6 +377,19 @@ static void answers_about_another_pod_do_not_count(void **state)
 	assert_int_equal(plan.pod, 1);
 }
 
+static void broken_pods_go_in_the_order_of_their_numbers(void **state)
+{
+	struct td_plan_pod pods[PODS_MAX];
+	struct td_condition answers[TD_CONDITION_COUNT];
+	struct td_plan_facts facts = new_facts("- onw onw", pods, answers);
+	struct td_plan plan;
+
+	(void)state;
+	pods[1].name = "ticdc-10";
+	td_plan_make(&facts, &plan);
+	assert_int_equal(plan.pod, 2);
+}
+
 static void pods_are_counted(void **state)
 {
 	static const struct {
@@ -379,6 +416,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_situation_has_its_next_step),
 		cmocka_unit_test(answers_about_another_pod_do_not_count),
+		cmocka_unit_test(broken_pods_go_in_the_order_of_their_numbers),
 		cmocka_unit_test(pods_are_counted),
 	};
 

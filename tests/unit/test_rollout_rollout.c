@@ -304,6 +304,21 @@ static void a_pod_that_does_not_stay_ready_stops_it(void **state)
 	stop_cluster(&cluster);
 }
 
+/* Its containers run, so the kubelet names no cause. */
+static void a_pod_that_is_not_ready_for_long_stalls_it(void **state)
+{
+	struct cluster cluster = {0};
+
+	(void)state;
+	start_cluster(&cluster, "AllPods", MARK, MARK);
+	cluster.pods[0].ready_ms = INT64_MAX;
+	assert_story(&cluster, 400000, "", "WaitingForPod");
+	assert_string_equal(td_buf_text(&cluster.events), "");
+	assert_story(&cluster, 30000, "", "WaitingForPod");
+	assert_non_null(strstr(td_json_text(cluster.template_, "status.message"), "ticdc-0 does not become Ready"));
+	stop_cluster(&cluster);
+}
+
 /* One that no StatefulSet counts, such as a Job's. It does not stand in for a TiCDC pod that is missing, either. */
 static void a_pod_without_ticdc_does_not_count(void **state)
 {
@@ -405,6 +420,7 @@ int main(void)
 		cmocka_unit_test(an_optional_read_that_fails_stops_nothing),
 		cmocka_unit_test(an_empty_pod_is_replaced_without_a_drain),
 		cmocka_unit_test(a_pod_that_does_not_stay_ready_stops_it),
+		cmocka_unit_test(a_pod_that_is_not_ready_for_long_stalls_it),
 		cmocka_unit_test(a_pod_without_ticdc_does_not_count),
 		cmocka_unit_test(a_drain_before_this_process_is_not_trusted_on_a_node_that_has_just_started),
 		cmocka_unit_test(it_goes_on_after_an_outage_in_which_nothing_has_changed),
