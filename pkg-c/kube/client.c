@@ -28,7 +28,7 @@ struct td_kube_client {
 	struct td_http_client *http;
 	const struct td_kube_config *config;
 	const char *user_agent;
-	LIST_HEAD(, td_kube_call) calls;
+	LIST_HEAD(kube_calls, td_kube_call) calls;
 };
 
 struct td_kube_call {

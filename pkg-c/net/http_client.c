@@ -23,7 +23,7 @@ struct td_http_client {
 	struct td_loop *loop;
 	CURLM *multi;
 	struct td_timer *timer; /* the one timer libcurl asks for */
-	LIST_HEAD(, td_http_call) calls;
+	LIST_HEAD(http_calls, td_http_call) calls;
 	bool inside; /* libcurl is on the stack */
 };
 

@@ -37,7 +37,7 @@ struct client {
 struct td_substitute {
 	const struct td_context *context;
 	struct td_timer *timer;
-	LIST_HEAD(, client) clients;
+	LIST_HEAD(clients, client) clients;
 };
 
 /* Only a pod that is Ready and stays helps others. */

@@ -24,7 +24,7 @@
 struct td_ticdc_client {
 	struct td_http_client *http;
 	struct td_ticdc_options options;
-	LIST_HEAD(, td_ticdc_call) calls;
+	LIST_HEAD(ticdc_calls, td_ticdc_call) calls;
 };
 
 struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http, const struct td_ticdc_options *options)
