@@ -1,4 +1,4 @@
-# DrainRequest: drain one TiCDC capture. Applied by people, and made by the sidecar of a pod that stops, as its report.
+# DrainRequest: drain one TiCDC capture. You create one to request a drain. The sidecar of a pod that stops creates one as its report.
 # Works on Kubernetes 1.20 and later (no CEL rules).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -28,7 +28,7 @@ spec:
         - {name: Reason, type: string, jsonPath: .status.reason}
         - {name: Changefeeds, type: string, jsonPath: .status.changefeeds, description: "moved/all; in a dry run, all"}
         - {name: Tables, type: string, jsonPath: .status.tables, description: "moved/all; in a dry run, all"}
-        - {name: TiCDC, type: string, jsonPath: .status.family, description: what it can do}
+        - {name: TiCDC, type: string, jsonPath: .status.family, description: the kind of TiCDC}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         # A string: of a date kubectl prints how long ago it was, and "<invalid>" for one to come.
         - {name: Deadline, type: string, jsonPath: .status.deadline, priority: 1}
@@ -63,37 +63,37 @@ spec:
                   minLength: 1
                   maxLength: 63
                   description: >-
-                    Given by sidecars alone: this object is the report of that pod's end, and asks for nothing.
+                    Set only by sidecars. The object is then the report of the pod with this uid, and does not request a drain.
                 reason:
                   type: string
                   maxLength: 1024
-                  description: Why, for people.
+                  description: Free text that says why you request the drain.
                 timeoutSeconds:
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 604800
                   description: >-
-                    After this time the drain of a pod that stays is given up. Default, none. A pod that stops has its grace period.
+                    Time limit for the drain of a pod that keeps running. By default there is none. For a pod that stops, its grace period is the limit.
                 dryRun:
                   type: boolean
-                  description: Only say what would be moved.
+                  description: Report what a drain would move, and move nothing.
                 ttlSecondsAfterFinished:
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 604800
-                  description: How long this object stays after its end. Default, until somebody deletes it.
+                  description: How long this object is kept after the drain has finished. By default it is kept until you delete it.
             status:
               type: object
-              description: Written by the sidecars alone.
+              description: Written only by the sidecars and the preflight pod.
               properties:
                 phase: {type: string, enum: [Pending, Draining, Drained, Undrained, DryRun, Failed]}
-                reason: {type: string, description: One word for why the phase is what it is.}
-                message: {type: string, description: "The same in a sentence, and what to do about it."}
+                reason: {type: string, description: The reason for the phase in one word.}
+                message: {type: string, description: "The reason in a sentence, and what to do about it."}
                 podName: {type: string}
-                podUID: {type: string, description: The pod that has taken this request up.}
-                selector: {type: string, description: The label selector of the TiCDC pods that look after this object.}
+                podUID: {type: string, description: The uid of the pod that this request applies to.}
+                selector: {type: string, description: The label selector of the TiCDC pods whose sidecars manage this object.}
                 captureID: {type: string}
                 family: {type: string, description: "What this TiCDC can do: native, classic, managed or undrainable."}
                 changefeeds: {type: string, description: "moved/all; in a dry run, all"}
@@ -103,7 +103,7 @@ spec:
                 completionTime: {type: string, format: date-time}
                 conditions:
                   type: array
-                  description: Progressing (True until the end), Drained.
+                  description: Progressing (True until the drain has finished), Drained, and Helped (another pod drains this one).
                   items:
                     type: object
                     required: [type, status]

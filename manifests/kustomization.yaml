@@ -1,4 +1,4 @@
-# All but the pods: kubectl apply -n NAMESPACE -k manifests. The pods: statefulset.yaml.
+# Installs everything except the pods: kubectl apply -n NAMESPACE -k manifests. For the pods, see statefulset.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

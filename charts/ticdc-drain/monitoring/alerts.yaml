@@ -1,10 +1,10 @@
 # Alert rules for Prometheus: a file for its rule_files, or the chart's prometheusRule.enabled=true. The labels namespace and pod are those
-# that a PodMonitor gives. Only the labels of one scrape are left out. All others stay, and the summary lists them: one Prometheus may look
-# after several Kubernetes clusters.
+# that a PodMonitor gives. Only the labels of one scrape are left out. All others stay, and the summary lists them: one Prometheus may
+# monitor several Kubernetes clusters.
 groups:
   - name: ticdc-drain
     rules:
-      # Not for NoOtherCapture: then all TiCDC pods were stopping, or there was one alone.
+      # Not for NoOtherCapture: then all TiCDC pods were stopping, or there was only one.
       - alert: TicdcStoppedUndrained
         expr: time() - max without (container, endpoint, instance, job, phase, pod) (ticdc_drain_last_stop_timestamp_seconds{phase="Undrained", reason!="NoOtherCapture"}) < 3600
         labels: {severity: warning}
@@ -63,7 +63,7 @@ groups:
           or {__name__=~"kube_pod_(init_)?container_status_running", exported_container=~"ticdc|ticdc-drain"},
           "namespace", "$1", "exported_namespace", "(.+)"), "pod", "$1", "exported_pod", "(.+)"), "container", "$1", "exported_container", "(.+)"))
 
-      # Asks no sidecar. Only where a release is, which shows by any container of that name.
+      # Needs no metric of a sidecar. Fires only in namespaces where some pod has a container named ticdc-drain.
       - alert: TicdcWithoutSidecar
         expr: >-
           max without (container) (pod_container:kube_pod_container_status_running:max{container="ticdc"}) == 1
@@ -76,7 +76,7 @@ groups:
           summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}would stop undrained: TiCDC runs in it, and its sidecar does not"
           description: "Why, and what helps: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
-      # A connection that breaks now and then is nothing. While there is none, a sidecar fails ten times or more in 5 minutes.
+      # An occasional broken connection is harmless. Without any connection, a sidecar fails ten times or more in 5 minutes.
       - alert: TicdcDrainCannotReachKubernetes
         expr: max without (container, endpoint, instance, job) (increase(ticdc_drain_kube_failures_total[5m])) > 5
         for: 10m

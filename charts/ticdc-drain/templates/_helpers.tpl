@@ -28,7 +28,7 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
-{{/* What stands before the names of this chart's values, where it is a dependency of another chart: "ticdc-drain.", or its alias. Its templates then lie in
+{{/* The prefix of this chart's values if it is a dependency of another chart: "ticdc-drain.", or its alias. Its templates are then in
      PARENT/charts/ticdc-drain/templates. */}}
 {{- define "ticdc-drain.valuesPrefix" -}}
 {{- range dir .Template.BasePath | splitList "/charts/" | rest -}}
@@ -36,8 +36,8 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- end }}
 
-{{/* Metadata of what running pods need: `helm uninstall` leaves it, or they could neither be drained nor made again. It keeps the labels that it
-     was made with: whoever has this namespace alone may not write a Role that gives more than he has, not even a label of it. */}}
+{{/* Metadata of what running pods need: `helm uninstall` leaves it, or they could neither be drained nor made again. These objects keep their original
+     labels: a user with rights only in this namespace may not update a Role that grants more than those rights, not even its labels. */}}
 {{- define "ticdc-drain.keptMetadata" -}}
 {{- $there := lookup "rbac.authorization.k8s.io/v1" "Role" .Release.Namespace (include "ticdc-drain.fullname" .) -}}
 namespace: {{ .Release.Namespace }}
