@@ -17,10 +17,11 @@ static void add_told(const struct td_drain *told, struct td_core *core)
 		initial->dispatchers = told->initial.dispatchers;
 }
 
-/* A kubelet may restart TiCDC's container before it stops the pod. The report stays about the process that ended with work, and so remembers it. */
+/* A kubelet may restart TiCDC's container before it stops the pod. The report stays about the process that ended with work, and so remembers it.
+ * A classic capture also gets a new id without a restart, so there another id proves nothing. */
 static bool was_replaced(const struct td_drain *told, const struct td_core *core)
 {
-	return core->goal.pod_leaves && told && told->process[0] && !told->is_drained &&
+	return core->goal.pod_leaves && core->family != TD_FAMILY_CLASSIC && told && told->process[0] && !told->is_drained &&
 	       td_counts_hold_work(&told->initial) && strcmp(told->process, core->status.id) != 0;
 }
 

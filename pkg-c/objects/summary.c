@@ -160,7 +160,7 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 	else if (core->family == TD_FAMILY_UNDRAINABLE)
 		say(ret, "%s %s: this version of TiCDC cannot be drained, %s. Upgrade it", pod, what, rest(core, left));
 	else
-		say(ret, "%s %s: TiCDC cannot move the rest, %s", pod, what, rest(core, left));
+		say(ret, "%s %s: TiCDC cannot move the remaining work: %s", pod, what, rest(core, left));
 }
 
 /* A dry run that found nothing out: no drain was asked for, so none is left undone. */
@@ -231,7 +231,8 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 		if (!core->initial_known)
 			say(ret, "TiCDC moves the work of %s; the amount is not known yet", pod);
 		else
-			say(ret, "%s are left of %s", amount(core, &core->counts, left), amount(core, &core->initial, all));
+			say(ret, "left to move: %s, of %s", amount(core, &core->counts, left),
+			    amount(core, &core->initial, all));
 		break;
 	case TD_STATE_PROVING:
 		say(ret, "%s looks empty; TiCDC is asked once more before it may stop", pod);
@@ -259,7 +260,7 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 		break;
 	case TD_STATE_GONE:
 		if (holds_work(core))
-			say(ret, "%s stops UNDRAINED: TiCDC has given it up as lost, %s", pod, rest(core, rested));
+			say(ret, "%s stops UNDRAINED: TiCDC treats its capture as lost, %s", pod, rest(core, rested));
 		else
 			say(ret, "TiCDC has no capture in %s: there is nothing to move", pod);
 		break;

@@ -103,7 +103,8 @@ static void find_no_sidecar(struct td_condition *ret, const struct td_template *
 		if (name && strcmp(name, TD_SIDECAR_NAME) != 0 && len + strlen(name) + 2 < sizeof(names))
 			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%s", len ? " " : "", name);
 	}
-	find(ret, TD_TRUTH_FALSE, "NoContainer", "the pods have no container %s, but: %s", template->container, names);
+	find(ret, TD_TRUTH_FALSE, "NoContainer", "the pods have no container %s. Their containers are: %s",
+	     template->container, names);
 	(void)snprintf(ret->set, sizeof(ret->set), "ticdc.containerName=%.*s", (int)strcspn(names, " "), names);
 }
 

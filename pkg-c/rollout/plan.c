@@ -129,7 +129,7 @@ static void wait_for(const struct td_plan_facts *facts, struct td_plan *plan, si
 		    pod->name);
 	else
 		say(plan, TD_STEP_NONE, i, "WaitingForPod",
-		    "%s is not Ready yet, or not for long enough: kubectl describe pod %s", pod->name, pod->name);
+		    "%s is not Ready, or has been Ready for less than 10 s: kubectl describe pod %s", pod->name, pod->name);
 }
 
 static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
@@ -294,7 +294,8 @@ static void say_done(const struct td_plan_facts *facts, struct td_plan *plan)
 		    "the pods of %s match the SidecarTemplate. Other pods change when they are next created", facts->only);
 	else
 		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
-		    "pods get the current sidecar when they are next created. To replace running pods: rollout: AllPods");
+		    "pods get the current sidecar when they are next created. To replace the running pods, set rollout to "
+		    "AllPods");
 }
 
 static void rest(const struct td_plan_facts *facts, struct td_plan *plan)

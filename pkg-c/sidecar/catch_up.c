@@ -53,7 +53,7 @@ bool td_catch_up_is_over(struct td_catch_up *catch_up, const struct td_changefee
 	}
 	if (!behind.count)
 		return true;
-	(void)snprintf(text, TD_TEXT_MAX, "%zu changefeed%s behind, the last one is %s, by %lld s", behind.count,
+	(void)snprintf(text, TD_TEXT_MAX, "%zu changefeed%s behind. The slowest is %s, with a lag of %lld s", behind.count,
 		       behind.count == 1 ? " is" : "s are", behind.last->name,
 		       (long long)(wall_ms - behind.last->checkpoint_wall_ms) / 1000);
 	return now_ms >= catch_up->until_ms ||

@@ -108,7 +108,7 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 {
 	static const char taken[] = "another pod's sidecar has this port: see the chart's value ports.hook\n";
 	static const char unknown[] =
-		"this hook names another pod, and the API server has not said yet whether it can be one\n";
+		"this hook names another pod, and the sidecar cannot check that until the API server answers\n";
 	enum td_network network = names_me(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 
 	if (network == TD_NETWORK_POD)

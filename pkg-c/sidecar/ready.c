@@ -420,7 +420,7 @@ struct td_ready *td_ready_new(const struct td_context *context, bool *was_ready,
 				   .family = family,
 				   .began_ms = td_loop_now_ms(context->loop),
 				   .step = *was_ready ? READY : SELECTED,
-				   .missing = "the API server has not been heard yet"};
+				   .missing = "the API server has not answered yet"};
 	(void)snprintf(ready->hook, sizeof(ready->hook), ":%lld/stop", (long long)context->config->gate_port);
 	ready->timer = td_timer_new(context->loop, step, ready);
 	if (ready->step == READY)

@@ -72,7 +72,7 @@ tests:
             exp_annotations:
               runbook: docs/operations.md#a-pod-is-not-ready
               summary: "namespace=db pod=ticdc-0 could not be drained now: its sidecar has not been ready for 10 minutes"
-              description: "What is missing stands in its event NotReady: kubectl describe pod -n db ticdc-0"
+              description: "The pod's event NotReady says what is missing: kubectl describe pod -n db ticdc-0"
 
   - name: of three pods one has no sidecar, and one whose image is missing; another namespace has never heard of us
     interval: 1m
@@ -152,4 +152,4 @@ tests:
             exp_annotations:
               runbook: docs/operations.md#settings
               summary: The sidecar of namespace=db pod=ticdc-0 does not take its new settings, and keeps those from before
-              description: "What is wrong with them stands in the event WrongSettings: kubectl describe pod -n db ticdc-0"
+              description: "The event WrongSettings says what is wrong: kubectl describe pod -n db ticdc-0"

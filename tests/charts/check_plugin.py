@@ -283,7 +283,7 @@ class Rollout(Lines):
         self.api.controller = lambda: None
         for command in "rollout", "check":
             done = self.run_plugin(command, way=1)
-            self.assertRegex(done.stdout, "own pod.* does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
+            self.assertRegex(done.stdout, "preflight pod does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
             self.assertEqual(done.returncode, 1)
 
     def test_cluster_wide_part_is_too_old(self):

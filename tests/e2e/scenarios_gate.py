@@ -31,6 +31,11 @@ def restart_daemon(cluster, pod, meanwhile=lambda: None):
     return taken
 
 
+def starts(cluster, pod):
+    """How often its daemon has started until its gate opened. Right after that the pod may be gone, and its successor log there."""
+    return cluster.log_of(pod).partition('"event":"gate_opened"')[0].count('"event":"started"')
+
+
 def take_port(*address):
     taken = socket.socket()
     taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -58,10 +63,10 @@ def scenario_metrics_port_is_taken_in_the_middle():
         with restart_daemon(cluster, stop.pod, lambda: take_port(ip, 8320)):
             stop.hold(5)
             assert "/readyz and /metrics are not served: listen on" in cluster.log_of(stop.pod)
-        daemon = daemon_of(cluster, stop.pod)
+        before = starts(cluster, stop.pod)
         wait_for("it is served again", lambda: cluster.ask_sidecar(stop.pod, "/healthz"), 10)
         stop.drained(100)
-        assert daemon == daemon_of(cluster, stop.pod), "the daemon was started anew"
+        assert starts(cluster, stop.pod) == before, "the daemon was started anew"
 
 
 def answers(url, trust):
@@ -95,12 +100,13 @@ def scenario_gate_port_is_taken_before_a_drain():
         stop = Stop(cluster)
         port = next(int(word.split(":")[2].split("/")[0]) for container in cluster.pod(stop.pod)["spec"]["containers"]
                     for word in container["lifecycle"]["preStop"]["exec"]["command"] if word.startswith("http://"))
+        before = starts(cluster, stop.pod)
         with restart_daemon(cluster, stop.pod, lambda: take_port("127.0.0.1", port)):
-            daemon = wait_for("another daemon runs", lambda: daemon_of(cluster, stop.pod), 10)
+            wait_for("another daemon runs", lambda: starts(cluster, stop.pod) > before, 10)
             stop.delete()
             wait_for("it is empty", lambda: not holds(stop.truth()), 40)
         stop.drained(60)
-        assert daemon == daemon_of(cluster, stop.pod), "the daemon was started anew"
+        assert starts(cluster, stop.pod) == before + 1, "the daemon was started anew"
 
 
 def scenario_account_is_gone_and_the_daemon_restarts():

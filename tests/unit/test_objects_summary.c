@@ -104,9 +104,9 @@ static void progress_is_what_is_left_of_what_there_was(void **state)
 	struct td_core core = core_in(TD_STATE_MOVING);
 
 	(void)state;
-	assert_says(&core, "0 changefeeds and 3 tables are left of 1 changefeed and 40 tables");
+	assert_says(&core, "left to move: 0 changefeeds and 3 tables, of 1 changefeed and 40 tables");
 	core.family = TD_FAMILY_CLASSIC; /* there a changefeed is at no capture */
-	assert_says(&core, "3 tables are left of 40 tables");
+	assert_says(&core, "left to move: 3 tables, of 40 tables");
 	core.initial_known = false;
 	assert_says(&core, "TiCDC moves the work of ticdc-1; the amount is not known yet");
 }
@@ -170,7 +170,7 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
 	assert_string_equal(words_for(&core, POD).phase, "Undrained");
 	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: TiCDC has given it up as lost, 0 changefeeds and 3 tables were not moved");
+		    "ticdc-1 stops UNDRAINED: TiCDC treats its capture as lost, 0 changefeeds and 3 tables were not moved");
 	core = core_in(TD_STATE_DIED);
 	core.goal.pod_leaves = true;
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
@@ -224,7 +224,9 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 		"ticdc-1 stops UNDRAINED: its TiCDC does not answer any more. When it was last asked it held 2 changefeeds "
 		"and 3 tables. Its last error: no answer in 3 s");
 	core.state = TD_STATE_UNDRAINABLE;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC cannot move the rest, 2 changefeeds and 3 tables were not moved");
+	assert_says(
+		&core,
+		"ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work: 2 changefeeds and 3 tables were not moved");
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained, 2 changefeeds and 3 "
 			   "tables were not moved. Upgrade it");
@@ -305,7 +307,7 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 		    "ticdc-1 stops UNDRAINED: 60 s were not enough, the schema changes of 2 changefeeds were not moved. "
 		    "Set a longer terminationGracePeriodSeconds");
 	core.state = TD_STATE_MOVING;
-	assert_says(&core, "the schema changes of 2 changefeeds are left of 1 changefeed and 40 tables");
+	assert_says(&core, "left to move: the schema changes of 2 changefeeds, of 1 changefeed and 40 tables");
 }
 
 static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)

@@ -128,7 +128,7 @@ static void a_container_of_another_name(void **state)
 
 	(void)state;
 	td_find_admission(&found, &template, pod, pod, NULL);
-	assert_found(&found, TD_TRUTH_FALSE, "NoContainer", "but: capture log", "ticdc.containerName=capture");
+	assert_found(&found, TD_TRUTH_FALSE, "NoContainer", "are: capture log", "ticdc.containerName=capture");
 	json_decref(pod);
 }
 

@@ -363,7 +363,7 @@ static void it_waits_for_changefeeds_that_replicated_when_its_predecessor_left(v
 	test.drains_json = drains;
 	start(&test);
 	peer_run_for(&test.peer, 20000);
-	assert_non_null(strstr(td_ready_why_not_ready(test.ready), "the last one is default/orders, by 100 s"));
+	assert_non_null(strstr(td_ready_why_not_ready(test.ready), "The slowest is default/orders, with a lag of 100 s"));
 	assert_true(has_event(&test, "Normal", "CatchingUp"));
 	assert_int_equal(test.events, 1);
 	test.lag_ms = 1000;

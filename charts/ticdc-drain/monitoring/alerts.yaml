@@ -42,7 +42,7 @@ groups:
         annotations:
           runbook: docs/operations.md#a-pod-is-not-ready
           summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}could not be drained now: its sidecar has not been ready for 10 minutes"
-          description: "What is missing stands in its event NotReady: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
+          description: "The pod's event NotReady says what is missing: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
       - alert: TicdcDrainWrongSettings
         expr: max without (container, endpoint, instance, job) (ticdc_drain_settings_ok) == 0
@@ -51,7 +51,7 @@ groups:
         annotations:
           runbook: docs/operations.md#settings
           summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}does not take its new settings, and keeps those from before"
-          description: "What is wrong with them stands in the event WrongSettings: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
+          description: "The event WrongSettings says what is wrong: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
       # kube-state-metrics tells which containers run, also where Prometheus scrapes it without honorLabels: then the labels of the pods are called
       # exported_namespace and so on. If TiCDC's container has another name than ticdc, write that here and in the next alert; the chart does.
