@@ -596,7 +596,7 @@ END
     */Remove) ;;
     *) die "The release itself brings the sidecars. First: $(value sidecarTemplate.enabled=false)" ;;
     esac
-  elif [ "$text" ] && [ -z "$by_release" ]; then
+  elif [ "$text" ] && [ -z "$by_release" ] && [ "$live_text/$goal" != "$made_with/AllPods" ]; then # AllPods stays in force
     printf '%s\n' "$text" | k apply --validate=false -f - >/dev/null || exit 1
     applied=1
   fi
@@ -643,7 +643,7 @@ look_around() {
       waits_for=$pod # two at once would be one too many
     elif is_old; then
       old_ones=$((old_ones + 1))
-      [ "$is_ready" = True ] || ordinal=1000000000 # it does no work that others would have to take
+      [ "$is_ready" = True ] || ordinal=$((2000000000 - ordinal)) # first, the lowest first: a StatefulSet creates no pod behind it
       [ "$ordinal" -lt "$highest" ] || next=$pod highest=$ordinal
     elif [ "$is_ready" != True ]; then
       waits_for=$pod

@@ -32,10 +32,9 @@ static void say_replaced(const struct td_account_from *from, struct td_core *cor
 	if (strcmp(summary->phase, "Drained") != 0)
 		return;
 	*summary = (struct td_summary){.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
-	(void)snprintf(
-		summary->message, sizeof(summary->message),
-		"%.150s stops UNDRAINED: its TiCDC has ended before it was drained. It has restarted since, and is empty",
-		from->pod_name);
+	(void)snprintf(summary->message, sizeof(summary->message),
+		       "%.150s stops UNDRAINED: its capture has ended before it was drained. No work is left in the pod now",
+		       from->pod_name);
 }
 
 /* Which no other port or certificate would change. */

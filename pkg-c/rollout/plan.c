@@ -148,7 +148,7 @@ static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *
 		td_text_format(cure, sizeof(cure),
 			       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: kubectl delete pod %s",
 			       facts->pods[next].name, facts->pods[next].name);
-	else if (maker->truth == TD_TRUTH_UNKNOWN)
+	else if (maker->truth == TD_TRUTH_UNKNOWN && facts->goal != TD_ROLLOUT_LOOK)
 		td_text_format(cure, sizeof(cure), ". If you have scaled in, set rollout to Look, and back to %s",
 			       td_rollout_goal_name(facts->goal));
 	say(plan, TD_STEP_ASK, NONE, is_stopped ? "Paused" : "WaitingForPod", "there are %zu of %lld pods: %s%s",

@@ -176,9 +176,9 @@ ROWS = [
     ("rollout", "brought: AllPods", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
     ("rollout --remove", "brought: AllPods", 1, "", "", "AllPods"),
     ("upgrade", "brought: AllPods", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
+    ("upgrade other", "brought: AllPods ticdc, two sets", 1, "", "", "AllPods ticdc"),
     ("upgrade", "image of the last release, done", 0, "", "ticdc-0 ticdc-1", "NewPods"),
-    ("rollout", "image of the last release", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "NewPods"),
-    ("rollout --remove --force", "done, own pod is down", 0, "ticdc-1 ticdc-0", "", ""),
+    ("rollout", "image of the last release", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
 
     ("check", "older", 0, "", "", ""),
     ("status", "older", 0, "", "", ""),
@@ -204,7 +204,7 @@ class Lines(Managed):
     def prepare(self, situation):
         self.install(merged="merged" in situation)
         if situation.startswith("brought: "):
-            self.bring_template(rollout=situation.split()[1])
+            self.bring_template(**dict(zip(("rollout", "rolloutOnly"), situation.split(",")[0].split()[1:])))
         if "older" in situation:
             self.api.objects["deployments"][0]["spec"] = {}
             self.api.controller = lambda: None
@@ -214,9 +214,7 @@ class Lines(Managed):
             if "two sets" in situation:
                 self.api.objects["statefulsets"].append(
                     {**self.set, "metadata": {**self.set["metadata"], "name": "other"}, "spec": {**self.set["spec"], "replicas": 1}})
-        if "own pod is down" in situation:
-            self.own_pod["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "ImagePullBackOff"}})
-        if "image of the last" in situation or "own pod is down" in situation:
+        if "image of the last" in situation:
             self.api.controller = lambda: None
         if "two sets" in situation:
             self.add_pod("other-0", sidecar=False, owner="other")
@@ -275,6 +273,23 @@ class Rollout(Lines):
         done = self.run_plugin("rollout", "--force", way=1)
         self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
         self.assertEqual([drain["spec"]["podName"] for drain in self.api.objects["drainrequests"]], self.api.made)
+        self.assertEqual(self.api.objects["sidecartemplates"][0]["spec"].get("rollout"), "AllPods")
+
+    def test_removal_where_the_image_is_broken(self):
+        """The preflight pod ends after its first word, and no pod is Ready: the lowest number goes first."""
+        self.prepare("done")
+        for pod in self.ticdc_pods():
+            pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+        step = self.api.controller
+
+        def step_once():
+            if any(item["spec"].get("rollout") == "Remove" for item in self.api.objects["sidecartemplates"]):
+                step()
+                self.api.controller = lambda: None
+                self.own_pod["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "CrashLoopBackOff"}})
+        self.api.controller = step_once
+        done = self.run_plugin("rollout", "--remove", way=1)
+        self.assertEqual((done.returncode, self.api.made, self.api.objects["sidecartemplates"]), (0, ["ticdc-0", "ticdc-1"], []), done)
 
     def test_own_pod_does_not_run(self):
         """Then nothing looks at what is wanted: that is said, and how to see why."""

@@ -31,7 +31,11 @@ def scenario_process_cannot_reach_the_coordinator():
 
 def scenario_process_cannot_reach_the_coordinator_managed():
     """Our own orders go another way, too."""
-    bothered("M", "http", path_prefix="/api/v1/captures", action="hang")
+    with cluster_of("M", grace=120) as cluster:
+        stop = Stop(cluster)
+        for forwarded in "/api/v1/captures", "/api/v2/changefeeds":
+            cluster.fault("http", capture=stop.address, path_prefix=forwarded, action="hang")
+        stop.delete().drained(40)
 
 
 def scenario_process_answers_errors_for_the_coordinator():
