@@ -737,6 +737,8 @@ END
     k delete drainrequest "rollout-$pod" >/dev/null
     echo "$pod: its sidecar hears no request (kubectl$flags logs $pod -c ticdc-drain), and drains it when it is told to stop"
     return
+  elif has_preflight; then
+    said="the preflight pod did not take the request. If its image is wrong: $(value image.tag=TAG)"
   else
     said="nothing could do it: $(value preflight.enabled=true)"
   fi

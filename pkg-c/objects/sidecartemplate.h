@@ -84,6 +84,7 @@ unsigned td_template_lacks(const struct td_template *template, const struct td_r
 
 struct td_template_status {
 	int64_t generation, pods, updated, replaced;
+	const char *namespace_; /* of the object: each kubectl command in a message gets it */
 	const char *pod, *pod_uid, *reason, *message;
 	struct td_condition conditions[TD_CONDITION_COUNT]; /* Ready and Stalled are said in the status' own words */
 };

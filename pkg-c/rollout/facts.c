@@ -136,6 +136,8 @@ static void judge_drains(struct td_facts *facts)
 		struct td_plan_pod *pod = &facts->pods[i];
 		struct td_facts_pod *seen = &facts->seen[i];
 
+		seen->was_open = seen->was_open || pod->drain != TD_PLAN_NOT_DRAINED;
+		pod->has_failed_before = !seen->was_open;
 		if (pod->drain == TD_PLAN_DRAINED && !seen->was_drained)
 			seen->drained_ms = now_ms;
 		seen->was_drained = pod->drain == TD_PLAN_DRAINED;

@@ -16,6 +16,7 @@ struct td_facts_pod {
 	bool is_successor;	 /* it came after a pod had been replaced for this spec */
 	bool was_drained;	 /* at the last look; true before the first one */
 	int64_t drained_ms;	 /* since then it is empty; below 0: not for certain */
+	bool was_open;		 /* at some look its drain had not failed */
 	bool has_begun;		 /* as in struct td_plan_pod */
 };
 

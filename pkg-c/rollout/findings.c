@@ -131,7 +131,8 @@ void td_find_admission(struct td_condition *ret, const struct td_template *templ
 		   (!is_wanted || strcmp(mark, template->made_with) != 0 ||
 		    strcmp(heard, td_rollout_goal_name(template->goal)) != 0)) {
 		find(ret, TD_TRUTH_FALSE, "OtherSidecar", "the API server %s",
-		     is_wanted ? "adds a sidecar to new pods that does not match the SidecarTemplate"
+		     is_wanted ? "adds a sidecar to new pods that does not match the SidecarTemplate. Does another one "
+				 "select the same pods? kubectl get sidecartemplates"
 			       : "still adds a sidecar to new pods");
 	} else {
 		find(ret, TD_TRUTH_TRUE, "Admitted", "the API server would accept a new pod");
@@ -142,6 +143,9 @@ void td_find_eviction(struct td_condition *ret, const struct td_error *err)
 {
 	if (err->code == TD_OK)
 		find(ret, TD_TRUTH_TRUE, "Allowed", "no PodDisruptionBudget forbids it");
+	else if (err->http_status == 429)
+		find(ret, TD_TRUTH_FALSE, "Refused",
+		     "%.500s To let the budget allow one disruption: kubectl edit poddisruptionbudgets", err->text);
 	else
 		refuse(ret, err);
 }
@@ -226,7 +230,8 @@ static void find_silence(struct td_condition *ret, const struct td_pods_seen *se
 	char text[24];
 
 	find(ret, TD_TRUTH_FALSE, "NoAnswer",
-	     "no TiCDC answers at port %s of the pods. Does it use another port, or require TLS (ticdc.tls.secretName)?",
+	     "no TiCDC answers at port %s of the pods. Does it use another port (ticdc.port), or require TLS "
+	     "(ticdc.tls.secretName)?",
 	     colon ? colon + 1 : "");
 	(void)td_json_int(json_array_get(td_json_at(container, "ports"), 0), "containerPort", &port);
 	(void)snprintf(text, sizeof(text), "%lld", (long long)port);
@@ -237,8 +242,9 @@ static void find_silence(struct td_condition *ret, const struct td_pods_seen *se
 void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
 {
 	if (seen->count == 0) {
-		find(ret, TD_TRUTH_FALSE, "NoPods", "no pod has the labels %s", seen->selector);
-		suggest_selector(ret, seen);
+		find(ret, TD_TRUTH_FALSE, "NoPods", "no pod has the labels %s (podSelector)", seen->selector);
+		if (!seen->has_neighbours) /* the only pods with TiCDC may be theirs */
+			suggest_selector(ret, seen);
 	} else if (seen->pod && !has_container(seen->pod, seen->template->container)) {
 		find_no_sidecar(ret, seen->template, seen->pod);
 	} else if (seen->is_silent && seen->pod) {

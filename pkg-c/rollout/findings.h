@@ -32,6 +32,7 @@ struct td_pods_seen {
 	const json_t *pod;	   /* one of them; NULL: not read yet */
 	json_t *const *makers;	   /* lists, as td_makers_read() takes them */
 	const char *ticdc_address; /* where TiCDC is asked */
+	bool has_neighbours;	   /* the namespace has other SidecarTemplates */
 	bool is_silent;		   /* no TiCDC answers there */
 };
 

@@ -122,14 +122,17 @@ static void wait_for(const struct td_plan_facts *facts, struct td_plan *plan, si
 	if (pod->leaves)
 		say(plan, TD_STEP_NONE, i, has_begun(pod) ? "Replacing" : "WaitingForPod", "%s stops", pod->name);
 	else if (plan->is_stalled)
-		say(plan, TD_STEP_NONE, i, "WaitingForPod",
-		    "%s does not become Ready: %s. kubectl describe pod %s says more", pod->name, pod->trouble, pod->name);
+		say(plan, TD_STEP_ASK, i, "WaitingForPod", "%s does not become Ready: %s. kubectl describe pod %s says more",
+		    pod->name, pod->trouble, pod->name);
 	else if (pod->renews)
 		say(plan, TD_STEP_NONE, i, "NewImage", "%s: its sidecar restarts with the new image. TiCDC does not restart",
 		    pod->name);
+	else if (pod->is_ready)
+		say(plan, TD_STEP_NONE, i, "WaitingForPod", "%s is Ready. The rollout goes on when that has lasted 10 s",
+		    pod->name);
 	else
-		say(plan, TD_STEP_NONE, i, "WaitingForPod",
-		    "%s is not Ready, or has been Ready for less than 10 s: kubectl describe pod %s", pod->name, pod->name);
+		say(plan, TD_STEP_NONE, i, "WaitingForPod", "%s is not Ready yet: kubectl describe pod %s", pod->name,
+		    pod->name);
 }
 
 static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
@@ -157,11 +160,20 @@ static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *
 	    is_stopped ? "" : cure);
 }
 
+/* A pod without a sidecar needs no token, and one that is empty no drain. */
+static bool matters(const struct td_plan_facts *facts, const struct td_plan_pod *pod, enum td_condition_type type)
+{
+	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
+		return facts->goal != TD_ROLLOUT_REMOVE;
+	return type != TD_CONDITION_PODS_FOUND || !(pod->is_empty || has_begun(pod));
+}
+
 /* True: nothing speaks against a new pod in place of this one. Else that is said. */
 static bool may_replace(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
 {
-	static const enum td_condition_type needed[] = {TD_CONDITION_EVICTION_ALLOWED, TD_CONDITION_SIDECARS_AUTHORIZED,
-							TD_CONDITION_POD_ADMITTED, TD_CONDITION_POD_RECREATED};
+	static const enum td_condition_type needed[] = {TD_CONDITION_EVICTION_ALLOWED, TD_CONDITION_PODS_FOUND,
+							TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_POD_ADMITTED,
+							TD_CONDITION_POD_RECREATED};
 	const struct td_condition *no = NULL;
 	bool is_own;
 
@@ -171,8 +183,7 @@ static bool may_replace(const struct td_plan_facts *facts, struct td_plan *plan,
 		return false;
 	}
 	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
-		if (facts->answers[needed[i]].truth == TD_TRUTH_FALSE &&
-		    (needed[i] != TD_CONDITION_SIDECARS_AUTHORIZED || facts->goal != TD_ROLLOUT_REMOVE))
+		if (facts->answers[needed[i]].truth == TD_TRUTH_FALSE && matters(facts, &facts->pods[next], needed[i]))
 			no = &facts->answers[needed[i]];
 	if (!no)
 		return true;
@@ -187,14 +198,17 @@ static bool may_replace(const struct td_plan_facts *facts, struct td_plan *plan,
 
 static void replace(const struct td_plan_pod *pod, struct td_plan *plan, size_t next)
 {
-	plan->is_stalled = !pod->is_empty && pod->drain == TD_PLAN_NOT_DRAINED;
+	plan->is_stalled = !pod->is_empty && pod->drain == TD_PLAN_NOT_DRAINED && !pod->has_failed_before;
 	if (pod->is_empty || pod->drain == TD_PLAN_DRAINED)
 		say(plan, TD_STEP_EVICT, next, "Replacing", "%s is empty, and is being replaced", pod->name);
 	else if (pod->drain == TD_PLAN_WAS_DRAINED)
 		say(plan, TD_STEP_FORGET_DRAIN, next, "Draining",
 		    "%s was drained before, and may have work again: it is drained once more", pod->name);
+	else if (pod->has_failed_before)
+		say(plan, TD_STEP_FORGET_DRAIN, next, "Draining", "the last drain of %s has failed: it is tried again",
+		    pod->name);
 	else if (plan->is_stalled)
-		say(plan, TD_STEP_NONE, next, "NotDrained",
+		say(plan, TD_STEP_ASK, next, "NotDrained",
 		    "%s could not be drained: kubectl get drain %s -o wide says why. To try again: kubectl delete drain %s. "
 		    "To replace the pod undrained: kubectl delete pod %s",
 		    pod->name, pod->request, pod->request, pod->name);
@@ -342,7 +356,7 @@ void td_plan_make(const struct td_plan_facts *facts, struct td_plan *ret)
 					     "kubectl ticdc-drain upgrade");
 	} else if (!facts->count && !facts->wanted) {
 		ret->is_stalled = true;
-		say(ret, TD_STEP_ASK, NONE, "NoPods", "no pod has the labels %s", facts->selector);
+		say(ret, TD_STEP_ASK, NONE, "NoPods", "no pod has the labels %s (podSelector)", facts->selector);
 	} else if (!begun && facts->rival[0]) {
 		ret->is_stalled = true;
 		say(ret, TD_STEP_NONE, NONE, "Conflict",

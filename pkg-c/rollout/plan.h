@@ -26,17 +26,18 @@ struct td_plan_pod {
 	const char *refusal;	   /* what the API server has said to the last step with it, when that was no; "": nothing */
 	char request[TD_NAME_MAX]; /* name of the DrainRequest, which may not be there yet */
 	enum td_plan_drain drain;
-	bool is_others;	   /* people have made that request, and not the rollout */
-	bool has_begun;	   /* the rollout has had it drained before, and has that done once more */
-	unsigned lacks;	   /* enum td_lack */
-	bool is_outside;   /* spec.rolloutOnly names another owner */
-	bool leaves;	   /* it is told to stop */
-	bool is_ready;	   /* its condition Ready */
-	bool is_steady;	   /* that has not changed for a while */
-	bool renews;	   /* its sidecar restarts with another image */
-	bool is_empty;	   /* no TiCDC runs in it */
-	bool is_merged;	   /* its sidecar is a part of its owner's pod template */
-	bool is_successor; /* it was made after this rollout had replaced a pod */
+	bool is_others;		/* people have made that request, and not the rollout */
+	bool has_begun;		/* the rollout has had it drained before, and has that done once more */
+	bool has_failed_before; /* its drain, before this process began: new settings start another one */
+	unsigned lacks;		/* enum td_lack */
+	bool is_outside;	/* spec.rolloutOnly names another owner */
+	bool leaves;		/* it is told to stop */
+	bool is_ready;		/* its condition Ready */
+	bool is_steady;		/* that has not changed for a while */
+	bool renews;		/* its sidecar restarts with another image */
+	bool is_empty;		/* no TiCDC runs in it */
+	bool is_merged;		/* its sidecar is a part of its owner's pod template */
+	bool is_successor;	/* it was made after this rollout had replaced a pod */
 };
 
 struct td_plan_facts {

@@ -67,6 +67,7 @@ static void find_pods(struct td_rollout *rollout, const struct td_template *temp
 							   .pod = rollout->questions.pod,
 							   .makers = rollout->questions.lists,
 							   .ticdc_address = config->ticdc_address,
+							   .has_neighbours = td_informer_at(rollout->templates, 1),
 							   .is_silent = rollout->facts.is_silent});
 }
 
@@ -74,6 +75,7 @@ static bool tell(struct td_rollout *rollout, const struct td_kube_object *templa
 {
 	struct td_template_status status = {
 		.generation = rollout->generation,
+		.namespace_ = rollout->errand.context->namespace_,
 		.pods = plan->pods,
 		.updated = plan->updated,
 		.replaced = rollout->replaced,

@@ -373,6 +373,17 @@ class Check(Managed):
         self.assertRegex(done.stdout, r"^WRONG  no pod has the labels a=b: helm upgrade ticdc-drain .* --set 'podSelector=app=cdc\\,team=x'\n"
                                       rf"WRONG  no token: kubectl -n {NAMESPACE} .* delete secret s\nNEXT   fix what is WRONG.* check\n$")
 
+    def test_a_rollout_that_has_stopped_is_wrong(self):
+        """Ready and Stalled have the same message. One that only quotes another condition is not told twice."""
+        self.install()
+        message = f"ticdc-1 could not be drained: kubectl -n {NAMESPACE} delete drain d"
+        self.tell(("Ready", "False", message), ("Stalled", "True", message), reason="NotDrained", rollout="AllPods")
+        done = self.run_plugin("check")
+        self.assertEqual(done.returncode, 1, done)
+        self.assertRegex(done.stdout, rf"^WRONG  ticdc-1 could not be drained: kubectl -n {NAMESPACE} --kubeconfig \S+ delete drain d\n")
+        self.tell(("PodAdmitted", "False", "no: never"), ("PodsFound", "False", "no: never"), ("Stalled", "True", "ticdc-1 stays as it is: no: never"))
+        self.assertEqual(self.run_plugin("check", way=1).stdout.count("WRONG  "), 1)
+
     def test_silence_is_no_success(self):
         """The release's own pod runs, and writes no status."""
         self.install()

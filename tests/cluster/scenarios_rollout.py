@@ -270,7 +270,7 @@ def look_and_roll_out(world, operator, before):
     steps, began = guide.blocks("operators.md"), time.time()
     guide.run(steps[operator][0], world.namespace)
     if operator == "Operator v2":
-        world.wait_reason("Paused", "kubectl patch clusters.core.pingcap.com basic")
+        world.wait_reason("Paused", f"kubectl -n {world.namespace} patch clusters.core.pingcap.com basic")
         world.kubectl("patch", "cluster.core.pingcap.com", "basic", "--type=merge", "-p", '{"spec":{"paused":false}}')
     world.wait_reason("Looking")
     guide.run(steps["The rollout"][0], world.namespace, timeout=600)

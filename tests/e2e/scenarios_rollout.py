@@ -154,10 +154,31 @@ def scenario_rollout_of_an_undrainable_ticdc():
         for _ in cluster.pods:
             status = cluster.wait_reason("NotDrained")
             pod = status["pod"]
-            assert f"kubectl delete pod {pod}" in status["message"] and cluster.uids()[pod] == before[pod], status
+            assert f"kubectl -n tidb delete pod {pod}" in status["message"] and cluster.uids()[pod] == before[pod], status
             cluster.delete_pod(pod)
             cluster.wait_replaced(pod, before[pod])
         is_complete(cluster)
+
+
+def scenario_rollout_tries_a_failed_drain_again_after_a_restart():
+    """New settings restart the preflight pod's daemon, and may have fixed the cause."""
+    with rollout_of("N0") as cluster:
+        cluster.release(rollout="AllPods")
+        cluster.wait_reason("NotDrained")
+        failed = own_drains(cluster)[0]["metadata"]["uid"]
+        cluster.kill_release_pod()
+        wait_for("there is another request", lambda: any(drain["metadata"]["uid"] != failed for drain in own_drains(cluster)), 60)
+
+
+def scenario_rollout_of_a_single_pod():
+    """It is not drained in vain. The status has a command that helps, and the rollout goes on when there are two."""
+    with rollout_of(early_allowed=True) as cluster:  # the pod that goes first has no sidecar
+        cluster.kube("PATCH", f"{STATEFULSETS}/ticdc", {"spec": {"replicas": 1}})
+        wait_for("one is left", lambda: not cluster.pod("ticdc-1"), 60)
+        cluster.release(rollout="AllPods")
+        assert "kubectl -n tidb patch statefulsets ticdc" in cluster.wait_reason("Refused")["message"] and not own_drains(cluster)
+        cluster.kube("PATCH", f"{STATEFULSETS}/ticdc", {"spec": {"replicas": 2}})
+        goes_on(cluster)
 
 
 def scenario_rollout_stops_at_a_broken_successor():
@@ -271,6 +292,6 @@ def scenario_rollout_while_the_operator_is_paused():
         with untouched(cluster):
             cluster.release(rollout="AllPods")
             status = cluster.wait_reason("Paused")
-            assert "kubectl patch clusters.core.pingcap.com basic" in status["message"] and condition(status, "PodRecreated")[0] == "False", status
+            assert "kubectl -n tidb patch clusters.core.pingcap.com basic" in status["message"] and condition(status, "PodRecreated")[0] == "False", status
         cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"paused": False}})
         goes_on(cluster)

@@ -223,9 +223,26 @@ static void a_pod_says_why_it_is_not_ready(void **state)
 	}
 }
 
+static void commands_in_a_status_have_its_namespace(void **state)
+{
+	const struct td_template_status status = {.namespace_ = "db",
+						  .pod = "",
+						  .pod_uid = "",
+						  .reason = "R",
+						  .message = "a: kubectl delete pod b. Or kubectl ticdc-drain upgrade"};
+	struct td_since since[TD_CONDITION_COUNT] = {0};
+	json_t *patch = td_template_new_status(&status, since, 0);
+
+	(void)state;
+	assert_string_equal(td_json_text(patch, "status.message"),
+			    "a: kubectl -n db delete pod b. Or kubectl ticdc-drain -n db upgrade");
+	json_decref(patch);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(commands_in_a_status_have_its_namespace),
 		cmocka_unit_test(a_template_is_read),
 		cmocka_unit_test(an_older_status_does_not_count),
 		cmocka_unit_test(marks_tell_what_a_pod_lacks),

@@ -29,6 +29,7 @@ enum {
 	DRAINED = 'D',
 	NOT_DRAINED = 'F',
 	MERGED = 'm',
+	FAILED_BEFORE = 'b',
 };
 
 struct situation {
@@ -37,7 +38,7 @@ struct situation {
 	const char *pods; /* ticdc-0, ticdc-1 and so on */
 	int64_t wanted;
 	/* What the API server has said about the pod that comes next. "": all is well; "?": nothing; else one of these says no: "maker", "paused", "old",
-	 * "new", "budget", "token"; "unknown": nothing may be read about what makes the pods */
+	 * "new", "budget", "token", "alone"; "unknown": nothing may be read about what makes the pods */
 	const char *said;
 	const char *rival, *refusal, *replaced, *only, *silence;
 	bool is_of_other_version, is_from_plugin, was_done, is_missing_long;
@@ -64,6 +65,8 @@ static const struct situation situations[] = {
 	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED, .says = "2 of 3 pods"},
 	{"a look names a missing token", LOOK, "o o", .said = "token", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1,
 	 .state = STALLED, .says = "no token"},
+	{"a look says that no drain could work", LOOK, "o", .said = "alone", .reason = "Refused", .step = TD_STEP_ASK,
+	 .pod = 0, .state = STALLED, .says = "only one"},
 	{"a look gives no new image", LOOK, "i i", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1, .state = READY},
 
 	/* New pods */
@@ -77,7 +80,7 @@ static const struct situation situations[] = {
 	{"a sidecar that drains its pod goes on", NEW, "- it", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 1,
 	 .says = "is being drained"},
 	{"a sidecar that does not start with the new image stops the others", NEW, "i i nw", .reason = "WaitingForPod",
-	 .step = TD_STEP_NONE, .pod = 2, .state = STALLED, .says = "ErrImagePull"},
+	 .step = TD_STEP_ASK, .pod = 2, .state = STALLED, .says = "ErrImagePull"},
 	{"a sidecar that does not start gets another image first", NEW, "i inw i", .reason = "NewImage",
 	 .step = TD_STEP_NEW_IMAGE, .pod = 1},
 	{"an image that is refused", NEW, "i", .wanted = 1, .refusal = "403", .reason = "Refused", .step = TD_STEP_NEW_IMAGE,
@@ -111,8 +114,8 @@ static const struct situation situations[] = {
 	{"its successor is not Ready", ALL, "o o nj", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 2},
 	{"its successor is Ready for a moment only", ALL, "o o j", .reason = "WaitingForPod", .step = TD_STEP_NONE,
 	 .pod = 2},
-	{"its successor is stuck", ALL, "o o nw", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 2,
-	 .state = STALLED, .says = "ticdc-2 does not become Ready: container ticdc: ErrImagePull"},
+	{"its successor is stuck", ALL, "o o nw", .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = 2, .state = STALLED,
+	 .says = "ticdc-2 does not become Ready: container ticdc: ErrImagePull"},
 	{"its successor is as the old one was", ALL, "o o osj", .reason = "InVain", .step = TD_STEP_NONE, .pod = 2,
 	 .state = STALLED, .says = "set rollout to Look, and back to AllPods"},
 	{"so is one whose name comes before the old ones", ALL, "os o o", .reason = "InVain", .step = TD_STEP_NONE, .pod = 0,
@@ -125,8 +128,13 @@ static const struct situation situations[] = {
 	 .pod = 1},
 	{"a pod that stops by itself", ALL, "o l o", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 1,
 	 .says = "stops"},
-	{"a pod that cannot be drained", ALL, "o oF", .reason = "NotDrained", .step = TD_STEP_NONE, .pod = 1,
+	{"a pod that cannot be drained", ALL, "o oF", .reason = "NotDrained", .step = TD_STEP_ASK, .pod = 1,
 	 .state = STALLED, .says = "kubectl delete drain request-1"},
+	{"its drain failed before this process began, perhaps with other settings", ALL, "o oFb", .reason = "Draining",
+	 .step = TD_STEP_FORGET_DRAIN, .pod = 1},
+	{"a single pod is not drained in vain", ALL, "o", .said = "alone", .reason = "Refused", .step = TD_STEP_ASK,
+	 .pod = 0, .state = STALLED},
+	{"unless no TiCDC runs in it", ALL, "onwe", .said = "alone", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 0},
 	{"a scale-in in between: the owner wants two", ALL, "o o", 2, .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
 	{"a scale-in of an owner that is not known", ALL, "o o", 3, "unknown", .is_missing_long = true,
 	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED,
@@ -226,7 +234,7 @@ static const struct situation situations[] = {
 	 .pod = 2, .state = READY},
 	{"pods come and go, and one is away", ALL, "- -", 3, .was_done = true, .reason = "Complete", .step = TD_STEP_ASK,
 	 .pod = 1, .state = READY},
-	{"one of them is stuck", ALL, "- nw -", .was_done = true, .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 1,
+	{"one of them is stuck", ALL, "- nw -", .was_done = true, .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = 1,
 	 .state = STALLED},
 };
 
@@ -269,6 +277,7 @@ static size_t read_pods(const char *text, struct td_plan_pod pods[PODS_MAX])
 			.has_begun = strchr(word, WAS_DRAINED),
 			.is_successor = strchr(word, SUCCESSOR),
 			.is_merged = strchr(word, MERGED),
+			.has_failed_before = strchr(word, FAILED_BEFORE),
 		};
 		(void)snprintf(pods[count].request, sizeof(pods[count].request), "request-%zu", count);
 		count++;
@@ -290,6 +299,7 @@ static void set_answers(const char *said, struct td_condition answers[TD_CONDITI
 		{"new", TD_CONDITION_POD_ADMITTED, TD_TRUTH_FALSE, "Refused", "exceeded quota"},
 		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_TRUTH_FALSE, "Refused", "my-budget"},
 		{"token", TD_CONDITION_SIDECARS_AUTHORIZED, TD_TRUTH_FALSE, "NoToken", "the sidecars have no token"},
+		{"alone", TD_CONDITION_PODS_FOUND, TD_TRUTH_FALSE, "OnlyOnePod", "there is only one TiCDC pod"},
 		{"unknown", TD_CONDITION_POD_RECREATED, TD_TRUTH_UNKNOWN, "NoRight", "it may not be read"},
 	};
 
