@@ -546,7 +546,7 @@ class Explain(Managed):
         self.step()
         self.api.controller = lambda: None
         said = self.both_ways("status").splitlines()
-        self.assertEqual(said[0], "AllPods: Draining, 0 of 3 pods. ticdc-2 is Draining: kubectl get drains")
+        self.assertRegex(said[0], rf"^AllPods: Draining, 0 of 3 pods\. ticdc-2 is Draining: kubectl -n {NAMESPACE} --kubeconfig \S+ get drains$")
         self.assertEqual([line.split()[:3] for line in said[2:5]], [["ticdc-0", "True", "none"], ["ticdc-1", "True", "none"], ["ticdc-2", "Terminating", "true"]])
         self.assertEqual(said[3].split()[3:], ["native", "Drained,", "ProvenEmpty,", "40/40", "tables,", "2030-01-01T00:00:00Z"])
         self.assertRegex(said[5], "^ticdc-0 was drained by the request by-hand, and still runs, empty: kubectl .* delete pod ticdc-0$")
