@@ -296,7 +296,8 @@ static void add_core(json_t *status, const struct td_drain_facts *facts)
 
 	(void)json_object_set_new(status, "startTime", date(facts, core->goal.since_ms));
 	(void)json_object_set_new(status, "deadline", date(facts, core->goal.deadline_ms));
-	(void)json_object_set_new(status, "captureID", json_string(core->status.id));
+	if (core->status.id[0]) /* else a sidecar that has just started again would forget whose totals these are */
+		(void)json_object_set_new(status, "captureID", json_string(core->status.id));
 	(void)json_object_set_new(status, "family", json_string(td_family_name(core->family)));
 	if (!core->initial_known)
 		return;

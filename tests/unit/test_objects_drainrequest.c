@@ -339,9 +339,24 @@ static void a_predecessor_left_when_the_last_report_of_my_pods_name_says(void **
 	assert_int_equal(td_drain_predecessor_left_wall_ms(&informer, "ticdc-1", "u-1"), 0);
 }
 
+/* By that id a sidecar that has just started again knows that the totals so far are those of its own process. */
+static void an_unknown_capture_id_leaves_the_one_that_was_told(void **state)
+{
+	const struct td_core core = {.state = TD_STATE_IDENTIFYING};
+	const struct td_summary summary = {.phase = "Pending", .reason = "Identifying"};
+	json_t *patch = td_drain_status(
+		&(struct td_drain_facts){.pod = "p", .pod_uid = "u", .selector = "s", .core = &core, .summary = &summary});
+
+	(void)state;
+	assert_null(json_object_get(json_object_get(patch, "status"), "captureID"));
+	assert_non_null(json_object_get(json_object_get(patch, "status"), "family"));
+	json_decref(patch);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_unknown_capture_id_leaves_the_one_that_was_told),
 		cmocka_unit_test(what_is_left_out_has_a_default),
 		cmocka_unit_test(every_field_is_read),
 		cmocka_unit_test(a_bad_field_is_named_with_its_value),
