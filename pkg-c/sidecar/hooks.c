@@ -3,7 +3,8 @@
 
 #include "base/log.h"
 
-#define REPORT_MS 3000 /* the sidecar's own hook waits so long for the last word to be written */
+#define REPORT_MS 3000	/* the sidecar's own hook waits so long for the last word to be written */
+#define RESTART_MS 5000 /* and so long for the hook of a container that has ended: it may have restarted */
 
 static void open_gate(struct td_hooks *hooks, const struct td_summary *summary)
 {
@@ -11,6 +12,7 @@ static void open_gate(struct td_hooks *hooks, const struct td_summary *summary)
 	       summary->phase, "reason", summary->reason, "message", summary->message, NULL);
 	td_gate_open(hooks->gate, TD_HOOK_TICDC, summary->message);
 	hooks->opened_ms = td_loop_now_ms(hooks->context->loop);
+	hooks->was_asked = true;
 }
 
 /* All its time is over, and it stays shut until the kubelet loses patience. */
@@ -30,13 +32,13 @@ static bool may_stop(const struct td_hooks *hooks, int64_t now_ms)
 }
 
 /* It waits, and the other one has had time to come. */
-static bool has_waited_alone(struct td_hooks *hooks, enum td_hook hook, int64_t now_ms)
+static bool has_waited_alone(struct td_hooks *hooks, enum td_hook hook, int64_t span_ms, int64_t now_ms)
 {
 	int64_t left = td_gate_waiting_since_ms(hooks->gate, hook);
 
 	if (left == INT64_MAX)
 		return false;
-	left += TD_HOOK_ALONE_MS - now_ms;
+	left += span_ms - now_ms;
 	if (left > 0)
 		td_timer_arm(hooks->timer, left);
 	return left <= 0;
@@ -44,7 +46,7 @@ static bool has_waited_alone(struct td_hooks *hooks, enum td_hook hook, int64_t 
 
 static void dismiss_alone(struct td_hooks *hooks, enum td_hook hook, int64_t now_ms)
 {
-	if (has_waited_alone(hooks, hook, now_ms))
+	if (has_waited_alone(hooks, hook, TD_HOOK_ALONE_MS, now_ms))
 		td_gate_open(hooks->gate, hook, "this container restarts, the pod does not stop: nothing is moved");
 }
 
@@ -67,10 +69,12 @@ void td_hooks_serve(struct td_hooks *hooks, int64_t now_ms)
 		return;
 	if (hooks->opened_ms == INT64_MAX) {
 		if ((core->state != TD_STATE_DRAINED && !td_state_is_end(core->state)) ||
-		    !(core->goal.is_down || has_waited_alone(hooks, TD_HOOK_SIDECAR, now_ms)))
+		    !(core->goal.is_down || has_waited_alone(hooks, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS, now_ms)))
 			return;
-		hooks->opened_ms = now_ms; /* nobody will ask: TiCDC's container has ended already */
+		hooks->opened_ms = now_ms; /* TiCDC's container has ended already */
 	}
+	if (!hooks->was_asked && !has_waited_alone(hooks, TD_HOOK_SIDECAR, RESTART_MS, now_ms))
+		return;
 	if (td_target_is_told(hooks->target) || now_ms >= hooks->opened_ms + REPORT_MS)
 		td_gate_open(hooks->gate, TD_HOOK_SIDECAR, "the drain is over");
 	else

@@ -13,6 +13,7 @@ struct td_hooks {
 	struct td_gate *gate;
 	struct td_timer *timer; /* is armed for when they must be looked at again */
 	int64_t opened_ms;	/* when TiCDC's hook was let go; INT64_MAX: it was not */
+	bool was_asked;		/* TiCDC's hook has come, and has had its answer */
 };
 
 /* After each look at the target. */

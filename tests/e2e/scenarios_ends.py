@@ -6,6 +6,7 @@ import os
 import signal
 import threading
 import time
+import urllib.request
 
 from claims import Stop, cluster_of, daemon_of, followers, holds, is_moving
 from harness import DRAINS, wait_for
@@ -100,6 +101,27 @@ def scenario_process_dies_and_is_started_again():
         gone(stop, 100)
         assert (stop.status()["phase"], stop.status()["reason"], stop.status()["captureID"]) == ("Undrained", "CaptureGone", stop.id), stop.status()
         assert stop.status()["tables"].endswith("/200") and "Drained" not in said.phases(stop), said.of(stop)
+
+
+def scenario_hook_of_a_restarted_container_comes_late():
+    """The kubelet has said that TiCDC's container has ended, and restarts it all the same. That container's hook must still find the sidecar."""
+    with cluster_of("N1", early_allowed=True, grace=200) as cluster:
+        stop = Stop(cluster)
+        gate = next(word for word in cluster.pod(stop.pod)["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"] if word.startswith("http://"))
+
+        def ticdc():
+            return cluster.kube_sim("GET", f"/sim/pods/tidb/{stop.pod}")["containers"]["ticdc"]
+        for restarts in range(6):  # until the kubelet waits 5 s before the next start
+            wait_for("it runs", lambda: ticdc()["restartCount"] == restarts and ticdc()["pid"], 20)
+            kill(cluster, stop.pod)
+        wait_for("its container has ended", lambda: not ticdc()["pid"], 10, 0.02)
+        stop.delete()
+        wait_for("its report is closed", lambda: stop.status().get("completionTime"), 30, 0.05)
+        time.sleep(1)  # the lateness itself
+        assert not stop.event("sigterm", "ticdc-drain")
+        with urllib.request.urlopen(gate, timeout=60) as answer:
+            assert answer.read()
+        gone(stop, 30)
 
 
 def scenario_process_dies_when_ticdc_has_no_coordinator():
