@@ -934,6 +934,34 @@ static void an_older_build_that_was_taken_for_a_newer_one_is_found_out(void **st
 	drain_by_an_older_build(&s, 90);
 }
 
+/* TiCDC refuses the question for its family. Each tenth answer to the drain call is a row of so many tens. Returns the state after a minute,
+ * or the end that came before. */
+static enum td_state drain_an_unknown_family(unsigned tens, bool is_silent)
+{
+	struct script s;
+
+	script_begin(&s, TD_FAMILY_MANAGED);
+	script_pass(&s, 100);
+	s.fails[TD_ASK_FAMILY] = "401";
+	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = is_silent;
+	script_delete(&s);
+	for (int i = 0; i < 600 && !td_state_is_end(s.core.state); i++) {
+		s.left = s.asked[TD_ASK_DRAIN] % 10 < 10 - tens ? 0 : 10;
+		script_pass(&s, 100);
+	}
+	return s.core.state;
+}
+
+static void a_drain_call_that_counts_calls_holds_no_pod_where_the_family_is_unknown(void **state)
+{
+	(void)state;
+	assert_int_equal(drain_an_unknown_family(1, false), TD_STATE_UNDRAINABLE);
+	assert_int_equal(drain_an_unknown_family(1, true), TD_STATE_UNRESPONSIVE);
+	/* Two in a row are a count of tables. */
+	assert_int_equal(drain_an_unknown_family(2, false), TD_STATE_ASKING);
+	assert_int_equal(drain_an_unknown_family(2, true), TD_STATE_ASKING);
+}
+
 /* A pod is not Ready before, and a rollout waits for it. */
 static void who_my_process_is_is_known_half_a_second_after_it_says_so(void **state)
 {
@@ -1305,6 +1333,7 @@ int main(void)
 		cmocka_unit_test(a_drained_capture_that_stays_is_silent_while_a_pod_leaves),
 		cmocka_unit_test(an_older_build_that_takes_over_ends_a_drain_by_request),
 		cmocka_unit_test(an_older_build_that_was_taken_for_a_newer_one_is_found_out),
+		cmocka_unit_test(a_drain_call_that_counts_calls_holds_no_pod_where_the_family_is_unknown),
 		cmocka_unit_test(who_my_process_is_is_known_half_a_second_after_it_says_so),
 		cmocka_unit_test(a_drain_call_that_was_withdrawn_may_still_have_an_effect),
 		cmocka_unit_test(a_classic_pod_whose_hook_does_not_come_is_not_asked_without_end),
