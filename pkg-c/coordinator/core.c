@@ -161,7 +161,7 @@ static void take_others(struct td_core *core, const struct td_others *others)
 	note(core, TD_ASK_CAPTURES, &core->headless_ms, !others->coordinator[0]);
 }
 
-/* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown, one such answer does not end a row of zeros. */
+/* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown, one such answer does not end a run of zeros. */
 static bool may_count_calls(const struct td_core *core, int64_t left)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX && (core->left ? left == 0 : left > 1);

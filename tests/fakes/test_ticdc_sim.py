@@ -778,7 +778,7 @@ class Deaths(unittest.TestCase):
 
 
 class FalseFinishes(unittest.TestCase):
-    """The knobs for rows of section 11 that nothing else here arranges."""
+    """The knobs for the false finishes that nothing else here arranges."""
 
     def spans_at(self, sim, address):
         """Dispatchers that the tables lists place on this capture."""
@@ -788,7 +788,7 @@ class FalseFinishes(unittest.TestCase):
         """Changefeeds whose maintainers are not on this capture."""
         return [name for name in sim.state()["changefeeds"] if sim.home(name) != address]
 
-    def test_rows_9_and_10_a_changefeed_in_backoff_is_not_counted_while_its_dispatchers_close(self):
+    def test_a_changefeed_in_backoff_is_not_counted_while_its_dispatchers_close(self):
         sim = Sim("N1")
         target = sim.other(sim.owner())
         names = self.elsewhere(sim, target)
@@ -807,7 +807,7 @@ class FalseFinishes(unittest.TestCase):
         sim.until(lambda: sim.total("dispatchers") == 70)
         self.assertEqual((sim.detail(names[0])["state"], sim.truth(target)["dispatchers"]), ("normal", 0))
 
-    def test_row_12_a_maintainer_that_is_not_bootstrapped_lists_its_trigger_only(self):
+    def test_a_maintainer_that_is_not_bootstrapped_lists_its_trigger_only(self):
         sim = Sim("M")
         target = sim.addresses[0]
         names = self.elsewhere(sim, target)
@@ -839,7 +839,7 @@ class FalseFinishes(unittest.TestCase):
         self.assertGreaterEqual(len(tables[sim.id(sim.owner())]), 1000)
         self.assertEqual(sim.truth(target), before)
 
-    def test_row_13_spans_that_run_are_listed_nowhere(self):
+    def test_spans_that_run_are_listed_nowhere(self):
         sim = Sim("M")
         target = sim.addresses[0]
         sim.fault("spans_nowhere", capture=target)
@@ -847,7 +847,7 @@ class FalseFinishes(unittest.TestCase):
         self.assertGreater(len(sim.tables("changefeed-001")[""]), 0)
         self.assertGreater(sim.truth(target)["dispatchers"], 0)
 
-    def test_row_14_one_mode_can_freeze_while_the_other_moves(self):
+    def test_one_mode_can_freeze_while_the_other_moves(self):
         sim = Sim("N1")
         target = sim.other(sim.owner())
         sim.fault("freeze", work="dispatchers", mode=1)
@@ -859,7 +859,7 @@ class FalseFinishes(unittest.TestCase):
         sim.heal()
         sim.drain_until_zero(target)
 
-    def test_row_22_moves_of_others_are_adopted_and_turn_back(self):
+    def test_moves_of_others_are_adopted_and_turn_back(self):
         sim = Sim("M")
         target = sim.addresses[0]
         before = sim.truth(target)["dispatchers"]
@@ -874,7 +874,7 @@ class FalseFinishes(unittest.TestCase):
         self.assertEqual(sim.move_table("changefeed-001", table, sim.id(sim.addresses[1])).text, "{}")
         sim.until(lambda: sim.truth(target)["dispatchers"] == before - 1)
 
-    def test_row_23_another_keyspace_is_not_listed(self):
+    def test_another_keyspace_is_not_listed(self):
         sim = Sim("M")
         sim.fault("hidden_changefeeds", changefeeds=["changefeed-001"])
         listed = sim.get(sim.addresses[0], "/api/v2/changefeeds?state=all").json
@@ -882,14 +882,14 @@ class FalseFinishes(unittest.TestCase):
         self.assertEqual(sim.get(sim.owner(), "/api/v2/changefeeds/changefeed-001").code, "CDC:ErrChangeFeedNotExists")
         self.assertEqual(sim.get(sim.addresses[0], "/api/v2/changefeeds/changefeed-001/tables").status, 500)
 
-    def test_row_24_a_fenced_capture_says_2_with_its_work_left(self):
+    def test_a_fenced_capture_says_2_with_its_work_left(self):
         sim = Sim("N1")
         target = sim.other(sim.owner())
         sim.fault("fence", capture=target)
         self.assertEqual(sim.get(target, "/status").json["liveness"], 2)
         self.assertGreater(sim.truth(target)["maintainers"], 0)
 
-    def test_row_26_a_stale_owner_says_0_by_what_it_remembers(self):
+    def test_a_stale_owner_says_0_by_what_it_remembers(self):
         sim = Sim("N1")
         first = sim.owner()
         target = sim.other(first)
@@ -908,7 +908,7 @@ class FalseFinishes(unittest.TestCase):
         sim.drain_until_zero(target)
         self.assertEqual(sim.truth(target)["dispatchers"], 0)
 
-    def test_row_27_what_rests_runs_a_while_longer(self):
+    def test_what_rests_runs_a_while_longer(self):
         sim = Sim("M")
         sim.fault("rest", changefeed="changefeed-001", state="finished", ms=500)
         default, everything = (sim.get(sim.addresses[0], f"/api/v2/changefeeds{q}").json["total"] for q in ("", "?state=all"))

@@ -934,7 +934,7 @@ static void an_older_build_that_was_taken_for_a_newer_one_is_found_out(void **st
 	drain_by_an_older_build(&s, 90);
 }
 
-/* TiCDC refuses the question for its family. Each tenth answer to the drain call is a row of so many tens. Returns the state after a minute,
+/* TiCDC refuses the question for its family. Of ten answers to the drain call, the last ones are 10 instead of 0. Returns the state after a minute,
  * or the end that came before. */
 static enum td_state drain_an_unknown_family(unsigned tens, bool is_silent)
 {

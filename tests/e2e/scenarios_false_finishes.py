@@ -1,15 +1,15 @@
-"""Each row of the table in rows.py as a scenario, and those that need a story."""
+"""Each row of the table in false_finishes.py as a scenario, and those that need a story."""
 
 import functools
 import time
 
 from claims import Stop, cluster_of, holds
+from false_finishes import ROWS, SLOW, play
 from harness import call, wait_for
-from rows import ROWS, SLOW, play
 
 LASTING = ("--move-ms", "2000")  # what comes back stays long enough to be seen
 
-globals().update({f"scenario_row_{name}": functools.partial(play, row) for name, row in ROWS.items()})
+globals().update({f"scenario_false_finish_{name}": functools.partial(play, row) for name, row in ROWS.items()})
 
 
 def new_capture(stop):
@@ -19,7 +19,7 @@ def new_capture(stop):
                                                               c["up"] and c["registered"] and c["id"] != stop.id), None), 40)
 
 
-def scenario_row_05_zero_for_the_process_before():
+def scenario_false_finish_zero_for_the_process_before():
     """TiCDC goes on saying 0 for a capture that it has drained. The process has restarted since, and works."""
     with cluster_of("N1", grace=120, sim_args=(*SLOW, "--ttl-ms", "2000")) as cluster:
         first = Stop(cluster)
@@ -38,7 +38,7 @@ def scenario_row_05_zero_for_the_process_before():
         stop.drained(60)
 
 
-def scenario_row_06_new_id_in_the_same_process():
+def scenario_false_finish_new_id_in_the_same_process():
     """A classic capture that has lost its session comes back as another one, in the same process: that one is drained, too."""
     with cluster_of("C", grace=120, sim_args=SLOW) as cluster:
         stop = Stop(cluster)
@@ -51,7 +51,7 @@ def scenario_row_06_new_id_in_the_same_process():
         stop.drained(60)
 
 
-def scenario_row_07_nobody_reads_through_the_broker():
+def scenario_false_finish_nobody_reads_through_the_broker():
     """As by default: what it still has is of no use to anybody, and is not waited for."""
     with cluster_of("N1", sim_args=SLOW) as cluster:
         stop = Stop(cluster)
@@ -60,7 +60,7 @@ def scenario_row_07_nobody_reads_through_the_broker():
         assert stop.stop()["truth"]["brokers"], "it has nothing left, so this proves nothing"
 
 
-def scenario_row_11_zero_from_before_a_failover():
+def scenario_false_finish_zero_from_before_a_failover():
     """TiCDC has drained it, its coordinator changes and forgets that, and a dispatcher is placed back."""
     with cluster_of("N1", grace=150, sim_args=(*LASTING, "--data-sharing")) as cluster:
         stop = Stop(cluster)
@@ -76,7 +76,7 @@ def scenario_row_11_zero_from_before_a_failover():
         stop.drained(60)
 
 
-def scenario_row_13_dispatchers_that_nobody_knows_of():
+def scenario_false_finish_dispatchers_that_nobody_knows_of():
     """No book has them, so nobody can move them: let go by policy, and said."""
     with cluster_of("N1", early_allowed=True, grace=50, sim_args=SLOW) as cluster:
         stop = Stop(cluster)
@@ -87,7 +87,7 @@ def scenario_row_13_dispatchers_that_nobody_knows_of():
         assert stop.end(60)["phase"] == "Undrained"
 
 
-def scenario_row_18_an_owner_that_does_not_run_its_changefeeds():
+def scenario_false_finish_an_owner_that_does_not_run_its_changefeeds():
     """A newly elected one that refuses a mix of versions has an empty list, and counts 0 for everybody."""
     with cluster_of("C", grace=150, sim_args=SLOW) as cluster:
         before = cluster.ticdc_owner_pod()
@@ -101,7 +101,7 @@ def scenario_row_18_an_owner_that_does_not_run_its_changefeeds():
         stop.drained(60)
 
 
-def scenario_row_20_work_comes_after_the_first_zero():
+def scenario_false_finish_work_comes_after_the_first_zero():
     """A classic capture that held nothing is not marked, so it may get tables until it stops."""
     with cluster_of("C", grace=90, sim_args=SLOW) as cluster:
         stop = Stop(cluster)
@@ -109,7 +109,7 @@ def scenario_row_20_work_comes_after_the_first_zero():
         stop.delete().drained(60)
 
 
-def scenario_row_26_stale_owner():
+def scenario_false_finish_stale_owner():
     """It lost the election and does not know: by what it remembers nothing is left. Meanwhile a dispatcher has come back."""
     with cluster_of("N1", grace=150, sim_args=(*LASTING, "--data-sharing")) as cluster:
         stop = Stop(cluster)
@@ -127,7 +127,7 @@ def scenario_row_26_stale_owner():
         stop.drained(80)
 
 
-def scenario_row_29_refused_is_not_drained():
+def scenario_false_finish_refused_is_not_drained():
     """Its process ends in the middle, by itself: the port is closed at once, its key goes last. Nothing is left to wait for, and nobody
     calls that drained."""
     with cluster_of("N1", early_allowed=True, grace=120, sim_args=("--move-ms", "3000", "--stop-ms", "20000")) as cluster:
@@ -143,7 +143,7 @@ def scenario_row_29_refused_is_not_drained():
             time.sleep(0.5)
 
 
-def scenario_row_28_slot_of_a_drain_that_somebody_else_began():
+def scenario_false_finish_slot_of_a_drain_that_somebody_else_began():
     """No object tells of it. TiCDC says 1 for everybody else, for ever; the peers' own liveness tells who is in the way."""
     with cluster_of("N1", grace=150, sim_args=SLOW) as cluster:
         stop = Stop(cluster)

@@ -1,0 +1,100 @@
+"""The ways in which a drain looks finished when it is not (docs/ticdc.md, last table), as a table. Each is played like this: a pod
+is deleted while TiCDC, or something in front of it, lies; for some seconds truth holds work, and the gate must be shut; then everything
+heals, and the pod must stop with a proof. Some have several faces. Those with a story of their own are in scenarios_false_finishes.py.
+"""
+
+from dataclasses import dataclass
+
+from claims import ALL, WORK, Stop, cluster_of
+from harness import wait_for
+
+SLOW = ("--move-ms", "200")
+SHARED = (*SLOW, "--data-sharing")
+TABLES = ("dispatchers",)
+DRAIN = "/api/v1/captures/drain"
+
+
+@dataclass
+class Row:
+    what: str
+    faults: tuple  # (name, arguments); capture "mine" is the pod's, "other" another one's; changefeeds: how many of those that have tables here
+    family: str = "N1"
+    kinds: tuple = WORK  # of work that truth holds meanwhile
+    says_zero: bool = False  # TiCDC does so meanwhile
+    seconds: int = 9  # in which somebody who believed it would have let go
+    sim: tuple = ()
+    from_the_start: bool = True  # else the lie begins when work has begun to leave
+
+
+ROWS = {
+    "zero_at_once": Row("as from the counter of those that cannot drain", (("early_zero", {}), ("freeze", {})), says_zero=True),
+    "legacy_peer": Row("0 because a peer lacks the protocol", (("legacy_peer", {"capture": "other"}),), says_zero=True),
+    "field_is_missing": Row("{} read as 0", (("missing_field", {}), ("freeze", {}))),
+    "error_500": Row("an error read as 0", (("http", {"path_prefix": DRAIN, "action": "status", "status": 500}), ("freeze", {}))),
+    "unauthorized": Row("401 read as 'unsupported'", (("auth_401", {}),)),
+    "garbage": Row("a proxy's page", (("http", {"path_prefix": DRAIN, "action": "garbage"}), ("freeze", {}))),
+    "scheduler_error": Row("503, as text", (("scheduler_error", {}),), "C", TABLES),
+    "nobody_is_listed": Row("an empty list read as 'alone'", (("captures_empty", {}), ("freeze", {}))),
+    "list_is_garbage": Row("the same", (("http", {"path_prefix": "/api/v1/captures", "action": "garbage", "method": "GET"}), ("freeze", {}))),
+    "dead_twin": Row("another id has its address", (("duplicate_address", {"capture": "mine"}), ("freeze", {}))),
+    "broker_lingers": Row("the event broker still feeds dispatchers", (("broker_linger", {"capture": "mine", "ms": 9000}),),
+                             kinds=ALL, seconds=6, sim=SHARED),
+    "nobody_says_who_reads": Row("the same, and it does not say whether others read through it",
+                                    (("broker_linger", {"capture": "mine", "ms": 9000}),
+                                     ("http", {"path_prefix": "/config", "action": "status", "status": 500})), kinds=ALL, seconds=6),
+    "broker_gauge_drifts": Row("its other gauge says 0 meanwhile", (("negative_broker_gauge", {"capture": "mine", "value": 0}),
+                                                                    ("broker_linger", {"capture": "mine", "ms": 9000})), kinds=ALL, seconds=6,
+                                  sim=SHARED),
+    "backoff_at_the_start": Row("not counted while they close", (("backoff", {"changefeeds": 3, "ms": 20000}),), says_zero=True),
+    "backoff_in_the_middle": Row("the same", (("backoff", {"changefeeds": 3, "ms": 20000}),), sim=("--move-ms", "3000"), from_the_start=False),
+    "not_bootstrapped": Row("maintainers list table 0 alone", (("unbootstrapped", {"changefeeds": 3}),), says_zero=True),
+    "placed_nowhere": Row("listed under node ''", (("spans_nowhere", {"capture": "mine"}), ("freeze", {"work": "dispatchers"}))),
+    "redo": Row("only mode 0 has left", (("freeze", {"work": "dispatchers", "mode": 1}),), sim=("--redo", "6")),
+    "maintainers": Row("only tables have left", (("freeze", {"work": "maintainers"}),)),
+    "warning": Row("changefeeds that warn are not counted", (("backoff", {"changefeeds": 10, "ms": 20000}),), "C", TABLES, True),
+    "old_replica": Row("the new one is counted already", (("replica_linger", {"capture": "mine", "ms": 20000}),), "C", TABLES, True, 7),
+    "moves_of_others": Row("somebody else's moves never arrive", (("unrelated_moves", {"capture": "mine"}),)),
+    "fenced": Row("liveness 2, and nothing was drained", (("fence", {"capture": "mine"}), ("freeze", {}))),
+    "fenced_and_zero": Row("and TiCDC says 0", (("fence", {"capture": "mine"}), ("freeze", {}), ("early_zero", {})), says_zero=True, seconds=4),
+    "classic_signs": Row("no processors are listed, ever; liveness 1 is 'draining', not 'stopping'", (("freeze", {}),)),
+    "no_such_route": Row("404 read as 'nothing to drain'", (("http", {"path_prefix": DRAIN, "action": "status", "status": 404}), ("freeze", {}))),
+}
+for _state in ("finished", "stopped"):  # TiCDC lists them nowhere, and their dispatchers are still closing
+    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": 20000}),), says_zero=True)
+
+
+def with_tables_on(cluster, stop, count):
+    """Changefeeds that have tables on this capture, and their maintainers elsewhere."""
+    state = cluster.sim("GET", "/sim/work")
+    return [name for name, work in sorted(state.items()) if work["maintainer"] != stop.id and stop.id in work["tables"]][:count]
+
+
+def set_faults(cluster, stop, faults):
+    others = [c["address"] for c in cluster.captures() if c["id"] != stop.id]
+    for name, arguments in faults:
+        arguments = dict(arguments)
+        if "capture" in arguments:
+            arguments["capture"] = {"mine": stop.address, "other": others[0]}[arguments["capture"]]
+        if "changefeeds" in arguments:
+            arguments["changefeeds"] = with_tables_on(cluster, stop, arguments["changefeeds"])
+        if name == "rest":
+            for changefeed in arguments.pop("changefeeds"):
+                cluster.fault(name, changefeed=changefeed, **arguments)
+        else:
+            cluster.fault(name, **arguments)
+
+
+def play(row):
+    with cluster_of(row.family, grace=150, sim_args=row.sim or SLOW) as cluster:
+        stop = Stop(cluster)
+        if row.from_the_start:
+            set_faults(cluster, stop, row.faults)
+        stop.delete()
+        if not row.from_the_start:
+            wait_for("work leaves", lambda: cluster.sim("GET", "/sim/state")["moving"]["dispatchers"], 30)
+            set_faults(cluster, stop, row.faults)
+        if row.says_zero:
+            wait_for("TiCDC has said 0", lambda: stop.lies(row.kinds), 30)
+        stop.hold(row.seconds, row.kinds)
+        cluster.sim("DELETE", "/sim/fault")
+        stop.drained(100, row.kinds)
