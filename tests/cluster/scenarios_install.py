@@ -11,7 +11,7 @@ def scenario_install_guide(name):
     with World(name, install_with=None, start=False) as world:
         world.deploy_bare()
         steps = guide.blocks()
-        upgrade, removal = steps.pop("7. Upgrade and removal")
+        upgrade, remove, uninstall = steps.pop("7. Upgrade and removal")
         works = steps.pop("5. See that it works")
         said = ""
         for commands in sum(steps.values(), []):
@@ -27,7 +27,8 @@ def scenario_install_guide(name):
         assert max(map(len, deleted.splitlines())) <= 100 and "ProvenEmpty" in deleted, deleted
         world.wait_settled()
         guide.run(upgrade, name)
-        guide.run(removal, name)
+        guide.run(remove, name)
+        guide.run(uninstall, name)
         pod = json.dumps(world.pod("ticdc-1")["spec"])
         assert "ticdc-drain" not in pod, pod
         left = world.kubectl("get", "configmap,serviceaccount,role,rolebinding,deployment", "-o", "name").split()
