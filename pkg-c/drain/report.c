@@ -89,7 +89,8 @@ static void on_answer(json_t *object, const struct td_error *err, void *userdata
 static json_t *make_body(struct td_report *report)
 {
 	const struct td_context *o = report->context;
-	const struct td_drain_facts facts = {.pod = o->pod_name,
+	const struct td_drain_facts facts = {.namespace_ = o->namespace_,
+					     .pod = o->pod_name,
 					     .pod_uid = o->pod_uid,
 					     .selector = o->config->pod_selector,
 					     .core = report->has_core ? &report->core : NULL,

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "objects/message.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,10 +27,12 @@ void td_context_record_of(const struct td_context *context, const struct td_even
 {
 	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &events};
 	char name[254], now[TD_TIME_TEXT_MAX], text[MESSAGE_MAX + 1];
+	json_t *whole = td_message_new(message, context->namespace_);
 
 	/* Random, so that two processes do not meet. */
 	(void)snprintf(name, sizeof(name), "%.236s.%08x%08x", subject->name, arc4random(), arc4random());
-	(void)td_text_copy(text, sizeof(text), message);
+	(void)td_text_copy(text, sizeof(text), json_string_value(whole));
+	json_decref(whole);
 	td_time_format(td_loop_wall_ms(context->loop), now);
 	request.body = json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s, s:s, s:s},"
 				 " s:s, s:s, s:o, s:{s:s}, s:s, s:s, s:s, s:s, s:i}",

@@ -5,6 +5,7 @@
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "objects/message.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -278,7 +279,7 @@ static json_t *condition(const struct td_drain_facts *facts, const char *type, b
 	bool has_begun = is_progressing(facts->summary) && facts->core && facts->core->goal.since_ms;
 
 	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False", "reason",
-			 facts->summary->reason, "message", td_json_string(message), "lastTransitionTime",
+			 facts->summary->reason, "message", td_message_new(message, facts->namespace_), "lastTransitionTime",
 			 date(facts, has_begun ? facts->core->goal.since_ms : facts->now_ms));
 }
 
@@ -311,13 +312,13 @@ static void add_core(json_t *status, const struct td_drain_facts *facts)
 json_t *td_drain_status(const struct td_drain_facts *facts)
 {
 	const struct td_summary *summary = facts->summary;
-	json_t *status = json_pack("{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase, "reason",
-				   summary->reason, "message", td_json_string(summary->message), "podName",
-				   facts->pod[0] ? facts->pod : NULL, "podUID", facts->pod_uid, "selector", facts->selector,
-				   "completionTime", facts->is_over ? date(facts, facts->now_ms) : json_null(), "conditions",
-				   condition(facts, "Progressing", is_progressing(summary), summary->message),
-				   condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message),
-				   helped(facts));
+	json_t *status = json_pack(
+		"{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase, "reason", summary->reason,
+		"message", td_message_new(summary->message, facts->namespace_), "podName", facts->pod[0] ? facts->pod : NULL,
+		"podUID", facts->pod_uid, "selector", facts->selector, "completionTime",
+		facts->is_over ? date(facts, facts->now_ms) : json_null(), "conditions",
+		condition(facts, "Progressing", is_progressing(summary), summary->message),
+		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message), helped(facts));
 
 	if (facts->core)
 		add_core(status, facts);

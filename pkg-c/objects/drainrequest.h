@@ -78,7 +78,7 @@ json_t *td_drain_new_dry_run(const char *name, const char *pod, int ttl_s);
 json_t *td_drain_new_rollout(const char *name, const char *pod, int64_t timeout_s, int ttl_s);
 
 struct td_drain_facts {
-	const char *pod, *pod_uid;
+	const char *namespace_, *pod, *pod_uid;
 	const char *selector;	    /* --pod-selector */
 	const struct td_core *core; /* NULL: what is said of the capture stays */
 	const struct td_summary *summary;

@@ -1,14 +1,12 @@
 /* See sidecartemplate.h. */
 #include "objects/sidecartemplate.h"
 
-#include "base/buf.h"
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "objects/message.h"
 
 #include <string.h>
-
-#define MESSAGE_MAX 16384 /* more than any of ours */
 
 const struct td_kube_resource td_sidecartemplates = {"drain.ticdc.dev", "v1alpha1", "sidecartemplates"};
 
@@ -138,24 +136,6 @@ unsigned td_template_lacks(const struct td_template *template, const struct td_r
 
 /* ---- the status ---- */
 
-/* People copy these commands, and their own namespace may have a pod of the same name. A plugin takes options only behind its name. */
-static json_t *new_message(const char *text, const char *namespace_)
-{
-	static const char kubectl[] = "kubectl ", plugin[] = "kubectl ticdc-drain ";
-	struct td_buf out;
-	json_t *message;
-
-	td_buf_init(&out, MESSAGE_MAX);
-	for (const char *at; (at = strstr(text, kubectl)); text = at) {
-		at += strlen(strncmp(at, plugin, strlen(plugin)) == 0 ? plugin : kubectl);
-		(void)td_buf_append_format(&out, "%.*s-n %s ", (int)(at - text), text, namespace_);
-	}
-	(void)td_buf_append_text(&out, text);
-	message = td_json_string(td_buf_text(&out));
-	td_buf_done(&out);
-	return message;
-}
-
 static json_t *new_condition(const struct td_template_status *status, size_t type, struct td_since *since, int64_t wall_ms)
 {
 	const struct td_condition *condition = &status->conditions[type];
@@ -167,7 +147,7 @@ static json_t *new_condition(const struct td_template_status *status, size_t typ
 	td_time_format(since->wall_ms, time);
 	return json_pack("{s:s, s:s, s:s, s:o, s:o*, s:s, s:I}", "type", types[type], "status", truths[condition->truth],
 			 "reason", is_own ? status->reason : condition->reason, "message",
-			 new_message(is_own ? status->message : condition->message, status->namespace_), "set",
+			 td_message_new(is_own ? status->message : condition->message, status->namespace_), "set",
 			 condition->set[0] ? td_json_string(condition->set) : NULL, "lastTransitionTime", time,
 			 "observedGeneration", (json_int_t)status->generation);
 }
@@ -184,5 +164,5 @@ json_t *td_template_new_status(const struct td_template_status *status, struct t
 			 (json_int_t)status->generation, "pods", (json_int_t)status->pods, "updated",
 			 (json_int_t)status->updated, "replaced", (json_int_t)status->replaced, "pod", status->pod, "podUID",
 			 status->pod_uid, "reason", status->reason, "message",
-			 new_message(status->message, status->namespace_), "conditions", conditions);
+			 td_message_new(status->message, status->namespace_), "conditions", conditions);
 }

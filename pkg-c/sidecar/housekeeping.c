@@ -168,7 +168,8 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 static void perform(struct td_housekeeping *housekeeping, const struct td_kube_object *object, const struct chore *chore)
 {
 	const struct td_drain *drain = td_drain_of(object);
-	const struct td_drain_facts facts = {.pod = drain->pod,
+	const struct td_drain_facts facts = {.namespace_ = housekeeping->context->namespace_,
+					     .pod = drain->pod,
 					     .pod_uid = drain->report_of[0] ? drain->report_of : drain->taken_by,
 					     .selector = housekeeping->context->config->pod_selector,
 					     .summary = &chore->summary,

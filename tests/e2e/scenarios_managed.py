@@ -83,7 +83,7 @@ def scenario_managed_others_were_drained_and_stay():
         cluster.apply("one", podName=first)
         cluster.wait_phase("one", "Drained")
         cluster.apply("two", podName=second)
-        wait_for("it says what to do", lambda: f"kubectl delete pod {first}" in cluster.status("two").get("message", ""), 60)
+        wait_for("it says what to do", lambda: f"kubectl -n tidb delete pod {first}" in cluster.status("two").get("message", ""), 60)
 
 
 def scenario_managed_request_is_deleted_while_another_sidecar_serves_it():

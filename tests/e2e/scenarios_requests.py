@@ -20,7 +20,7 @@ def drained(family, **spec):
         status = cluster.wait_phase("one", "Drained")
         assert not holds(stop.truth()), stop.truth()
         assert (status["podName"], status["captureID"]) == (stop.pod, stop.id), status
-        assert status["tables"] == "200/200" and f"kubectl delete pod {stop.pod}" in status["message"], status
+        assert status["tables"] == "200/200" and f"kubectl -n tidb delete pod {stop.pod}" in status["message"], status
         assert any(c["type"] == "Drained" and c["status"] == "True" for c in status["conditions"])
         assert 'ticdc_drain_state{state="Drained"} 1' in cluster.ask_sidecar(stop.pod, "/metrics")
         stop.delete().drained(20)
@@ -109,7 +109,7 @@ def scenario_two_requests():
         cluster.apply("one", podName=first.pod)
         cluster.wait_phase("one", "Drained")
         cluster.apply("two", podName=second.pod)
-        wait_for("it is said", lambda: f"kubectl delete pod {first.pod}" in cluster.status("two").get("message", ""), 20)
+        wait_for("it is said", lambda: f"kubectl -n tidb delete pod {first.pod}" in cluster.status("two").get("message", ""), 20)
         assert cluster.status("two")["reason"] == "WaitingForSlot", cluster.status("two")
         first.delete().drained(20)
         cluster.wait_phase("two", "Drained", timeout=40)

@@ -10,7 +10,8 @@ static void answer(const struct td_drain *drain)
 {
 	static const struct td_core core;
 	struct td_summary summary = {.phase = "Failed", .reason = "InvalidRequest"};
-	const struct td_drain_facts facts = {.pod = drain->pod,
+	const struct td_drain_facts facts = {.namespace_ = "db",
+					     .pod = drain->pod,
 					     .pod_uid = drain->taken_by,
 					     .selector = "a=b",
 					     .core = &core,

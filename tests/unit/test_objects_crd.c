@@ -112,7 +112,8 @@ static void every_status_fits_and_fills_the_schema(void **state)
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
 		struct td_core core = {.initial_known = true, .status = {.id = "c"}, .state = (enum td_state)i};
 		struct td_summary summary;
-		const struct td_drain_facts facts = {.pod = "ticdc-1",
+		const struct td_drain_facts facts = {.namespace_ = "db",
+						     .pod = "ticdc-1",
 						     .pod_uid = "0123",
 						     .selector = "app=ticdc",
 						     .core = &core,

@@ -170,8 +170,10 @@ static void a_status_turns_our_times_into_dates_and_counts_what_has_moved(void *
 				     .initial_known = true,
 				     .initial = {.maintainers = 2, .dispatchers = 40},
 				     .counts = {.maintainers = 3, .dispatchers = 16}};
-	const struct td_summary summary = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
-	const struct td_drain_facts facts = {.pod = "ticdc-1",
+	const struct td_summary summary = {
+		.phase = "Draining", .reason = "MovingTables", .message = "kubectl logs a, then kubectl -n other get b"};
+	const struct td_drain_facts facts = {.namespace_ = "db",
+					     .pod = "ticdc-1",
 					     .pod_uid = "u-1",
 					     .selector = "app=ticdc",
 					     .core = &core,
@@ -184,6 +186,7 @@ static void a_status_turns_our_times_into_dates_and_counts_what_has_moved(void *
 	assert_non_null(strstr(td_json_text(patch, "status.startTime"), "1970-01-01T00:01:00"));
 	assert_non_null(strstr(td_json_text(patch, "status.deadline"), "1970-01-01T00:02:00"));
 	assert_true(json_is_null(json_object_get(json_object_get(patch, "status"), "completionTime")));
+	assert_string_equal(td_json_text(patch, "status.message"), "kubectl -n db logs a, then kubectl -n other get b");
 	assert_string_equal(td_json_text(patch, "status.tables"), "24/40");
 	assert_string_equal(td_json_text(patch, "status.changefeeds"), "0/2"); /* one has come since */
 	json_decref(patch);
