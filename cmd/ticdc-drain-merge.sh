@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # kubectl-ticdc_drain has the other half of the variables
 # The second part of kubectl-ticdc_drain, which reads it where the release's own pod does not bring the sidecars: for releases before 0.3, for one
 # without that pod (preflight.enabled=false), and where the text is merged into StatefulSets. Here this machine replaces the pods, one after the other.
+# It also answers `check` before there is a SidecarTemplate.
 # Lies beside kubectl-ticdc_drain, which finds the release and has the functions that are not here.
 
 within() { # TRIES COMMAND...: one a second
@@ -294,8 +295,9 @@ END
   expect "it has all rights" "it may not${lacks%,}" "$(made_again)" [ -z "$lacks" ]
 }
 
+# Only where no preflight pod can try the token: that needs no right on Secrets.
 check_token() {
-  [ "$policies" ] && [ "$text" ] || return 0
+  [ "$policies" ] && [ "$text" ] && [ -z "$managed" ] || return 0
   token=$(of_text '{.spec.volumes[?(@.name=="ticdc-drain-token")].secret.secretName}') || exit 1
   case $(k get secret "$token" -o go-template='{{if .data.token}}has a token{{end}}' 2>&1) in # it is not printed
   *'has a token'*) ok "the sidecars have a token" ;;
@@ -368,7 +370,7 @@ check_set() { # $set
         "$again rollout $set" [ "$merged_template" = "$(of_set '{.spec.template}')" ]
     fi
     [ -z "$policies" ] || note "$set has the sidecar in its template. The API server could add it instead: $again rollout $set --unmerge"
-    [ -z "$held" ] || wrong "a rollout was interrupted, and $set replaces no pod by itself since (updateStrategy OnDelete)" "$again rollout $set"
+    [ -z "$own_strategy" ] || wrong "a rollout was interrupted, and $set replaces no pod by itself since (updateStrategy OnDelete)" "$again rollout $set"
     return
   fi
   [ -z "$whose" ] || wrong "$whose, and would undo or refuse what is merged into $set" "$owners_way"
@@ -389,13 +391,13 @@ check_new_pod() {
   [ "$example" ] && pod_named "$example" || return 0
   if ! has_sidecar; then
     hook=$(k get pod "$pod" -o jsonpath="{.spec.containers[?(@.name==\"$container\")].lifecycle.preStop}")
-    [ -z "$hook" ] || note "$container has a preStop hook of its own, in whose place the sidecar's comes: $hook"
+    [ -z "$hook" ] || note "$container has a preStop hook of its own. The sidecar's hook will replace it: $hook"
   fi
   if ask_for_pod "$(addition)"; then
-    ok "a new pod would be taken"
+    ok "a new pod would be accepted"
   else
     case $answer in
-    *'cannot create resource'*) note "whether a new pod would be taken is not known: you may not ask (create pods)" ;;
+    *'cannot create resource'*) note "whether a new pod would be accepted is not known: you may not ask (create pods)" ;;
     *)
       least=$(printf '%s\n' "$answer" | sed -n 's/.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*/resources.requests.\1=\2,resources.limits.\1=\2/p')
       [ -z "$least" ] || least=$(value "$least")
@@ -491,7 +493,7 @@ END
 $lines
 END
   why=$(list '{.involvedObject.name}|{.lastTimestamp}: {.message}' events --field-selector reason=FailedValidation --sort-by=.lastTimestamp | tail -n 1)
-  [ -z "$why" ] || wrong "TiDB Operator does nothing for ${why%%|*}, it said at ${why#*|}" "kubectl$flags edit tidbcluster ${why%%|*}"
+  [ -z "$why" ] || wrong "TiDB Operator does not update ${why%%|*}. Its event of ${why#*|}" "kubectl$flags edit tidbcluster ${why%%|*}"
 }
 
 old_check() {
@@ -510,11 +512,12 @@ old_check() {
   if [ "$bad" != 0 ]; then
     echo "NEXT   fix what is WRONG, and look again: $again check${target:+ $target}"
   elif [ "$old_ones" = 0 ]; then
-    echo "NEXT   nothing is to do. How a drain goes: kubectl$flags get drains -w"
+    echo "NEXT   there is nothing to do. To watch drains: kubectl$flags get drains -w"
   elif [ "$old_images" = "$old_ones" ]; then
     echo "NEXT   $old_ones pods have the sidecar of another image. TiCDC does not restart for a new one: $again upgrade${target:+ $target}"
   elif can_drain; then
     echo "NEXT   $bare pods have no sidecar, and $((old_ones - bare)) have an older one: $again rollout${target:+ $target}"
+    [ -z "$managed" ] || echo "       To preview the rollout: $(value sidecarTemplate.rollout=Look)"
   elif has_preflight; then
     echo "NEXT   the preflight pod drains the others, and is not ready yet: kubectl$flags rollout status deployment $release-preflight"
   else
@@ -587,6 +590,7 @@ set_policy() {
   IFS='|' read -r live_text by_release goal before <<END
 $live
 END
+  case $live$remove/$text in /*'drain.ticdc.dev/from: release'*) die "The SidecarTemplate of the release was deleted. To create it again: $(made_again)" ;; esac
   case $by_release/$goal in release/Look | release/Remove)
     [ "$remove" ] || die "The release itself says that no new pod gets a sidecar ($goal). First: $(value sidecarTemplate.rollout=NewPods)" ;;
   esac
@@ -747,7 +751,7 @@ END
   esac
   k delete drainrequest "rollout-$pod" >/dev/null # or it would be drained at an unexpected time
   echo "$pod: is NOT drained: $said"
-  [ "$force" ] || die "To replace it all the same: --force"
+  [ "$force" ] || die "To replace it undrained: --force"
 }
 
 await_end() { # DRAINREQUEST: what it $said in the end
@@ -786,7 +790,7 @@ END
 
 # ---- rollout where the text is merged ----
 
-HELD=drain.ticdc.dev/update-strategy # annotation of a StatefulSet while we replace its pods: the strategy that it had
+OWN_STRATEGY=drain.ticdc.dev/update-strategy # annotation of a StatefulSet while we replace its pods: the strategy that it had
 
 of_set() { k get statefulset "$set" -o jsonpath="$1"; }
 its_hook() { of_set "{$TEMPLATE.containers[?(@.name==\"$container\")].lifecycle.preStop}"; }
@@ -796,7 +800,7 @@ look_at_set() {
     '.metadata.annotations.argocd\.argoproj\.io/tracking-id' '.metadata.annotations.meta\.helm\.sh/release-name' \
     '.metadata.annotations.drain\.ticdc\.dev/update-strategy' $TEMPLATE.serviceAccountName $TEMPLATE.terminationGracePeriodSeconds \
     "$TEMPLATE.initContainers[*].name" "$TEMPLATE.containers[*].name" "$TEMPLATE.volumes[*].name")") || exit 1
-  IFS='|' read -r maker flux argo helm held its_account its_grace inits containers volumes _ <<END
+  IFS='|' read -r maker flux argo helm own_strategy its_account its_grace inits containers volumes _ <<END
 $facts
 END
   whose=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
@@ -812,15 +816,15 @@ set_strategy() {
 
 # From here on the StatefulSet replaces no pod by itself, and makes each deleted one anew from its new template.
 take_over() {
-  held=${held:-$(of_set '{.spec.updateStrategy}')}
-  k annotate statefulset "$set" --overwrite "$HELD=${held:?}" >/dev/null || exit 1
+  own_strategy=${own_strategy:-$(of_set '{.spec.updateStrategy}')}
+  k annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" >/dev/null || exit 1
   trap 'echo "Not done. Until the same command has gone on, $set replaces no pod by itself (updateStrategy OnDelete)." >&2' EXIT
   set_strategy '{"type":"OnDelete"}'
 }
 
 give_back() {
-  set_strategy "$held"
-  k annotate statefulset "$set" "$HELD-" >/dev/null || exit 1
+  set_strategy "$own_strategy"
+  k annotate statefulset "$set" "$OWN_STRATEGY-" >/dev/null || exit 1
   trap - EXIT
 }
 
@@ -949,7 +953,7 @@ BUT_FOR_IMAGE='go-template={{range $name, $is := .spec}}{{if and (ne $name "made
 upgrade_set() {
   look_at_set
   [ -z "$whose" ] || die "$set stays as it is, since $whose, and would undo or refuse the change: $owners_way"
-  [ "$held" ] || [ "$(of_set '{.status.currentRevision}')" = "$(of_set '{.status.updateRevision}')" ] || die "$set is being rolled out. Wait for that first."
+  [ "$own_strategy" ] || [ "$(of_set '{.status.currentRevision}')" = "$(of_set '{.status.updateRevision}')" ] || die "$set is being rolled out. Wait for that first."
   take_over
   k patch statefulset "$set" -p "spec: {template: {spec: {$(with_image)}}}" >/dev/null || exit 1
   replace_old_of_set

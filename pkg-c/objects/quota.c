@@ -133,3 +133,22 @@ bool td_quota_fits_in_place(const char *refusal, const json_t *old_pod)
 	}
 	return requested[0] == ' '; /* all of them were read */
 }
+
+/* ---- the quotas that the refusal does not name ---- */
+
+const char *td_quota_lacks(const json_t *quota, const json_t *old_pod, const json_t *new_pod)
+{
+	const char *resource;
+	json_t *limit;
+
+	if (json_array_size(td_json_at(quota, "spec.scopes")) || td_json_at(quota, "spec.scopeSelector"))
+		return NULL;
+	json_object_foreach (td_json_at(quota, "status.hard"), resource, limit) {
+		double wants = count_share(new_pod, resource);
+		double others = read_amount(quota, "status.used", resource) - count_share(old_pod, resource);
+
+		if (wants > 0 && !is_within(others + wants, td_quantity(json_string_value(limit))))
+			return resource;
+	}
+	return NULL;
+}

@@ -14,4 +14,8 @@ double td_quantity(const char *text);
  * be read does not fit, nor does a text that was cut. Several quotas: the API server names one at a time. */
 bool td_quota_fits_in_place(const char *refusal, const json_t *old_pod);
 
+/* The first resource of a ResourceQuota that has no room for the new pod, even without the old one. NULL: there is room, or the quota has scopes, and
+ * may not count these pods. */
+const char *td_quota_lacks(const json_t *quota, const json_t *old_pod, const json_t *new_pod);
+
 #endif

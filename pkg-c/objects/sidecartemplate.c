@@ -4,6 +4,7 @@
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "objects/drainrequest.h"
 #include "objects/message.h"
 
 #include <string.h>
@@ -108,6 +109,20 @@ bool td_template_selects(const struct td_template *template, const struct td_rol
 		if (!td_rollout_pod_has_label(pod, template->labels[i]))
 			return false;
 	return template->labels[0] != 0;
+}
+
+bool td_template_has_selector(const struct td_template *template, const char *selector)
+{
+	uint64_t sum = 0; /* of the hashes, so that their order does not matter */
+	char label[512];
+
+	for (size_t i = 0; i < TD_LABELS_MAX; i++)
+		sum += template->labels[i];
+	for (const char *term = selector; *term; term += strcspn(term, ","), term += *term == ',') {
+		td_text_format(label, sizeof(label), "%.*s", (int)strcspn(term, ","), term);
+		sum -= td_drain_hash(label);
+	}
+	return sum == 0;
 }
 
 /* Where IMAGE begins in NAME/TEXT.IMAGE; NAME may have dots, too. NULL: there is none. */

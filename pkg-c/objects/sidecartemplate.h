@@ -72,6 +72,9 @@ bool td_template_adds(const struct td_template *template);
 /* The pod has all of its podLabels. */
 bool td_template_selects(const struct td_template *template, const struct td_rollout_pod *pod);
 
+/* Its podLabels are those of "a=b,c=d". */
+bool td_template_has_selector(const struct td_template *template, const char *selector);
+
 /* What a pod lacks to be as the template says. A sidecar without a mark came with the text that the pod is made from, and would come back: such a
  * pod lacks nothing. */
 enum td_lack {

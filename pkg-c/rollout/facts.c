@@ -85,12 +85,24 @@ static void read_drain(struct td_plan_pod *ret, const struct td_informer *drains
 	(void)td_text_copy(ret->request, sizeof(ret->request), theirs->name);
 }
 
+/* Another release has added the pod's sidecar, and still has its SidecarTemplate. */
+static bool is_of_another(const struct td_facts *facts, const struct td_template *template, const struct td_rollout_pod *pod)
+{
+	size_t len = strcspn(pod->made_with, "/");
+	char name[TD_NAME_MAX];
+
+	td_text_format(name, sizeof(name), "%.*s", (int)len, pod->made_with);
+	return strncmp(pod->made_with, template->made_with, len + 1) != 0 && td_informer_get(facts->templates, name);
+}
+
 static unsigned find_lacks(const struct td_facts *facts, const struct td_template *template,
 			   const struct td_kube_object *pod)
 {
 	unsigned lacks = td_template_lacks(template, td_rollout_pod_of(pod));
 	bool is_compared = strcmp(facts->questions->uid, pod->uid) == 0 && facts->questions->is_alike != TD_TRUTH_OPEN;
 
+	if (template->goal == TD_ROLLOUT_REMOVE && is_of_another(facts, template, td_rollout_pod_of(pod)))
+		return TD_LACKS_NOTHING;
 	if (!(lacks & TD_LACKS_COMPARISON) || !is_compared)
 		return lacks;
 	return facts->questions->is_alike == TD_TRUTH_TRUE ? TD_LACKS_IMAGE : TD_LACKS_IMAGE | TD_LACKS_TEXT;

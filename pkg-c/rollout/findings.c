@@ -6,6 +6,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 __attribute__((format(printf, 4, 5))) static void find(struct td_condition *ret, enum td_truth truth, const char *reason,
@@ -120,7 +121,10 @@ void td_find_admission(struct td_condition *ret, const struct td_template *templ
 		refuse(ret, err);
 		suggest_resources(ret);
 		if (td_quota_fits_in_place(err->text, pod))
-			find(ret, TD_TRUTH_TRUE, "Admitted", "the quota has room for a new pod when the old one is gone");
+			find(ret, TD_TRUTH_UNKNOWN, "QuotaFull",
+			     "a quota has room for a new pod only when the old one is gone. Until then the API server does "
+			     "not "
+			     "show whether a new pod gets the sidecar");
 	} else if (has_sidecar && mark && !heard) {
 		find(ret, TD_TRUTH_FALSE, "TooOld",
 		     "the cluster-wide part is of an older version and does not know spec.rollout: kubectl apply -f "
@@ -135,7 +139,29 @@ void td_find_admission(struct td_condition *ret, const struct td_template *templ
 				 "select the same pods? kubectl get sidecartemplates"
 			       : "still adds a sidecar to new pods");
 	} else {
-		find(ret, TD_TRUTH_TRUE, "Admitted", "the API server would accept a new pod");
+		const json_t *ticdc = td_json_named(td_json_at(pod, "spec.containers"), template->container);
+		bool loses_hook = is_wanted && !td_pod_find_sidecar(pod) && td_json_at(ticdc, "lifecycle.preStop");
+
+		find(ret, TD_TRUTH_TRUE, "Admitted", "the API server would accept a new pod%s",
+		     loses_hook ? ". In it, the sidecar's preStop hook replaces the hook that TiCDC's container has now"
+				: "");
+	}
+}
+
+void td_find_quotas(struct td_condition *admission, const json_t *quotas, const json_t *old_pod, const json_t *new_pod)
+{
+	const json_t *quota;
+	size_t i;
+
+	json_array_foreach (td_json_at(quotas, "items"), i, quota) {
+		const char *resource = td_quota_lacks(quota, old_pod, new_pod);
+		const char *name = td_json_text_or(quota, "metadata.name", "");
+
+		if (resource)
+			find(admission, TD_TRUTH_FALSE, "Refused",
+			     "the new pod would exceed the quota %s, even without the old pod. Raise its %s: kubectl edit "
+			     "resourcequota %s",
+			     name, resource, name);
 	}
 }
 
@@ -222,25 +248,27 @@ static void suggest_selector(struct td_condition *ret, const struct td_pods_seen
 	}
 }
 
-static void find_silence(struct td_condition *ret, const struct td_pods_seen *seen)
+/* True: TiCDC's container names ports, and the setting is none of them. The first one is suggested. */
+static bool suggest_port(struct td_condition *ret, const struct td_pods_seen *seen, const char *setting)
 {
-	const char *colon = strrchr(seen->ticdc_address, ':');
-	const json_t *container = td_json_named(td_json_at(seen->pod, "spec.containers"), seen->template->container);
-	int64_t port = 0;
-	char text[24];
+	const json_t *container = td_json_named(td_json_at(seen->pod, "spec.containers"), seen->template->container), *port;
+	int64_t first = 0, number = 0;
+	size_t i;
 
-	find(ret, TD_TRUTH_FALSE, "NoAnswer",
-	     "no TiCDC answers at port %s of the pods. Does it use another port (ticdc.port), or require TLS "
-	     "(ticdc.tls.secretName)?",
-	     colon ? colon + 1 : "");
-	(void)td_json_int(json_array_get(td_json_at(container, "ports"), 0), "containerPort", &port);
-	(void)snprintf(text, sizeof(text), "%lld", (long long)port);
-	if (port && colon && strcmp(text, colon + 1) != 0)
-		(void)snprintf(ret->set, sizeof(ret->set), "ticdc.port=%s", text);
+	json_array_foreach (td_json_at(container, "ports"), i, port) {
+		if (td_json_int(port, "containerPort", &number) && number == strtoll(setting, NULL, 10))
+			return false;
+		first = first ? first : number;
+	}
+	if (first)
+		(void)snprintf(ret->set, sizeof(ret->set), "ticdc.port=%lld", (long long)first);
+	return first != 0;
 }
 
 void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
 {
+	const char *colon = strrchr(seen->ticdc_address, ':'), *port = colon ? colon + 1 : "";
+
 	if (seen->count == 0) {
 		find(ret, TD_TRUTH_FALSE, "NoPods", "no pod has the labels %s (podSelector)", seen->selector);
 		if (!seen->has_neighbours) /* the only pods with TiCDC may be theirs */
@@ -248,12 +276,21 @@ void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
 	} else if (seen->pod && !has_container(seen->pod, seen->template->container)) {
 		find_no_sidecar(ret, seen->template, seen->pod);
 	} else if (seen->is_silent && seen->pod) {
-		find_silence(ret, seen);
+		find(ret, TD_TRUTH_FALSE, "NoAnswer",
+		     "no TiCDC answers at port %s of the pods. Does it use another port (ticdc.port), or require TLS "
+		     "(ticdc.tls.secretName)?",
+		     port);
+		(void)suggest_port(ret, seen, port);
 	} else if (seen->count == 1) {
 		find(ret, TD_TRUTH_FALSE, "OnlyOnePod", "there is only one TiCDC pod, and its work has nowhere to go: %s",
 		     seen->scale[0] ? seen->scale : "run two");
 	} else {
-		find(ret, TD_TRUTH_TRUE, "Found", "there are %lld of %lld TiCDC pods", (long long)seen->there,
-		     (long long)seen->count);
+		/* A running sidecar keeps a port that answers, so only the next pod would show a wrong one. */
+		find(ret, TD_TRUTH_UNKNOWN, "OtherPort",
+		     "TiCDC's container does not name port %s. If TiCDC does not listen there, new pods do not become Ready",
+		     port);
+		if (!td_pod_find_sidecar(seen->pod) || !suggest_port(ret, seen, port))
+			find(ret, TD_TRUTH_TRUE, "Found", "there are %lld of %lld TiCDC pods", (long long)seen->there,
+			     (long long)seen->count);
 	}
 }

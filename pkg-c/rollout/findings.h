@@ -15,6 +15,9 @@ void td_find_maker(struct td_condition *ret, const struct td_makers *makers, con
 void td_find_admission(struct td_condition *ret, const struct td_template *template, const json_t *pod, const json_t *answer,
 		       const struct td_error *err);
 
+/* The API server names one full quota, and another one may be too small. quotas: their list; NULL: it may not be read. new_pod: with its sidecar. */
+void td_find_quotas(struct td_condition *admission, const json_t *quotas, const json_t *old_pod, const json_t *new_pod);
+
 /* TD_CONDITION_EVICTION_ALLOWED, by the answer to a dry run. */
 void td_find_eviction(struct td_condition *ret, const struct td_error *err);
 

@@ -296,7 +296,7 @@ static void say_done(const struct td_plan_facts *facts, struct td_plan *plan)
 	plan->is_ready = true;
 	if (!old)
 		say(plan, TD_STEP_ASK, last, "Complete",
-		    facts->goal == TD_ROLLOUT_REMOVE ? "no pod has the sidecar any more"
+		    facts->goal == TD_ROLLOUT_REMOVE ? "no pod has the sidecar of this release any more"
 						     : "all pods match the SidecarTemplate");
 	else if (failed)
 		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
@@ -337,6 +337,21 @@ static void rest(const struct td_plan_facts *facts, struct td_plan *plan)
 		say_done(facts, plan);
 }
 
+static void wait_for_release(const struct td_plan_facts *facts, struct td_plan *plan)
+{
+	plan->is_stalled = !facts->is_from_release;
+	if (facts->is_from_release)
+		say(plan, TD_STEP_NONE, NONE, "WaitingForRelease",
+		    "the rollout begins when the preflight pod runs the new version: kubectl get pods -l "
+		    "app.kubernetes.io/component=preflight");
+	else
+		say(plan, TD_STEP_NONE, NONE, "WaitingForRelease",
+		    "the release has changed since this SidecarTemplate was created. To update it: kubectl ticdc-drain %s",
+		    facts->goal == TD_ROLLOUT_LOOK     ? "rollout"
+		    : facts->goal == TD_ROLLOUT_REMOVE ? "rollout --remove"
+						       : "upgrade");
+}
+
 /* ---- the whole ---- */
 
 void td_plan_make(const struct td_plan_facts *facts, struct td_plan *ret)
@@ -348,20 +363,16 @@ void td_plan_make(const struct td_plan_facts *facts, struct td_plan *ret)
 	for (size_t i = 0; i < facts->count; i++)
 		ret->updated += !facts->pods[i].lacks && !facts->pods[i].leaves && !has_begun(&facts->pods[i]);
 	if (!begun && !facts->is_current) {
-		ret->is_stalled = !facts->is_from_release;
-		say(ret, TD_STEP_NONE, NONE, "WaitingForRelease", "%s",
-		    facts->is_from_release ? "the rollout begins when the preflight pod runs the new version: kubectl get "
-					     "pods -l app.kubernetes.io/component=preflight"
-					   : "this SidecarTemplate is of another version than the release. To update it: "
-					     "kubectl ticdc-drain upgrade");
+		wait_for_release(facts, ret);
 	} else if (!facts->count && !facts->wanted) {
 		ret->is_stalled = true;
 		say(ret, TD_STEP_ASK, NONE, "NoPods", "no pod has the labels %s (podSelector)", facts->selector);
-	} else if (!begun && facts->rival[0]) {
+	} else if (!begun && facts->rival[0] && (facts->goal != TD_ROLLOUT_REMOVE || next != NONE)) {
 		ret->is_stalled = true;
 		say(ret, TD_STEP_NONE, NONE, "Conflict",
 		    "the SidecarTemplate %s selects the same pods. Each release needs a podSelector that selects only "
-		    "its own TiCDC cluster",
+		    "its own TiCDC cluster. If one release is too many, set its rollout to Remove, and that of the other to "
+		    "AllPods",
 		    facts->rival);
 	} else if (!begun && facts->goal == TD_ROLLOUT_LOOK) {
 		look(facts, ret, next);

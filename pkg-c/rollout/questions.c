@@ -21,25 +21,24 @@ enum question {
 	READ_TEMPLATE,
 	READ_MAKERS, /* and the next ones, as enum td_maker_kind */
 	READ_SERVICE = READ_MAKERS + TD_MAKER_KIND_COUNT,
+	READ_QUOTAS,
 	TRY_TOKEN,
 	TRY_POD,
 	TRY_EVICTION,
 	QUESTION_COUNT
 };
 
-static const struct td_kube_resource services = {"", "v1", "services"};
+static const struct td_kube_resource services = {"", "v1", "services"}, quotas = {"", "v1", "resourcequotas"};
 static const char *const one[] = {"limit", "1", NULL};
 
 static void on_done(json_t *object, const struct td_error *err, void *userdata);
 
 /* ---- asking ---- */
 
-/* Only a mark of release 0.2 has no IMAGE, and does not tell what the pod lacks. */
-static bool has_old_mark(const json_t *pod)
+static json_t *new_successor(const struct td_questions *questions)
 {
-	const char *mark = td_json_text_of(pod, "metadata.annotations", TD_MADE_WITH);
-
-	return mark && strchr(mark, '/') && !strchr(strrchr(mark, '/'), '.');
+	return td_successor_new(questions->pod, td_makers_template(questions->lists, questions->pod),
+				questions->template.container);
 }
 
 /* With the sidecars' own token. */
@@ -72,7 +71,7 @@ static bool ask(struct td_questions *questions)
 		return try_token(questions);
 	if (questions->next == READ_TEMPLATE) {
 		request.resource = &td_sidecartemplates;
-		request.name = has_old_mark(pod) ? questions->template_name : NULL;
+		request.name = pod ? questions->template_name : NULL;
 	} else if (questions->next >= READ_MAKERS && questions->next < READ_SERVICE) {
 		request.resource = &td_maker_resources[questions->next - READ_MAKERS];
 		request.verb = is_cluster ? TD_KUBE_GET : TD_KUBE_LIST;
@@ -80,12 +79,13 @@ static bool ask(struct td_questions *questions)
 	} else if (questions->next == READ_SERVICE) {
 		request.resource = &services;
 		request.name = td_json_text(pod, "spec.subdomain");
+	} else if (questions->next == READ_QUOTAS && pod) {
+		request = (struct td_kube_request){.verb = TD_KUBE_LIST, .resource = &quotas};
 	} else if (questions->next >= TRY_POD && pod) {
 		request.verb = TD_KUBE_CREATE;
 		request.query = td_kube_dry_run;
 		request.subresource = questions->next == TRY_POD ? NULL : "eviction";
-		request.body = questions->next == TRY_POD ? td_successor_new(pod, td_makers_template(questions->lists, pod),
-									     questions->template.container)
+		request.body = questions->next == TRY_POD ? new_successor(questions)
 							  : td_successor_new_eviction(questions->name, questions->uid);
 		request.name = questions->next == TRY_POD ? NULL : questions->name;
 	}
@@ -114,6 +114,26 @@ static void take_maker(struct td_questions *questions, json_t *object, const str
 	json_decref(list);
 }
 
+static void take_template(struct td_questions *questions, json_t *object)
+{
+	questions->is_alike = td_template_is_alike(object, questions->pod) ? TD_TRUTH_TRUE : TD_TRUTH_FALSE;
+	keep(&questions->sidecar, questions->template.goal == TD_ROLLOUT_REMOVE ? NULL : td_json_at(object, "spec.sidecar"));
+}
+
+static void take_admission(struct td_questions *questions, const struct td_condition *admission)
+{
+	struct td_condition *condition = &questions->conditions[TD_CONDITION_POD_ADMITTED];
+	json_t *successor;
+
+	*condition = *admission;
+	if (admission->truth != TD_TRUTH_UNKNOWN)
+		return;
+	successor = new_successor(questions);
+	(void)json_array_append(td_json_at(successor, "spec.containers"), questions->sidecar);
+	td_find_quotas(condition, questions->quotas, questions->pod, successor);
+	json_decref(successor);
+}
+
 static void take(struct td_questions *questions, json_t *object, const struct td_error *err,
 		 const struct td_condition *admission)
 {
@@ -122,15 +142,17 @@ static void take(struct td_questions *questions, json_t *object, const struct td
 	if (questions->next == READ_POD)
 		keep(&questions->pod, object);
 	else if (questions->next == READ_TEMPLATE)
-		questions->is_alike = td_template_is_alike(object, questions->pod) ? TD_TRUTH_TRUE : TD_TRUTH_FALSE;
+		take_template(questions, object);
 	else if (questions->next < READ_SERVICE)
 		take_maker(questions, object, err);
 	else if (questions->next == READ_SERVICE)
 		td_find_peers(&conditions[TD_CONDITION_PEERS_FOUND], object, err);
+	else if (questions->next == READ_QUOTAS)
+		keep(&questions->quotas, object);
 	else if (questions->next == TRY_TOKEN)
 		td_find_token(&conditions[TD_CONDITION_SIDECARS_AUTHORIZED], questions->template.token, err);
 	else if (questions->next == TRY_POD)
-		conditions[TD_CONDITION_POD_ADMITTED] = *admission;
+		take_admission(questions, admission);
 	else
 		td_find_eviction(&conditions[TD_CONDITION_EVICTION_ALLOWED], err);
 }
@@ -222,5 +244,7 @@ void td_questions_done(struct td_questions *questions)
 {
 	for (size_t i = 0; i < TD_MAKER_KIND_COUNT; i++)
 		json_decref(questions->lists[i]);
+	json_decref(questions->quotas);
+	json_decref(questions->sidecar);
 	json_decref(questions->pod);
 }

@@ -17,8 +17,10 @@ struct td_questions {
 	struct td_condition conditions[TD_CONDITION_COUNT];
 	struct td_makers makers;
 	json_t *lists[TD_MAKER_KIND_COUNT]; /* that they were read from; NULL: may not be read */
+	json_t *quotas;			    /* their list; NULL: may not be read */
+	json_t *sidecar;		    /* the container that a new pod gets; NULL: none */
 	json_t *pod;			    /* the whole object; NULL: not read yet */
-	enum td_truth is_alike;		    /* td_template_is_alike(); open where the pod's mark tells more */
+	enum td_truth is_alike;		    /* td_template_is_alike() */
 	char silence[320];		    /* why the next answer has not come; "": it was not refused one */
 	bool is_complete;		    /* all was answered about this pod */
 

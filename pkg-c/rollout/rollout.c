@@ -177,6 +177,14 @@ static void perform(struct td_rollout *rollout, const struct td_kube_object *tem
 	start(rollout, plan->step, td_template_of(template), pod, &rollout->facts.pods[plan->pod]);
 }
 
+/* madeWith does not cover the labels, and `helm upgrade` does not update a SidecarTemplate that the plugin has created. */
+static bool is_current(const struct td_rollout *rollout, const struct td_template *template)
+{
+	return strcmp(template->made_with, rollout->made_with) == 0 &&
+	       (template->is_from_release ||
+		td_template_has_selector(template, rollout->errand.context->config->pod_selector));
+}
+
 static void look(void *userdata)
 {
 	struct td_rollout *rollout = userdata;
@@ -189,7 +197,7 @@ static void look(void *userdata)
 	    rollout->errand.call)
 		return;
 	td_facts_gather(&rollout->facts, template, turn_to(rollout, template));
-	rollout->facts.plan.is_current = strcmp(td_template_of(template)->made_with, rollout->made_with) == 0;
+	rollout->facts.plan.is_current = is_current(rollout, td_template_of(template));
 	td_plan_make(&rollout->facts.plan, &plan);
 	if (plan.is_ready) { /* pods that come later on are not the rollout's successors */
 		rollout->facts.plan.was_done = true;

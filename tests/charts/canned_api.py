@@ -25,13 +25,13 @@ class CannedApi(http.server.ThreadingHTTPServer):
     "pod:port". merge: what a patch makes of a StatefulSet; None: patches are refused. policies: whether the cluster-wide part is there. adds: whether
     it works. webhook: it is a webhook's, before Kubernetes 1.36. broken: a path that answers an error. forbidden: plurals that may not be read. refuse: what it
     says against a new pod, if anything. made: the pods that have been made anew. drained: how a drain ends otherwise. logs: by pod. asked: the paths of all requests. controller: is called before
-    SidecarTemplates are read, and may change them."""
+    SidecarTemplates are read, and may change them. mirror: what a policy writes before each image that is patched into a pod."""
 
     def __init__(self, namespace):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.namespace, self.objects, self.answers, self.rules = namespace, {plural: [] for plural in RESOURCES}, set(), None
         self.patches, self.merge = [], None
-        self.webhook = False
+        self.webhook, self.mirror = False, ""
         self.policies, self.adds, self.refuse, self.made, self.broken = False, True, lambda pod: None, [], None
         self.forbidden, self.drained, self.logs, self.asked, self.controller = set(), {}, {}, [], lambda: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -166,7 +166,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             for container in patch.get("spec", {}).get(kind, []):
                 [old] = [old for old in pod["spec"][kind] if old["name"] == container["name"]]
                 [status] = [one for one in pod["status"][kind[:-1] + "Statuses"] if one["name"] == container["name"]]
-                old.update(container)
+                old.update(container, image=self.server.mirror + container["image"])
                 status["state"] = {"running": {"startedAt": "2030-01-01T00:01:00Z"}}
         _merge(pod["metadata"], patch.get("metadata", {}))
         return pod

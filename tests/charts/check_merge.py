@@ -93,7 +93,7 @@ class Check(Plugin):
         self.api.add("events", "e", reason="FailedCreate", message="minimum memory usage", involvedObject={"name": "ticdc"},
                      lastTimestamp="2030-01-01T00:00:00Z")
         self.says("rollout ticdc", "rollout ticdc", "minimum memory usage")
-        self.assertIn("cannot make it: minimum memory usage", self.run_plugin("explain", "ticdc-2").stdout)
+        self.assertIn("cannot create it: minimum memory usage", self.run_plugin("explain", "ticdc-2").stdout)
 
     def test_what_can_break_later(self):
         self.install()
@@ -109,6 +109,14 @@ class Check(Plugin):
             "phase": "Drained", "reason": "ProvenEmpty", "podName": "ticdc-1", "podUID": "uid-of-ticdc-1"})
         self.says("--replicas=2", "--reset-then-reuse-values", "--reset-then-reuse-values", "rollout ticdc", "explain ticdc-2", "maxUnavailable",
                   "publishNotReadyAddresses", "delete pod ticdc-1")
+
+    def test_budgets_that_select_by_an_expression(self):
+        """Only one that selects the TiCDC pods is wrong."""
+        self.install()
+        for name, key, value in ("of-the-database", "app", "database"), ("of-ticdc", *next(iter(LABELS.items()))):
+            self.api.add("poddisruptionbudgets", name, status={"expectedPods": 2, "desiredHealthy": 2},
+                         spec={"selector": {"matchExpressions": [{"key": key, "operator": "In", "values": [value]}]}})
+        self.assertEqual(re.findall("WRONG  the PodDisruptionBudget (\\S+)", self.run_plugin("check", way=1).stdout), ["of-ticdc"])
 
     def rights(self):
         """{resource: verbs} of the release's Role, as kubectl names them."""
@@ -328,6 +336,39 @@ class Rollout(Plugin):
         self.roll()
         done = self.run_plugin("upgrade", "--remove")
         self.assertEqual((done.returncode, len(self.api.objects["sidecartemplates"])), (1, 1), done)
+
+    def next_image(self):
+        """Rolls the sidecars out, and gives the release another image."""
+        self.install()
+        self.roll()
+        data, spec = self.api.objects["configmaps"][0]["data"], self.api.objects["sidecartemplates"][0]["spec"]
+        for key, text in data.items():
+            data[key] = text.replace(spec["sidecar"]["image"], "ticdc-drain:next").replace(spec["madeWith"], spec["madeWith"] + "next")
+
+    def images(self):
+        return [pod["spec"]["containers"][-1]["image"] for pod in self.api.objects["pods"]]
+
+    def test_upgrade_where_a_policy_rewrites_images(self):
+        self.next_image()
+        self.api.mirror = "mirror/"
+        for _ in range(2):
+            done = self.run_plugin("upgrade", way=1)
+            self.assertEqual((done.returncode, self.images()), (0, ["mirror/ticdc-drain:next"] * 2), done)
+
+    def test_upgrade_waits_for_the_preflight_pod(self):
+        """Right after `helm upgrade` the pod of the old image still runs, and proves nothing about the new one."""
+        self.next_image()
+        before = self.images()
+        self.api.objects["deployments"][0].update(spec={"replicas": 1}, status={"readyReplicas": 1, "updatedReplicas": 0})
+        done = self.run_plugin("upgrade", way=1)
+        self.assertEqual((done.returncode, "has not started with the new image" in done.stderr, self.images()), (1, True, before), done)
+
+    def test_template_of_the_release_was_deleted(self):
+        self.install()
+        data = self.api.objects["configmaps"][0]["data"]
+        data["sidecartemplate.yaml"] = data["sidecartemplate.yaml"].replace("\n  annotations:", "\n    drain.ticdc.dev/from: release\n  annotations:")
+        self.assertIn("To create it again: helm upgrade", self.roll(code=1))
+        self.untouched()
 
     def test_changed_labels_reach_the_policy(self):
         """Pods that are there are as good as before; the next new one is chosen by the new labels."""

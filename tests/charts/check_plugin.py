@@ -57,7 +57,7 @@ class Plugin(unittest.TestCase):
         shell = self.ways[way][0]
         env = {"PATH": f"{self.path(shell)}:/usr/bin:/bin", "HOME": self.folder.name, **env}
         return subprocess.run([*shell.split(), PLUGIN, *args, "-n", NAMESPACE, "--kubeconfig", self.path(config)], env=env, capture_output=True,
-                              text=True, check=False, timeout=300, cwd=self.folder.name)
+                              input="", text=True, check=False, timeout=300, cwd=self.folder.name)
 
     def install(self, merged=True):
         """The release, and a StatefulSet of two pods: after the merge, or before it."""
@@ -116,15 +116,19 @@ class Managed(Plugin):
         self.own_pod["status"]["containerStatuses"][0]["name"] = "ticdc-drain"
         self.api.controller = self.step
         self.begun, self.stuck = "", {}  # stuck: why a pod is not replaced, by its uid
+        self.is_refused = False  # each new pod with a sidecar
 
     def bring_template(self, **spec):
         """By the release itself."""
         template = self.api.add("sidecartemplates", "ticdc-drain", spec={**self.text["spec"], **spec})
         template["metadata"].update(labels={"drain.ticdc.dev/from": "release"}, generation=1)
+        data = self.api.objects["configmaps"][0]["data"]
+        data["sidecartemplate.yaml"] = data["sidecartemplate.yaml"].replace("\n  annotations:", "\n    drain.ticdc.dev/from: release\n  annotations:").replace(
+            "\nspec:\n", "\nspec:\n" + "".join(f"  {field}: {value}\n" for field, value in spec.items()))
         return template
 
     def ticdc_pods(self):
-        return [pod for pod in self.api.objects["pods"] if pod is not self.own_pod]
+        return [pod for pod in self.api.objects["pods"] if "-preflight-" not in pod["metadata"]["name"]]
 
     def step(self):
         for template in self.api.objects["sidecartemplates"]:
@@ -139,7 +143,8 @@ class Managed(Plugin):
                 last = old[-1] if old else None
             self.begun = last["metadata"]["name"] if last else ""
             reason = self.stuck.get(last["metadata"]["uid"], "Draining") if last else "Complete"
-            conditions = {"Ready": not last, "Stalled": reason not in ("Draining", "Complete")}
+            reason = "Refused" if self.is_refused else reason
+            conditions = {"Ready": reason == "Complete", "Stalled": reason not in ("Draining", "Complete")}
             template["status"] = {
                 "observedGeneration": template["metadata"].get("generation"), "pods": len(pods), "updated": len(pods) - len(old), "pod": self.begun,
                 "reason": reason, "message": f"{self.begun} is {reason}: kubectl get drains" if last else "all pods match the SidecarTemplate",
@@ -173,12 +178,17 @@ ROWS = [
     ("upgrade", "bare", 1, "", "", ""),
     ("upgrade --remove", "done", 1, "", "ticdc-0 ticdc-1", "AllPods"),
     ("rollout", "brought: Look", 1, "", "", "Look"),
+    ("rollout", "brought: NewPods", 1, "", "", "NewPods"),
+    ("rollout", "brought: AllPods, deleted", 1, "", "", ""),
+    ("rollout", "new pods are refused", 1, "", "", "Look"),
     ("rollout", "brought: AllPods", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
     ("rollout --remove", "brought: AllPods", 1, "", "", "AllPods"),
     ("upgrade", "brought: AllPods", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
     ("upgrade other", "brought: AllPods ticdc, two sets", 1, "", "", "AllPods ticdc"),
     ("upgrade", "image of the last release, done", 0, "", "ticdc-0 ticdc-1", "NewPods"),
-    ("rollout", "image of the last release", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "AllPods"),
+    ("upgrade", "image is missing, done", 1, "", "ticdc-0 ticdc-1", "AllPods"),
+    ("rollout", "image of the last release", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "NewPods"),
+    ("rollout", "enabled", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "NewPods"),
 
     ("check", "older", 0, "", "", ""),
     ("status", "older", 0, "", "", ""),
@@ -205,6 +215,14 @@ class Lines(Managed):
         self.install(merged="merged" in situation)
         if situation.startswith("brought: "):
             self.bring_template(**dict(zip(("rollout", "rolloutOnly"), situation.split(",")[0].split()[1:])))
+        if situation == "enabled":
+            self.bring_template()
+        if "deleted" in situation:
+            self.api.objects["sidecartemplates"].clear()
+        if "new pods are refused" in situation:
+            self.is_refused = True
+        if "image is missing" in situation:  # the pod of the old image still runs
+            self.api.objects["deployments"][0]["status"].update(replicas=2, updatedReplicas=1)
         if "older" in situation:
             self.api.objects["deployments"][0]["spec"] = {}
             self.api.controller = lambda: None
@@ -260,11 +278,13 @@ class Rollout(Lines):
             "podName": "ticdc-1", "phase": "Draining", "reason": "MovingTables", "tables": "24/40"})
         done = self.run_plugin("rollout", way=1)
         lines = done.stdout.splitlines()
-        self.assertGreater(len(lines), 2, done)
+        self.assertGreater(len(lines), 3, done)
         with open(self.path("looks"), encoding="utf-8") as looks:
             self.assertEqual(len(lines), len(looks.readlines()), "a look that says nothing")
-        self.assertRegex(lines[0], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables\)$")
+        self.assertRegex(lines[1], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables\)$")
         self.assertIn("--force", done.stderr)
+        self.stuck["uid-of-ticdc-1"] = "Paused"
+        self.assertRegex(self.run_plugin("rollout").stderr, r"^Fix that\. The rollout goes on without this command\. [^:]*$")  # --force would not help
 
     def test_force_drains_first(self):
         """A refusal comes before any drain, so the pods still have all their work."""
@@ -301,6 +321,12 @@ class Rollout(Lines):
             self.assertRegex(done.stdout, "preflight pod does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
             self.assertEqual(done.returncode, 1)
 
+    def test_a_broken_own_pod_that_stops_does_not_count(self):
+        self.prepare("done")
+        old = self.add_pod("ticdc-drain-preflight-old", sidecar=False, deletionTimestamp="2030-01-01T00:10:00Z", labels={})
+        old["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "ImagePullBackOff"}})
+        self.assertEqual(self.run_plugin("check").returncode, 0)
+
     def test_cluster_wide_part_is_too_old(self):
         """It takes a template, and drops the field that it does not know."""
         self.install()
@@ -331,6 +357,7 @@ class Rollout(Lines):
         self.stuck["uid-of-ticdc-1"] = "Draining"
         with subprocess.Popen(["dash", PLUGIN, "rollout", "-n", NAMESPACE, "--kubeconfig", self.path("config")], text=True, start_new_session=True, env={
                 "PATH": f"{self.path('dash')}:/usr/bin:/bin", "HOME": self.folder.name}, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as running:
+            running.stdout.readline()  # of the first look
             self.assertIn("Draining", running.stdout.readline())
             os.killpg(running.pid, signal.SIGINT)
             said = running.communicate()[1]
@@ -365,7 +392,7 @@ class Check(Managed):
         self.tell(("PodsFound", "True", "there are 2 TiCDC pods"), ("PeersFound", "Unknown", "Services may not be read"), ("Ready", "True", "x"), ("Stalled", "False", "x"))
         done = self.run_plugin("check")
         self.assertEqual(done.returncode, 0, done)
-        self.assertRegex(done.stdout, r"^NOTE   Services may not be read\nok     there are 2 TiCDC pods\nNEXT   nothing is to do.*get drains -w\n$")
+        self.assertRegex(done.stdout, r"^NOTE   Services may not be read\nok     there are 2 TiCDC pods\nNEXT   there is nothing to do.*get drains -w\n$")
         self.tell(("PodsFound", "False", "no pod has the labels a=b", r"podSelector=app=cdc\,team=x"), ("Ready", "False", "x"),
                   ("Stalled", "True", "no pod has the labels a=b"), ("SidecarsAuthorized", "False", "no token: kubectl delete secret s"))
         done = self.run_plugin("check", way=1)
@@ -419,7 +446,7 @@ class Check(Managed):
             pod["spec"]["containers"][0]["name"] = "capture"
         done = self.run_plugin("check", way=1)
         self.assertEqual((done.returncode, "--set ticdc.containerName=capture" in done.stdout), (1, True), done)
-        for pod in self.ticdc_pods():
+        for pod in *self.ticdc_pods(), self.set["spec"]["template"]:
             pod["metadata"]["labels"] = {"app": "cdc"}
         done = self.run_plugin("check")
         self.assertEqual((done.returncode, "WRONG  no pod has the labels" in done.stdout), (1, True), done)
@@ -428,7 +455,10 @@ class Check(Managed):
         self.install()
         done = self.run_plugin("check", way=1)
         self.assertEqual(done.returncode, 0, done)
-        self.assertRegex(done.stdout, r"^NEXT   .*--set sidecarTemplate.rollout=Look\. .* rollout\n$")
+        self.assertRegex(done.stdout, r"NEXT   2 pods have no sidecar.* rollout\n.*--set sidecarTemplate.rollout=Look\n$")
+        self.api.answers.clear()
+        done = self.run_plugin("check", way=1)
+        self.assertEqual((done.returncode, "no TiCDC answers at port 8300" in done.stdout), (1, True), done)
 
     def test_never_reads_secrets(self):
         """Neither here nor in any other command."""
@@ -457,9 +487,10 @@ class Check(Managed):
                 ({"labels": {"helm.toolkit.fluxcd.io/name": "drain"}}, "set ticdc.port=8310 in the values of the Flux HelmRelease drain"),
                 ({"labels": {"kustomize.toolkit.fluxcd.io/name": "apps"}}, "in the values of the Flux Kustomization apps"),
                 ({"annotations": {"argocd.argoproj.io/tracking-id": "cdc:/ConfigMap:x/y"}}, "in the values of the Argo CD application cdc"),
+                ({"managedFields": [{"manager": "kubectl", "operation": "Apply"}]}, "in the values of the files that kubectl applies"),
                 ({"annotations": {"kubectl.kubernetes.io/last-applied-configuration": "{}"}}, "in the values of the files that kubectl applies")):
             with self.subTest(words):
-                metadata.update(annotations=marks.get("annotations", {}), labels={"drain.ticdc.dev/release": "cdc", **marks.get("labels", {})})
+                metadata.update({"annotations": {}, "managedFields": [], **marks}, labels={"drain.ticdc.dev/release": "cdc", **marks.get("labels", {})})
                 said = self.run_plugin("check", way=1).stdout
                 self.assertIn(words, said)
                 self.assertNotIn("helm upgrade", said)
@@ -494,7 +525,7 @@ class Explain(Managed):
         self.pod(waits="ErrImageNeverPull")
         self.assertRegex(self.explain(), "container capture does not run: ErrImageNeverPull. Fix the image, then kubectl .* delete pod ticdc-1\n")
         self.pod(waits="ImagePullBackOff", container="ticdc-drain")
-        self.assertRegex(self.explain(), "container ticdc-drain does not run: ImagePullBackOff. TiCDC runs .*image.tag=TAG.* upgrade")
+        self.assertRegex(self.explain(), "container ticdc-drain does not run: ImagePullBackOff. TiCDC still runs.*image.tag=TAG.* upgrade")
         self.pod(waits="CrashLoopBackOff")
         self.assertRegex(self.explain(), "logs ticdc-1 -c capture --previous")
 
@@ -520,7 +551,9 @@ class Explain(Managed):
         self.pod()
         self.assertIn("logs ticdc-1 -c ticdc-drain", self.explain())
         self.api.logs["ticdc-1"] = '{"event":"kube_failed","error":"GET: 401 Unauthorized"}'
-        self.assertIn("refuses its sidecar's token", self.explain())
+        data = self.api.objects["configmaps"][0]["data"]
+        data["sidecartemplate.yaml"] = data["sidecartemplate.yaml"].replace("secretName: ticdc-drain-token", "secretName: ticdc-drain-token-cdc")
+        self.assertRegex(self.explain(), "refuses its sidecar's token.* delete secret ticdc-drain-token-cdc, ")
         self.event("NotReady", "no TiCDC in this pod")
         self.assertRegex(self.explain(), "no TiCDC in this pod\n(.|\n)*TiCDC's log: kubectl .* logs ticdc-1 -c capture")
 
@@ -529,7 +562,7 @@ class Explain(Managed):
         self.api.objects["pods"].clear()
         self.drain("TimedOut", phase="Undrained")
         self.api.add("events", "e", reason="FailedCreate", message="quota", involvedObject={"name": "ticdc"}, lastTimestamp="2030-01-01T00:00:00Z")
-        self.assertRegex(self.explain(), "does not exist now. ticdc cannot make it: quota(.|\n)*Undrained, TimedOut: a message")
+        self.assertRegex(self.explain(), "does not exist now. ticdc cannot create it: quota(.|\n)*Undrained, TimedOut: a message")
         self.add_pod("ticdc-1", uid="another")
         self.assertRegex(self.explain(), "(?m)^The last report about a pod of this name: ticdc-1-uid: Undrained, TimedOut")
         self.assertNotIn("TimedOut", self.explain("ticdc-10"))
@@ -565,6 +598,24 @@ class Called(Managed):
         command = re.search("empty: (kubectl .*)", self.run_plugin("status", way=1, config=os.path.join(folder, "config")).stdout)[1]
         subprocess.run(["sh", "-c", command + " --wait=false"], env={"PATH": f"{self.path('busybox sh')}:/usr/bin:/bin", "HOME": self.folder.name}, check=False)
         self.assertEqual(self.api.made, ["ticdc-0"], command)
+
+    def test_with_a_kubectl_that_warns_and_asks(self):
+        """A login helper writes a warning each time, and the user's own defaults make kubectl ask before each delete."""
+        self.install()
+        self.stuck["uid-of-ticdc-1"] = "NotDrained"
+        kubectl = self.path("busybox sh/kubectl")
+        real = os.path.realpath(kubectl)
+        os.remove(kubectl)
+        with open(kubectl, "w", encoding="utf-8") as out:
+            out.write(f"#!/bin/sh\necho 'W0101 login: your session ends soon' >&2\nexec {real} \"$@\"\n")
+        os.chmod(kubectl, 0o755)
+        os.mkdir(self.path(".kube"))
+        with open(self.path(".kube/kuberc"), "w", encoding="utf-8") as out:
+            json.dump({"apiVersion": "kubectl.config.k8s.io/v1beta1", "kind": "Preference",
+                       "defaults": [{"command": "delete", "options": [{"name": "interactive", "default": "true"}]}]}, out)
+        self.assertEqual(self.run_plugin("check", way=1).returncode, 0)
+        done = self.run_plugin("rollout", "--force", way=1)
+        self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
 
     def test_from_a_link(self):
         """A plugin manager has one on the PATH. The other file is found beside this one, or is asked for."""

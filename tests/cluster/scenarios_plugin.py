@@ -70,7 +70,7 @@ def upgrade_in_place(world, *args):
     specs = str([pod["spec"] for pod in world.pods()])
     assert specs.count("ticdc-drain:next") == world.count, specs
     said = plugin(world, "check", *args)
-    assert "nothing is to do" in said, said
+    assert "there is nothing to do" in said, said
 
 
 def scenario_plugin_rollout(name):
@@ -83,7 +83,7 @@ def scenario_plugin_rollout(name):
         plugin(world, "rollout")
         expect_replaced(world, "plugin: rollout", before, began)
         said = plugin(world, "check")
-        assert "WRONG" not in said and "nothing is to do" in said, said
+        assert "WRONG" not in said and "there is nothing to do" in said, said
         assert plugin(world, "status").count(" true ") == world.count
         upgrade_in_place(world)
         return world.finish()

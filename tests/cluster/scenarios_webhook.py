@@ -119,7 +119,7 @@ def scenario_webhook(name):
             world.deploy_bare()
             plugin(world, "rollout")
             assert sidecars(world) == world.count
-            says(world, "nothing is to do")
+            says(world, "there is nothing to do")
             evicted = world.pod("ticdc-0")
             wait_for("the eviction is accepted", lambda: evict(world, evicted), 30)
             expect_drained(world, "evict", evicted, time.time())

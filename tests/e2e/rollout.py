@@ -17,7 +17,8 @@ RIGHTS = {
     "pods": ["get", "list", "watch", "create", "patch"], "pods/eviction": ["create"], "events": ["create", "patch"],
     "drainrequests": ["get", "list", "watch", "create", "patch", "delete"], "drainrequests/status": ["patch"], "leases": ["create", "get", "patch"],
     "sidecartemplates": ["get", "list", "watch"], "sidecartemplates/status": ["patch"]}
-OPTIONAL = {"statefulsets": ["list"], "deployments": ["list"], "ticdcgroups": ["list"], "clusters": ["get"], "services": ["get"]}
+OPTIONAL = {"statefulsets": ["list"], "deployments": ["list"], "ticdcgroups": ["list"], "clusters": ["get"], "services": ["get"],
+            "resourcequotas": ["list"]}
 
 
 def ten_ports():

@@ -249,6 +249,17 @@ def scenario_rollout_of_two_templates():
         goes_on(cluster)
 
 
+def scenario_rollout_removes_one_release_of_two():
+    """The pods have the sidecar of the other one. That is no conflict, and they stay."""
+    with rollout_of(first={"made_with": "another/00000001.00000001"}) as cluster:
+        other = cluster.template()
+        cluster.kube("POST", TEMPLATES, {**other, "metadata": {"name": "another"}})
+        before = cluster.uids()
+        cluster.release(made_with="ticdc-drain/00000001.00000001", rollout="Remove")
+        cluster.wait_reason("Complete")
+        assert cluster.with_sidecar() == cluster.pods and all(cluster.uids()[pod] == before[pod] for pod in cluster.pods)
+
+
 def scenario_rollout_with_an_old_cluster_part():
     """Its policies would put sidecars into pods whatever spec.rollout says. That is seen before a pod is touched, and over when they are new."""
     with rollout_of() as cluster:
@@ -283,6 +294,20 @@ def scenario_rollout_within_a_quota():
         assert status["updated"] == 1 and "exceeded quota: small" in status["message"], status
         cluster.kube("PATCH", f"{QUOTAS}/small", {"spec": {"hard": {"limits.cpu": "1400m"}}})
         wait_for("the other one is drained, too", lambda: len(own_drains(cluster)) == 2, 60)
+
+
+def scenario_rollout_within_two_quotas():
+    """The API server names only the first one, which has room when the old pod is gone. The second one has none for a sidecar."""
+    with rollout_of() as cluster:
+        cluster.kube("POST", QUOTAS, {"metadata": {"name": "count"}, "spec": {"hard": {"pods": "3"}}})
+        cluster.kube("POST", QUOTAS, {"metadata": {"name": "small"}, "spec": {"hard": {"limits.cpu": "500m"}}})
+        cluster.kube("PATCH", f"{QUOTAS}/small/status", {"status": {"hard": {"limits.cpu": "500m"}, "used": {"limits.cpu": "0"}}})
+        with untouched(cluster):
+            cluster.release(rollout="AllPods", sidecar={"resources": {"limits": {"cpu": "700m"}}})
+            assert "exceed the quota small" in cluster.wait_reason("Refused")["message"]
+        cluster.kube("DELETE", f"{QUOTAS}/small")
+        goes_on(cluster)
+        assert condition(cluster.template()["status"], "PodAdmitted")[0] == "Unknown"
 
 
 def scenario_rollout_while_the_operator_is_paused():

@@ -136,6 +136,17 @@ static void a_pod_with_all_labels_is_selected(void **state)
 	}
 }
 
+static void its_labels_are_compared_with_the_selector(void **state)
+{
+	const struct td_template template = read_template("{'spec': {'podLabels': {'a': 'b', 'c': 'd'}}}");
+
+	(void)state;
+	assert_true(td_template_has_selector(&template, "c=d,a=b"));
+	assert_false(td_template_has_selector(&template, "a=b"));
+	assert_false(td_template_has_selector(&template, "a=b,c=e"));
+	assert_false(td_template_has_selector(&template, "a=b,c=d,e=f"));
+}
+
 static const char *since(const json_t *status, size_t i)
 {
 	return td_json_text(json_array_get(td_json_at(status, "status.conditions"), i), "lastTransitionTime");
@@ -242,6 +253,7 @@ static void commands_in_a_status_have_its_namespace(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(its_labels_are_compared_with_the_selector),
 		cmocka_unit_test(commands_in_a_status_have_its_namespace),
 		cmocka_unit_test(a_template_is_read),
 		cmocka_unit_test(an_older_status_does_not_count),

@@ -65,8 +65,8 @@ static void refusals_of_a_new_pod(void **state)
 		 TD_TRUTH_FALSE, "NoRight", ""},
 		{"403 Forbidden: minimum memory usage per Container is 128Mi, but request is 32Mi.", TD_TRUTH_FALSE,
 		 "Refused", "resources.requests.memory=128Mi,resources.limits.memory=128Mi"},
-		{"403 Forbidden: exceeded quota: q, requested: pods=1, used: pods=3, limited: pods=3", TD_TRUTH_TRUE,
-		 "Admitted", ""},
+		{"403 Forbidden: exceeded quota: q, requested: pods=1, used: pods=3, limited: pods=3", TD_TRUTH_UNKNOWN,
+		 "QuotaFull", ""},
 		{"403 Forbidden: exceeded quota: q, requested: pods=1, used: pods=5, limited: pods=3", TD_TRUTH_FALSE,
 		 "Refused", ""},
 	};
@@ -81,6 +81,42 @@ static void refusals_of_a_new_pod(void **state)
 		assert_found(&found, cases[i].truth, cases[i].reason, "", cases[i].set);
 	}
 	json_decref(pod);
+}
+
+static void quotas_that_the_refusal_does_not_name(void **state)
+{
+	static const struct {
+		const char *quota;
+		bool has_room;
+	} cases[] = {
+		{"'status': {'hard': {'pods': '3', 'services': '0'}, 'used': {'pods': '3', 'services': '1'}}", true},
+		{"'status': {'hard': {'requests.memory': '3136Mi'}, 'used': {'requests.memory': '3Gi'}}", true},
+		{"'status': {'hard': {'requests.memory': '3135Mi'}, 'used': {'requests.memory': '3Gi'}}", false},
+		{"'status': {'hard': {'memory': '3Gi'}, 'used': {'memory': '3Gi'}}", false},
+		{"'status': {'hard': {'memory': '3Gi'}, 'used': {'memory': '3Gi'}}, 'spec': {'scopes': ['Terminating']}",
+		 true},
+	};
+	json_t *old = parse("{'spec': {'containers': [{'resources': {'requests': {'memory': '1Gi'}}}]}}");
+	json_t *new = parse("{'spec': {'containers': [{'resources': {'requests': {'memory': '1Gi'}}}, {'resources': "
+			    "{'requests': {'memory': '64Mi'}}}]}}");
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_condition found = {.truth = TD_TRUTH_UNKNOWN, .reason = "QuotaFull"};
+		char text[256];
+		json_t *quotas;
+
+		(void)snprintf(text, sizeof(text), "{'items': [{'metadata': {'name': 'q'}, %s}]}", cases[i].quota);
+		quotas = parse(text);
+		td_find_quotas(&found, quotas, old, new);
+		if (cases[i].has_room)
+			assert_found(&found, TD_TRUTH_UNKNOWN, "QuotaFull", "", "");
+		else
+			assert_found(&found, TD_TRUTH_FALSE, "Refused", "memory: kubectl edit resourcequota q", "");
+		json_decref(quotas);
+	}
+	json_decref(old);
+	json_decref(new);
 }
 
 #define ANSWER(annotations, containers)                                                                                     \
@@ -119,6 +155,21 @@ static void the_answer_is_judged(void **state)
 			fail_msg("%s: %s", cases[i].answer, found.reason);
 		json_decref(answer);
 	}
+}
+
+static void a_hook_that_is_replaced_is_named(void **state)
+{
+	json_t *pod = parse("{'spec': {'containers': [{'name': 'ticdc', 'lifecycle': {'preStop': {}}}]}}");
+	json_t *answer = parse(ANSWER(MARK("a/b.c") GOAL("AllPods"), SIDECAR));
+	struct td_condition found;
+
+	(void)state;
+	td_find_admission(&found, &template, pod, answer, NULL);
+	assert_found(&found, TD_TRUTH_TRUE, "Admitted", "replaces the hook", "");
+	td_find_admission(&found, &template, answer, answer, NULL);
+	assert_null(strstr(found.message, "hook"));
+	json_decref(pod);
+	json_decref(answer);
 }
 
 static void a_container_of_another_name(void **state)
@@ -195,6 +246,8 @@ static void the_pods(void **state)
 {
 	json_t *pod = parse("{'spec': {'containers': [{'name': 'ticdc', 'ports': [{'containerPort': 8301}]}]}}");
 	json_t *other = parse("{'spec': {'containers': [{'name': 'capture'}]}}");
+	json_t *done = parse("{'spec': {'containers': [{'name': 'ticdc', 'ports': [{'containerPort': 8301}, "
+			     "{'containerPort': 9}]}" SIDECAR "]}}");
 	json_t *sets = parse(
 		"{'items': [{'spec': {'selector': {'matchLabels': {'x': 'y'}}, 'template': {'spec': {'containers': "
 		"[{'name': 'tikv'}]}}}}, {'spec': {'selector': {'matchLabels': {'app': 'cdc', 'db': 'a'}}, 'template': "
@@ -210,6 +263,8 @@ static void the_pods(void **state)
 		const char *reason, *set;
 	} cases[] = {
 		{3, pod, makers, "127.0.0.1:8300", false, TD_TRUTH_TRUE, "Found", ""},
+		{3, done, makers, "127.0.0.1:8300", false, TD_TRUTH_UNKNOWN, "OtherPort", "ticdc.port=8301"},
+		{3, done, makers, "127.0.0.1:9", false, TD_TRUTH_TRUE, "Found", ""},
 		{1, pod, makers, "127.0.0.1:8300", false, TD_TRUTH_FALSE, "OnlyOnePod", ""},
 		{3, other, makers, "127.0.0.1:8300", false, TD_TRUTH_FALSE, "NoContainer", "ticdc.containerName=capture"},
 		{3, pod, makers, "127.0.0.1:8300", true, TD_TRUTH_FALSE, "NoAnswer", "ticdc.port=8301"},
@@ -239,16 +294,23 @@ static void the_pods(void **state)
 	}
 	json_decref(pod);
 	json_decref(other);
+	json_decref(done);
 	json_decref(sets);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(silence_is_no_answer),		 cmocka_unit_test(refusals_of_a_new_pod),
-		cmocka_unit_test(the_answer_is_judged),		 cmocka_unit_test(a_container_of_another_name),
-		cmocka_unit_test(what_makes_the_pods),		 cmocka_unit_test(the_sidecars_token),
-		cmocka_unit_test(a_service_that_hides_new_pods), cmocka_unit_test(the_pods),
+		cmocka_unit_test(silence_is_no_answer),
+		cmocka_unit_test(refusals_of_a_new_pod),
+		cmocka_unit_test(the_answer_is_judged),
+		cmocka_unit_test(a_container_of_another_name),
+		cmocka_unit_test(what_makes_the_pods),
+		cmocka_unit_test(the_sidecars_token),
+		cmocka_unit_test(a_service_that_hides_new_pods),
+		cmocka_unit_test(the_pods),
+		cmocka_unit_test(quotas_that_the_refusal_does_not_name),
+		cmocka_unit_test(a_hook_that_is_replaced_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

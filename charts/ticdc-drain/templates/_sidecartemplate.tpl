@@ -43,9 +43,15 @@ spec:
 {{- end }}
 
 {{/* The account of a preflight pod that can do a rollout. Empty: it cannot, since the cluster does not know SidecarTemplates, and so may lack the
-     ClusterRole, too. */}}
+     ClusterRole, too. Before Kubernetes 1.30 the policy that limits that role cannot exist. The version counts only if the cluster's resources are
+     known: `helm template` invents one. */}}
 {{- define "ticdc-drain.rolloutAccount" -}}
-{{- if or (include "ticdc-drain.bringsTemplate" .) (.Capabilities.APIVersions.Has "drain.ticdc.dev/v1alpha1/SidecarTemplate") -}}
+{{- $known := .Capabilities.APIVersions.Has "drain.ticdc.dev/v1alpha1/SidecarTemplate" -}}
+{{- if and $known (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) -}}
+{{- if (.Values.sidecarTemplate).rollout -}}
+{{- fail (printf "sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Leave the value out, and follow docs/merge.md" .Capabilities.KubeVersion.Version) -}}
+{{- end -}}
+{{- else if or $known (include "ticdc-drain.bringsTemplate" .) -}}
 {{ include "ticdc-drain.fullname" . }}.ticdc-drain-rollout
 {{- end -}}
 {{- end }}
