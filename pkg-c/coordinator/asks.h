@@ -7,6 +7,11 @@
 /* An answer says nothing about a time that is so far from it. */
 #define TD_OLD_NEWS_MS 15000
 
+/* How often a question is asked. */
+#define EAGER_MS 250   /* its next answer may open the gate, or get TiCDC's drain slot */
+#define BRISK_MS 500   /* a state that should last only seconds waits for it */
+#define FOLLOW_MS 1000 /* its answer is progress */
+
 /* The only writer of core->state. */
 void td_core_become(struct td_core *core, enum td_state state);
 

@@ -9,15 +9,15 @@
 #include <string.h>
 
 #define PATIENCE_MS 3000
-#define PAUSE_MS 5000
+#define SUSPENDED_MS 5000
 #define STRIKES 3 /* errors in a row, or one silence: then another way is tried */
 
-/* Who is woken so much later than he wanted has slept with the whole machine. An answer to what he asked before may have lain about all that
- * time, so it is asked anew. */
+/* A core that is woken so much later than it wanted was suspended with the whole machine. An answer to an earlier question may have waited all
+ * that time, so the question is asked again. */
 static void set_clock(struct td_core *core, int64_t now_ms)
 {
 	core->now_ms = now_ms;
-	if (core->wake_ms > now_ms - PAUSE_MS)
+	if (core->wake_ms > now_ms - SUSPENDED_MS)
 		return;
 	core->wake_ms = now_ms;
 	for (int i = 0; i < TD_ASK_COUNT; i++) {
@@ -49,7 +49,7 @@ static void forget_answers(struct td_core *core)
 	td_proof_void(core);
 }
 
-/* My process is another one. Who wanted the old one drained has to say whether he wants this one, too. */
+/* My process is another one. A request for the old one does not count for it. */
 static void forget_process(struct td_core *core)
 {
 	core->status = (struct td_status){.id = ""};
@@ -164,7 +164,7 @@ static void take_others(struct td_core *core, const struct td_others *others)
 /* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown, one such answer does not end a run of zeros. */
 static bool may_count_calls(const struct td_core *core, int64_t left)
 {
-	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX && (core->left ? left == 0 : left > 1);
+	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX && left == (core->left ? 0 : 10);
 }
 
 static void take_left(struct td_core *core, int64_t left)
@@ -360,6 +360,11 @@ bool td_core_next(struct td_core *core, int64_t now_ms, struct td_question *ret)
 int64_t td_core_wake_ms(const struct td_core *core)
 {
 	return core->wake_ms;
+}
+
+bool td_core_looks_empty(const struct td_core *core)
+{
+	return core->asks[TD_ASK_COUNTS].fresh_ms && !td_counts_hold_work(&core->counts);
 }
 
 bool td_core_is_empty(const struct td_core *core, int64_t now_ms)

@@ -26,6 +26,7 @@
 #include "coordinator/types.h"
 
 #define TD_PROOF_LASTS_MS 2000
+#define TD_ELECTION_MS 20000 /* TiCDC needs up to 15 s for a new coordinator */
 
 enum td_state {
 	TD_STATE_IDLE,		   /* nothing is wanted */
@@ -201,6 +202,9 @@ void td_core_restarted(struct td_core *core, int64_t now_ms);
 bool td_core_next(struct td_core *core, int64_t now_ms, struct td_question *ret);
 void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_t now_ms);
 int64_t td_core_wake_ms(const struct td_core *core); /* INT64_MAX: only when something happens */
+
+/* My process held nothing when it was last read. That is no proof. */
+bool td_core_looks_empty(const struct td_core *core);
 
 /* The gate may open now, for a capture that was proven empty while the hook waited. */
 bool td_core_is_empty(const struct td_core *core, int64_t now_ms);

@@ -8,7 +8,6 @@
 
 #include "coordinator/asks.h"
 
-#define READ_MS 500
 #define BROKER_REFRESH_MS 5200
 #define LONG_MS 15000
 
@@ -73,16 +72,16 @@ bool td_proof_is_complete(struct td_core *core)
 	const struct td_ask *drain = &core->asks[TD_ASK_DRAIN];
 	int64_t made_ms = core->asks[TD_ASK_COUNTS].heard_ms;
 
-	td_core_ask(core, TD_ASK_COUNTS, core->settled_event ? 2 * READ_MS : READ_MS);
+	td_core_ask(core, TD_ASK_COUNTS, core->settled_event ? FOLLOW_MS : BRISK_MS);
 	if (!core->settled_event)
 		return false;
 	td_core_ask_after(core, TD_ASK_DRAIN, core->settled_event);
-	td_core_ask(core, TD_ASK_DRAIN, READ_MS / 2);
+	td_core_ask(core, TD_ASK_DRAIN, EAGER_MS);
 	if (!td_proof_is_long(core)) {
 		if (core->left != 0 || drain->fresh_event < core->settled_event)
 			return false;
 		if (!is_marked(core)) {
-			td_core_ask(core, TD_ASK_STATUS, READ_MS);
+			td_core_ask(core, TD_ASK_STATUS, BRISK_MS);
 			return false;
 		}
 		if (drain->fresh_ms < made_ms)

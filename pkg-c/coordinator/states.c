@@ -9,10 +9,7 @@
 
 #define SECOND 1000
 
-/* How often a question is asked. */
-#define EAGER_MS (SECOND / 4)	/* its next answer may open the gate, or get TiCDC's drain slot */
-#define BRISK_MS (SECOND / 2)	/* a state that should last only seconds waits for it */
-#define FOLLOW_MS SECOND	/* its answer is progress */
+/* How often a question is asked. See also asks.h. */
 #define RETRY_MS (2 * SECOND)	/* one answer is enough, or nothing is urgent */
 #define MOVE_MS (2 * SECOND)	/* what is left is moved one by one */
 #define LEAVING_MS (3 * SECOND) /* a drained pod that may stop at any moment is read */
@@ -31,7 +28,6 @@
 #define SLOT_FREE_MS (10 * SECOND)   /* at most for that, and to begin the next drain */
 #define TAKE_EFFECT_MS (10 * SECOND) /* at most to act on a drain call */
 #define LISTED_MS (15 * SECOND)	     /* to notice that a capture has come or ended */
-#define ELECTION_MS (20 * SECOND)    /* for a new coordinator: 15 s, and some to spare */
 
 /* How long the core waits. */
 #define PLACE_MS (2 * SECOND)	     /* the first of those that leave is so much ahead; then TiCDC says whose turn it is */
@@ -89,7 +85,7 @@ static bool has_somewhere_to_go(struct td_core *core)
 	if (!others->coordinator[0]) {
 		/* After that, only my restart helps TiCDC. */
 		since_ms = core->headless_ms;
-		span_ms = ELECTION_MS;
+		span_ms = TD_ELECTION_MS;
 	} else if (others->starting || core->goal.others_leave) {
 		span_ms = NEWCOMER_MS;
 		/* Waiting for one's place does not count; it has come when TiCDC drains me. */
@@ -237,6 +233,12 @@ static bool has_begun(const struct td_core *core)
 	       (core->family == TD_FAMILY_CLASSIC || (core->family == TD_FAMILY_NATIVE && core->left > 1));
 }
 
+/* TiCDC refuses my question for its family, but not that of the sidecar that helps: that one may be able to drain what I could only hand off. */
+static bool is_left_to_helper(const struct td_core *core)
+{
+	return core->family == TD_FAMILY_UNKNOWN && core->goal.helped;
+}
+
 static void asking(struct td_core *core)
 {
 	int64_t place_ms = core->goal.since_ms + (core->others.before ? PLACE_MS : 0);
@@ -259,7 +261,7 @@ static void asking(struct td_core *core)
 		td_core_ask(core, TD_ASK_DRAIN, pause_for_slot_ms(core));
 		/* "0", and it stays Alive: a capture of an older build is among them (docs/ticdc.md). Or it is empty: that is proven below. */
 		if ((holds_work || !is_read) && td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, zero_lasts_ms) &&
-		    td_core_lasts(core, TD_ASK_STATUS, core->zero_ms, zero_lasts_ms - FOLLOW_MS))
+		    td_core_lasts(core, TD_ASK_STATUS, core->zero_ms, zero_lasts_ms - FOLLOW_MS) && !is_left_to_helper(core))
 			td_core_become(core, TD_STATE_HANDING_OFF);
 		else if (td_core_passed(core, core->entered_ms, BEGIN_MS) && td_core_passed(core, place_ms, BEGIN_MS) &&
 			 (!td_core_is_blocked(core) || td_core_passed(core, core->others_gone_ms, SLOT_FREE_MS)))
@@ -383,14 +385,14 @@ static void handing_off(struct td_core *core)
 		return;
 	td_core_ask(core, TD_ASK_STATUS, SCRAPE_MS);
 	td_core_ask(core, TD_ASK_COUNTS, FOLLOW_MS);
-	td_core_ask(core, TD_ASK_CAPTURES, SCRAPE_MS);
+	td_core_ask(core, TD_ASK_CAPTURES, OTHERS_MS);
 	if (office)
 		change_coordinator(core, RESIGN_MS);
 	if (!office || td_core_passed(core, core->entered_ms, RESIGN_MS))
 		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
 	if (may_drain && is_marked(core))
 		td_core_become(core, TD_STATE_MOVING);
-	else if (may_drain && is_another)
+	else if ((may_drain && is_another) || is_left_to_helper(core))
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (!core->goal.hook_waits || (!office && td_core_is_fresh(core, TD_ASK_COUNTS) && !core->counts.dispatchers) ||
 		 td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, GIVE_UP_MS) ||

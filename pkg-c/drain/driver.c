@@ -15,9 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So long other captures have time to say how they are; and what they hold, which takes longer. */
-#define STATUS_MS 1000
-#define LOADS_MS 2000
+#define STATUS_MS 1000 /* so long other captures have to give their status */
 
 struct td_driver {
 	const struct td_context *context;
@@ -111,7 +109,8 @@ static void on_survey(struct td_seen *seen, size_t count, const struct td_texts 
 	if (td_others_see(driver->context, driver->core.status.id, seen, count, err, &nodes, others))
 		answer.why = NULL;
 	if (!answer.why && !others->registered && driver->surveys_by_detour)
-		answer.why = "another capture was asked, and does not know mine: it may be of another TiCDC cluster";
+		answer.why = "another capture was asked, and does not list this pod's capture. It may belong to another "
+			     "TiCDC cluster";
 	if (!answer.why && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
@@ -177,7 +176,8 @@ static void give_up(struct td_driver *driver, enum td_question_kind kind)
 }
 
 /* One by one. False: nobody is known who could take them, or none is known. */
-static bool move_tables(struct td_driver *driver, const struct td_question *question, const struct td_ticdc_peer *through)
+static bool start_single_moves(struct td_driver *driver, const struct td_question *question,
+			       const struct td_ticdc_peer *through)
 {
 	const struct td_moves_options options = {.context = driver->context,
 						 .process = &driver->way,
@@ -252,7 +252,7 @@ static bool ask(struct td_driver *driver, const struct td_question *question)
 		*call = td_ticdc_get_sharing(ticdc, &driver->context->process, on_answer, driver);
 		break;
 	case TD_ASK_CAPTURES:
-		survey(driver, &peer, question->detour, driver->managed ? LOADS_MS : STATUS_MS);
+		survey(driver, &peer, question->detour, driver->managed ? TD_LOADS_MS : STATUS_MS);
 		break;
 	case TD_ASK_FAMILY:
 		*call = td_ticdc_detect_family(ticdc, &peer, on_answer, driver);
@@ -267,7 +267,7 @@ static bool ask(struct td_driver *driver, const struct td_question *question)
 			*call = td_ticdc_put_drain(ticdc, &peer, question->capture, on_answer, driver);
 		break;
 	case TD_ASK_MOVE:
-		return move_tables(driver, question, &peer);
+		return start_single_moves(driver, question, &peer);
 	case TD_ASK_COUNT:
 		break;
 	}

@@ -4,7 +4,6 @@
 #include <strings.h>
 
 #define PROOF_MS 10000
-#define LAST_WORD_MS 3000
 
 static int64_t deadline(int64_t now_ms, int64_t grace_ms, int64_t reserve_ms)
 {
@@ -56,7 +55,7 @@ void td_ending_look(struct td_ending *ending, const struct td_kube_object *mine,
 	else if (!ending->alone_ms)
 		ending->alone_ms = now_ms;
 	ending->stays_shut = !ending->hurried && strcasecmp(config->on_timeout, "Hold") == 0;
-	ending->until_ms = ending->since_ms + ending->grace_ms - LAST_WORD_MS;
+	ending->until_ms = ending->since_ms + ending->grace_ms - TD_LAST_REPORT_MS;
 	if (!ending->stays_shut || ending->until_ms < ending->deadline_ms)
 		ending->until_ms = ending->deadline_ms;
 }

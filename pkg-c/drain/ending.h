@@ -11,6 +11,7 @@
 #include "settings/config.h"
 
 #define TD_HOOK_ALONE_MS 10000 /* so long one hook waits for the other: a node that evicts is a slow one */
+#define TD_LAST_REPORT_MS 3000 /* for the last write of the report, before the sidecar stops */
 
 /* The end of my pod. Starts as {0}. */
 struct td_ending {

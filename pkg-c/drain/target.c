@@ -79,13 +79,11 @@ static void tell_people(struct td_target *target, enum td_telling telling)
 	static const struct td_summary ended[] = {
 		{.phase = "Undrained",
 		 .reason = "CaptureGone",
-		 .message = "its capture has ended before it was drained; another one runs in the pod, and works"},
+		 .message = "TiCDC restarted before it was drained. The new process in the pod takes work again"},
 		{.phase = "Drained",
 		 .reason = "CaptureGone",
-		 .message = "its capture was drained, and has ended; another one runs in the pod, and works"},
-		{.phase = "Failed",
-		 .reason = "CaptureGone",
-		 .message = "its capture has ended before it was looked at; another one runs in the pod, and works"}};
+		 .message = "TiCDC was drained, and has restarted since. The new process in the pod takes work again"},
+		{.phase = "Failed", .reason = "CaptureGone", .message = "TiCDC restarted before the dry run had an answer"}};
 	const struct td_core *core = td_target_core(target);
 	struct td_summary twice = {.phase = "Failed", .reason = "Duplicate"};
 	bool is_over = telling != TD_TELLS_PROGRESS;

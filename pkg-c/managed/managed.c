@@ -22,12 +22,11 @@
 #define TURN_MS 100
 #define POLL_MS 500		 /* the Lease, while it is waited for */
 #define SILENT_MS (10 * SECOND)	 /* the API server: then it goes without the Lease */
-#define QUEUE_MS (60 * SECOND)	 /* so long who leaves waits for whoever holds it */
+#define QUEUE_MS (60 * SECOND)	 /* so long a pod that leaves waits for its holder */
 #define IDLE_MS (2 * SECOND)	 /* or so long, if that one drains nothing */
 #define STILL_MS (5 * SECOND)	 /* or if nothing leaves what it drains */
 #define OFFICE_MS (3 * POLL_MS)	 /* so long TiCDC's coordinator leaves a free Lease to others that leave */
 #define LOOK_MS (10 * SECOND)	 /* at all captures */
-#define PATIENCE_MS (2 * SECOND) /* with those that do not answer */
 #define UNASKED_MS (30 * SECOND) /* then nobody wants this drain any more */
 
 struct td_managed {
@@ -72,11 +71,6 @@ static int64_t count(const struct td_counts *counts)
 	return (int64_t)counts->maintainers + counts->dispatchers;
 }
 
-static bool is_empty(const struct td_core *core)
-{
-	return core->asks[TD_ASK_COUNTS].fresh_ms && !td_counts_hold_work(&core->counts);
-}
-
 static void rest(struct td_managed *managed)
 {
 	managed->moves = td_moves_free(managed->moves);
@@ -109,7 +103,7 @@ static void look_around(struct td_managed *managed)
 		return;
 	managed->looked_ms = now(managed);
 	managed->others_leave = managed->core->goal.others_leave;
-	managed->options.look(PATIENCE_MS, managed->options.userdata);
+	managed->options.look(TD_LOADS_MS, managed->options.userdata);
 }
 
 /* A pod that ends gives its work rather to one that was drained than to none. */
@@ -208,7 +202,8 @@ static void wait_for_lease(struct td_managed *managed)
 
 	if (!is_fresh)
 		td_lease_read(managed->lease);
-	if (is_fresh && is_empty(managed->core) && td_record_liveness(&lease->record, managed->capture) == TD_STOPPING) {
+	if (is_fresh && td_core_looks_empty(managed->core) &&
+	    td_record_liveness(&lease->record, managed->capture) == TD_STOPPING) {
 		managed->liveness = TD_STOPPING; /* it was drained, and this sidecar has started since */
 		rest(managed);
 		return;
@@ -314,7 +309,7 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture)
 
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_peer *through)
 {
-	bool is_drained = is_empty(managed->core);
+	bool is_drained = td_core_looks_empty(managed->core);
 
 	notice_process(managed);
 	managed->way = *through;

@@ -13,6 +13,8 @@
 #include "moves/planner.h"
 #include "objects/context.h"
 
+#define TD_LOADS_MS 2000 /* so long the captures have to say what they hold, during a drain */
+
 struct td_managed;
 
 struct td_managed_options {

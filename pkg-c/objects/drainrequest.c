@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define END_MARK "drain.ticdc.dev/ended"
-#define WEEK_S 604800
+#define SECONDS_MAX 604800 /* in any field: a week */
 
 const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1", "drainrequests"};
 
@@ -50,10 +50,10 @@ static int64_t read_number(struct td_drain *drain, const json_t *spec, const cha
 
 	if (!value)
 		return absent;
-	if (json_is_integer(value) && number >= min && number <= WEEK_S)
+	if (json_is_integer(value) && number >= min && number <= SECONDS_MAX)
 		return number;
 	complain(drain, "spec.%s: %s is not a whole number from %lld to %d", field, show(value, shown), (long long)min,
-		 WEEK_S);
+		 SECONDS_MAX);
 	return absent;
 }
 
@@ -229,8 +229,8 @@ json_t *td_drain_new_report(const char *name, const char *pod, const char *pod_u
 
 json_t *td_drain_new_request(const char *name, const char *capture)
 {
-	return new_object(name, json_pack("{s:s, s:i, s:s}", "captureID", capture, "ttlSecondsAfterFinished", WEEK_S,
-					  "reason", "asked for through the drain API"));
+	return new_object(name, json_pack("{s:s, s:i, s:s}", "captureID", capture, "ttlSecondsAfterFinished",
+					  TD_DRAIN_KEPT_S, "reason", "asked for through the drain API"));
 }
 
 json_t *td_drain_new_dry_run(const char *name, const char *pod, int ttl_s)

@@ -9,6 +9,8 @@
 
 #include <jansson.h>
 
+#define TD_DRAIN_KEPT_S 604800 /* a report, or a request that a sidecar has created, stays for a week */
+
 extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64

@@ -150,7 +150,7 @@ void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COU
 /* ---- the template ---- */
 
 /* While an update is held back (partition), pods with lower numbers come back as they were. */
-static bool is_held_back(const json_t *statefulset, const char *pod_name)
+static bool is_below_partition(const json_t *statefulset, const char *pod_name)
 {
 	const char *current = td_json_text(statefulset, "status.currentRevision"), *dash = strrchr(pod_name, '-');
 	const char *update = td_json_text(statefulset, "status.updateRevision");
@@ -173,7 +173,7 @@ const json_t *td_makers_template(json_t *const lists[TD_MAKER_KIND_COUNT], const
 		return NULL;
 	if (strcmp(kind, "StatefulSet") == 0) {
 		maker = find_item(lists[TD_MAKER_STATEFULSETS], name);
-		return is_held_back(maker, pod_name) ? NULL : td_json_at(maker, "spec.template");
+		return is_below_partition(maker, pod_name) ? NULL : td_json_at(maker, "spec.template");
 	}
 	if (strcmp(kind, "ReplicaSet") == 0 && strrchr(name, '-')) { /* its name is the Deployment's and a hash */
 		char deployment[254];

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -60,7 +61,6 @@ static void say_nowhere(const struct td_core *core, const char *pod, struct td_s
 
 /* Errors that pass have passed by then: TiCDC's coordinator changes, its process starts. */
 #define LASTS_MS 5000
-#define HEADLESS_MS 25000
 
 static void say_asking(const struct td_core *core, const char *pod, struct td_summary *ret)
 {
@@ -89,14 +89,10 @@ static const char *rest(const struct td_core *core, char into[96])
 	char left[64];
 
 	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
-		return "how much work it holds is not known";
+		return "How much work it holds is not known";
 	(void)snprintf(into, 96, "%s were not moved", amount(core, &core->counts, left));
+	into[0] = (char)toupper((unsigned char)into[0]);
 	return into;
-}
-
-static bool looks_empty(const struct td_core *core)
-{
-	return core->asks[TD_ASK_COUNTS].fresh_ms && !td_counts_hold_work(&core->counts);
 }
 
 static bool holds_work(const struct td_core *core)
@@ -109,7 +105,7 @@ static bool holds_work(const struct td_core *core)
 static bool is_refused(const struct td_core *core)
 {
 	bool is_headed = core->others.coordinator[0] && core->asks[TD_ASK_CAPTURES].failing_ms == INT64_MAX;
-	int64_t span_ms = is_headed ? LASTS_MS : HEADLESS_MS;
+	int64_t span_ms = LASTS_MS + (is_headed ? 0 : TD_ELECTION_MS);
 
 	return td_core_fails(core, TD_ASK_FAMILY, span_ms) || td_core_fails(core, TD_ASK_DRAIN, span_ms) ||
 	       (!core->status.id[0] && td_core_fails(core, TD_ASK_STATUS, LASTS_MS));
@@ -117,13 +113,13 @@ static bool is_refused(const struct td_core *core)
 
 static const char *last_known(const struct td_core *core, char into[96])
 {
-	char held[64];
+	char work[64];
 
 	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
 		return "How much work it held is not known";
-	if (looks_empty(core))
+	if (td_core_looks_empty(core))
 		return "It looked empty, which was not proven yet";
-	(void)snprintf(into, 96, "When it was last asked it held %s", amount(core, &core->counts, held));
+	(void)snprintf(into, 96, "When it was last asked it held %s", amount(core, &core->counts, work));
 	return into;
 }
 
@@ -135,7 +131,7 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 	bool is_refusal = is_refused(core) || td_core_fails(core, TD_ASK_MOVE, LASTS_MS);
 	char left[96];
 
-	if (core->state == TD_STATE_UNRESPONSIVE && looks_empty(core))
+	if (core->state == TD_STATE_UNRESPONSIVE && td_core_looks_empty(core))
 		say(ret, "%s looked empty, but its TiCDC stopped answering before that was proven: %s", pod, core->why);
 	else if (core->state == TD_STATE_UNRESPONSIVE && holds_work(core))
 		say(ret, "%s %s: its TiCDC does not answer any more. %s. Its last error: %s", pod, what,
@@ -144,23 +140,24 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 		say(ret, "%s %s: its TiCDC does not answer: %s", pod, what, core->why);
 	else if (core->state == TD_STATE_DIED)
 		say(ret, "%s %s: its TiCDC has ended before it was drained. %s", pod, what, last_known(core, left));
-	else if (core->state == TD_STATE_TIMED_OUT && looks_empty(core))
+	else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core))
 		say(ret, "%s looked empty, but %lld s were not enough to make sure", pod, seconds);
 	else if (core->state == TD_STATE_TIMED_OUT && is_refusal)
-		say(ret, "%s %s after %lld s, %s: %s", pod, what, seconds, rest(core, left), core->why);
+		say(ret, "%s %s after %lld s. %s. The last error: %s", pod, what, seconds, rest(core, left), core->why);
 	else if (core->state == TD_STATE_TIMED_OUT)
-		say(ret, "%s %s: %lld s were not enough, %s. Set a longer %s", pod, what, seconds, rest(core, left),
+		say(ret, "%s %s: %lld s were not enough. %s. Set a longer %s", pod, what, seconds, rest(core, left),
 		    core->goal.pod_leaves ? "terminationGracePeriodSeconds" : "timeoutSeconds");
-	else if (looks_empty(core))
+	else if (td_core_looks_empty(core))
 		say(ret, "%s looked empty, but %s", pod,
 		    core->family == TD_FAMILY_UNDRAINABLE ? "this version of TiCDC cannot confirm it. Upgrade it"
 							  : "TiCDC could not confirm it");
 	else if (is_refusal)
-		say(ret, "%s %s: TiCDC refuses to move its work, %s: %s", pod, what, rest(core, left), core->why);
+		say(ret, "%s %s: TiCDC refuses to move its work. %s. The last error: %s", pod, what, rest(core, left),
+		    core->why);
 	else if (core->family == TD_FAMILY_UNDRAINABLE)
-		say(ret, "%s %s: this version of TiCDC cannot be drained, %s. Upgrade it", pod, what, rest(core, left));
+		say(ret, "%s %s: this version of TiCDC cannot be drained. %s. Upgrade TiCDC", pod, what, rest(core, left));
 	else
-		say(ret, "%s %s: TiCDC cannot move the remaining work: %s", pod, what, rest(core, left));
+		say(ret, "%s %s: TiCDC cannot move the remaining work. %s", pod, what, rest(core, left));
 }
 
 /* A dry run that found nothing out: no drain was asked for, so none is left undone. */
@@ -288,7 +285,7 @@ void td_summary_when_gone(const struct td_core *core, const char *pod, struct td
 	if (strcmp(ret->phase, "Pending") != 0 && strcmp(ret->phase, "Draining") != 0)
 		return;
 	*ret = (struct td_summary){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
-	if (looks_empty(core)) { /* a process that is told to stop closes its tables, and may be read then */
+	if (td_core_looks_empty(core)) { /* a process that is told to stop closes its tables, and may be read then */
 		say(ret,
 		    "%s has stopped, and its own sidecar did not run at the end. It looked empty to another pod's sidecar, "
 		    "which had no time to prove that",

@@ -127,8 +127,8 @@ void td_find_admission(struct td_condition *ret, const struct td_template *templ
 			     "show whether a new pod gets the sidecar");
 	} else if (has_sidecar && mark && !heard) {
 		find(ret, TD_TRUTH_FALSE, "TooOld",
-		     "the cluster-wide part is of an older version and does not know spec.rollout: kubectl apply -f "
-		     "charts/ticdc-drain/cluster, or upgrade the webhook's release");
+		     "the cluster-wide part is of an older version and does not know spec.rollout. In the chart's folder, "
+		     "run kubectl apply -f cluster. Before Kubernetes 1.36, upgrade the webhook's release");
 	} else if (!has_sidecar && is_wanted) {
 		find_no_sidecar(ret, template, pod);
 	} else if (mark && has_sidecar && /* without a mark, the text that the pod is made from has it */

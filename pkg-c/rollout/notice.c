@@ -17,7 +17,7 @@ void td_notice_complain(struct td_notice *notice, const struct td_error *err)
 	notice->has_complained = true;
 	(void)snprintf(text, sizeof(text),
 		       "no pod is replaced: this pod cannot read or write the SidecarTemplate. Apply the cluster-wide part "
-		       "(charts/ticdc-drain/cluster), then the release again: %s",
+		       "(the chart's folder cluster), then the release again: %s",
 		       err->text);
 	td_log(TD_LOG_WARN, "rollout_not_possible", "error", err->text, NULL);
 	td_context_record(notice->errand->context, "Warning", "RolloutNotPossible", text);

@@ -15,7 +15,6 @@
 
 #define FRESH_MS 60000 /* so old may answers be: a webhook may go away, and no object tells */
 #define HEARD_MS 1000
-#define KEPT_S 604800	/* a request stays for a week */
 #define BLIND_MS 180000 /* an informer that has heard nothing for so long knows too little */
 
 struct td_rollout {
@@ -142,7 +141,7 @@ static void start(struct td_rollout *rollout, enum td_step step, const struct td
 	} else if (step == TD_STEP_DRAIN) {
 		request.resource = &td_drainrequests;
 		request.name = NULL;
-		request.body = td_drain_new_rollout(pod->request, pod->name, template->grace_s, KEPT_S);
+		request.body = td_drain_new_rollout(pod->request, pod->name, template->grace_s, TD_DRAIN_KEPT_S);
 	} else if (step == TD_STEP_FORGET_DRAIN) {
 		request.verb = TD_KUBE_DELETE;
 		request.resource = &td_drainrequests;

@@ -3,6 +3,7 @@
 #include "sidecar/app.h"
 
 #include "base/log.h"
+#include "base/watchdog.h"
 #include "drain/target.h"
 #include "objects/drainrequest.h"
 #include "objects/rolloutpod.h"
@@ -22,7 +23,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BEAT_MS 1000
 #define AGAIN_MS 3000 /* what could not start is tried again */
 
 /* What somebody else may have taken away: files, ports. */
@@ -187,7 +187,7 @@ static void beat(void *userdata)
 	struct td_app *app = userdata;
 
 	app->kept->beats++;
-	td_timer_arm(app->beat, BEAT_MS);
+	td_timer_arm(app->beat, TD_BEAT_MS);
 }
 
 /* NULL: nothing. */

@@ -9,7 +9,7 @@
 #define METRICS_MAX 65536
 #define TOLD_MS 300000 /* longer than anybody lets pass between two scrapes */
 #define TOLD_MAX 200
-#define SAME " All sidecars tell the same: take max, not sum."
+#define SAME " All sidecars report the same value: use max, not sum."
 
 static void reply_text(struct td_http_exchange *exchange, int status, const char *text)
 {
@@ -160,12 +160,13 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append(&out, "ticdc_drain_settings_ok", "gauge",
 		   "0 while the settings file is wrong, and the previous settings stay in use.", state.settings_are_right) &&
 	    append_state(&out, state.core) &&
-	    append_left(&out, "ticdc_drain_changefeeds_left", "Changefeeds that this pod's process runs, as it said last.",
-			state.core, state.core->counts.maintainers) &&
-	    append_left(&out, "ticdc_drain_tables_left", "Tables in this pod's process, as it said last.", state.core,
+	    append_left(&out, "ticdc_drain_changefeeds_left",
+			"Changefeeds that this pod's process runs, at its last answer.", state.core,
+			state.core->counts.maintainers) &&
+	    append_left(&out, "ticdc_drain_tables_left", "Tables in this pod's process, at its last answer.", state.core,
 			state.core->counts.dispatchers) &&
 	    append_stops(&out, &stops, PODS, "ticdc_drain_pods_stopped",
-			 "Pods that stopped in the last 7 days, by how." SAME) &&
+			 "Pods that stopped in the last 7 days, by phase and reason." SAME) &&
 	    append_stops(&out, &stops, LAST_S, "ticdc_drain_last_stop_timestamp_seconds",
 			 "When the last of these pods stopped." SAME) &&
 	    append_stops(&out, &stops, LONGEST_S, "ticdc_drain_longest_seconds",

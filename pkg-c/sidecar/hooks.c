@@ -3,8 +3,7 @@
 
 #include "base/log.h"
 
-#define REPORT_MS 3000	/* the sidecar's own hook waits so long for the last word to be written */
-#define RESTART_MS 5000 /* and so long for the hook of a container that has ended: it may have restarted */
+#define RESTART_MS 5000 /* so long the sidecar waits for the hook of a container that has ended: it may have restarted */
 
 static void open_gate(struct td_hooks *hooks, const struct td_summary *summary)
 {
@@ -75,10 +74,10 @@ void td_hooks_serve(struct td_hooks *hooks, int64_t now_ms)
 	}
 	if (!hooks->was_asked && !has_waited_alone(hooks, TD_HOOK_SIDECAR, RESTART_MS, now_ms))
 		return;
-	if (td_target_is_told(hooks->target) || now_ms >= hooks->opened_ms + REPORT_MS)
+	if (td_target_is_told(hooks->target) || now_ms >= hooks->opened_ms + TD_LAST_REPORT_MS)
 		td_gate_open(hooks->gate, TD_HOOK_SIDECAR, "the drain is over");
 	else
-		td_timer_arm(hooks->timer, hooks->opened_ms + REPORT_MS - now_ms);
+		td_timer_arm(hooks->timer, hooks->opened_ms + TD_LAST_REPORT_MS - now_ms);
 }
 
 bool td_hooks_are_over(const struct td_hooks *hooks)

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/watchdog.h"
 #include "objects/drainrequest.h"
 #include "objects/pod.h"
 
@@ -18,9 +19,7 @@
 
 #define TURN_MS 10000LL
 #define UNANSWERED_MS 10000
-#define RESTART_MS 10000  /* after so long a sidecar that hangs is started again */
 #define STRANGER_MS 60000 /* so long another cluster has time for a pod of its own that has no sidecar yet */
-#define REPORT_KEPT_MS (7 * 24 * 3600 * 1000LL)
 #define RETRY_MS 10000
 #define NEVER INT64_MAX
 
@@ -67,7 +66,8 @@ static void look_at_report(const struct td_housekeeping *housekeeping, const str
 			   struct chore *ret)
 {
 	if (drain->is_over) {
-		*ret = (struct chore){.due_wall_ms = drain->created_wall_ms + housekeeping->ahead_ms + REPORT_KEPT_MS,
+		*ret = (struct chore){.due_wall_ms =
+					      drain->created_wall_ms + housekeeping->ahead_ms + TD_DRAIN_KEPT_S * 1000LL,
 				      .deletes = true};
 	} else if (is_ours(housekeeping, drain) && !td_pod_find(housekeeping->context->pods, drain->pod, drain->report_of)) {
 		*ret = (struct chore){.due_wall_ms = drain->is_answered ? wall_ms : unanswered_ms(housekeeping, drain),
@@ -108,7 +108,7 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 			       : drain->dry_run	 ? "the pod was gone before it could be checked"
 						 : "the pod was gone before it was drained");
 	} else if (!drain->is_answered && !td_pod_find(housekeeping->context->pods, drain->pod, NULL)) {
-		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : RESTART_MS),
+		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_HANGS_MS),
 				      .may_be_theirs = is_pod_name(drain->pod),
 				      .summary = {.phase = "Failed", .reason = "NotFound"}};
 		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s \"%s\": no TiCDC pod %s",

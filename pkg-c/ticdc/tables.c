@@ -42,10 +42,10 @@ static void release(struct td_ticdc_call *call)
 
 /* ---- reading a list ---- */
 
-/* holder: an object with table_ids. Table 0 is a trigger. */
-static bool read_ids(struct tables_call *op, const json_t *holder)
+/* entry: an object with table_ids. Table 0 is a trigger. */
+static bool read_ids(struct tables_call *op, const json_t *entry)
 {
-	const json_t *ids = json_object_get(holder, "table_ids"), *id;
+	const json_t *ids = json_object_get(entry, "table_ids"), *id;
 	size_t i;
 
 	json_array_foreach (ids, i, id) {

@@ -201,7 +201,7 @@ static bool show(const struct tally *all)
 {
 	bool whole = true;
 
-	(void)printf("%llu lives, %llu failures; proven %.1f s after truly empty, %.1f s at worst\n",
+	(void)printf("%llu runs, %llu failures; proven %.1f s after truly empty, %.1f s at worst\n",
 		     (unsigned long long)all->seeds, (unsigned long long)all->failures,
 		     (double)all->proof_ms / (double)(all->proofs ? all->proofs : 1) / 1000,
 		     (double)all->proof_worst_ms / 1000);

@@ -952,7 +952,7 @@ static enum td_state drain_an_unknown_family(unsigned tens, bool is_silent)
 	return s.core.state;
 }
 
-static void a_drain_call_that_counts_calls_holds_no_pod_where_the_family_is_unknown(void **state)
+static void a_drain_call_that_counts_calls_delays_no_pod_where_the_family_is_unknown(void **state)
 {
 	(void)state;
 	assert_int_equal(drain_an_unknown_family(1, false), TD_STATE_UNDRAINABLE);
@@ -960,6 +960,27 @@ static void a_drain_call_that_counts_calls_holds_no_pod_where_the_family_is_unkn
 	/* Two in a row are a count of tables. */
 	assert_int_equal(drain_an_unknown_family(2, false), TD_STATE_ASKING);
 	assert_int_equal(drain_an_unknown_family(2, true), TD_STATE_ASKING);
+}
+
+/* The helper's password is right, so it knows the family, and its drain may take longer than a hand-off. */
+static void nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains(void **state)
+{
+	(void)state;
+	for (int64_t helper_comes_ms = 5000; helper_comes_ms <= 30000; helper_comes_ms += 25000) {
+		struct script s;
+
+		script_begin(&s, TD_FAMILY_MANAGED);
+		s.fails[TD_ASK_FAMILY] = "401";
+		s.left = 0;
+		script_delete(&s);
+		script_pass(&s, helper_comes_ms);
+		s.goal.helped = true;
+		script_want(&s);
+		script_pass(&s, 120000);
+		assert_int_equal(s.core.state, TD_STATE_ASKING);
+		s.counts = (struct td_counts){0};
+		script_until(&s, TD_STATE_EMPTY, 30000);
+	}
 }
 
 /* A pod is not Ready before, and a rollout waits for it. */
@@ -1333,7 +1354,8 @@ int main(void)
 		cmocka_unit_test(a_drained_capture_that_stays_is_silent_while_a_pod_leaves),
 		cmocka_unit_test(an_older_build_that_takes_over_ends_a_drain_by_request),
 		cmocka_unit_test(an_older_build_that_was_taken_for_a_newer_one_is_found_out),
-		cmocka_unit_test(a_drain_call_that_counts_calls_holds_no_pod_where_the_family_is_unknown),
+		cmocka_unit_test(a_drain_call_that_counts_calls_delays_no_pod_where_the_family_is_unknown),
+		cmocka_unit_test(nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains),
 		cmocka_unit_test(who_my_process_is_is_known_half_a_second_after_it_says_so),
 		cmocka_unit_test(a_drain_call_that_was_withdrawn_may_still_have_an_effect),
 		cmocka_unit_test(a_classic_pod_whose_hook_does_not_come_is_not_asked_without_end),

@@ -222,7 +222,7 @@ static void a_request_about_a_process_that_has_ended_says_what_became_of_it(void
 	} cases[] = {
 		{"", "Draining", "\"phase\":\"Undrained\""},
 		{"", "Drained", "\"phase\":\"Drained\""},
-		{",\"dryRun\":true", "Pending", "before it was looked at"},
+		{",\"dryRun\":true", "Pending", "before the dry run had an answer"},
 	};
 
 	(void)state;

@@ -210,11 +210,11 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	core.goal.since_ms = 30000;
 	core.counts.maintainers = 2;
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough, 2 changefeeds and 3 tables were not moved. Set "
+	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. 2 changefeeds and 3 tables were not moved. Set "
 			   "a longer terminationGracePeriodSeconds");
 	core.asks[TD_ASK_COUNTS].fresh_ms = 0;
 	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: 60 s were not enough, how much work it holds is not known. Set a longer "
+		    "ticdc-1 stops UNDRAINED: 60 s were not enough. How much work it holds is not known. Set a longer "
 		    "terminationGracePeriodSeconds");
 	core.state = TD_STATE_UNRESPONSIVE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer: no answer in 3 s");
@@ -226,13 +226,13 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	core.state = TD_STATE_UNDRAINABLE;
 	assert_says(
 		&core,
-		"ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work: 2 changefeeds and 3 tables were not moved");
+		"ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work. 2 changefeeds and 3 tables were not moved");
 	core.family = TD_FAMILY_UNDRAINABLE;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained, 2 changefeeds and 3 "
-			   "tables were not moved. Upgrade it");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 "
+			   "tables were not moved. Upgrade TiCDC");
 	core.goal.pod_leaves = false;
 	core.state = TD_STATE_TIMED_OUT;
-	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough, 2 changefeeds and 3 tables were not moved. Set "
+	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough. 2 changefeeds and 3 tables were not moved. Set "
 			   "a longer timeoutSeconds");
 	core.counts = (struct td_counts){0};
 	assert_says(&core, "ticdc-1 looked empty, but 60 s were not enough to make sure");
@@ -304,7 +304,7 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_counts){.triggers = 2};
 	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: 60 s were not enough, the schema changes of 2 changefeeds were not moved. "
+		    "ticdc-1 stops UNDRAINED: 60 s were not enough. The schema changes of 2 changefeeds were not moved. "
 		    "Set a longer terminationGracePeriodSeconds");
 	core.state = TD_STATE_MOVING;
 	assert_says(&core, "left to move: the schema changes of 2 changefeeds, of 1 changefeed and 40 tables");
@@ -324,7 +324,8 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 		core.asks[kinds[i]].failing_ms = 40000;
 		core.asks[kinds[i]].failed_ms = 80000;
 		(void)strcpy(core.why, "401 the credentials are wrong");
-		assert_says(&core, "ticdc-1 stops UNDRAINED after 60 s, 0 changefeeds and 3 tables were not moved: 401 the "
+		assert_says(&core, "ticdc-1 stops UNDRAINED after 60 s. 0 changefeeds and 3 tables were not moved. The last "
+				   "error: 401 the "
 				   "credentials are wrong");
 	}
 }
@@ -348,8 +349,8 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 		(void)strcpy(core.why, "401 the credentials are wrong");
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
 		assert_says(&core,
-			    "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work, 0 changefeeds and 3 tables were not "
-			    "moved: 401 the credentials are wrong");
+			    "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables were not "
+			    "moved. The last error: 401 the credentials are wrong");
 	}
 }
 

@@ -1,0 +1,8 @@
+/* The daemon counts a beat, and the container's first process restarts a daemon whose beats have stopped. */
+#ifndef TD_BASE_WATCHDOG_H
+#define TD_BASE_WATCHDOG_H
+
+#define TD_BEAT_MS 1000
+#define TD_HANGS_MS 10000
+
+#endif
