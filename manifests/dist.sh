@@ -1,8 +1,8 @@
 #!/bin/sh
 # Makes what people download, out of a checkout. `make dist` calls it.
 #
-#     ticdc-drain-VERSION-source.tar.gz              all files as they are here: the commands and links of the docs work in it
-#     ticdc-drain-VERSION.tgz                        the chart, for helm install and helm push
+#     ticdc-drain-VERSION-source.tar.gz              all files as they are here, to build the image
+#     ticdc-drain-VERSION.tgz                        the chart with the docs, for helm install and helm push
 #     install.yaml                                   the cluster-wide part
 #     kubectl-ticdc_drain-VERSION.tar.gz, krew.yaml  the plugin
 #     ticdc-drain-VERSION-image.tar                  the image for amd64 and arm64, for skopeo copy --all
@@ -24,10 +24,10 @@ mkdir -p "$out/chart" "$out/plugin"
 if [ -e .git ]; then git ls-files; else find . -type f ! -path './build/*' ! -name '*.pyc' | cut -c 3-; fi >"$out/files"
 tar --owner=0 --group=0 --transform "s|^|ticdc-drain-$version/|" -czf "$out/ticdc-drain-$version-source.tar.gz" -T "$out/files"
 
-# The plugin and manifests/ lie in the chart, too, because 0.2.0's docs call them there.
+# What the docs link to is at the same place as here. The plugin is at the top, too, because 0.2.0's docs call it there.
 cp -R charts/ticdc-drain "$out/chart/"
 # shellcheck disable=SC2086 # several files
-cp -R manifests $plugin LICENSE "$out/chart/ticdc-drain/"
+cp -R --parents docs manifests $plugin LICENSE SECURITY.md CHANGELOG.md "$out/chart/ticdc-drain/" && cp $plugin "$out/chart/ticdc-drain/"
 rm "$out/chart/ticdc-drain/manifests/dist.sh"
 "$helm" package "$out/chart/ticdc-drain" --destination "$out" >/dev/null
 

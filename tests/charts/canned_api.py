@@ -50,7 +50,7 @@ class CannedApi(http.server.ThreadingHTTPServer):
         for template in self.objects["sidecartemplates"] if self.adds else []:
             if template["spec"].get("rollout") not in ("Look", "Remove") and not any(container["name"] == "ticdc-drain" for container in containers):
                 pod["metadata"].setdefault("annotations", {})["drain.ticdc.dev/made-with"] = template["spec"]["madeWith"]
-                pod["spec"]["containers"].append(template["spec"]["sidecar"])
+                pod["spec"]["containers"].append(copy.deepcopy(template["spec"]["sidecar"]))
         return pod
 
     def replace(self, pod):

@@ -78,6 +78,9 @@ class Dist(unittest.TestCase):
     def check_page(self, page, folder):
         """folder: where its commands are typed. Gives the number of paths in them."""
         text = text_of(page)
+        variables = re.search(r"^NS=.*?^(?=```)", text_of(os.path.join(ROOT, "docs", "install.md")), re.M | re.S)[0]
+        chart = subprocess.run(["sh", "-c", variables + 'printf %s "$CHART"'], cwd=folder, capture_output=True, text=True, check=True).stdout
+        text = text.replace('"$CHART"', chart)
         for link, anchor in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", text):
             target = os.path.join(os.path.dirname(page), link) if link else page
             self.assertTrue(os.path.exists(target), (page, link))
@@ -95,6 +98,11 @@ class Dist(unittest.TestCase):
             pages = glob.glob(os.path.join(root, "*.md")) + glob.glob(os.path.join(root, "docs", "*.md"))
             self.assertGreater(len(pages), 8)
             self.assertGreater(sum(self.check_page(page, root) for page in pages), 50)
+        packed = glob.glob(os.path.join(self.chart, "docs", "*.md")) + [os.path.join(self.chart, page) for page in ("SECURITY.md", "CHANGELOG.md")]
+        packed.remove(os.path.join(self.chart, "docs", "ARCHITECTURE.md"))  # it names the folders of the source code
+        self.assertGreater(sum(self.check_page(page, self.chart) for page in packed), 25)
+        for page in glob.glob(os.path.join(ROOT, "docs", "*.md")):
+            self.assertEqual(text_of(page), text_of(os.path.join(self.chart, "docs", os.path.basename(page))))
         for chart in os.path.join(ROOT, "charts", "ticdc-drain"), self.chart:
             self.assertGreater(self.check_page(os.path.join(chart, "README.md"), chart), 3)
 

@@ -26,7 +26,7 @@ def run(commands, namespace, timeout=600):
     """What they print. The image is the one that was built here; the block that says where is left out."""
     if commands.startswith("NS="):
         return ""
-    where = {"NS": namespace, "REPOSITORY": "docker.io/library/ticdc-drain", "TAG": "latest"}
+    where = {"NS": namespace, "REPOSITORY": "docker.io/library/ticdc-drain", "TAG": "latest", "CHART": "charts/ticdc-drain"}
     done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=ROOT, env={**ENVIRONMENT, **where}, capture_output=True, text=True,
                           timeout=timeout, check=False)
     if done.returncode:

@@ -91,7 +91,7 @@ annotations:
 {{- .Values.ticdc.port | default (ternary 8301 8300 (eq .Values.fragment.for "tidb-operator-v1")) | int -}}
 {{- end }}
 
-{{/* What no schema can say: values that do not go together. Nothing is printed. */}}
+{{/* Refuses combinations of values that the schema cannot check. Prints nothing. */}}
 {{- define "ticdc-drain.validate" -}}
 {{- $known := splitList " " (cat
     "cluster podSelector sidecarTemplate fragment sidecar preflight image ports terminationGracePeriodSeconds"

@@ -54,7 +54,7 @@ log-level: {{ .Values.logLevel }}
     - {name: drain, containerPort: {{ include "ticdc-drain.metricsPort" . }}}
   readinessProbe:
     {{- include "ticdc-drain.probe" (dict "root" . "path" "/readyz") | nindent 4 }}
-  livenessProbe: # some companies demand one. It restarts nothing: the first process does, and drains go on without this port
+  livenessProbe: # some policies require one. It restarts nothing: the container's first process restarts a daemon that hangs
     {{- include "ticdc-drain.probe" (dict "root" . "path" "/healthz") | replace "periodSeconds: 1" "periodSeconds: 30" | nindent 4 }}
     timeoutSeconds: 30
     failureThreshold: 1000000
@@ -69,7 +69,7 @@ log-level: {{ .Values.logLevel }}
     {{- toYaml .Values.securityContext | nindent 4 }}
   volumeMounts:
     {{- include "ticdc-drain.volumeMounts" . | trim | nindent 4 }}
-  args: # the first three stand in the settings, too, which win: an image from before the settings has nothing else
+  args: # the settings file overrides the first three. They are here for images that do not read that file
     {{- range list "cluster" "pod-selector" "ticdc-address" }}
     - --{{ . }}={{ get (include "ticdc-drain.settings" $ | fromYaml) . }}
     {{- end }}
@@ -105,12 +105,12 @@ log-level: {{ .Values.logLevel }}
 {{ include "ticdc-drain.program" . }}
 {{- if eq (include "ticdc-drain.style" .) "native" }}
   restartPolicy: Always # this makes it a native sidecar
-  startupProbe: # TiCDC starts when its hook has somewhere to wait
+  startupProbe: # the kubelet starts TiCDC only when the sidecar can answer its hook
     {{- include "ticdc-drain.probe" (dict "root" . "path" "/healthz") | nindent 4 }}
     failureThreshold: 60
 {{- end }}
   lifecycle:
-    preStop: # tells a pod's end from a restart of TiCDC's container: then only that one's hook runs
+    preStop: # runs only when the whole pod stops. If TiCDC's container restarts, only TiCDC's hook runs
       exec: {command: [/usr/local/bin/ticdc-drain-sidecar, wait{{ with (.Values.ports).hook }}, "{{ int . }}"{{ end }}]}
 {{- end }}
 

@@ -12,7 +12,7 @@ metadata:
     {{- if include "ticdc-drain.bringsTemplate" . }}
     drain.ticdc.dev/from: release
     {{- end }}
-  annotations: # Helm takes over only what it would have made
+  annotations: # with these, Helm can take over an object that the plugin has created
     drain.ticdc.dev/values: {{ include "ticdc-drain.valuesPrefix" . | quote }}
     meta.helm.sh/release-name: {{ .Release.Name }}
     meta.helm.sh/release-namespace: {{ .Release.Namespace }}
@@ -34,7 +34,7 @@ spec:
 {{- if or (.Values.sidecarTemplate).enabled (.Values.sidecarTemplate).rollout }}yes{{ end -}}
 {{- end }}
 
-{{/* Does the preflight pod run? Unless you say so, it does wherever the release has to do with sidecars that the API server adds. It does the rollout that
+{{/* Does the preflight pod run? By default it runs if the API server can add sidecars. It does the rollout that
      sidecarTemplate.rollout asks for, so false does not count then: `helm upgrade --reuse-values` brings it along from 0.2.0, where it was the default. */}}
 {{- define "ticdc-drain.hasPreflight" -}}
 {{- $isOpen := kindIs "invalid" .Values.preflight.enabled -}}

@@ -11,7 +11,7 @@ metadata:
   annotations:
     drain.ticdc.dev/values: {{ include "ticdc-drain.valuesPrefix" . | quote }}
 data:
-  # A change reaches the running pods within two minutes. `kubectl edit` will do in a hurry; the next `helm upgrade` writes it anew from the values.
+  # A change reaches the running pods within two minutes. In a hurry you can use `kubectl edit`. The next `helm upgrade` overwrites that change.
   settings.yaml: |
     {{- include "ticdc-drain.settings" . | nindent 4 }}
   # What the API server adds to each TiCDC pod, once this is applied: `kubectl ticdc-drain rollout` does it. `helm template` and kustomize render for the
