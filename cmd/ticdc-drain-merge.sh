@@ -267,6 +267,7 @@ check_release() {
   elif [ "$could_have" ]; then
     note "the API server could add the sidecar to new pods, and no StatefulSet would be changed. An administrator puts that in, once: $cluster_part"
   fi
+  [ -z "$managed" ] || [ -z "$from" ] || wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(made_again)"
   if [ -z "$text$merge" ] && [ "$made_with" ]; then
     wrong "the release $release is half removed" "$again rollout --remove, or to have it back: helm install $instance $chart$for_helm"
   fi
@@ -295,9 +296,15 @@ END
   expect "it has all rights" "it may not${lacks%,}" "$(made_again)" [ -z "$lacks" ]
 }
 
-# Only where no preflight pod can try the token: that needs no right on Secrets.
+# A preflight pod that does rollouts tries the token itself, so the Secret is read only without one.
 check_token() {
-  [ "$policies" ] && [ "$text" ] && [ -z "$managed" ] || return 0
+  [ "$policies" ] && [ "$text" ] || return 0
+  if [ "$managed" ]; then
+    look sidecartemplates || die "$seen"
+    says=$(rows condition | sed -n "s/^$release|SidecarsAuthorized|False|[^|]*|//p")
+    [ -z "$says" ] || wrong "$(as_typed "$says")" "$(made_again)"
+    return
+  fi
   token=$(of_text '{.spec.volumes[?(@.name=="ticdc-drain-token")].secret.secretName}') || exit 1
   case $(k get secret "$token" -o go-template='{{if .data.token}}has a token{{end}}' 2>&1) in # it is not printed
   *'has a token'*) ok "the sidecars have a token" ;;
@@ -511,6 +518,8 @@ old_check() {
   check_surroundings
   if [ "$bad" != 0 ]; then
     echo "NEXT   fix what is WRONG, and look again: $again check${target:+ $target}"
+  elif [ "$old_ones/$managed" = 0/1 ]; then
+    echo "NEXT   there is no SidecarTemplate, so new pods get no sidecar: $again rollout"
   elif [ "$old_ones" = 0 ]; then
     echo "NEXT   there is nothing to do. To watch drains: kubectl$flags get drains -w"
   elif [ "$old_images" = "$old_ones" ]; then

@@ -27,7 +27,9 @@ tar --owner=0 --group=0 --transform "s|^|ticdc-drain-$version/|" -czf "$out/ticd
 # What the docs link to is at the same place as here. The plugin is at the top, too, because 0.2.0's docs call it there.
 cp -R charts/ticdc-drain "$out/chart/"
 # shellcheck disable=SC2086 # several files
-cp -R --parents docs manifests $plugin LICENSE SECURITY.md CHANGELOG.md "$out/chart/ticdc-drain/" && cp $plugin "$out/chart/ticdc-drain/"
+cp -R --parents docs manifests $plugin LICENSE SECURITY.md CHANGELOG.md "$out/chart/ticdc-drain/"
+# shellcheck disable=SC2086
+cp $plugin "$out/chart/ticdc-drain/"
 rm "$out/chart/ticdc-drain/manifests/dist.sh"
 "$helm" package "$out/chart/ticdc-drain" --destination "$out" >/dev/null
 

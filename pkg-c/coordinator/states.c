@@ -233,10 +233,12 @@ static bool has_begun(const struct td_core *core)
 	       (core->family == TD_FAMILY_CLASSIC || (core->family == TD_FAMILY_NATIVE && core->left > 1));
 }
 
-/* TiCDC refuses my question for its family, but not that of the sidecar that helps: that one may be able to drain what I could only hand off. */
-static bool is_left_to_helper(const struct td_core *core)
+/* TiCDC refuses my question for its family, but not that of the sidecar that helps: that one may be able to drain what I could only hand off.
+ * It may also have died: the work must leave. */
+static bool is_left_to_helper(struct td_core *core)
 {
-	return core->family == TD_FAMILY_UNKNOWN && core->goal.helped;
+	return core->family == TD_FAMILY_UNKNOWN && core->goal.helped &&
+	       !td_core_passed(core, core->progress_ms, STANDSTILL_MS);
 }
 
 static void asking(struct td_core *core)

@@ -40,6 +40,12 @@ static double read_amount(const json_t *object, const char *list, const char *re
 	return isnan(amount) ? 0 : amount;
 }
 
+/* Kubernetes sets a missing request to the limit in a pod, but not in a pod template. */
+static double read_container(const json_t *container, const char *list, const char *resource)
+{
+	return read_amount(container, td_json_text_of(container, list, resource) ? list : "resources.limits", resource);
+}
+
 /* Init containers run one after the other, and before the others; those that restart run on. */
 static double add_containers(const json_t *pod, const char *list, const char *resource)
 {
@@ -48,9 +54,9 @@ static double add_containers(const json_t *pod, const char *list, const char *re
 	size_t i;
 
 	json_array_foreach (td_json_at(pod, "spec.containers"), i, container)
-		sum += read_amount(container, list, resource);
+		sum += read_container(container, list, resource);
 	json_array_foreach (td_json_at(pod, "spec.initContainers"), i, container) {
-		double amount = read_amount(container, list, resource);
+		double amount = read_container(container, list, resource);
 
 		most = running + amount > most ? running + amount : most;
 		if (td_json_is(container, "restartPolicy", "Always")) {

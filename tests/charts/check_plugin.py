@@ -373,7 +373,7 @@ class Removal(Managed):
         for marks, words in (({}, "helm uninstall ticdc-drain -n"), ({"annotations": {"drain.ticdc.dev/values": "ticdc-drain."}}, "out of your own chart")):
             self.api.objects["configmaps"][0]["metadata"].update(marks)
             done = self.run_plugin("rollout", "--remove", way=1)
-            self.assertRegex(done.stdout, f"No pod has a sidecar now.*{words}")
+            self.assertRegex(done.stdout, f"No pod has the sidecar of this release now.*{words}")
             self.assertEqual("helm uninstall" in done.stdout, not marks)
 
 
@@ -459,6 +459,25 @@ class Check(Managed):
         self.api.answers.clear()
         done = self.run_plugin("check", way=1)
         self.assertEqual((done.returncode, "no TiCDC answers at port 8300" in done.stdout), (1, True), done)
+
+    def test_the_template_was_deleted(self):
+        """All pods have their sidecars, and the next one gets none."""
+        self.install()
+        self.bring_template(rollout="AllPods")
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
+        self.api.objects["sidecartemplates"].clear()
+        done = self.run_plugin("check", way=1)
+        self.assertEqual((done.returncode, "WRONG  the SidecarTemplate was deleted" in done.stdout), (1, True), done)
+        self.assertRegex(self.run_plugin("upgrade").stderr, "To create it again: helm upgrade .* --reset-then-reuse-values$")
+
+    def test_no_pod_is_replaced_without_a_token(self):
+        """With sidecarTemplate.enabled alone the plugin replaces the pods, and the preflight pod has tried the token."""
+        self.install()
+        self.tell(("SidecarsAuthorized", "False", "the sidecars have no token"))
+        self.api.objects["sidecartemplates"][0]["metadata"]["labels"] = {"drain.ticdc.dev/from": "release"}
+        done = self.run_plugin("rollout", way=1)
+        self.assertEqual((done.returncode, "WRONG  the sidecars have no token" in done.stdout, self.api.made), (1, True, []), done)
 
     def test_never_reads_secrets(self):
         """Neither here nor in any other command."""
@@ -629,6 +648,17 @@ class Called(Managed):
                                   text=True, check=False, env={"PATH": f"{self.path('dash')}:/usr/bin:/bin", "HOME": self.folder.name})
             self.assertIn(words, done.stdout + done.stderr)
             shutil.copy(os.path.join(os.path.dirname(PLUGIN), "ticdc-drain-merge.sh"), self.path("store"))
+
+    def test_out_of_the_packed_chart(self):
+        """helm packs no file as executable."""
+        self.install()
+        self.bring_template()
+        self.ticdc_pods()[0]["status"]["conditions"] = []
+        os.mkdir(self.path("cmd"))
+        shutil.copyfile(PLUGIN, self.path("cmd/kubectl-ticdc_drain"))
+        done = subprocess.run(["sh", "cmd/kubectl-ticdc_drain", "check", "-n", NAMESPACE, "--kubeconfig", self.path("config")], capture_output=True,
+                              text=True, check=False, cwd=self.folder.name, env={"PATH": f"{self.path('dash')}:/usr/bin:/bin", "HOME": self.folder.name})
+        self.assertIn("is not Ready: sh cmd/kubectl-ticdc_drain -n", done.stdout)
 
 
 class Usage(Plugin):

@@ -976,10 +976,10 @@ static void nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains(vo
 		script_pass(&s, helper_comes_ms);
 		s.goal.helped = true;
 		script_want(&s);
-		script_pass(&s, 120000);
+		for (; s.counts.dispatchers > 4; s.counts.dispatchers--)
+			script_pass(&s, 20000);
 		assert_int_equal(s.core.state, TD_STATE_ASKING);
-		s.counts = (struct td_counts){0};
-		script_until(&s, TD_STATE_EMPTY, 30000);
+		assert_in_range(script_until(&s, TD_STATE_HANDING_OFF, 80000), 60000, 70000); /* it has died */
 	}
 }
 

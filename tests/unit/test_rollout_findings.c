@@ -97,7 +97,7 @@ static void quotas_that_the_refusal_does_not_name(void **state)
 		 true},
 	};
 	json_t *old = parse("{'spec': {'containers': [{'resources': {'requests': {'memory': '1Gi'}}}]}}");
-	json_t *new = parse("{'spec': {'containers': [{'resources': {'requests': {'memory': '1Gi'}}}, {'resources': "
+	json_t *new = parse("{'spec': {'containers': [{'resources': {'limits': {'memory': '1Gi'}}}, {'resources': "
 			    "{'requests': {'memory': '64Mi'}}}]}}");
 
 	(void)state;
