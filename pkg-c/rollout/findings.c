@@ -122,9 +122,8 @@ void td_find_admission(struct td_condition *ret, const struct td_template *templ
 		suggest_resources(ret);
 		if (td_quota_fits_in_place(err->text, pod))
 			find(ret, TD_TRUTH_UNKNOWN, "QuotaFull",
-			     "a quota has room for a new pod only when the old one is gone. Until then the API server does "
-			     "not "
-			     "show whether a new pod gets the sidecar");
+			     "a quota has room for a new pod only when the old one is gone. Until then the API server "
+			     "does not show whether a new pod gets the sidecar");
 	} else if (has_sidecar && mark && !heard) {
 		find(ret, TD_TRUTH_FALSE, "TooOld",
 		     "the cluster-wide part is of an older version and does not know spec.rollout. In the chart's folder, "
