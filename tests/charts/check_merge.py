@@ -17,7 +17,7 @@ from rendering import NAMESPACE, bare, fragment, merged, read, values
 class Check(Plugin):
     def test_all_is_well(self):
         self.install()
-        self.assertNotRegex(self.both_ways("check"), "(?m)^(?!ok |NOTE |NEXT   nothing|$)")
+        self.assertNotRegex(self.both_ways("check"), "(?m)^(?!ok |NOTE |NEXT   there is nothing|$)")
         lines = re.findall(r"^([\w./]+)((?: (?:get|list|watch|create|patch|delete))+)$", read("cmd", "ticdc-drain-merge.sh"), re.M)
         asked = {(resource, verb) for resource, verbs in lines for verb in verbs.split()}
         self.assertEqual(asked, {(name, verb) for name, verbs in self.rights().items() for verb in verbs})
