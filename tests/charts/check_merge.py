@@ -9,7 +9,7 @@ import sys
 import unittest
 
 import rendering
-from check_plugin import LABELS, ROWS, Lines, Plugin
+from check_plugin import LABELS, SLOW_ROWS, Lines, Plugin
 from processes import in_processes
 from rendering import NAMESPACE, bare, fragment, merged, read, values
 
@@ -464,10 +464,10 @@ class Removal(Plugin):
 
 class CommandLines(Lines):
     def test_older_releases(self):
-        self.check_rows([row for row in ROWS if "older" in row[1] and "merged" not in row[1] and "no Side" not in row[1]])
+        self.check_rows([row for row in SLOW_ROWS if "merged" not in row[1] and "no Side" not in row[1]])
 
     def test_merged_text(self):
-        self.check_rows([row for row in ROWS if "merged" in row[1] or "no Side" in row[1]])
+        self.check_rows([row for row in SLOW_ROWS if "merged" in row[1] or "no Side" in row[1]])
 
 
 def each_test():

@@ -153,7 +153,7 @@ class Managed(Plugin):
 
 
 # Each command line that there is: what there is before, its exit code, and what there is afterwards: the pods that were replaced, the pods with a sidecar,
-# what the SidecarTemplates say. "older" is a release that leaves the work to the plugin: check_merge.py has those rows, since they take longer.
+# what the SidecarTemplates say. "older" is a release that leaves the work to the plugin.
 ROWS = [
     ("check", "bare", 0, "", "", ""),
     ("check ticdc", "done", 0, "", "ticdc-0 ticdc-1", "AllPods"),
@@ -208,6 +208,8 @@ ROWS = [
     ("rollout --unmerge", "older, merged, new cluster", 0, "ticdc-1 ticdc-0", "ticdc-0 ticdc-1", "NewPods"),
     ("upgrade", "older, merged", 0, "", "ticdc-0 ticdc-1", ""),
 ]
+# Here the plugin does the work itself, which takes longer: check_merge.py runs these rows.
+SLOW_ROWS = [row for row in ROWS if row[1].startswith(("older", "enabled", "image of the last"))]
 
 
 class Lines(Managed):
@@ -268,7 +270,7 @@ class Lines(Managed):
 
 class Rollout(Lines):
     def test_each_command_line(self):
-        self.check_rows([row for row in ROWS if "older" not in row[1]])
+        self.check_rows([row for row in ROWS if row not in SLOW_ROWS])
 
     def test_shows_how_it_goes_on(self):
         """At least every 10 s, with what has moved; and in the end the way out, which works as typed."""
