@@ -247,8 +247,8 @@ static void suggest_selector(struct td_condition *ret, const struct td_pods_seen
 	}
 }
 
-/* True: TiCDC's container names ports, and the setting is none of them. The first one is suggested. */
-static bool suggest_port(struct td_condition *ret, const struct td_pods_seen *seen, const char *setting)
+/* The first port that TiCDC's container names. 0: it names none, or the setting is one of them. */
+static int64_t find_other_port(const struct td_pods_seen *seen, const char *setting)
 {
 	const json_t *container = td_json_named(td_json_at(seen->pod, "spec.containers"), seen->template->container), *port;
 	int64_t first = 0, number = 0;
@@ -256,17 +256,22 @@ static bool suggest_port(struct td_condition *ret, const struct td_pods_seen *se
 
 	json_array_foreach (td_json_at(container, "ports"), i, port) {
 		if (td_json_int(port, "containerPort", &number) && number == strtoll(setting, NULL, 10))
-			return false;
+			return 0;
 		first = first ? first : number;
 	}
-	if (first)
-		(void)snprintf(ret->set, sizeof(ret->set), "ticdc.port=%lld", (long long)first);
-	return first != 0;
+	return first;
+}
+
+static void suggest_port(struct td_condition *ret, int64_t port)
+{
+	if (port)
+		(void)snprintf(ret->set, sizeof(ret->set), "ticdc.port=%lld", (long long)port);
 }
 
 void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
 {
 	const char *colon = strrchr(seen->ticdc_address, ':'), *port = colon ? colon + 1 : "";
+	int64_t other_port = find_other_port(seen, port);
 
 	if (seen->count == 0) {
 		find(ret, TD_TRUTH_FALSE, "NoPods", "no pod has the labels %s (podSelector)", seen->selector);
@@ -279,17 +284,18 @@ void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
 		     "no TiCDC answers at port %s of the pods. Does it use another port (ticdc.port), or require TLS "
 		     "(ticdc.tls.secretName)?",
 		     port);
-		(void)suggest_port(ret, seen, port);
+		suggest_port(ret, other_port);
 	} else if (seen->count == 1) {
 		find(ret, TD_TRUTH_FALSE, "OnlyOnePod", "there is only one TiCDC pod, and its work has nowhere to go: %s",
 		     seen->scale[0] ? seen->scale : "run two");
-	} else {
+	} else if (other_port && td_pod_find_sidecar(seen->pod)) {
 		/* A running sidecar keeps a port that answers, so only the next pod would show a wrong one. */
 		find(ret, TD_TRUTH_UNKNOWN, "OtherPort",
 		     "TiCDC's container does not name port %s. If TiCDC does not listen there, new pods do not become Ready",
 		     port);
-		if (!td_pod_find_sidecar(seen->pod) || !suggest_port(ret, seen, port))
-			find(ret, TD_TRUTH_TRUE, "Found", "there are %lld of %lld TiCDC pods", (long long)seen->there,
-			     (long long)seen->count);
+		suggest_port(ret, other_port);
+	} else {
+		find(ret, TD_TRUTH_TRUE, "Found", "there are %lld of %lld TiCDC pods", (long long)seen->there,
+		     (long long)seen->count);
 	}
 }

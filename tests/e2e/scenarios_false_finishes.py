@@ -60,20 +60,27 @@ def scenario_false_finish_nobody_reads_through_the_broker():
         assert stop.stop()["truth"]["brokers"], "it has nothing left, so this proves nothing"
 
 
-def scenario_false_finish_zero_from_before_a_failover():
-    """TiCDC has drained it, its coordinator changes and forgets that, and a dispatcher is placed back."""
+def work_comes_back_after_a_failover(timeout, stale_owner=False):
     with cluster_of("N1", grace=150, sim_args=(*LASTING, "--data-sharing")) as cluster:
         stop = Stop(cluster)
         cluster.fault("broker_linger", capture=stop.address, ms=10000)  # or it would be gone before
+        owner = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
         stop.delete()
         wait_for("TiCDC is done with it", lambda: next(c["liveness"] for c in cluster.captures() if c["id"] == stop.id) == 2, 40)
+        if stale_owner:
+            cluster.fault("stale_owner", capture=owner)
         cluster.fault("coordinator_failover")
         cluster.fault("flow_back", capture=stop.address, ms=1)
         wait_for("work is back", lambda: stop.truth()["dispatchers"], 10)
         cluster.fault("freeze")
         stop.hold(9)
         cluster.sim("DELETE", "/sim/fault")
-        stop.drained(60)
+        stop.drained(timeout)
+
+
+def scenario_false_finish_zero_from_before_a_failover():
+    """TiCDC has drained it, its coordinator changes and forgets that, and a dispatcher is placed back."""
+    work_comes_back_after_a_failover(60)
 
 
 def scenario_false_finish_dispatchers_that_nobody_knows_of():
@@ -111,20 +118,7 @@ def scenario_false_finish_work_comes_after_the_first_zero():
 
 def scenario_false_finish_stale_owner():
     """It lost the election and does not know: by what it remembers nothing is left. Meanwhile a dispatcher has come back."""
-    with cluster_of("N1", grace=150, sim_args=(*LASTING, "--data-sharing")) as cluster:
-        stop = Stop(cluster)
-        cluster.fault("broker_linger", capture=stop.address, ms=10000)  # or it would be gone before
-        owner = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
-        stop.delete()
-        wait_for("TiCDC is done with it", lambda: next(c["liveness"] for c in cluster.captures() if c["id"] == stop.id) == 2, 40)
-        cluster.fault("stale_owner", capture=owner)
-        cluster.fault("coordinator_failover")
-        cluster.fault("flow_back", capture=stop.address, ms=1)
-        wait_for("work is back", lambda: stop.truth()["dispatchers"], 10)
-        cluster.fault("freeze")
-        stop.hold(9)
-        cluster.sim("DELETE", "/sim/fault")
-        stop.drained(80)
+    work_comes_back_after_a_failover(80, stale_owner=True)
 
 
 def scenario_false_finish_refused_is_not_drained():
