@@ -1,5 +1,5 @@
-/* ticdc-drain-sidecar: reads the configuration and runs the daemon (pkg-c/sidecar/app.h) below a first process that starts it again. */
-#include "sidecar/app.h"
+/* ticdc-drain-sidecar: reads the configuration and runs the daemon (pkg-c/daemon/app.h) below a first process that starts it again. */
+#include "daemon/app.h"
 
 #include "hook.h"
 #include "supervise.h"

@@ -3,7 +3,7 @@
 #ifndef SUPERVISE_H
 #define SUPERVISE_H
 
-#include "sidecar/app.h"
+#include "daemon/app.h"
 
 /* Runs the daemon in a child process. Returns the exit status of the last one: after SIGTERM or SIGINT, or when the very first could not
  * start. */

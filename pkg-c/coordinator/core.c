@@ -2,7 +2,7 @@
 #include "coordinator/core.h"
 
 #include "base/text.h"
-#include "coordinator/asks.h"
+#include "coordinator/polling.h"
 #include "coordinator/proof.h"
 #include "coordinator/states.h"
 

@@ -6,7 +6,7 @@
  * An entry can stay behind for ever: that nobody reads through it any more is likely then, so it is not waited for longer than 15 s. */
 #include "coordinator/proof.h"
 
-#include "coordinator/asks.h"
+#include "coordinator/polling.h"
 
 #define BROKER_REFRESH_MS 5200
 #define LONG_MS 15000

@@ -2,14 +2,14 @@
  * was answered since it began allows it. What all have in common is in td_core_run_state, at the end. */
 #include "coordinator/states.h"
 
-#include "coordinator/asks.h"
+#include "coordinator/polling.h"
 #include "coordinator/proof.h"
 
 #include <string.h>
 
 #define SECOND 1000
 
-/* How often a question is asked. See also asks.h. */
+/* How often a question is asked. See also polling.h. */
 #define RETRY_MS (2 * SECOND)	/* one answer is enough, or nothing is urgent */
 #define MOVE_MS (2 * SECOND)	/* what is left is moved one by one */
 #define LEAVING_MS (3 * SECOND) /* a drained pod that may stop at any moment is read */

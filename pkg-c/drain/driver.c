@@ -6,10 +6,10 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "drain/others.h"
+#include "drain/peers.h"
 #include "managed/managed.h"
-#include "moves/moves.h"
-#include "objects/pod.h"
+#include "moves/executor.h"
+#include "api/pod.h"
 
 #include <errno.h>
 #include <stdlib.h>

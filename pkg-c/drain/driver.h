@@ -3,7 +3,7 @@
 #define TD_DRAIN_DRIVER_H
 
 #include "coordinator/core.h"
-#include "objects/context.h"
+#include "api/context.h"
 
 struct td_driver;
 

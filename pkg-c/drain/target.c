@@ -4,10 +4,10 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "drain/account.h"
+#include "drain/outcome.h"
 #include "drain/driver.h"
-#include "drain/report.h"
-#include "objects/drainrequest.h"
+#include "drain/status_writer.h"
+#include "api/drainrequest.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* One capture, all that is wanted of it, and all that does it: the goal, the coordinator core with its driver, the words for what it is at,
- * and the objects that say so. A sidecar has one target for its own pod, and one for each pod that it stands in for (sidecar/substitute.h). */
+ * and the objects that say so. A sidecar has one target for its own pod, and one for each pod that it stands in for (daemon/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
 
-#include "drain/ending.h"
-#include "objects/context.h"
-#include "objects/summary.h"
+#include "drain/termination.h"
+#include "api/context.h"
+#include "api/drain_status.h"
 
 struct td_target;
 

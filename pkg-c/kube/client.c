@@ -10,7 +10,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/memory.h"
-#include "kube/answer.h"
+#include "kube/status.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 
 #include "base/json.h"
 #include "base/memory.h"
-#include "kube/answer.h"
+#include "kube/status.h"
 #include "kube/framer.h"
 #include "kube/reflector.h"
 

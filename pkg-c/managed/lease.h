@@ -1,4 +1,4 @@
-/* The Lease of a managed cluster: who moves work now, and the drain state (managed/record.h), as an annotation of the same object, so
+/* The Lease of a managed cluster: who moves work now, and the drain state (managed/drain_state.h), as an annotation of the same object, so
  * that one write changes both. It orders; it protects nothing.
  *
  * The holder is a pod, not a process: "<pod>_<uid>". It writes now and then while it moves work, and one that does not is not waited for: each
@@ -7,8 +7,8 @@
 #ifndef TD_MANAGED_LEASE_H
 #define TD_MANAGED_LEASE_H
 
-#include "managed/record.h"
-#include "objects/context.h"
+#include "managed/drain_state.h"
+#include "api/context.h"
 
 #define TD_HOLDER_MAX (TD_NAME_MAX + 64)
 

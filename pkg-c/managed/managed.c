@@ -9,10 +9,10 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "managed/lease.h"
-#include "moves/moves.h"
+#include "moves/executor.h"
 #include "managed/balance.h"
-#include "managed/upkeep.h"
-#include "objects/pod.h"
+#include "managed/idle_schedulers.h"
+#include "api/pod.h"
 
 #include <stdio.h>
 #include <stdlib.h>

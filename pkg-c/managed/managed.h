@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "coordinator/core.h"
 #include "moves/planner.h"
-#include "objects/context.h"
+#include "api/context.h"
 
 #define TD_LOADS_MS 2000 /* so long the captures have to say what they hold, during a drain */
 

@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/answer.h"
+#include "ticdc/response.h"
 
 #include <errno.h>
 #include <stdio.h>

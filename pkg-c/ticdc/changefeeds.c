@@ -3,7 +3,7 @@
  * classic kernel has. */
 #include "base/buf.h"
 #include "base/memory.h"
-#include "ticdc/answer.h"
+#include "ticdc/response.h"
 #include "ticdc/call.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/answer.h"
+#include "ticdc/response.h"
 #include "ticdc/call.h"
 
 #include <inttypes.h>

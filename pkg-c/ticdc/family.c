@@ -12,7 +12,7 @@
  *
  * The probes change nothing, but that the second one advances the counter of a drain call that counts calls. They judge the build of TiCDC's
  * coordinator only: with mixed versions the answer is about that one. */
-#include "ticdc/answer.h"
+#include "ticdc/response.h"
 #include "ticdc/call.h"
 
 #define NOBODY "ticdc-drain-probe" /* captures have UUIDs */

@@ -6,7 +6,7 @@
  * after which TiCDC itself closes a connection. */
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/answer.h"
+#include "ticdc/response.h"
 #include "ticdc/call.h"
 #include "ticdc/metrics.h"
 

@@ -5,7 +5,7 @@
  * its list in each mode. Classic: what the capture's processor last reported. */
 #include "base/buf.h"
 #include "base/text.h"
-#include "ticdc/answer.h"
+#include "ticdc/response.h"
 #include "ticdc/call.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * was. */
 #include "base/buf.h"
 #include "kube/informer.h"
-#include "objects/pod.h"
+#include "api/pod.h"
 
 #include <netinet/in.h>
 #include <signal.h>

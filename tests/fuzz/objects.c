@@ -1,8 +1,8 @@
 /* Objects as anybody may have written them. A DrainRequest can be answered whatever it says, or it would be tried for ever. */
 #include "fuzz.h"
 #include "managed/lease.h"
-#include "objects/drainrequest.h"
-#include "objects/pod.h"
+#include "api/drainrequest.h"
+#include "api/pod.h"
 
 #include <stdio.h>
 

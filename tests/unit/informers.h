@@ -2,9 +2,9 @@
 #ifndef INFORMERS_H
 #define INFORMERS_H
 
-#include "objects/context.h"
-#include "objects/drainrequest.h"
-#include "objects/pod.h"
+#include "api/context.h"
+#include "api/drainrequest.h"
+#include "api/pod.h"
 
 /* options: the handlers. The caller frees both. */
 static inline void follow(struct td_context *context, struct td_informer_options options, struct td_informer **ret_pods,

@@ -1,4 +1,4 @@
-/* A cluster for the tests of pkg-c/rollout: an API server with a StatefulSet of TiCDC pods, a SidecarTemplate and DrainRequests. What happens to pods is noted
+/* A cluster for the tests of pkg-c/controller: an API server with a StatefulSet of TiCDC pods, a SidecarTemplate and DrainRequests. What happens to pods is noted
  * in a story: "drain ticdc-2; evict ticdc-2; ". A pod that is evicted comes back after some seconds, with what the API server adds to new pods by then. */
 #ifndef ROLLOUT_CLUSTER_H
 #define ROLLOUT_CLUSTER_H
@@ -7,9 +7,9 @@
 
 #include "base/date.h"
 #include "base/json.h"
-#include "objects/drainrequest.h"
-#include "objects/sidecartemplate.h"
-#include "rollout/rollout.h"
+#include "api/drainrequest.h"
+#include "controller/sidecartemplate.h"
+#include "controller/controller.h"
 
 #define PODS 3
 #define TEXT "ticdc-drain/aaaaaaaa"

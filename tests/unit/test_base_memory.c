@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "net/loop.h"
-#include "settings/apply.h"
+#include "settings/parse.h"
 
 #include <curl/curl.h>
 #include <openssl/bn.h>

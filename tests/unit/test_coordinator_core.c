@@ -2,7 +2,7 @@
 #include "base_test.h"
 #include "coordinator_script.h"
 
-#include "coordinator/asks.h"
+#include "coordinator/polling.h"
 
 /* ---- questions ---- */
 

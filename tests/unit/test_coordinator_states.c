@@ -1,7 +1,7 @@
 /* What the core does in each state: whom it waits for, when it helps, and when it gives up. */
 #include "coordinator_script.h"
 
-#include "coordinator/asks.h"
+#include "coordinator/polling.h"
 
 /* ---- Identifying ---- */
 

@@ -2,7 +2,7 @@
 #include "kube_peer.h"
 
 #include "base/json.h"
-#include "kube/answer.h"
+#include "kube/status.h"
 
 #include <arpa/inet.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* Moves that TiCDC cares for by itself: one pass, and what came of it. */
 #include "ticdc_peer.h"
 
-#include "moves/moves.h"
+#include "moves/executor.h"
 
 #define OTHER "8a20c4f7-15de-4be2-8f3c-6e71b2d40b02"
 #define DETAIL(name, more)                                                                                                  \

@@ -1,0 +1,32 @@
+/* What all parts of the daemon are given, once. All of it is borrowed, and outlives them. */
+#ifndef TD_API_CONTEXT_H
+#define TD_API_CONTEXT_H
+
+#include "kube/informer.h"
+#include "settings/config.h"
+#include "ticdc/client.h"
+
+struct td_context {
+	const struct td_config *config;
+	struct td_loop *loop;
+	struct td_kube_client *kube;
+	struct td_ticdc_client *ticdc;
+	const struct td_informer *pods, *drains; /* of struct td_pod, and of struct td_drain */
+	const char *namespace_;
+	/* Which pod it is about, and TiCDC's process in it: mine, or those of a pod that I help. */
+	const char *pod_name, *pod_uid;
+	struct td_ticdc_peer process;
+	bool helps;
+};
+
+/* An Event of that pod, for `kubectl describe`. Written once: nobody decides by an Event. type: "Normal" or "Warning"; reason: CamelCase. */
+void td_context_record(const struct td_context *context, const char *type, const char *reason, const char *message);
+
+/* The same of another object in this namespace. */
+struct td_event_subject {
+	const char *api_version, *kind, *name, *uid;
+};
+void td_context_record_of(const struct td_context *context, const struct td_event_subject *subject, const char *type,
+			  const char *reason, const char *message);
+
+#endif

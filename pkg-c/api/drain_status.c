@@ -1,0 +1,297 @@
+/* See drain_status.h. For the person on call: shortest first, in words that an operator of TiCDC knows (changefeed, table, capture), and normal
+ * progress never sounds like a fault. */
+#include "api/drain_status.h"
+
+#include "base/text.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+static const struct {
+	const char *phase, *reason;
+} states[TD_STATE_COUNT] = {
+	[TD_STATE_IDLE] = {"Pending", "Idle"},
+	[TD_STATE_IDENTIFYING] = {"Pending", "Identifying"},
+	[TD_STATE_MOVING_OWNERSHIP] = {"Pending", "MovingOwnership"},
+	[TD_STATE_ASKING] = {"Pending", "WaitingForTiCDC"},
+	[TD_STATE_MOVING] = {"Draining", "MovingTables"},
+	[TD_STATE_PROVING] = {"Draining", "Verifying"},
+	[TD_STATE_EMPTY] = {"Drained", "ProvenEmpty"},
+	[TD_STATE_DRAINED] = {"Drained", "ProvenEmpty"},
+	[TD_STATE_HANDING_OFF] = {"Draining", "HandingOff"},
+	[TD_STATE_DRY_RUN] = {"DryRun", "DryRun"},
+	[TD_STATE_GONE] = {"Drained", "NotRegistered"},
+	[TD_STATE_DIED] = {"Undrained", "CaptureGone"},
+	[TD_STATE_NOWHERE_TO_GO] = {"Undrained", "NoOtherCapture"},
+	[TD_STATE_UNDRAINABLE] = {"Undrained", "Undrainable"},
+	[TD_STATE_UNRESPONSIVE] = {"Undrained", "NoAnswer"},
+	[TD_STATE_TIMED_OUT] = {"Undrained", "TimedOut"},
+};
+
+#define say(summary, ...) td_text_format((summary)->message, sizeof((summary)->message), __VA_ARGS__)
+
+/* "2 changefeeds and 40 tables"; the classic family has tables alone. A dispatcher of schema changes may be the last to leave. */
+static const char *amount(const struct td_core *core, const struct td_counts *counts, char into[64])
+{
+	int len = 0;
+
+	if (!counts->maintainers && !counts->dispatchers && counts->triggers) {
+		(void)snprintf(into, 64, "the schema changes of %u changefeed%s", counts->triggers,
+			       counts->triggers == 1 ? "" : "s");
+		return into;
+	}
+	if (core->family != TD_FAMILY_CLASSIC)
+		len = snprintf(into, 64, "%u changefeed%s and ", counts->maintainers, counts->maintainers == 1 ? "" : "s");
+	(void)snprintf(into + len, 64 - (size_t)len, "%u table%s", counts->dispatchers, counts->dispatchers == 1 ? "" : "s");
+	return into;
+}
+
+/* Nobody can take the work now, and somebody may soon. */
+static void say_nowhere(const struct td_core *core, const char *pod, struct td_summary *ret)
+{
+	const char *drained = core->others.slot_pod;
+
+	if (core->others.slot_pod_stays && !core->others.draining)
+		say(ret, "%s was drained and must restart before it can take the work of %s: kubectl delete pod %s", drained,
+		    pod, drained);
+	else
+		say(ret, "waits for another TiCDC capture that can take the work of %s", pod);
+}
+
+/* Errors that pass have passed by then: TiCDC's coordinator changes, its process starts. */
+#define LASTS_MS 5000
+
+static void say_asking(const struct td_core *core, const char *pod, struct td_summary *ret)
+{
+	const struct td_others *others = &core->others;
+
+	if (ret->wants_help || td_core_fails(core, TD_ASK_DRAIN, LASTS_MS)) {
+		say(ret, "TiCDC does not accept the drain of %s: %s", pod, core->why);
+	} else if (others->slot_pod[0] && others->slot_pod_stays) {
+		ret->reason = "WaitingForSlot";
+		say(ret, "waits for %s, which was drained and still runs: kubectl delete pod %s (it is empty)",
+		    others->slot_pod, others->slot_pod);
+	} else if (others->slot_pod[0]) {
+		ret->reason = "WaitingForSlot";
+		say(ret, "waits for %s, which TiCDC drains first", others->slot_pod);
+	} else if (td_core_is_blocked(core)) {
+		ret->reason = "WaitingForSlot";
+		say(ret, "%s waits for its turn: TiCDC drains one capture at a time", pod);
+	} else {
+		say(ret, "TiCDC is asked to drain %s", pod);
+	}
+}
+
+/* What was known when it ended. */
+static const char *rest(const struct td_core *core, char into[96])
+{
+	char left[64];
+
+	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
+		return "How much work it holds is not known";
+	(void)snprintf(into, 96, "%s were not moved", amount(core, &core->counts, left));
+	into[0] = (char)toupper((unsigned char)into[0]);
+	return into;
+}
+
+static bool holds_work(const struct td_core *core)
+{
+	return core->asks[TD_ASK_COUNTS].fresh_ms && td_counts_hold_work(&core->counts);
+}
+
+/* TiCDC does not let itself be asked. What a process that is known does not answer itself, others are asked for. While nobody coordinates TiCDC, all
+ * sidecars get errors: that passes, and no other one could do better. */
+static bool is_refused(const struct td_core *core)
+{
+	bool is_headed = core->others.coordinator[0] && core->asks[TD_ASK_CAPTURES].failing_ms == INT64_MAX;
+	int64_t span_ms = LASTS_MS + (is_headed ? 0 : TD_ELECTION_MS);
+
+	return td_core_fails(core, TD_ASK_FAMILY, span_ms) || td_core_fails(core, TD_ASK_DRAIN, span_ms) ||
+	       (!core->status.id[0] && td_core_fails(core, TD_ASK_STATUS, LASTS_MS));
+}
+
+static const char *last_known(const struct td_core *core, char into[96])
+{
+	char work[64];
+
+	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
+		return "How much work it held is not known";
+	if (td_core_looks_empty(core))
+		return "It looked empty, which was not proven yet";
+	(void)snprintf(into, 96, "When it was last asked it held %s", amount(core, &core->counts, work));
+	return into;
+}
+
+/* Work was left behind: that must never sound like progress. */
+static void say_undrained(const struct td_core *core, const char *pod, int64_t now_ms, struct td_summary *ret)
+{
+	const char *what = core->goal.pod_leaves ? "stops UNDRAINED" : "was NOT drained";
+	long long seconds = (long long)(now_ms - core->goal.since_ms) / 1000;
+	bool is_refusal = is_refused(core) || td_core_fails(core, TD_ASK_MOVE, LASTS_MS);
+	char left[96];
+
+	if (core->state == TD_STATE_UNRESPONSIVE && td_core_looks_empty(core))
+		say(ret, "%s looked empty, but its TiCDC stopped answering before that was proven: %s", pod, core->why);
+	else if (core->state == TD_STATE_UNRESPONSIVE && holds_work(core))
+		say(ret, "%s %s: its TiCDC does not answer any more. %s. Its last error: %s", pod, what,
+		    last_known(core, left), core->why);
+	else if (core->state == TD_STATE_UNRESPONSIVE)
+		say(ret, "%s %s: its TiCDC does not answer: %s", pod, what, core->why);
+	else if (core->state == TD_STATE_DIED)
+		say(ret, "%s %s: its TiCDC has ended before it was drained. %s", pod, what, last_known(core, left));
+	else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core))
+		say(ret, "%s looked empty, but %lld s were not enough to make sure", pod, seconds);
+	else if (core->state == TD_STATE_TIMED_OUT && is_refusal)
+		say(ret, "%s %s after %lld s. %s. The last error: %s", pod, what, seconds, rest(core, left), core->why);
+	else if (core->state == TD_STATE_TIMED_OUT)
+		say(ret, "%s %s: %lld s were not enough. %s. Set a longer %s", pod, what, seconds, rest(core, left),
+		    core->goal.pod_leaves ? "terminationGracePeriodSeconds" : "timeoutSeconds");
+	else if (td_core_looks_empty(core))
+		say(ret, "%s looked empty, but %s", pod,
+		    core->family == TD_FAMILY_UNDRAINABLE ? "this version of TiCDC cannot confirm it. Upgrade it"
+							  : "TiCDC could not confirm it");
+	else if (is_refusal)
+		say(ret, "%s %s: TiCDC refuses to move its work. %s. The last error: %s", pod, what, rest(core, left),
+		    core->why);
+	else if (core->family == TD_FAMILY_UNDRAINABLE)
+		say(ret, "%s %s: this version of TiCDC cannot be drained. %s. Upgrade TiCDC", pod, what, rest(core, left));
+	else
+		say(ret, "%s %s: TiCDC cannot move the remaining work. %s", pod, what, rest(core, left));
+}
+
+/* A dry run that found nothing out: no drain was asked for, so none is left undone. */
+static void say_unseen(const struct td_core *core, const char *pod, int64_t now_ms, struct td_summary *ret)
+{
+	ret->phase = "Failed";
+	ret->is_fault = true;
+	if (core->state == TD_STATE_GONE)
+		say(ret, "could not look at %s: TiCDC has no capture in this pod", pod);
+	else if (core->state == TD_STATE_TIMED_OUT)
+		say(ret, "could not look at %s within %lld s%s%s", pod, (long long)(now_ms - core->goal.since_ms) / 1000,
+		    core->why[0] ? ": " : "", core->why);
+	else
+		say(ret, "could not look at %s: its TiCDC does not answer (are ticdc.port and ticdc.tls right?): %s", pod,
+		    core->why);
+}
+
+/* As many as fit: half a name may be somebody else's. */
+static void name_changefeeds(const char *const *changefeeds, struct td_summary *ret)
+{
+	size_t used = strlen(ret->message);
+
+	for (size_t i = 0; changefeeds[i]; i++) {
+		size_t room = sizeof(ret->message) - used;
+		size_t len = (size_t)snprintf(ret->message + used, room, "%s%s",
+					      i ? ", " : ", because these have no maintainer: ", changefeeds[i]);
+
+		if (len >= room) {
+			ret->message[used] = '\0';
+			return;
+		}
+		used += len;
+	}
+}
+
+void td_summary_make(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
+		     struct td_summary *ret)
+{
+	char left[64], all[64], rested[96];
+
+	*ret = (struct td_summary){.phase = states[core->state].phase, .reason = states[core->state].reason};
+	if (core->goal.dry_run && td_state_is_end(core->state) && core->state != TD_STATE_DRY_RUN) {
+		say_unseen(core, pod, now_ms, ret);
+		return;
+	}
+	ret->wants_help = is_refused(core) && strcmp(ret->phase, "Drained") != 0 && !td_state_is_end(core->state);
+	if (core->state == TD_STATE_GONE && holds_work(core))
+		ret->phase = "Undrained";
+	ret->is_fault = strcmp(ret->phase, "Undrained") == 0 && core->state != TD_STATE_NOWHERE_TO_GO;
+	switch (core->state) {
+	case TD_STATE_IDLE:
+	case TD_STATE_IDENTIFYING:
+		if (core->nowhere_ms != INT64_MAX)
+			say_nowhere(core, pod, ret);
+		else if (ret->wants_help)
+			say(ret, "the TiCDC of %s cannot be asked: %s", pod, core->why);
+		else
+			say(ret, "looking at TiCDC");
+		break;
+	case TD_STATE_MOVING_OWNERSHIP:
+		say(ret, "%s coordinates TiCDC: another capture takes over first", pod);
+		break;
+	case TD_STATE_ASKING:
+		say_asking(core, pod, ret);
+		break;
+	case TD_STATE_MOVING:
+	case TD_STATE_HANDING_OFF:
+		if (!core->initial_known)
+			say(ret, "TiCDC moves the work of %s; the amount is not known yet", pod);
+		else
+			say(ret, "left to move: %s, of %s", amount(core, &core->counts, left),
+			    amount(core, &core->initial, all));
+		break;
+	case TD_STATE_PROVING:
+		say(ret, "%s looks empty; TiCDC is asked once more before it may stop", pod);
+		break;
+	case TD_STATE_EMPTY:
+	case TD_STATE_DRAINED:
+		if (!core->goal.pod_leaves) /* whoever asked for it may have gone in the middle */
+			say(ret, "%s %s. TiCDC makes full use of it again only after a restart: kubectl delete pod %s", pod,
+			    core->goal.requested ? "is empty" : "has begun to drain", pod);
+		else if (core->initial.maintainers || core->initial.dispatchers)
+			say(ret, "%s is empty: %s were moved", pod, amount(core, &core->initial, all));
+		else /* or others have moved it before anybody looked */
+			say(ret, "%s is empty", pod);
+		break;
+	case TD_STATE_DRY_RUN:
+		if (!td_counts_hold_work(&core->counts))
+			say(ret, "%s holds no work: a drain would move nothing", pod);
+		else if (core->family == TD_FAMILY_UNDRAINABLE)
+			say(ret, "this version of TiCDC cannot be drained: %s would be left in %s",
+			    amount(core, &core->counts, left), pod);
+		else if (!core->others.able)
+			say(ret, "no other TiCDC capture could take the %s of %s", amount(core, &core->counts, left), pod);
+		else
+			say(ret, "a drain would move %s off %s; nothing was moved", amount(core, &core->counts, left), pod);
+		break;
+	case TD_STATE_GONE:
+		if (holds_work(core))
+			say(ret, "%s stops UNDRAINED: TiCDC treats its capture as lost, %s", pod, rest(core, rested));
+		else
+			say(ret, "TiCDC has no capture in %s: there is nothing to move", pod);
+		break;
+	case TD_STATE_NOWHERE_TO_GO:
+		say(ret, "no other TiCDC capture can take the work of %s%s", pod,
+		    core->goal.pod_leaves ? ": replication continues from its checkpoint when one is back"
+					  : ", so the pod keeps it");
+		break;
+	case TD_STATE_DIED:
+	case TD_STATE_UNDRAINABLE:
+	case TD_STATE_UNRESPONSIVE:
+	case TD_STATE_TIMED_OUT:
+	case TD_STATE_COUNT:
+		say_undrained(core, pod, now_ms, ret);
+		if (core->unmovable_ms != INT64_MAX)
+			name_changefeeds(changefeeds, ret);
+		break;
+	}
+}
+
+void td_summary_when_gone(const struct td_core *core, const char *pod, struct td_summary *ret)
+{
+	char left[96];
+
+	if (strcmp(ret->phase, "Pending") != 0 && strcmp(ret->phase, "Draining") != 0)
+		return;
+	*ret = (struct td_summary){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
+	if (td_core_looks_empty(core)) { /* a process that is told to stop closes its tables, and may be read then */
+		say(ret,
+		    "%s has stopped, and its own sidecar did not run at the end. It looked empty to another pod's sidecar, "
+		    "which had no time to prove that",
+		    pod);
+		return;
+	}
+	say(ret, "%s has stopped UNDRAINED: its own sidecar did not run, and another one had no time to finish, %s", pod,
+	    rest(core, left));
+}

@@ -1,0 +1,326 @@
+/* See drainrequest.h. Input comes from people. The schema refuses most nonsense, but an older API server or another version of the CRD may
+ * not, so each field is checked here again; a bad one becomes a message on the object. */
+#include "api/drainrequest.h"
+
+#include "base/date.h"
+#include "base/json.h"
+#include "base/text.h"
+#include "api/message.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define END_MARK "drain.ticdc.dev/ended"
+#define SECONDS_MAX 604800 /* in any field: a week */
+
+const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1", "drainrequests"};
+
+/* ---- reading ---- */
+
+/* Only the first complaint is kept: one clear sentence is worth more than five. */
+#define complain(drain, ...)                                                                                                \
+	((drain)->invalid[0] ? (void)0 : td_text_format((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
+
+/* What stands there, as JSON; as much as leaves room for the rest of a complaint, because half a character could not be written back. */
+static const char *show(const json_t *value, char into[56])
+{
+	char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(6));
+
+	(void)td_text_copy(into, 56, json ? json : "the value");
+	free(json);
+	return into;
+}
+
+static void read_text(struct td_drain *drain, const json_t *spec, const char *field, char *into, size_t size)
+{
+	const json_t *value = td_json_at(spec, field);
+	char shown[56];
+
+	if (value && (json_string_length(value) == 0 || !td_text_copy(into, size, json_string_value(value))))
+		complain(drain, "spec.%s: %s is not a text of 1 to %zu characters", field, show(value, shown), size - 1);
+}
+
+static int64_t read_number(struct td_drain *drain, const json_t *spec, const char *field, int64_t min, int64_t absent)
+{
+	const json_t *value = td_json_at(spec, field);
+	int64_t number = json_integer_value(value);
+	char shown[56];
+
+	if (!value)
+		return absent;
+	if (json_is_integer(value) && number >= min && number <= SECONDS_MAX)
+		return number;
+	complain(drain, "spec.%s: %s is not a whole number from %lld to %d", field, show(value, shown), (long long)min,
+		 SECONDS_MAX);
+	return absent;
+}
+
+static void read_spec(struct td_drain *drain, const json_t *spec)
+{
+	const json_t *dry_run = td_json_at(spec, "dryRun");
+	char shown[56], other[56];
+
+	read_text(drain, spec, "podName", drain->pod, sizeof(drain->pod));
+	read_text(drain, spec, "captureID", drain->capture, sizeof(drain->capture));
+	read_text(drain, spec, "podUID", drain->report_of, sizeof(drain->report_of));
+	drain->timeout_s = read_number(drain, spec, "timeoutSeconds", 1, 0);
+	drain->ttl_s = read_number(drain, spec, "ttlSecondsAfterFinished", 0, -1);
+	drain->dry_run = json_is_true(dry_run);
+	if (dry_run && !json_is_boolean(dry_run))
+		complain(drain, "spec.dryRun: %s is neither true nor false", show(dry_run, shown));
+	if (drain->pod[0] && drain->capture[0])
+		complain(drain, "spec.podName and spec.captureID are both given (%s, %s): give exactly one",
+			 show(td_json_at(spec, "podName"), shown), show(td_json_at(spec, "captureID"), other));
+	if (!drain->pod[0] && !drain->capture[0])
+		complain(drain, "spec.podName or spec.captureID is missing: give exactly one");
+}
+
+/* One word, as ours are; another text counts as not there. */
+static void read_word(const json_t *object, const char *path, char *into, size_t size)
+{
+	const char *text = td_json_text(object, path);
+	size_t len = 0;
+
+	while (text && isalpha((unsigned char)text[len]))
+		len++;
+	if (len && len < size && !text[len])
+		memcpy(into, text, len + 1);
+}
+
+/* FNV-1a. */
+uint64_t td_drain_hash(const char *text)
+{
+	uint64_t hash = 0xcbf29ce484222325;
+
+	for (; *text; text++)
+		hash = (hash ^ (unsigned char)*text) * 0x100000001b3;
+	return hash;
+}
+
+/* 40 of "24/40". */
+static uint32_t read_total(const json_t *object, const char *path)
+{
+	const char *text = td_json_text(object, path), *slash = text ? strchr(text, '/') : NULL;
+	int64_t total = 0;
+
+	if (slash)
+		(void)td_text_to_int64(slash + 1, 0, UINT32_MAX, &total);
+	return (uint32_t)total;
+}
+
+void td_drain_project(const json_t *object, void *value)
+{
+	struct td_drain *ret = value;
+	const json_t *status = td_json_at(object, "status"),
+		     *helped = td_json_find(td_json_at(status, "conditions"), "type", "Helped");
+	const char *selector = td_json_text(status, "selector");
+
+	read_spec(ret, td_json_at(object, "spec"));
+	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	(void)td_time_parse(td_json_text(status, "startTime"), &ret->began_wall_ms);
+	(void)td_time_parse(td_json_text(status, "completionTime"), &ret->over_wall_ms);
+	ret->is_answered = td_json_text(status, "phase") != NULL;
+	ret->is_drained = td_json_is(status, "phase", "Drained");
+	ret->is_dry_run = td_json_is(status, "phase", "DryRun");
+	ret->is_silent = td_json_is(status, "reason", "NoAnswer");
+	ret->is_over = ret->over_wall_ms != 0 || json_object_get(td_json_at(object, "metadata.annotations"), END_MARK);
+	if (td_json_text(helped, "status")) {
+		ret->help = td_json_is(helped, "status", "True") ? TD_HELP_GIVEN : TD_HELP_WANTED;
+		ret->helper = td_drain_hash(td_json_text_or(helped, "message", ""));
+	}
+	ret->initial = (struct td_counts){.maintainers = read_total(object, "status.changefeeds"),
+					  .dispatchers = read_total(object, "status.tables")};
+	(void)td_text_copy(ret->process, sizeof(ret->process), td_json_text(status, "captureID"));
+	if (ret->is_drained && !ret->capture[0])
+		memcpy(ret->capture, ret->process, sizeof(ret->capture));
+	(void)td_text_copy(ret->taken_by, sizeof(ret->taken_by), td_json_text(status, "podUID"));
+	if (td_json_text(status, "podUID") && !ret->pod[0])
+		(void)td_text_copy(ret->pod, sizeof(ret->pod), td_json_text(status, "podName"));
+	ret->selector = selector ? td_drain_hash(selector) : 0;
+	if (ret->report_of[0] && ret->over_wall_ms) {
+		read_word(object, "status.phase", ret->phase, sizeof(ret->phase));
+		read_word(object, "status.reason", ret->reason, sizeof(ret->reason));
+	}
+}
+
+const struct td_drain *td_drain_of(const struct td_kube_object *object)
+{
+	return object->value;
+}
+
+/* ---- choosing ---- */
+
+static bool is_about(const struct td_drain *drain, const char *pod, const char *pod_uid, const char *capture)
+{
+	if (drain->is_over || drain->invalid[0] || drain->report_of[0])
+		return false;
+	if (drain->taken_by[0])
+		return strcmp(drain->taken_by, pod_uid) == 0;
+	return drain->pod[0] ? strcmp(drain->pod, pod) == 0 : capture[0] && strcmp(drain->capture, capture) == 0;
+}
+
+static bool comes_before(const struct td_drain *a, const struct td_drain *b)
+{
+	if (a->dry_run != b->dry_run)
+		return b->dry_run;
+	/* Of the same second, one that is being served stays so. */
+	return a->created_wall_ms != b->created_wall_ms ? a->created_wall_ms < b->created_wall_ms
+							: a->taken_by[0] && !b->taken_by[0];
+}
+
+const struct td_kube_object *td_drain_choose(const struct td_informer *drains, const char *pod, const char *pod_uid,
+					     const char *capture, const struct td_kube_object **ret_other)
+{
+	const struct td_kube_object *object, *chosen = NULL;
+
+	*ret_other = NULL;
+	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
+		if (!is_about(td_drain_of(object), pod, pod_uid, capture))
+			continue;
+		if (chosen && !comes_before(td_drain_of(object), td_drain_of(chosen))) {
+			*ret_other = object;
+			continue;
+		}
+		*ret_other = chosen ? chosen : *ret_other;
+		chosen = object;
+	}
+	return chosen;
+}
+
+const struct td_drain *td_drain_report_of(const struct td_informer *drains, const char *pod_uid)
+{
+	const struct td_kube_object *object;
+
+	for (size_t i = 0; (object = td_informer_at(drains, i)); i++)
+		if (strcmp(td_drain_of(object)->report_of, pod_uid) == 0)
+			return td_drain_of(object);
+	return NULL;
+}
+
+int64_t td_drain_predecessor_left_wall_ms(const struct td_informer *drains, const char *pod, const char *pod_uid)
+{
+	const struct td_kube_object *object;
+	int64_t last_ms = 0;
+
+	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
+		const struct td_drain *drain = td_drain_of(object);
+
+		if (drain->report_of[0] && strcmp(drain->report_of, pod_uid) != 0 && strcmp(drain->pod, pod) == 0 &&
+		    drain->began_wall_ms > last_ms)
+			last_ms = drain->began_wall_ms;
+	}
+	return last_ms;
+}
+
+/* ---- writing ---- */
+
+static json_t *new_object(const char *name, json_t *spec)
+{
+	return json_pack("{s:s, s:s, s:{s:s}, s:o}", "apiVersion", "drain.ticdc.dev/v1alpha1", "kind", "DrainRequest",
+			 "metadata", "name", name, "spec", spec);
+}
+
+json_t *td_drain_new_report(const char *name, const char *pod, const char *pod_uid)
+{
+	return new_object(name, json_pack("{s:s, s:s, s:s}", "podName", pod, "podUID", pod_uid, "reason", "the pod stops"));
+}
+
+json_t *td_drain_new_request(const char *name, const char *capture)
+{
+	return new_object(name, json_pack("{s:s, s:i, s:s}", "captureID", capture, "ttlSecondsAfterFinished",
+					  TD_DRAIN_KEPT_S, "reason", "asked for through the drain API"));
+}
+
+json_t *td_drain_new_dry_run(const char *name, const char *pod, int ttl_s)
+{
+	return new_object(name, json_pack("{s:s, s:b, s:i, s:s}", "podName", pod, "dryRun", true, "ttlSecondsAfterFinished",
+					  ttl_s, "reason", "what would a drain move?"));
+}
+
+json_t *td_drain_new_rollout(const char *name, const char *pod, int64_t timeout_s, int ttl_s)
+{
+	return new_object(name, json_pack("{s:s, s:I, s:i, s:s}", "podName", pod, "timeoutSeconds", (json_int_t)timeout_s,
+					  "ttlSecondsAfterFinished", ttl_s, "reason", "the pod is to be replaced"));
+}
+
+json_t *td_drain_end_mark(const char *phase)
+{
+	return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", END_MARK, phase);
+}
+
+/* "24/40": what has left of what was there. Of a dry run: what is there. */
+static json_t *moved(const struct td_core *core, uint32_t now, uint32_t initial)
+{
+	if (core->state == TD_STATE_DRY_RUN)
+		return json_sprintf("%u", now);
+	return json_sprintf("%u/%u", now < initial ? initial - now : 0, initial);
+}
+
+static json_t *date(const struct td_drain_facts *facts, int64_t at_ms)
+{
+	char text[TD_TIME_TEXT_MAX];
+
+	if (!at_ms)
+		return json_null();
+	td_time_format(facts->wall_ms + at_ms - facts->now_ms, text);
+	return json_string(text);
+}
+
+static bool is_progressing(const struct td_summary *summary)
+{
+	return strcmp(summary->phase, "Pending") == 0 || strcmp(summary->phase, "Draining") == 0;
+}
+
+/* Progressing and Drained change when the drain ends, and not before. */
+static json_t *condition(const struct td_drain_facts *facts, const char *type, bool is_true, const char *message)
+{
+	bool has_begun = is_progressing(facts->summary) && facts->core && facts->core->goal.since_ms;
+
+	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False", "reason",
+			 facts->summary->reason, "message", td_message_new(message, facts->namespace_), "lastTransitionTime",
+			 date(facts, has_begun ? facts->core->goal.since_ms : facts->now_ms));
+}
+
+/* A helper that TiCDC refuses, too, wants another one. NULL: the pod's own sidecar drains it. */
+static json_t *helped(const struct td_drain_facts *facts)
+{
+	if (facts->summary->wants_help)
+		return condition(facts, "Helped", false, facts->summary->message);
+	return facts->helper ? condition(facts, "Helped", true, facts->helper) : NULL;
+}
+
+static void add_core(json_t *status, const struct td_drain_facts *facts)
+{
+	const struct td_core *core = facts->core;
+
+	(void)json_object_set_new(status, "startTime", date(facts, core->goal.since_ms));
+	(void)json_object_set_new(status, "deadline", date(facts, core->goal.deadline_ms));
+	if (core->status.id[0]) /* else a sidecar that has just started again would forget whose totals these are */
+		(void)json_object_set_new(status, "captureID", json_string(core->status.id));
+	(void)json_object_set_new(status, "family", json_string(td_family_name(core->family)));
+	if (!core->initial_known)
+		return;
+	(void)json_object_set_new(status, "changefeeds",
+				  core->family == TD_FAMILY_CLASSIC /* there they are at no single capture */
+					  ? json_null()
+					  : moved(core, core->counts.maintainers, core->initial.maintainers));
+	(void)json_object_set_new(status, "tables", moved(core, core->counts.dispatchers, core->initial.dispatchers));
+}
+
+json_t *td_drain_status(const struct td_drain_facts *facts)
+{
+	const struct td_summary *summary = facts->summary;
+	json_t *status = json_pack(
+		"{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase, "reason", summary->reason,
+		"message", td_message_new(summary->message, facts->namespace_), "podName", facts->pod[0] ? facts->pod : NULL,
+		"podUID", facts->pod_uid, "selector", facts->selector, "completionTime",
+		facts->is_over ? date(facts, facts->now_ms) : json_null(), "conditions",
+		condition(facts, "Progressing", is_progressing(summary), summary->message),
+		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message), helped(facts));
+
+	if (facts->core)
+		add_core(status, facts);
+	return json_pack("{s:o}", "status", status);
+}

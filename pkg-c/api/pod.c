@@ -1,0 +1,264 @@
+/* See pod.h. */
+#include "api/pod.h"
+
+#include "base/date.h"
+#include "base/json.h"
+#include "base/text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define GRACE_MAX_S 3153600000 /* a century: the API takes any int64 */
+
+const struct td_kube_resource td_pods = {"", "v1", "pods"};
+
+/* The sidecar is an init container where its text was merged in that style. */
+static const json_t *find_sidecar(const json_t *object, const char *containers, const char *init_containers)
+{
+	const json_t *sidecar = td_json_named(td_json_at(object, containers), TD_SIDECAR_NAME);
+
+	return sidecar ? sidecar : td_json_named(td_json_at(object, init_containers), TD_SIDECAR_NAME);
+}
+
+const json_t *td_pod_find_sidecar(const json_t *object)
+{
+	return find_sidecar(object, "spec.containers", "spec.initContainers");
+}
+
+static const json_t *find_sidecar_status(const json_t *object)
+{
+	return find_sidecar(object, "status.containerStatuses", "status.initContainerStatuses");
+}
+
+static enum td_sidecar read_sidecar(const json_t *object)
+{
+	if (!td_pod_find_sidecar(object))
+		return TD_SIDECAR_NONE;
+	return td_json_at(find_sidecar_status(object), "state.running") ? TD_SIDECAR_RUNS : TD_SIDECAR_DOWN;
+}
+
+int64_t td_pod_sidecar_restarts(const json_t *object)
+{
+	int64_t count = 0;
+
+	(void)td_json_int(find_sidecar_status(object), "restartCount", &count);
+	return count;
+}
+
+bool td_pod_is_over(const json_t *object)
+{
+	return td_json_is(object, "status.phase", "Succeeded") || td_json_is(object, "status.phase", "Failed");
+}
+
+static bool has_hook(const json_t *container, const char *wanted)
+{
+	const json_t *word;
+	size_t i;
+
+	json_array_foreach (td_json_at(container, "lifecycle.preStop.exec.command"), i, word) {
+		if (json_is_string(word) && strstr(json_string_value(word), wanted))
+			return true;
+	}
+	return false;
+}
+
+/* A word of its command has the gate's URL in it, "http://localhost:8321/stop". The port is a setting, and other hooks may say /stop.sh. */
+static bool waits_at_the_gate(const json_t *container)
+{
+	const json_t *word;
+	size_t i;
+
+	json_array_foreach (td_json_at(container, "lifecycle.preStop.exec.command"), i, word) {
+		for (const char *port = json_string_value(word); port && (port = strchr(port, ':')); port++) {
+			const char *path = port + 1 + strspn(port + 1, "0123456789");
+
+			if (path > port + 1 && strncmp(path, "/stop", 5) == 0 && strchr(" \t\n'\"`;&|)", path[5]))
+				return true; /* it ends there: strchr finds the text's end, too */
+		}
+	}
+	return false;
+}
+
+/* Besides the sidecar, the one container that there is, or that waits at the gate; NULL: none, or several. */
+static const char *find_only(const json_t *object, bool at_the_gate)
+{
+	const char *found = NULL;
+	const json_t *container;
+	size_t i;
+
+	json_array_foreach (td_json_at(object, "spec.containers"), i, container) {
+		const char *name = td_json_text(container, "name");
+
+		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0 || (at_the_gate && !waits_at_the_gate(container)))
+			continue;
+		if (found)
+			return NULL;
+		found = name;
+	}
+	return found;
+}
+
+bool td_pod_is_start(const char *waiting_reason)
+{
+	return strcmp(waiting_reason, "ContainerCreating") == 0 || strcmp(waiting_reason, "PodInitializing") == 0;
+}
+
+const json_t *td_pod_find_ticdc(const json_t *object)
+{
+	const char *name = find_only(object, true);
+
+	if (!name)
+		name = find_only(object, false);
+	return td_json_named(td_json_at(object, "status.containerStatuses"), name);
+}
+
+static int64_t grace_ms(const json_t *object, const char *path)
+{
+	int64_t seconds = 0;
+
+	(void)td_json_int(object, path, &seconds);
+	if (seconds < 0)
+		seconds = 0;
+	return (seconds < GRACE_MAX_S ? seconds : GRACE_MAX_S) * 1000;
+}
+
+void td_pod_project(const json_t *object, void *value)
+{
+	const char *leaves = td_json_text(object, "metadata.deletionTimestamp");
+	const json_t *ticdc = td_pod_find_ticdc(object);
+	struct td_pod *pod = value;
+
+	if (leaves && !td_time_parse(leaves, &pod->leaves_wall_ms))
+		pod->leaves_wall_ms = INT64_MAX; /* it leaves, nobody knows when: last */
+	pod->grace_ms =
+		grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds" : "spec.terminationGracePeriodSeconds");
+	pod->restarts = -1;
+	(void)td_json_int(ticdc, "restartCount", &pod->restarts);
+	pod->ready = td_json_is(td_json_find(td_json_at(object, "status.conditions"), "type", "Ready"), "status", "True");
+	pod->sidecar = read_sidecar(object);
+	pod->is_down = td_json_at(ticdc, "state.waiting") || td_json_at(ticdc, "state.terminated");
+	(void)td_time_parse(td_json_text(ticdc, "state.terminated.finishedAt"), &pod->ended_wall_ms);
+	pod->on_host_network = json_is_true(td_json_at(object, "spec.hostNetwork"));
+	if (!td_pod_is_over(object)) /* else the address may be another pod's by now */
+		(void)td_text_copy(pod->ip, sizeof(pod->ip), td_json_text(object, "status.podIP"));
+}
+
+bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted)
+{
+	const json_t *container;
+	size_t i;
+
+	json_array_foreach (td_json_at(object, containers), i, container) {
+		if (has_hook(container, wanted))
+			return true;
+	}
+	return false;
+}
+
+const struct td_pod *td_pod_of(const struct td_kube_object *object)
+{
+	return object->value;
+}
+
+bool td_pod_leaves(const struct td_kube_object *object)
+{
+	return td_pod_of(object)->leaves_wall_ms != 0;
+}
+
+void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX])
+{
+	(void)snprintf(into, TD_ADDRESS_MAX, strchr(ip, ':') ? "[%s]%s" : "%s%s", ip, strrchr(port_of, ':'));
+}
+
+/* ".ns.svc:8300" of "ticdc-0.ticdc-peer.ns.svc:8300". */
+static const char *domain(const char *address)
+{
+	const char *dot = strchr(address, '.');
+
+	dot = dot ? strchr(dot + 1, '.') : NULL;
+	return dot ? dot : "";
+}
+
+static bool is_near(const char *address, const char *own)
+{
+	const char *a = domain(address), *b = domain(own);
+	size_t len = strcspn(a, ":");
+
+	return !own[0] || (len == strcspn(b, ":") && memcmp(a, b, len) == 0);
+}
+
+bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own)
+{
+	const char *ip = td_pod_of(pod)->ip;
+	const char *colon = strrchr(address, ':');
+	size_t host = colon ? (size_t)(colon - address) : strlen(address);
+	size_t name = strlen(pod->name);
+
+	if (host > 1 && address[0] == '[' && address[host - 1] == ']') { /* [IPv6]:port */
+		address++;
+		host -= 2;
+	}
+	if (ip[0] && strlen(ip) == host && memcmp(ip, address, host) == 0)
+		return true;
+	return host >= name && memcmp(pod->name, address, name) == 0 && (host == name || address[name] == '.') &&
+	       is_near(address, own);
+}
+
+const struct td_kube_object *td_pod_at(const struct td_informer *pods, const char *address, const char *own)
+{
+	const struct td_kube_object *pod;
+	size_t i = 0;
+
+	while ((pod = td_informer_at(pods, i++)) && !td_pod_has_address(pod, address, own))
+		;
+	return pod;
+}
+
+bool td_pod_is_there(const struct td_informer *pods, const char *uid)
+{
+	const struct td_kube_object *pod;
+	size_t i = 0;
+
+	while ((pod = td_informer_at(pods, i++)) && strcmp(pod->uid, uid) != 0)
+		;
+	return pod != NULL;
+}
+
+unsigned td_pod_count_leaving(const struct td_informer *pods, const char *uid)
+{
+	const struct td_kube_object *pod;
+	unsigned count = 0;
+
+	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
+		count += td_pod_leaves(pod) && strcmp(pod->uid, uid) != 0;
+	return count;
+}
+
+bool td_pod_leaves_before(const struct td_kube_object *a, const struct td_kube_object *b)
+{
+	int64_t a_ms = td_pod_of(a)->leaves_wall_ms, b_ms = td_pod_of(b)->leaves_wall_ms;
+
+	return a_ms != b_ms ? a_ms < b_ms : strcmp(a->name, b->name) < 0;
+}
+
+const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name, const char *uid)
+{
+	const struct td_kube_object *pod = td_informer_get(pods, name);
+
+	return pod && (!uid || strcmp(pod->uid, uid) == 0) ? pod : NULL;
+}
+
+unsigned td_pod_turn(const struct td_informer *pods, const char *pod_name)
+{
+	const struct td_kube_object *pod;
+	unsigned before = 0;
+
+	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
+		if (!td_pod_of(pod)->ready || td_pod_of(pod)->sidecar != TD_SIDECAR_RUNS || td_pod_leaves(pod))
+			continue;
+		if (strcmp(pod->name, pod_name) == 0)
+			return before;
+		before++;
+	}
+	return before;
+}

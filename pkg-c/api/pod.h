@@ -1,0 +1,83 @@
+/* A TiCDC pod: what the sidecars need to know of it, read off the object. */
+#ifndef TD_API_POD_H
+#define TD_API_POD_H
+
+#include "coordinator/types.h"
+#include "kube/informer.h"
+
+#include <jansson.h>
+
+extern const struct td_kube_resource td_pods;
+
+#define TD_SIDECAR_NAME "ticdc-drain" /* the container's, always */
+
+enum td_sidecar {
+	TD_SIDECAR_NONE, /* the pod has none */
+	TD_SIDECAR_DOWN, /* its container does not run, or not yet */
+	TD_SIDECAR_RUNS,
+};
+
+/* What the informer keeps of one. Its name and uid are the object's. */
+struct td_pod {
+	int64_t leaves_wall_ms; /* the deletionTimestamp, as the API server wrote it: for the order among pods, never compared with a
+				 * clock of ours. 0: it stays */
+	int64_t grace_ms; /* granted with the deletion; else what its spec says */
+	int64_t restarts; /* of TiCDC's container; -1: the kubelet does not say, or it is not known which one that is */
+	bool ready;	  /* its condition Ready is True */
+	bool is_down;	  /* the kubelet says that TiCDC's container does not run */
+	int64_t ended_wall_ms; /* the same, and when it has ended, by its node's clock and in whole seconds. 0: it waits to be started */
+	bool on_host_network;
+	enum td_sidecar sidecar;
+	char ip[46]; /* "" while it has none, and when it has ended */
+};
+
+/* For an informer: value is a struct td_pod of zeros. */
+void td_pod_project(const json_t *object, void *value);
+
+/* The pod in an informer's object. */
+const struct td_pod *td_pod_of(const struct td_kube_object *object);
+bool td_pod_leaves(const struct td_kube_object *object);
+
+/* A container waits for this reason while the kubelet starts it, and nothing is wrong. */
+bool td_pod_is_start(const char *waiting_reason);
+
+bool td_pod_is_over(const json_t *object);		 /* its containers have ended for good */
+const json_t *td_pod_find_sidecar(const json_t *object); /* the container in its spec; NULL: it has none */
+
+/* What the kubelet says of TiCDC's container: others may run beside it. NULL: nothing, or it is not clear which one it is. */
+const json_t *td_pod_find_ticdc(const json_t *object);
+
+/* One of these containers ("spec.containers", "spec.initContainers") has a preStop hook whose command contains this. */
+bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted);
+
+/* "IP:port" of a pod, with the port of another address ("host:port"). */
+void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
+
+/* A capture that advertises this "host:port" runs in this pod: host is the pod's IP, its name, or a DNS name that begins with it
+ * ("ticdc-0.ticdc-peer.ns.svc:8300"). Pods of other namespaces and clusters may have the same name, and other captures of this TiCDC run in
+ * them: what is behind the Service's name must be as in own, which my capture advertises ("": not known). Good for counting others; my own
+ * capture is never told by its address. */
+bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own);
+
+/* The pod in which that capture runs, by these rules; NULL: none that is known. */
+const struct td_kube_object *td_pod_at(const struct td_informer *pods, const char *address, const char *own);
+
+bool td_pod_is_there(const struct td_informer *pods, const char *uid);
+
+/* How many others leave than the one of this uid. */
+unsigned td_pod_count_leaving(const struct td_informer *pods, const char *uid);
+
+/* The order among pods that leave: by the end of their grace period, then by name. */
+bool td_pod_leaves_before(const struct td_kube_object *a, const struct td_kube_object *b);
+
+/* How often its sidecar's container has started again. */
+int64_t td_pod_sidecar_restarts(const json_t *object);
+
+/* The pod of this name; NULL while there is none, or another one (uid). uid NULL: any. */
+const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name, const char *uid);
+
+/* Where one sidecar shall do something, the others' turn comes before mine: so many run in pods that are Ready and stay, and whose name comes
+ * first. Mine comes after them all when it is not one of these itself. */
+unsigned td_pod_turn(const struct td_informer *pods, const char *pod_name);
+
+#endif

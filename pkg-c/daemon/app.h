@@ -1,0 +1,27 @@
+/* The daemon: one loop, in which everything that happens leads to the same look at everything (app.c). */
+#ifndef TD_DAEMON_APP_H
+#define TD_DAEMON_APP_H
+
+#include "drain/termination.h"
+#include "kube/config.h"
+#include "settings/config.h"
+#include "settings/reload.h"
+#include "sidecar/prestop_server.h"
+
+/* What must outlive this process: it lies in memory that the first process shares with the one that it starts again. Starts as {0}. */
+struct td_kept {
+	uint64_t beats; /* grows while the loop turns */
+	struct td_ending ending;
+	bool was_ready;
+	enum td_family family; /* as the readiness check has found it */
+	struct td_memory process;
+	struct td_settings_text settings;  /* in use, but for where they lead: */
+	struct td_settings_text way;	   /* that is as in these, which have led to TiCDC; {0}: as in the options */
+	char namespace_[TD_NAMESPACE_MAX]; /* my pod's; "": never read */
+	enum td_network network;
+};
+
+/* Runs until SIGTERM or SIGINT, or until the settings change: then it must be started again. Returns the exit status. */
+int td_app_run(const struct td_config *options, const char *version, struct td_kept *kept);
+
+#endif

@@ -1,0 +1,86 @@
+/* See pod_checks.h. */
+#include "daemon/pod_checks.h"
+
+#include "base/json.h"
+#include "api/pod.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The kubelet says by turns that it pulls an image and that it waits before the next try, and the same of a container that ends again and again. The
+ * sentence stays the same meanwhile: each new one is an event. */
+bool td_advice_for_ticdc(const json_t *pod, char into[TD_TEXT_MAX])
+{
+	const json_t *ticdc = td_pod_find_ticdc(pod);
+	const char *name = td_json_text(ticdc, "name"), *waits = td_json_text(ticdc, "state.waiting.reason");
+	const char *ended = td_json_text(ticdc, "state.terminated.reason"),
+		   *said = td_json_text_or(pod, "metadata.name", "POD");
+
+	if (!ended && waits && strcmp(waits, "CrashLoopBackOff") == 0)
+		ended = td_json_text(ticdc, "lastState.terminated.reason");
+	if (!name || (!waits && !ended))
+		return false;
+	if (ended)
+		(void)snprintf(into, TD_TEXT_MAX,
+			       "container %.63s does not run, it has ended (%.40s): kubectl logs %s -c %.63s --previous",
+			       name, ended, said, name);
+	else if (strcmp(waits, "ErrImagePull") == 0 || strcmp(waits, "ImagePullBackOff") == 0)
+		(void)snprintf(into, TD_TEXT_MAX,
+			       "container %.63s does not run, its image cannot be pulled: fix the image, then kubectl "
+			       "delete pod %s",
+			       name, said);
+	else if (!td_pod_is_start(waits))
+		(void)snprintf(into, TD_TEXT_MAX,
+			       "container %.63s does not run (%.40s): when that is fixed, kubectl delete pod %s", name,
+			       waits, said);
+	else
+		return false;
+	return true;
+}
+
+/* At most a quarter of the grace period is kept for it: see drain/termination.c. */
+bool td_advice_for_grace(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
+{
+	int64_t grace_seconds = 0;
+
+	if (!td_json_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) || grace_seconds >= 4 * reserve_seconds)
+		return false;
+	(void)snprintf(into, TD_TEXT_MAX,
+		       "terminationGracePeriodSeconds of this pod is %lld: that leaves %lld s for a drain, and TiCDC's own "
+		       "shutdown has less than shutdownReserveSeconds (%lld). Set it to %lld or more",
+		       (long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4), (long long)reserve_seconds,
+		       (long long)(4 * reserve_seconds));
+	return true;
+}
+
+static bool names_another(const char *word, const char *namespace_, const char *name)
+{
+	size_t len = strlen(namespace_);
+
+	return strncmp(word, "Pod: ", 5) == 0 && (strncmp(word + 5, namespace_, len) != 0 || word[5 + len] != '/' ||
+						  (word[6 + len] && strcmp(word + 6 + len, name) != 0));
+}
+
+/* On the node's own network the gate's port may be another pod's, and only that header tells whose hook it is. */
+bool td_advice_for_hook(const json_t *pod, char into[TD_TEXT_MAX])
+{
+	const char *name = td_json_text(pod, "metadata.name"), *namespace_ = td_json_text(pod, "metadata.namespace");
+	const json_t *container, *word;
+	size_t i, k;
+
+	if (!name || !namespace_ || !json_is_true(td_json_at(pod, "spec.hostNetwork")))
+		return false;
+	json_array_foreach (td_json_at(pod, "spec.containers"), i, container) {
+		json_array_foreach (td_json_at(container, "lifecycle.preStop.exec.command"), k, word) {
+			if (!json_is_string(word) || !names_another(json_string_value(word), namespace_, name))
+				continue;
+			(void)snprintf(
+				into, TD_TEXT_MAX,
+				"the preStop hook of this pod names another one (%.80s), as after a restore, so the "
+				"sidecar ignores it. Drain the pod with a DrainRequest, then kubectl delete pod %.80s",
+				json_string_value(word) + 5, name);
+			return true;
+		}
+	}
+	return false;
+}

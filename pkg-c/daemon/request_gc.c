@@ -1,0 +1,273 @@
+/* See request_gc.h. A look goes through all objects, does one thing that is due, and sleeps until the next one is. What was tried comes last
+ * in the next look: an object that cannot be written must not keep the others from it.
+ * Another TiCDC cluster in the namespace has pods that are not among ours. So before a pod counts as missing, the API server is asked for it.
+ * Dates are those of the objects against this node's clock, which may be wrong: a new request, which its pod must have time to answer, and a
+ * report, from which the metrics are told, have the age that they have beside the youngest object that was ever seen. */
+#include "daemon/request_gc.h"
+
+#include "base/json.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "base/watchdog.h"
+#include "api/drainrequest.h"
+#include "api/pod.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TURN_MS 10000LL
+#define UNANSWERED_MS 10000
+#define STRANGER_MS 60000 /* so long another cluster has time for a pod of its own that has no sidecar yet */
+#define RETRY_MS 10000
+#define NEVER INT64_MAX
+
+struct td_housekeeping {
+	const struct td_context *context;
+	struct td_timer *timer;
+	struct td_kube_call *call;
+	char tried[TD_NAME_MAX];     /* the object that was written or left alone last; "": begin at the first */
+	char asked[TD_NAME_MAX];     /* the object whose pod was looked for last; "": something else was done since */
+	char missing[TD_NAME_MAX];   /* the object whose pod the API server does not have */
+	char waits_for[TD_NAME_MAX]; /* the object that is mine to do when nobody before me has by then */
+	int64_t waits_since_ms;
+	bool changed;	  /* something, since the last write began */
+	int64_t ahead_ms; /* how old the youngest object looked: so much, at most, this node's clock is ahead */
+};
+
+struct chore {
+	int64_t due_wall_ms; /* NEVER: nothing to do */
+	bool may_be_theirs;  /* its pod is not among ours: is it another cluster's? */
+	bool deletes;
+	struct td_summary summary; /* else: the last word to write */
+};
+
+/* So long whoever is concerned has time to write a first status. */
+static int64_t unanswered_ms(const struct td_housekeeping *housekeeping, const struct td_drain *drain)
+{
+	return drain->created_wall_ms + housekeeping->ahead_ms + UNANSWERED_MS;
+}
+
+/* Its pod would be among ours, if it were there. A CRD of an older version drops the selector. */
+static bool is_ours(const struct td_housekeeping *housekeeping, const struct td_drain *drain)
+{
+	return !drain->selector || drain->selector == td_drain_hash(housekeeping->context->config->pod_selector);
+}
+
+/* With another name the API server would be asked for something else than a pod. */
+static bool is_pod_name(const char *name)
+{
+	return name[0] != '\0' && name[0] != '.' && name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] == '\0';
+}
+
+/* A report: its pod was let go without a last word; and then it is kept for a week. One that never had a word is nobody's. */
+static void look_at_report(const struct td_housekeeping *housekeeping, const struct td_drain *drain, int64_t wall_ms,
+			   struct chore *ret)
+{
+	if (drain->is_over) {
+		*ret = (struct chore){.due_wall_ms =
+					      drain->created_wall_ms + housekeeping->ahead_ms + TD_DRAIN_KEPT_S * 1000LL,
+				      .deletes = true};
+	} else if (is_ours(housekeeping, drain) && !td_pod_find(housekeeping->context->pods, drain->pod, drain->report_of)) {
+		*ret = (struct chore){.due_wall_ms = drain->is_answered ? wall_ms : unanswered_ms(housekeeping, drain),
+				      .may_be_theirs = is_pod_name(drain->pod),
+				      .deletes = !drain->is_answered,
+				      .summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
+						  .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
+		(void)snprintf(
+			ret->summary.message, sizeof(ret->summary.message), "%.150s %s", drain->pod,
+			drain->is_drained
+				? "was empty at its last report, and has stopped"
+				: "stopped without a last report: its sidecar was killed (out of memory? --force?), or "
+				  "the Kubernetes API did not accept it. It may have stopped undrained");
+	}
+}
+
+/* Somebody's request. */
+static void look_at_request(const struct td_housekeeping *housekeeping, const struct td_drain *drain, int64_t wall_ms,
+			    struct chore *ret)
+{
+	if (drain->is_over) {
+		if (drain->ttl_s >= 0)
+			*ret = (struct chore){.due_wall_ms = drain->over_wall_ms + drain->ttl_s * 1000, .deletes = true};
+	} else if (drain->invalid[0]) {
+		*ret = (struct chore){.due_wall_ms = wall_ms, .summary = {.phase = "Failed", .reason = "InvalidRequest"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s", drain->invalid);
+	} else if (drain->taken_by[0]) {
+		if (!is_ours(housekeeping, drain) || td_pod_is_there(housekeeping->context->pods, drain->taken_by))
+			return;
+		*ret = (struct chore){.due_wall_ms = wall_ms,
+				      .may_be_theirs = is_pod_name(drain->pod),
+				      .summary = {.phase = drain->is_drained ? "Drained"
+							   : drain->dry_run  ? "Failed"
+									     : "Undrained",
+						  .reason = "PodGone"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s",
+			       drain->is_drained ? "the pod was drained, and is gone"
+			       : drain->dry_run	 ? "the pod was gone before it could be checked"
+						 : "the pod was gone before it was drained");
+	} else if (!drain->is_answered && !td_pod_find(housekeeping->context->pods, drain->pod, NULL)) {
+		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_HANGS_MS),
+				      .may_be_theirs = is_pod_name(drain->pod),
+				      .summary = {.phase = "Failed", .reason = "NotFound"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s \"%s\": no TiCDC pod %s",
+			       drain->pod[0] ? "spec.podName" : "spec.captureID",
+			       drain->pod[0] ? drain->pod : drain->capture,
+			       drain->pod[0] ? "has this name" : "with a sidecar runs this capture");
+	}
+}
+
+/* ---- is the pod of another cluster? ---- */
+
+/* The pod of this name is the one that is meant: of a request that no pod has taken up, any that may yet be served. */
+static bool is_meant(const struct td_housekeeping *housekeeping, const struct td_drain *drain, const json_t *object)
+{
+	const char *meant = drain->report_of[0] ? drain->report_of : drain->taken_by;
+	int64_t wall_ms = td_loop_wall_ms(housekeeping->context->loop);
+
+	if (meant[0])
+		return td_json_is(object, "metadata.uid", meant);
+	return td_pod_find_sidecar(object) || wall_ms < drain->created_wall_ms + housekeeping->ahead_ms + STRANGER_MS;
+}
+
+static void on_pod(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_housekeeping *housekeeping = userdata;
+	const struct td_kube_object *drain = td_informer_get(housekeeping->context->drains, housekeeping->asked);
+
+	housekeeping->call = NULL;
+	if (err->http_status == 404 || (object && drain && !is_meant(housekeeping, td_drain_of(drain), object)))
+		(void)td_text_copy(housekeeping->missing, sizeof(housekeeping->missing), housekeeping->asked);
+	else
+		(void)td_text_copy(housekeeping->tried, sizeof(housekeeping->tried), housekeeping->asked);
+	td_timer_arm(housekeeping->timer, 0);
+}
+
+static void look_for_pod(struct td_housekeeping *housekeeping, const struct td_kube_object *object)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = td_drain_of(object)->pod};
+
+	(void)td_text_copy(housekeeping->asked, sizeof(housekeeping->asked), object->name);
+	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping);
+}
+
+/* ---- doing it ---- */
+
+static void on_done(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_housekeeping *housekeeping = userdata;
+
+	(void)object;
+	(void)err;
+	housekeeping->call = NULL;
+	/* The informer will tell what was written, by me or by somebody faster. Until then the object still looks as if it were due. */
+	td_timer_arm(housekeeping->timer, housekeeping->changed ? 0 : RETRY_MS);
+}
+
+static void perform(struct td_housekeeping *housekeeping, const struct td_kube_object *object, const struct chore *chore)
+{
+	const struct td_drain *drain = td_drain_of(object);
+	const struct td_drain_facts facts = {.namespace_ = housekeeping->context->namespace_,
+					     .pod = drain->pod,
+					     .pod_uid = drain->report_of[0] ? drain->report_of : drain->taken_by,
+					     .selector = housekeeping->context->config->pod_selector,
+					     .summary = &chore->summary,
+					     .is_over = true,
+					     .now_ms = td_loop_now_ms(housekeeping->context->loop),
+					     .wall_ms = td_loop_wall_ms(housekeeping->context->loop)};
+	struct td_kube_request request = {.verb = chore->deletes ? TD_KUBE_DELETE : TD_KUBE_PATCH,
+					  .resource = &td_drainrequests,
+					  .name = object->name,
+					  .subresource = chore->deletes ? NULL : "status"};
+
+	if (!chore->deletes) {
+		request.body = td_drain_status(&facts);
+		/* Whoever writes first has done it: the next one's version is too old. */
+		(void)json_object_set_new(request.body, "metadata", json_pack("{s:s}", "resourceVersion", object->version));
+		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason", chore->summary.reason, "message",
+		       chore->summary.message, NULL);
+	}
+	(void)td_text_copy(housekeeping->tried, sizeof(housekeeping->tried), object->name);
+	housekeeping->missing[0] = housekeeping->asked[0] = '\0';
+	housekeeping->changed = false;
+	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping);
+}
+
+/* The others before me had their time, and before them who helps the pod: he knows what became of it. */
+static bool is_my_turn(struct td_housekeeping *housekeeping, const char *name, const struct td_drain *drain)
+{
+	const struct td_context *o = housekeeping->context;
+	int64_t now_ms = td_loop_now_ms(o->loop), left_ms;
+	int64_t turn = td_pod_turn(o->pods, o->pod_name) + (!drain->is_over && drain->help == TD_HELP_GIVEN);
+
+	if (strcmp(housekeeping->waits_for, name) != 0) {
+		(void)td_text_copy(housekeeping->waits_for, sizeof(housekeeping->waits_for), name);
+		housekeeping->waits_since_ms = now_ms;
+	}
+	left_ms = housekeeping->waits_since_ms + turn * TURN_MS - now_ms;
+	if (left_ms > 0)
+		td_timer_arm(housekeeping->timer, left_ms);
+	return left_ms <= 0;
+}
+
+static void look(void *userdata)
+{
+	struct td_housekeeping *housekeeping = userdata;
+	int64_t wall_ms = td_loop_wall_ms(housekeeping->context->loop), next_ms = NEVER;
+	const struct td_kube_object *object;
+
+	if (housekeeping->call || td_informer_staleness_ms(housekeeping->context->pods) < 0 ||
+	    td_informer_staleness_ms(housekeeping->context->drains) < 0)
+		return;
+	for (size_t i = 0; (object = td_informer_at(housekeeping->context->drains, i)); i++)
+		if (wall_ms - td_drain_of(object)->created_wall_ms < housekeeping->ahead_ms)
+			housekeeping->ahead_ms = wall_ms - td_drain_of(object)->created_wall_ms;
+	for (size_t i = 0; (object = td_informer_at(housekeeping->context->drains, i)); i++) {
+		const struct td_drain *drain = td_drain_of(object);
+		struct chore chore = {.due_wall_ms = NEVER};
+
+		(drain->report_of[0] ? look_at_report : look_at_request)(housekeeping, drain, wall_ms, &chore);
+		if (chore.due_wall_ms <= wall_ms && strcmp(object->name, housekeeping->tried) > 0) {
+			if (!is_my_turn(housekeeping, object->name, drain))
+				return;
+			if (chore.may_be_theirs && strcmp(housekeeping->missing, object->name) != 0)
+				look_for_pod(housekeeping, object);
+			else
+				perform(housekeeping, object, &chore);
+			return;
+		}
+		if (chore.due_wall_ms < next_ms)
+			next_ms = chore.due_wall_ms;
+	}
+	if (next_ms <= wall_ms) /* a pod that is there is looked for again, but not at once */
+		td_timer_arm(housekeeping->timer, housekeeping->asked[0] ? RETRY_MS : 0);
+	else if (next_ms != NEVER)
+		td_timer_arm(housekeeping->timer, next_ms - wall_ms);
+	housekeeping->tried[0] = housekeeping->asked[0] = '\0';
+}
+
+struct td_housekeeping *td_housekeeping_new(const struct td_context *context)
+{
+	struct td_housekeeping *housekeeping = td_alloc(sizeof(*housekeeping));
+
+	housekeeping->context = context;
+	housekeeping->ahead_ms = INT64_MAX;
+	housekeeping->timer = td_timer_new(context->loop, look, housekeeping);
+	return housekeeping;
+}
+
+struct td_housekeeping *td_housekeeping_free(struct td_housekeeping *housekeeping)
+{
+	td_kube_cancel(housekeeping->call);
+	td_timer_free(housekeeping->timer);
+	free(housekeeping);
+	return NULL;
+}
+
+void td_housekeeping_changed(struct td_housekeeping *housekeeping)
+{
+	housekeeping->changed = true;
+	if (!housekeeping->call)
+		td_timer_arm(housekeeping->timer, 0);
+}

@@ -1,0 +1,114 @@
+/* See peers.h. */
+#include "drain/peers.h"
+
+#include "base/text.h"
+#include "api/pod.h"
+
+#include <string.h>
+
+#define HEAVY (UINT32_MAX / 2) /* one that does not say what it holds gets work only when no other can */
+
+/* What is looked at, and from where. */
+struct view {
+	const struct td_informer *pods;
+	const struct td_kube_object *mine; /* my pod; NULL: not known */
+	const char *own;		   /* what my capture advertises; "": it is not listed */
+	const struct td_seen *seen;
+	size_t count;
+};
+
+static bool has_capture(const struct view *view, const struct td_kube_object *pod)
+{
+	for (size_t i = 0; i < view->count; i++)
+		if (td_pod_has_address(pod, view->seen[i].capture.address, view->own))
+			return true;
+	return false;
+}
+
+/* Pods that stay and whose capture is not registered yet. */
+static unsigned count_starting(const struct view *view)
+{
+	const struct td_kube_object *pod;
+	unsigned count = 0;
+
+	for (size_t i = 0; (pod = td_informer_at(view->pods, i)); i++)
+		count += pod != view->mine && !td_pod_leaves(pod) && !has_capture(view, pod);
+	return count;
+}
+
+/* One that cannot take work now may soon: one that is down or drained is back when it has restarted, one whose pod leaves when its successor
+ * has come. All are listed until that is about to happen, so that there is no moment in which nobody seems to come. */
+static void count_other(const struct view *view, const struct td_seen *seen, const struct td_kube_object *pod,
+			struct td_node *node, struct td_others *others)
+{
+	bool is_down = seen->how == TD_SEEN_DOWN;
+	bool leaves_first = node->leaves && view->mine && td_pod_leaves(view->mine) && td_pod_leaves_before(pod, view->mine);
+
+	others->ended = others->ended || seen->how != TD_SEEN_ALIVE;
+	others->leave = others->leave || (node->leaves && !is_down);
+	others->before = others->before || (leaves_first && !is_down);
+	if (node->liveness > TD_ALIVE) { /* TiCDC drains it, or has done so */
+		others->draining = others->draining || (node->leaves && node->liveness == TD_DRAINING);
+		if (!others->slot_pod_stays) /* one that can give way is named first */
+			(void)td_text_copy(others->slot_pod, sizeof(others->slot_pod), pod ? pod->name : seen->capture.id);
+		others->slot_pod_stays = others->slot_pod_stays || (pod && !node->leaves && node->liveness == TD_STOPPING);
+	}
+	if (leaves_first)
+		node->liveness = TD_STOPPING;
+	if (node->liveness > TD_ALIVE || is_down)
+		others->starting++;
+	else
+		others->able++;
+}
+
+static void look_at(const struct view *view, const struct td_seen *seen, bool is_mine, struct td_nodes *nodes,
+		    struct td_others *others)
+{
+	const struct td_kube_object *pod = td_pod_at(view->pods, seen->capture.address, view->own);
+	bool says = seen->how == TD_SEEN_ALIVE;
+	struct td_node *node = &nodes->at[nodes->count];
+
+	*node = (struct td_node){.liveness = (enum td_liveness)seen->status.liveness,
+				 .leaves = pod && td_pod_leaves(pod),
+				 .load = {says ? seen->counts.maintainers : HEAVY, says ? seen->counts.dispatchers : HEAVY}};
+	(void)td_text_copy(node->id, sizeof(node->id), seen->capture.id);
+	(void)td_text_copy(node->address, sizeof(node->address), seen->capture.address);
+	if (!is_mine)
+		count_other(view, seen, pod, node, others);
+	nodes->count += seen->how != TD_SEEN_DOWN;
+}
+
+/* TiCDC has answered that nobody coordinates it. Etcd's own words for it have no code. */
+static bool says_nobody(const struct td_error *err)
+{
+	return err->code == TD_ERR_HTTP &&
+	       (strstr(err->text, "election: no leader") || strstr(err->text, "CDC:ErrOwnerNotFound"));
+}
+
+bool td_others_see(const struct td_context *context, const char *capture, const struct td_seen *seen, size_t count,
+		   const struct td_error *err, struct td_nodes *ret_nodes, struct td_others *ret)
+{
+	char own[TD_ADDRESS_MAX] = "";
+	struct view view = {.pods = context->pods,
+			    .mine = td_informer_get(context->pods, context->pod_name),
+			    .own = own,
+			    .seen = seen,
+			    .count = count};
+	unsigned coordinators = 0;
+
+	*ret = (struct td_others){.registered = says_nobody(err)};
+	for (size_t i = 0; i < count; i++) {
+		if (seen[i].capture.is_coordinator && coordinators++ == 0)
+			(void)td_text_copy(ret->coordinator, sizeof(ret->coordinator), seen[i].capture.id);
+		if (strcmp(seen[i].capture.id, capture) != 0)
+			continue;
+		ret->registered = true;
+		(void)td_text_copy(own, sizeof(own), seen[i].capture.address);
+	}
+	if (coordinators > 1)
+		ret->coordinator[0] = '\0';
+	for (size_t i = 0; i < count; i++)
+		look_at(&view, &seen[i], strcmp(seen[i].capture.id, capture) == 0, ret_nodes, ret);
+	ret->starting += count_starting(&view);
+	return err->code == TD_OK || says_nobody(err);
+}

@@ -1,0 +1,55 @@
+/* See file_watch.h. It fires once, so what has changed is never read: whoever looks at the file again makes a new watch first, and misses nothing. */
+#include "net/file_watch.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+
+#include <event2/event.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+
+#define CHANGES (IN_CREATE | IN_CLOSE_WRITE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
+
+struct td_watch {
+	int fd;
+	struct event *event;
+	void (*changed)(void *userdata);
+	void *userdata;
+};
+
+static void on_readable(evutil_socket_t fd, short what, void *userdata)
+{
+	const struct td_watch *watch = userdata;
+
+	(void)fd;
+	(void)what;
+	watch->changed(watch->userdata);
+}
+
+struct td_watch *td_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
+{
+	struct td_watch *watch = td_alloc(sizeof(*watch));
+	char folder[PATH_MAX];
+
+	*watch = (struct td_watch){.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .changed = changed, .userdata = userdata};
+	(void)td_text_copy(folder, sizeof(folder), path);
+	if (watch->fd < 0 || inotify_add_watch(watch->fd, dirname(folder), CHANGES) < 0)
+		return td_watch_free(watch);
+	watch->event = event_new(td_loop_event_base(loop), watch->fd, EV_READ, on_readable, watch);
+	return event_add(watch->event, NULL) == 0 ? watch : td_watch_free(watch);
+}
+
+struct td_watch *td_watch_free(struct td_watch *watch)
+{
+	if (!watch)
+		return NULL;
+	if (watch->event)
+		event_free(watch->event);
+	if (watch->fd >= 0)
+		(void)close(watch->fd);
+	free(watch);
+	return NULL;
+}

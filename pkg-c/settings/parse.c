@@ -1,0 +1,123 @@
+/* See parse.h. libyaml knows all line ends. Every value is text to it, so 10 and "10" are the same. */
+#include "settings/parse.h"
+
+#include "base/memory.h"
+
+#include <string.h>
+#include <yaml.h>
+
+#define MUST_READ "every line must read NAME: VALUE, with a space after the colon and no tab before the name"
+
+/* Why it is no YAML. */
+static enum td_error_code explain(const yaml_parser_t *parser, const char *text, struct td_error *err)
+{
+	/* What was never ended is reported where the next thing begins. */
+	bool is_earlier = parser->context && !strstr(parser->problem, "tab character");
+	size_t line = is_earlier ? parser->context_mark.line : parser->problem_mark.line;
+
+	if (parser->error != YAML_READER_ERROR)
+		return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: " MUST_READ, line + 1, parser->problem);
+	line = 1; /* nothing has been read yet that could be counted */
+	for (size_t i = 0; i < parser->problem_offset; i++)
+		line += text[i] == '\n';
+	return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: save the file as UTF-8", line, parser->problem);
+}
+
+/* NULL: no text, but a list, a mapping, or something with a 0 inside. */
+static const char *text_of(const yaml_node_t *node)
+{
+	const char *text = (const char *)node->data.scalar.value;
+
+	return node->type == YAML_SCALAR_NODE && strlen(text) == node->data.scalar.length ? text : NULL;
+}
+
+static bool is_null(const yaml_node_t *node)
+{
+	static const char *const words[] = {"", "~", "null", "Null", "NULL"};
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		found = found || strcmp((const char *)node->data.scalar.value, words[i]) == 0;
+	return found && node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+}
+
+static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *document, const yaml_node_pair_t *first,
+				     const yaml_node_pair_t *pair, struct td_error *err)
+{
+	const yaml_node_t *key = yaml_document_get_node(document, pair->key);
+	const yaml_node_t *value = yaml_document_get_node(document, pair->value);
+	const char *name = text_of(key) ? text_of(key) : "", *text = text_of(value);
+	size_t line = key->start_mark.line + 1;
+	enum td_error_code code;
+	struct td_error why;
+
+	for (; first < pair; first++) {
+		const yaml_node_t *earlier = yaml_document_get_node(document, first->key);
+
+		if (strcmp(text_of(earlier), name) == 0)
+			return td_error_set(err, TD_ERR_INVALID, "line %zu: %s is already in line %zu: keep one of them",
+					    line, name, earlier->start_mark.line + 1);
+	}
+	code = text ? td_config_set(config, name, is_null(value) ? NULL : text, &why)
+		    : td_error_set(&why, TD_ERR_INVALID, "must be one text or number, no list and no mapping: %s", name);
+	return code == TD_OK ? TD_OK : td_error_set(err, code, "line %zu: %s", line, why.text + strspn(why.text, "-"));
+}
+
+static enum td_error_code apply_document(struct td_config *config, yaml_document_t *document, struct td_error *err)
+{
+	const yaml_node_t *root = yaml_document_get_root_node(document);
+
+	if (root->type == YAML_SCALAR_NODE && is_null(root))
+		return TD_OK;
+	if (root->type != YAML_MAPPING_NODE)
+		return td_error_set(err, TD_ERR_INVALID, "line %zu: " MUST_READ, root->start_mark.line + 1);
+	for (const yaml_node_pair_t *first = root->data.mapping.pairs.start, *pair = first;
+	     pair < root->data.mapping.pairs.top; pair++)
+		if (apply_pair(config, document, first, pair, err) != TD_OK)
+			return err->code;
+	return TD_OK;
+}
+
+/* The one document of a stream. */
+static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *parser, const char *text,
+				       struct td_error *err)
+{
+	bool is_over = false;
+
+	td_error_clear(err);
+	for (int count = 0; !is_over && err->code == TD_OK; count++) {
+		yaml_document_t document;
+		const yaml_node_t *root;
+
+		if (!yaml_parser_load(parser, &document)) {
+			if (parser->error == YAML_MEMORY_ERROR)
+				td_no_memory();
+			return explain(parser, text, err);
+		}
+		root = yaml_document_get_root_node(&document);
+		is_over = !root;
+		if (root && count > 0)
+			(void)td_error_set(err, TD_ERR_INVALID, "line %zu: a second document begins: remove the line ---",
+					   root->start_mark.line + 1);
+		else if (root)
+			(void)apply_document(config, &document, err);
+		yaml_document_delete(&document);
+	}
+	return err->code;
+}
+
+enum td_error_code td_settings_apply(struct td_config *ret, const struct td_config *options, const char *text, size_t len,
+				     struct td_error *err)
+{
+	yaml_parser_t parser;
+
+	td_config_copy(ret, options);
+	if (!yaml_parser_initialize(&parser))
+		td_no_memory();
+	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
+	(void)apply_stream(ret, &parser, text, err);
+	yaml_parser_delete(&parser);
+	if (err->code != TD_OK)
+		td_config_done(ret);
+	return err->code;
+}

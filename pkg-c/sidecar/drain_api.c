@@ -1,0 +1,204 @@
+/* See drain_api.h. A PUT goes in three steps: would the API server take the request (a dry run: 401 and 403 come before 404), does TiCDC know the
+ * capture, and then the request itself. One that is there already is the answer: a capture is drained once.
+ *
+ * Errors have TiCDC's own form: {"error_msg": ..., "error_code": ...}. */
+#include "sidecar/drain_api.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "api/drainrequest.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TOKEN_MAX 16384
+#define BEARER "Bearer "
+
+struct request {
+	const struct td_context *context;
+	struct td_http_exchange *exchange;
+	struct td_kube_call *kube_call;
+	struct td_ticdc_call *ticdc_call;
+	bool rehearsed;
+	char capture[TD_ID_MAX];
+	char name[TD_ID_MAX + 16]; /* of the DrainRequest */
+	char token[TOKEN_MAX];
+};
+
+static void request_free(struct request *request)
+{
+	td_kube_cancel(request->kube_call);
+	td_ticdc_cancel(request->ticdc_call);
+	explicit_bzero(request->token, sizeof(request->token));
+	free(request);
+}
+
+static void reply(struct td_http_exchange *exchange, int status, json_t *body)
+{
+	char *text = json_dumps(body, JSON_COMPACT);
+
+	td_http_reply(exchange, status, "application/json", text, strlen(text));
+	free(text);
+	json_decref(body);
+}
+
+static void refuse(struct td_http_exchange *exchange, int status, const char *code, const char *message)
+{
+	reply(exchange, status, json_pack("{s:o, s:s}", "error_msg", td_json_string(message), "error_code", code));
+}
+
+static void end_with_error(struct request *request, int status, const char *code, const char *message)
+{
+	refuse(request->exchange, status, code, message);
+	request_free(request);
+}
+
+/* What the object says, in TiCDC's spelling. */
+static void end_with_object(struct request *request, int status, const json_t *object)
+{
+	reply(request->exchange, status,
+	      json_pack("{s:s, s:s, s:s, s:s, s:O*, s:O*}", "capture_id", request->capture, "drain_request", request->name,
+			"phase", td_json_text_or(object, "status.phase", "Pending"), "message",
+			td_json_text_or(object, "status.message", ""), "changefeeds",
+			td_json_at(object, "status.changefeeds"), "tables", td_json_at(object, "status.tables")));
+	request_free(request);
+}
+
+static void end_with_kube_error(struct request *request, const struct td_error *err)
+{
+	int status = err->http_status;
+
+	if (status == 404)
+		end_with_error(request, 404, "CDC:ErrCaptureNotExist", "no drain of this capture was asked for");
+	else if (status == 401 || status == 403)
+		end_with_error(request, status, "", err->text);
+	else
+		end_with_error(request, err->code == TD_ERR_INVALID ? 500 : 502, "", err->text);
+}
+
+static void ask_kube(struct request *request, struct td_kube_request *question, td_kube_done_fn done)
+{
+	question->resource = &td_drainrequests;
+	question->token = request->token;
+	request->kube_call = td_kube_start(request->context->kube, question, done, request);
+}
+
+static void on_read(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct request *request = userdata;
+
+	request->kube_call = NULL;
+	if (err->code == TD_OK)
+		end_with_object(request, request->rehearsed ? 202 : 200, object);
+	else
+		end_with_kube_error(request, err);
+}
+
+static void read_object(struct request *request)
+{
+	ask_kube(request, &(struct td_kube_request){.verb = TD_KUBE_GET, .name = request->name}, on_read);
+}
+
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata);
+
+static void on_made(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct request *request = userdata;
+	const struct td_context *context = request->context;
+
+	request->kube_call = NULL;
+	if (err->http_status == 409) {
+		request->rehearsed = true;
+		read_object(request);
+	} else if (err->code != TD_OK) {
+		end_with_kube_error(request, err);
+	} else if (request->rehearsed) {
+		end_with_object(request, 202, object);
+	} else {
+		request->rehearsed = true;
+		request->ticdc_call = td_ticdc_get_captures(context->ticdc, &context->process, on_captures, request);
+	}
+}
+
+static void make_object(struct request *request)
+{
+	json_t *body = td_drain_new_request(request->name, request->capture);
+
+	ask_kube(request,
+		 &(struct td_kube_request){
+			 .verb = TD_KUBE_CREATE, .query = request->rehearsed ? NULL : td_kube_dry_run, .body = body},
+		 on_made);
+}
+
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
+{
+	struct request *request = userdata;
+
+	request->ticdc_call = NULL;
+	if (err->code != TD_OK)
+		end_with_error(request, 502, "", err->text);
+	else if (td_capture_find(captures, count, request->capture))
+		make_object(request);
+	else
+		end_with_error(request, 404, "CDC:ErrCaptureNotExist", "TiCDC knows no capture of this id");
+}
+
+static void on_gone(void *userdata)
+{
+	request_free(userdata);
+}
+
+/* NULL: refused already. */
+static struct request *begin(struct td_http_exchange *exchange, const struct td_context *context)
+{
+	const char *authorization = td_http_header(exchange, "Authorization");
+	struct request *request;
+	const char *id;
+	size_t len;
+
+	if (!authorization || strncasecmp(authorization, BEARER, strlen(BEARER)) != 0) {
+		refuse(exchange, 401, "CDC:ErrCredentialNotFound",
+		       "a bearer token of Kubernetes is needed (kubectl create token)");
+		return NULL;
+	}
+	id = td_http_parameter(exchange, &len);
+	/* It becomes part of an object's name. */
+	request = len && len < TD_ID_MAX && strspn(id, "0123456789abcdef-") >= len && id[len - 1] != '-'
+			  ? td_alloc(sizeof(*request))
+			  : NULL;
+	if (!request || !td_text_copy(request->token, sizeof(request->token), authorization + strlen(BEARER))) {
+		refuse(exchange, 400, "CDC:ErrAPIInvalidParam", "no capture id, or a token that is too long");
+		free(request);
+		return NULL;
+	}
+	request->context = context;
+	request->exchange = exchange;
+	memcpy(request->capture, id, len);
+	(void)snprintf(request->name, sizeof(request->name), "capture-%s", request->capture);
+	td_http_defer(exchange, on_gone, request);
+	return request;
+}
+
+static void on_put(struct td_http_exchange *exchange, void *userdata)
+{
+	struct request *request = begin(exchange, userdata);
+
+	if (request)
+		make_object(request);
+}
+
+static void on_get(struct td_http_exchange *exchange, void *userdata)
+{
+	struct request *request = begin(exchange, userdata);
+
+	if (request)
+		read_object(request);
+}
+
+void td_api_register(struct td_context *context, struct td_http_server *server)
+{
+	td_http_server_on(server, "PUT", "/api/v2/captures/{}/drain", on_put, context);
+	td_http_server_on(server, "GET", "/api/v2/captures/{}/drain", on_get, context);
+}

@@ -1,0 +1,209 @@
+/* See prestop_server.h. */
+#include "sidecar/prestop_server.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/http_server.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TELL_MS 2000
+#define TEXT_MAX 512
+
+/* One hook that waits. */
+struct visitor {
+	struct visitor *next;
+	struct td_gate *gate;
+	enum td_hook hook;
+	struct td_http_exchange *exchange;
+};
+
+struct td_gate {
+	struct td_loop *loop;
+	struct td_http_server *server;
+	struct td_timer *timer;
+	struct visitor *visitors;
+	int64_t since_ms[TD_HOOK_COUNT];
+	const char *namespace_, *pod_name;
+	const enum td_network *network;
+	char text[TEXT_MAX];
+	void (*changed)(void *userdata);
+	void *userdata;
+};
+
+static void remove_visitor(struct visitor *visitor)
+{
+	struct td_gate *gate = visitor->gate;
+	struct visitor **link = &gate->visitors;
+	bool last = true;
+
+	while (*link != visitor)
+		link = &(*link)->next;
+	*link = visitor->next;
+	for (const struct visitor *other = gate->visitors; other; other = other->next)
+		last = last && other->hook != visitor->hook;
+	if (last)
+		gate->since_ms[visitor->hook] = INT64_MAX;
+	free(visitor);
+}
+
+static void on_gone(void *userdata)
+{
+	struct visitor *visitor = userdata;
+	struct td_gate *gate = visitor->gate;
+
+	remove_visitor(visitor);
+	gate->changed(gate->userdata);
+}
+
+static void tell(struct visitor *visitor, const char *text)
+{
+	char line[TEXT_MAX + 1];
+
+	(void)snprintf(line, sizeof(line), "%s\n", text);
+	td_http_stream_send(visitor->exchange, line);
+}
+
+static void admit(struct td_http_exchange *exchange, struct td_gate *gate, enum td_hook hook)
+{
+	struct visitor *visitor = td_alloc(sizeof(*visitor));
+
+	if (!gate->visitors) /* else the others' time runs: a hook that comes again and again must not silence them */
+		td_timer_arm(gate->timer, TELL_MS);
+	*visitor = (struct visitor){.next = gate->visitors, .gate = gate, .hook = hook, .exchange = exchange};
+	gate->visitors = visitor;
+	td_http_stream_begin(exchange, 200, "text/plain; charset=utf-8", on_gone, visitor);
+	tell(visitor, gate->text);
+	if (gate->since_ms[hook] == INT64_MAX)
+		gate->since_ms[hook] = td_loop_now_ms(gate->loop);
+	gate->changed(gate->userdata);
+}
+
+/* A hook that does not say whose it is, is taken for mine. */
+static bool names_me(const struct td_http_exchange *exchange, const struct td_gate *gate)
+{
+	const char *pod = td_http_header(exchange, "Pod");
+	size_t len = strlen(gate->namespace_);
+
+	return !pod || (strncmp(pod, gate->namespace_, len) == 0 && pod[len] == '/' &&
+			(pod[len + 1] == '\0' || strcmp(pod + len + 1, gate->pod_name) == 0));
+}
+
+/* While the API server has not told it: the kubelet calls a pod's machine as the pod, and leaves the node its own name. */
+static enum td_network find_network(const struct td_gate *gate)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	if (*gate->network != TD_NETWORK_UNKNOWN)
+		return *gate->network;
+	(void)gethostname(host, sizeof(host) - 1);
+	return strcmp(host, gate->pod_name) == 0 ? TD_NETWORK_POD : TD_NETWORK_UNKNOWN;
+}
+
+static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
+{
+	static const char taken[] = "another pod's sidecar has this port: see the chart's value ports.hook\n";
+	static const char unknown[] =
+		"this hook names another pod, and the sidecar cannot check that until the API server answers\n";
+	enum td_network network = names_me(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
+
+	if (network == TD_NETWORK_POD)
+		admit(exchange, userdata, TD_HOOK_TICDC);
+	else if (network == TD_NETWORK_HOST)
+		td_http_reply(exchange, 409, "text/plain", taken, strlen(taken));
+	else
+		td_http_reply(exchange, 503, "text/plain", unknown, strlen(unknown));
+}
+
+static void on_sidecar(struct td_http_exchange *exchange, void *userdata)
+{
+	admit(exchange, userdata, TD_HOOK_SIDECAR);
+}
+
+static void tell_all(void *userdata)
+{
+	struct td_gate *gate = userdata;
+
+	for (struct visitor *visitor = gate->visitors, *next; visitor; visitor = next) {
+		next = visitor->next;
+		tell(visitor, gate->text);
+	}
+	if (gate->visitors)
+		td_timer_arm(gate->timer, TELL_MS);
+}
+
+struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
+			    const enum td_network *network, void (*changed)(void *userdata), void *userdata)
+{
+	struct td_gate *gate = td_alloc(sizeof(*gate));
+
+	*gate = (struct td_gate){.loop = loop,
+				 .namespace_ = namespace_,
+				 .pod_name = pod_name,
+				 .network = network,
+				 .changed = changed,
+				 .userdata = userdata,
+				 .text = "asking TiCDC"};
+	gate->since_ms[TD_HOOK_TICDC] = gate->since_ms[TD_HOOK_SIDECAR] = INT64_MAX;
+	gate->timer = td_timer_new(loop, tell_all, gate);
+	return gate;
+}
+
+bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
+{
+	char listen[64];
+
+	(void)snprintf(listen, sizeof(listen), "127.0.0.1:%d,[::1]:%d", port, port);
+	gate->server = td_http_server_new(gate->loop,
+					  &(struct td_http_server_options){.listen = listen, .idle_timeout_s = 10}, err);
+	if (!gate->server) {
+		td_error_wrap(err, "gate");
+		return false;
+	}
+	td_http_server_on(gate->server, "GET", "/stop", on_ticdc, gate);
+	td_http_server_on(gate->server, "GET", "/stop/sidecar", on_sidecar, gate);
+	return true;
+}
+
+struct td_gate *td_gate_free(struct td_gate *gate)
+{
+	if (!gate)
+		return NULL;
+	while (gate->visitors) {
+		td_http_stream_cut(gate->visitors->exchange);
+		remove_visitor(gate->visitors);
+	}
+	td_http_server_free(gate->server);
+	td_timer_free(gate->timer);
+	free(gate);
+	return NULL;
+}
+
+int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook)
+{
+	return gate->since_ms[hook];
+}
+
+void td_gate_tell(struct td_gate *gate, const char *text)
+{
+	if (strcmp(gate->text, text) == 0)
+		return;
+	(void)td_text_copy(gate->text, sizeof(gate->text), text);
+	tell_all(gate);
+}
+
+void td_gate_open(struct td_gate *gate, enum td_hook hook, const char *text)
+{
+	for (struct visitor *visitor = gate->visitors, *next; visitor; visitor = next) {
+		next = visitor->next;
+		if (visitor->hook != hook)
+			continue;
+		tell(visitor, text);
+		td_http_stream_end(visitor->exchange);
+		remove_visitor(visitor);
+	}
+}

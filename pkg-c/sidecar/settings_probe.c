@@ -1,0 +1,135 @@
+/* See settings_probe.h. */
+#include "sidecar/settings_probe.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+#include "api/pod.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define AGAIN_MS 5000
+#define REFUSED_MS 60000 /* a database may lock an account that is refused too often */
+#define NOBODY "ticdc-drain-probe"
+
+struct td_trial {
+	const struct td_context *context;
+	const struct td_config *in_use;
+	struct td_timer *timer;
+	void (*done)(const struct td_error *err, void *userdata);
+	void *userdata;
+};
+
+static void end(struct td_trial *trial, const struct td_error *err)
+{
+	if (err->code != TD_OK)
+		td_timer_arm(trial->timer, err->http_status == 401 ? REFUSED_MS : AGAIN_MS);
+	trial->done(err, trial->userdata);
+}
+
+/* ---- the user ---- */
+
+/* It is asked of what cannot exist, so any other answer is a good one. */
+static bool refuses_user(struct td_trial *trial, const struct td_error *err)
+{
+	struct td_error why = *err;
+
+	if (err->http_status != 401)
+		return false;
+	td_error_wrap(&why, "TiCDC refuses ticdc-user \"%s\"", trial->context->config->ticdc_user);
+	end(trial, &why);
+	return true;
+}
+
+static void on_moved(const struct td_answer *answer, const struct td_error *err, void *userdata)
+{
+	struct td_trial *trial = userdata;
+
+	(void)answer;
+	if (!refuses_user(trial, err))
+		end(trial, &(struct td_error){.code = TD_OK});
+}
+
+/* Some families want a user for their drain, all of them for a move. */
+static void on_family(const struct td_answer *answer, const struct td_error *err, void *userdata)
+{
+	struct td_trial *trial = userdata;
+	const struct td_context *o = trial->context;
+
+	if (refuses_user(trial, err))
+		return;
+	if (err->code != TD_OK && !err->http_status)
+		end(trial, err);
+	else /* what it is may stay unclear, as in a cluster of one */
+		(void)td_ticdc_post_move_table(o->ticdc, answer->family, &o->process, "default/" NOBODY,
+					       (struct td_table){1, 0}, NOBODY, on_moved, trial);
+}
+
+/* ---- TiCDC ---- */
+
+static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+{
+	struct td_trial *trial = userdata;
+	const struct td_context *o = trial->context;
+	struct td_error why = *err;
+
+	(void)answer;
+	if (err->code != TD_OK) {
+		td_error_wrap(&why, "no TiCDC of this pod answers at ticdc-address %s", o->config->ticdc_address);
+		end(trial, &why);
+	} else if (strcmp(o->config->ticdc_user, trial->in_use->ticdc_user) != 0) {
+		(void)td_ticdc_detect_family(o->ticdc, &o->process, on_family, trial);
+	} else {
+		end(trial, err);
+	}
+}
+
+static void ask_ticdc(struct td_trial *trial)
+{
+	const struct td_context *o = trial->context;
+
+	(void)td_ticdc_get_status(o->ticdc, &o->process, on_status, trial);
+}
+
+/* ---- the pods ---- */
+
+static void on_pods(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_trial *trial = userdata;
+	struct td_error why = *err;
+
+	if (err->code == TD_OK && json_array_size(td_json_at(object, "items")) == 0)
+		(void)td_error_set(&why, TD_ERR_INVALID, "it does not select this pod");
+	if (why.code == TD_OK) {
+		ask_ticdc(trial);
+		return;
+	}
+	td_error_wrap(&why, "pod-selector %s", trial->context->config->pod_selector);
+	end(trial, &why);
+}
+
+static void begin(void *userdata)
+{
+	struct td_trial *trial = userdata;
+	const struct td_context *o = trial->context;
+	char *name = td_format("metadata.name=%s", o->pod_name);
+	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector", name, NULL};
+	const struct td_kube_request pods = {.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
+
+	if (strcmp(o->config->pod_selector, trial->in_use->pod_selector) == 0)
+		ask_ticdc(trial);
+	else
+		(void)td_kube_start(o->kube, &pods, on_pods, trial);
+	free(name);
+}
+
+struct td_trial *td_trial_new(const struct td_context *context, const struct td_config *in_use,
+			      void (*done)(const struct td_error *err, void *userdata), void *userdata)
+{
+	struct td_trial *trial = td_alloc(sizeof(*trial));
+
+	*trial = (struct td_trial){.context = context, .in_use = in_use, .done = done, .userdata = userdata};
+	trial->timer = td_timer_new(context->loop, begin, trial);
+	td_timer_arm(trial->timer, 0);
+	return trial;
+}

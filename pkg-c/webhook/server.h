@@ -1,0 +1,12 @@
+/* A mutating admission webhook, for clusters whose API server cannot add the sidecar by itself (Kubernetes before 1.36). It keeps nothing: each new
+ * pod is one question for the SidecarTemplates of its namespace. So any number of replicas may run, and an older or newer one does the same. */
+#ifndef TD_WEBHOOK_SERVER_H
+#define TD_WEBHOOK_SERVER_H
+
+#include "settings/config.h"
+
+/* Runs until SIGTERM or SIGINT, and some seconds more: API servers still send to a pod that ends. *beats grows while the loop turns. Returns the
+ * exit status. */
+int td_webhook_run(const struct td_config *config, uint64_t *beats);
+
+#endif

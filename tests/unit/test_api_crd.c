@@ -1,0 +1,280 @@
+/* manifests/crd.yaml, docs/operations.md and the code say the same: what is written fits the schema, fills it and is explained, and schema
+ * and code refuse the same specs. */
+#include "api/drainrequest.h"
+#include "controller/sidecartemplate.h"
+
+#include "base/json.h"
+#include "base/text.h"
+
+#include "base_test.h"
+
+#include <yaml.h>
+
+static json_t *crd, *templates;
+
+static json_t *to_json(yaml_document_t *document, int index)
+{
+	const yaml_node_t *node = yaml_document_get_node(document, index);
+	const char *text = (const char *)node->data.scalar.value;
+	json_t *json;
+	int64_t number;
+
+	if (node->type == YAML_MAPPING_NODE) {
+		json = json_object();
+		for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start; pair < node->data.mapping.pairs.top;
+		     pair++)
+			json_object_set_new(json, (char *)yaml_document_get_node(document, pair->key)->data.scalar.value,
+					    to_json(document, pair->value));
+		return json;
+	}
+	if (node->type == YAML_SEQUENCE_NODE) {
+		json = json_array();
+		for (const yaml_node_item_t *item = node->data.sequence.items.start; item < node->data.sequence.items.top;
+		     item++)
+			json_array_append_new(json, to_json(document, *item));
+		return json;
+	}
+	if (node->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
+		return json_string(text);
+	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
+		return json_boolean(text[0] == 't');
+	return td_text_to_int64(text, INT64_MIN, INT64_MAX, &number) ? json_integer(number) : json_string(text);
+}
+
+static const json_t *schema_of(const json_t *definition, const char *path)
+{
+	const json_t *version = json_array_get(td_json_at(definition, "spec.versions"), 0);
+	const json_t *found = td_json_at(td_json_at(version, "schema.openAPIV3Schema.properties"), path);
+
+	assert_non_null(found);
+	return found;
+}
+
+static const json_t *schema(const char *path)
+{
+	return schema_of(crd, path);
+}
+
+static bool is_one_of(const json_t *options, const json_t *value)
+{
+	const json_t *option;
+	size_t i;
+
+	json_array_foreach (options, i, option)
+		if (json_equal(option, value))
+			return true;
+	return !options;
+}
+
+/* The API server drops what the schema does not know, and refuses what does not fit. */
+static void assert_fits(const json_t *kind, json_t *value, const char *name)
+{
+	const char *type = td_json_text(kind, "type"), *key;
+	json_t *below;
+	size_t i;
+
+	if (!type)
+		fail_msg("%s is not in the schema", name);
+	if (json_is_null(value)) /* of a merge patch: the field is taken out */
+		return;
+	if (!is_one_of(td_json_at(kind, "enum"), value))
+		fail_msg("%s has a value that the schema does not know", name);
+	if (strcmp(type, "object") == 0) {
+		assert_true(json_is_object(value));
+		json_object_foreach (value, key, below)
+			if (td_json_at(kind, "properties"))
+				assert_fits(json_object_get(td_json_at(kind, "properties"), key), below, key);
+	} else if (strcmp(type, "array") == 0) {
+		json_array_foreach (value, i, below)
+			assert_fits(td_json_at(kind, "items"), below, name);
+	} else {
+		assert_true(strcmp(type, "integer") == 0 ? json_is_integer(value) : json_is_string(value));
+	}
+}
+
+static void a_report_fits(void **state)
+{
+	json_t *report = td_drain_new_report("ticdc-1-0123", "ticdc-1", "0123");
+
+	(void)state;
+	assert_non_null(report);
+	assert_fits(schema("spec"), json_object_get(report, "spec"), "spec");
+	assert_string_equal(td_json_text(report, "kind"), td_json_text(crd, "spec.names.kind"));
+	json_decref(report);
+}
+
+static void every_status_fits_and_fills_the_schema(void **state)
+{
+	const char *key;
+	json_t *ignored;
+
+	(void)state;
+	for (int i = 0; i < TD_STATE_COUNT; i++) {
+		struct td_core core = {.initial_known = true, .status = {.id = "c"}, .state = (enum td_state)i};
+		struct td_summary summary;
+		const struct td_drain_facts facts = {.namespace_ = "db",
+						     .pod = "ticdc-1",
+						     .pod_uid = "0123",
+						     .selector = "app=ticdc",
+						     .core = &core,
+						     .summary = &summary,
+						     .is_over = true};
+		json_t *patch;
+
+		td_summary_make(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
+		patch = td_drain_status(&facts);
+		assert_non_null(patch);
+		assert_fits(schema("status"), json_object_get(patch, "status"), "status");
+		json_object_foreach (json_object_get(schema("status"), "properties"), key, ignored)
+			if (!json_object_get(json_object_get(patch, "status"), key))
+				fail_msg("status.%s is never written", key);
+		json_decref(patch);
+	}
+}
+
+static void a_rollout_fits_and_fills_the_schemas(void **state)
+{
+	struct td_template_status status = {.pod = "ticdc-1", .pod_uid = "u", .reason = "Refused", .message = "why"};
+	struct td_since since[TD_CONDITION_COUNT] = {0};
+	json_t *request = td_drain_new_rollout("rollout-ticdc-1", "ticdc-1", 600, 100), *patch, *ignored;
+	const char *key;
+
+	(void)state;
+	assert_fits(schema("spec"), json_object_get(request, "spec"), "spec");
+	for (size_t i = 0; i < TD_CONDITION_COUNT; i++)
+		status.conditions[i] =
+			(struct td_condition){.truth = TD_TRUTH_FALSE, .reason = "Why", .message = "m", .set = "a=b"};
+	patch = td_template_new_status(&status, since, 0);
+	assert_fits(schema_of(templates, "status"), json_object_get(patch, "status"), "status");
+	json_object_foreach (json_object_get(schema_of(templates, "status"), "properties"), key, ignored)
+		if (!json_object_get(json_object_get(patch, "status"), key))
+			fail_msg("status.%s is never written", key);
+	for (int goal = 0; goal < TD_ROLLOUT_GOAL_COUNT; goal++) {
+		json_t *name = json_string(td_rollout_goal_name((enum td_rollout_goal)goal));
+
+		assert_fits(schema_of(templates, "spec.properties.rollout"), name, "rollout");
+		json_decref(name);
+	}
+	json_decref(patch);
+	json_decref(request);
+}
+
+static void people_find_every_phase_and_reason(void **state)
+{
+	static char guide[32768];
+	FILE *file = fopen("docs/operations.md", "r");
+
+	(void)state;
+	assert_non_null(file);
+	assert_in_range(fread(guide, 1, sizeof(guide) - 1, file), 1, sizeof(guide) - 2);
+	(void)fclose(file);
+	for (int i = 0; i < TD_STATE_COUNT; i++) {
+		const struct td_core core = {.state = (enum td_state)i};
+		struct td_summary summary;
+		char reason[64], phase[64];
+
+		td_summary_make(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
+		(void)snprintf(reason, sizeof(reason), "`%s`", summary.reason);
+		(void)snprintf(phase, sizeof(phase), "| %s |", summary.phase);
+		if (!strstr(guide, reason) || !strstr(guide, phase))
+			fail_msg("docs/operations.md does not explain %s%s", phase, reason);
+	}
+}
+
+static bool is_taken(const char *field, json_t *value)
+{
+	json_t *object = json_pack("{s:{s:o}}", "spec", field, value);
+	struct td_drain drain = {0};
+
+	assert_non_null(object);
+	if (strcmp(field, "podName") != 0 && strcmp(field, "captureID") != 0)
+		assert_int_equal(json_object_set_new(json_object_get(object, "spec"), "podName", json_string("ticdc-1")), 0);
+	td_drain_project(object, &drain);
+	json_decref(object);
+	return drain.invalid[0] == '\0';
+}
+
+static json_t *text_of(int64_t length)
+{
+	char text[2048];
+
+	assert_true(length >= 0 && length < (int64_t)sizeof(text));
+	memset(text, 'a', (size_t)length);
+	return json_stringn(text, (size_t)length);
+}
+
+static void both_refuse_the_same_specs(void **state)
+{
+	const char *field;
+	json_t *kind;
+
+	(void)state;
+	json_object_foreach (json_object_get(schema("spec"), "properties"), field, kind) {
+		const char *type = td_json_text(kind, "type");
+		int64_t least = 0, most = 0;
+
+		if (strcmp(field, "reason") == 0) /* for people: it is not read */
+			continue;
+		print_message("%s\n", field);
+		if (strcmp(type, "boolean") == 0) {
+			assert_true(is_taken(field, json_true()));
+			assert_false(is_taken(field, json_string("true")));
+		} else if (strcmp(type, "string") == 0) {
+			assert_true(td_json_int(kind, "minLength", &least) && td_json_int(kind, "maxLength", &most));
+			assert_true(is_taken(field, text_of(least)) && is_taken(field, text_of(most)));
+			assert_false(is_taken(field, text_of(least - 1)) || is_taken(field, text_of(most + 1)));
+		} else {
+			assert_true(td_json_int(kind, "minimum", &least) && td_json_int(kind, "maximum", &most));
+			assert_true(is_taken(field, json_integer(least)) && is_taken(field, json_integer(most)));
+			assert_false(is_taken(field, json_integer(least - 1)) || is_taken(field, json_integer(most + 1)));
+		}
+	}
+}
+
+/* The first document of a file. */
+static json_t *load_yaml(const char *path)
+{
+	FILE *file = fopen(path, "r");
+	yaml_document_t document;
+	yaml_parser_t parser;
+	json_t *json;
+
+	if (!file || !yaml_parser_initialize(&parser))
+		return NULL;
+	yaml_parser_set_input_file(&parser, file);
+	if (!yaml_parser_load(&parser, &document))
+		return NULL;
+	json = to_json(&document, 1);
+	yaml_document_delete(&document);
+	yaml_parser_delete(&parser);
+	return fclose(file) == 0 ? json : NULL;
+}
+
+static int load(void **state)
+{
+	(void)state;
+	crd = load_yaml("manifests/crd.yaml");
+	templates = load_yaml("charts/ticdc-drain/cluster/crd.yaml");
+	return crd && templates ? 0 : -1;
+}
+
+static int unload(void **state)
+{
+	(void)state;
+	json_decref(crd);
+	json_decref(templates);
+	return 0;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_report_fits),
+		cmocka_unit_test(every_status_fits_and_fills_the_schema),
+		cmocka_unit_test(a_rollout_fits_and_fills_the_schemas),
+		cmocka_unit_test(people_find_every_phase_and_reason),
+		cmocka_unit_test(both_refuse_the_same_specs),
+	};
+
+	return cmocka_run_group_tests(tests, load, unload);
+}

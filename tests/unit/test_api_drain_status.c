@@ -1,0 +1,495 @@
+/* What people read in a status, an event and the log: always something, always whole, and what to do where there is something to do. */
+#include "api/drain_status.h"
+
+#include "base_test.h"
+
+#include <jansson.h>
+
+#define POD "ticdc-1"
+#define LONG_POD                                                                                                            \
+	"a-stateful-set-whose-name-is-as-long-as-its-pods-labels-allow-1" /* 63: no pod of a StatefulSet has a longer one */
+
+static const char *const nobody[] = {NULL};
+
+/* Nothing that is "since when" is so. */
+static struct td_core core_in(enum td_state state)
+{
+	struct td_core core = {.state = state,
+			       .initial_known = true,
+			       .initial = {.maintainers = 1, .dispatchers = 40},
+			       .counts = {.maintainers = 0, .dispatchers = 3},
+			       .why = "no answer in 3 s",
+			       .nowhere_ms = INT64_MAX,
+			       .blocked_ms = INT64_MAX,
+			       .unmovable_ms = INT64_MAX};
+
+	for (int i = 0; i < TD_ASK_COUNT; i++)
+		core.asks[i].failing_ms = INT64_MAX;
+	return core;
+}
+
+static struct td_summary words_for(const struct td_core *core, const char *pod)
+{
+	struct td_summary summary;
+
+	td_summary_make(core, pod, nobody, 90000, &summary);
+	return summary;
+}
+
+static void assert_says(const struct td_core *core, const char *message)
+{
+	assert_string_equal(words_for(core, POD).message, message);
+}
+
+static void every_state_has_words_and_all_that_concern_the_pod_name_it(void **state)
+{
+	static const char *const phases[] = {"Pending", "Draining", "Drained", "Undrained", "DryRun"};
+
+	(void)state;
+	for (int i = 0; i < TD_STATE_COUNT; i++) {
+		const struct td_core core = core_in((enum td_state)i);
+		struct td_summary summary = words_for(&core, POD);
+		bool known = false;
+
+		assert_non_null(summary.phase);
+		assert_non_null(summary.reason);
+		for (size_t p = 0; p < COUNT(phases); p++)
+			known = known || strcmp(summary.phase, phases[p]) == 0;
+		assert_true(known && summary.reason[0] && summary.message[0]);
+		/* Counts that go down stand beside the pod's name already. */
+		if (i != TD_STATE_IDLE && i != TD_STATE_IDENTIFYING && i != TD_STATE_MOVING && i != TD_STATE_HANDING_OFF &&
+		    !strstr(summary.message, POD))
+			fail_msg("%s: \"%s\" does not name the pod", td_state_name(core.state), summary.message);
+	}
+}
+
+static void messages_fit_with_the_longest_names(void **state)
+{
+	(void)state;
+	for (int i = 0; i < TD_STATE_COUNT; i++) {
+		struct td_core core = core_in((enum td_state)i);
+
+		core.goal.requested = true;
+		core.nowhere_ms = 0;
+		core.counts = core.initial = (struct td_counts){UINT32_MAX, UINT32_MAX, 0, 0};
+		(void)strcpy(core.others.slot_pod, LONG_POD);
+		core.others.slot_pod_stays = true;
+		for (int family = 0; family < TD_FAMILY_COUNT; family++) {
+			core.family = (enum td_family)family;
+			assert_in_range(strlen(words_for(&core, LONG_POD).message), 1, TD_TEXT_MAX - 2);
+		}
+	}
+}
+
+static void an_error_that_is_cut_is_still_text(void **state)
+{
+	struct td_core core = core_in(TD_STATE_UNRESPONSIVE);
+
+	(void)state;
+	for (size_t shift = 0; shift < 2; shift++) {
+		json_t *text;
+
+		memset(core.why, 0, sizeof(core.why));
+		memset(core.why, 'x', shift);
+		for (size_t i = shift; i + 2 < sizeof(core.why); i += 2)
+			memcpy(core.why + i, "\xc3\xa9", 2);
+		text = json_string(words_for(&core, POD).message); /* NULL: half a character; no status could be written */
+		assert_non_null(text);
+		json_decref(text);
+	}
+}
+
+static void progress_is_what_is_left_of_what_there_was(void **state)
+{
+	struct td_core core = core_in(TD_STATE_MOVING);
+
+	(void)state;
+	assert_says(&core, "left to move: 0 changefeeds and 3 tables, of 1 changefeed and 40 tables");
+	core.family = TD_FAMILY_CLASSIC; /* there a changefeed is at no capture */
+	assert_says(&core, "left to move: 3 tables, of 40 tables");
+	core.initial_known = false;
+	assert_says(&core, "TiCDC moves the work of ticdc-1; the amount is not known yet");
+}
+
+static void whoever_is_in_the_way_is_named_with_what_to_do(void **state)
+{
+	struct td_core core = core_in(TD_STATE_ASKING);
+
+	(void)state;
+	assert_says(&core, "TiCDC is asked to drain ticdc-1");
+	assert_string_equal(words_for(&core, POD).reason, "WaitingForTiCDC");
+	core.blocked_ms = 1; /* by one that is not there any more */
+	core.asks[TD_ASK_STATUS].fresh_ms = 1001;
+	assert_says(&core, "ticdc-1 waits for its turn: TiCDC drains one capture at a time");
+	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
+	(void)strcpy(core.others.slot_pod, "ticdc-0");
+	assert_says(&core, "waits for ticdc-0, which TiCDC drains first");
+	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
+	core.others.slot_pod_stays = true;
+	assert_says(&core, "waits for ticdc-0, which was drained and still runs: kubectl delete pod ticdc-0 (it is empty)");
+	core.asks[TD_ASK_DRAIN].failing_ms = 0;
+	core.asks[TD_ASK_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
+	assert_says(&core, "waits for ticdc-0, which was drained and still runs: kubectl delete pod ticdc-0 (it is empty)");
+	core.asks[TD_ASK_DRAIN].failed_ms = 5000;
+	assert_says(&core, "TiCDC does not accept the drain of ticdc-1: no answer in 3 s");
+
+	core = core_in(TD_STATE_IDENTIFYING);
+	assert_says(&core, "looking at TiCDC");
+	core.nowhere_ms = 0;
+	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
+	(void)strcpy(core.others.slot_pod, "ticdc-0");
+	assert_says(&core,
+		    "waits for another TiCDC capture that can take the work of ticdc-1"); /* ticdc-0 is being drained */
+	core.others.slot_pod_stays = true;
+	assert_says(&core, "ticdc-0 was drained and must restart before it can take the work of ticdc-1: kubectl delete pod "
+			   "ticdc-0");
+	core.others.draining = true; /* it leaves by itself */
+	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
+}
+
+static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
+{
+	struct td_core core = core_in(TD_STATE_DRAINED);
+
+	(void)state;
+	core.goal.requested = true;
+	assert_says(&core, "ticdc-1 is empty. TiCDC makes full use of it again only after a restart: kubectl delete pod "
+			   "ticdc-1");
+	core.goal.pod_leaves = true;
+	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved");
+	core.initial = (struct td_counts){0}; /* another sidecar had moved it all */
+	assert_says(&core, "ticdc-1 is empty");
+}
+
+static void drained_is_said_only_of_what_is_empty(void **state)
+{
+	struct td_core core = core_in(TD_STATE_GONE);
+
+	(void)state;
+	assert_string_equal(words_for(&core, POD).phase, "Drained"); /* nothing runs there */
+	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	assert_string_equal(words_for(&core, POD).phase, "Undrained");
+	assert_says(&core,
+		    "ticdc-1 stops UNDRAINED: TiCDC treats its capture as lost, 0 changefeeds and 3 tables were not moved");
+	core = core_in(TD_STATE_DIED);
+	core.goal.pod_leaves = true;
+	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	assert_says(&core,
+		    "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. When it was last asked it held 0 "
+		    "changefeeds and 3 tables");
+	assert_true(words_for(&core, POD).is_fault);
+}
+
+static void a_pod_that_has_gone_is_drained_or_it_is_not(void **state)
+{
+	static const struct {
+		enum td_state state;
+		const char *phase, *reason;
+	} cases[] = {{TD_STATE_DRAINED, "Drained", "ProvenEmpty"},
+		     {TD_STATE_MOVING, "Undrained", "SidecarLost"},
+		     {TD_STATE_PROVING, "Undrained", "SidecarLost"},
+		     {TD_STATE_DIED, "Undrained", "CaptureGone"}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_core core = core_in(cases[i].state);
+		struct td_summary summary = words_for(&core, POD);
+
+		td_summary_when_gone(&core, POD, &summary);
+		assert_string_equal(summary.phase, cases[i].phase);
+		assert_string_equal(summary.reason, cases[i].reason);
+	}
+}
+
+static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
+{
+	struct td_core core = core_in(TD_STATE_TIMED_OUT);
+
+	(void)state;
+	core.goal.pod_leaves = true;
+	core.goal.since_ms = 30000;
+	core.counts.maintainers = 2;
+	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. 2 changefeeds and 3 tables were not moved. Set "
+			   "a longer terminationGracePeriodSeconds");
+	core.asks[TD_ASK_COUNTS].fresh_ms = 0;
+	assert_says(&core,
+		    "ticdc-1 stops UNDRAINED: 60 s were not enough. How much work it holds is not known. Set a longer "
+		    "terminationGracePeriodSeconds");
+	core.state = TD_STATE_UNRESPONSIVE;
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer: no answer in 3 s");
+	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	assert_says(
+		&core,
+		"ticdc-1 stops UNDRAINED: its TiCDC does not answer any more. When it was last asked it held 2 changefeeds "
+		"and 3 tables. Its last error: no answer in 3 s");
+	core.state = TD_STATE_UNDRAINABLE;
+	assert_says(
+		&core,
+		"ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work. 2 changefeeds and 3 tables were not moved");
+	core.family = TD_FAMILY_UNDRAINABLE;
+	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 "
+			   "tables were not moved. Upgrade TiCDC");
+	core.goal.pod_leaves = false;
+	core.state = TD_STATE_TIMED_OUT;
+	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough. 2 changefeeds and 3 tables were not moved. Set "
+			   "a longer timeoutSeconds");
+	core.counts = (struct td_counts){0};
+	assert_says(&core, "ticdc-1 looked empty, but 60 s were not enough to make sure");
+}
+
+/* "0 tables were not moved" reads like a mistake, and hides that this is only how it looked. */
+static void what_looked_empty_is_never_counted_as_left_behind(void **state)
+{
+	static const struct {
+		enum td_state state;
+		enum td_family family;
+		const char *message;
+	} cases[] = {
+		{TD_STATE_TIMED_OUT, TD_FAMILY_NATIVE, "ticdc-1 looked empty, but 60 s were not enough to make sure"},
+		{TD_STATE_UNRESPONSIVE, TD_FAMILY_NATIVE,
+		 "ticdc-1 looked empty, but its TiCDC stopped answering before that was proven: no answer in 3 s"},
+		{TD_STATE_UNDRAINABLE, TD_FAMILY_NATIVE, "ticdc-1 looked empty, but TiCDC could not confirm it"},
+		{TD_STATE_UNDRAINABLE, TD_FAMILY_UNDRAINABLE,
+		 "ticdc-1 looked empty, but this version of TiCDC cannot confirm it. Upgrade it"},
+		{TD_STATE_DIED, TD_FAMILY_NATIVE,
+		 "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. It looked empty, which was not proven "
+		 "yet"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_core core = core_in(cases[i].state);
+
+		core.family = cases[i].family;
+		core.goal.pod_leaves = true;
+		core.goal.since_ms = 30000;
+		core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+		core.counts = (struct td_counts){0};
+		assert_says(&core, cases[i].message);
+		assert_string_equal(words_for(&core, POD).phase, "Undrained"); /* it is still no proof */
+	}
+}
+
+/* A helper may read the process while that closes its tables, because it was told to stop. */
+static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **state)
+{
+	struct td_core core = core_in(TD_STATE_PROVING);
+	struct td_summary summary = words_for(&core, POD);
+
+	(void)state;
+	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	core.counts = (struct td_counts){0};
+	td_summary_when_gone(&core, POD, &summary);
+	assert_string_equal(summary.phase, "Undrained");
+	assert_string_equal(summary.message,
+			    "ticdc-1 has stopped, and its own sidecar did not run at the end. It looked empty to "
+			    "another pod's sidecar, which had no time to prove that");
+	core.counts.dispatchers = 3;
+	summary = words_for(&core, POD);
+	td_summary_when_gone(&core, POD, &summary);
+	assert_string_equal(summary.message,
+			    "ticdc-1 has stopped UNDRAINED: its own sidecar did not run, and another one had no "
+			    "time to finish, 0 changefeeds and 3 tables were not moved");
+}
+
+/* The rest of a changefeed's work: it moves with its maintainer, and is neither. */
+static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
+{
+	struct td_core core = core_in(TD_STATE_TIMED_OUT);
+
+	(void)state;
+	core.goal.pod_leaves = true;
+	core.goal.since_ms = 30000;
+	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	core.counts = (struct td_counts){.triggers = 2};
+	assert_says(&core,
+		    "ticdc-1 stops UNDRAINED: 60 s were not enough. The schema changes of 2 changefeeds were not moved. "
+		    "Set a longer terminationGracePeriodSeconds");
+	core.state = TD_STATE_MOVING;
+	assert_says(&core, "left to move: the schema changes of 2 changefeeds, of 1 changefeed and 40 tables");
+}
+
+static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
+{
+	static const enum td_question_kind kinds[] = {TD_ASK_DRAIN, TD_ASK_MOVE};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(kinds); i++) {
+		struct td_core core = core_in(TD_STATE_TIMED_OUT);
+
+		core.goal.pod_leaves = true;
+		core.goal.since_ms = 30000;
+		core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+		core.asks[kinds[i]].failing_ms = 40000;
+		core.asks[kinds[i]].failed_ms = 80000;
+		(void)strcpy(core.why, "401 the credentials are wrong");
+		assert_says(&core, "ticdc-1 stops UNDRAINED after 60 s. 0 changefeeds and 3 tables were not moved. The last "
+				   "error: 401 the "
+				   "credentials are wrong");
+	}
+}
+
+/* A newer version would refuse the same password. */
+static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
+{
+	static const enum td_family families[] = {TD_FAMILY_UNKNOWN, TD_FAMILY_UNDRAINABLE};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(families); i++) {
+		struct td_core core = core_in(TD_STATE_UNDRAINABLE);
+
+		core.family = families[i];
+		core.goal.pod_leaves = true;
+		core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+		core.asks[TD_ASK_MOVE].failing_ms = 40000;
+		core.asks[TD_ASK_MOVE].failed_ms = 44999; /* once, as while its coordinator changes */
+		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
+		core.asks[TD_ASK_MOVE].failed_ms = 45000;
+		(void)strcpy(core.why, "401 the credentials are wrong");
+		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
+		assert_says(&core,
+			    "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables were not "
+			    "moved. The last error: 401 the credentials are wrong");
+	}
+}
+
+/* Which another sidecar may be able to: it has another port, password or certificate. */
+static void who_cannot_ask_ticdc_for_5_s_wants_help(void **state)
+{
+	static const struct {
+		enum td_question_kind kind;
+		bool is_known;
+		int64_t failed_ms;
+		bool wants_help;
+	} cases[] = {
+		{TD_ASK_STATUS, false, 14999, false}, {TD_ASK_STATUS, false, 15000, true},
+		{TD_ASK_STATUS, true, 90000, false}, /* others can be asked for it */
+		{TD_ASK_DRAIN, true, 15000, true},    {TD_ASK_FAMILY, true, 15000, true},
+		{TD_ASK_COUNTS, true, 15000, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_core core = core_in(TD_STATE_IDENTIFYING);
+
+		(void)strcpy(core.status.id, cases[i].is_known ? "mine" : "");
+		core.asks[cases[i].kind].failing_ms = 10000;
+		core.asks[cases[i].kind].failed_ms = cases[i].failed_ms;
+		(void)strcpy(core.others.coordinator, "other");
+		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help);
+		core.others.coordinator[0] = '\0'; /* no other sidecar gets more out of TiCDC then */
+		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help && cases[i].kind == TD_ASK_STATUS);
+		core.state = TD_STATE_TIMED_OUT; /* there is nothing left to help with */
+		assert_false(words_for(&core, POD).wants_help);
+	}
+}
+
+/* Its replication does not stop, so it need not go on from anywhere. */
+static void a_pod_that_stays_keeps_the_work_that_nobody_can_take(void **state)
+{
+	struct td_core core = core_in(TD_STATE_NOWHERE_TO_GO);
+
+	(void)state;
+	core.goal.requested = true;
+	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1, so the pod keeps it");
+	core.goal.pod_leaves = true;
+	assert_says(&core,
+		    "no other TiCDC capture can take the work of ticdc-1: replication continues from its checkpoint when "
+		    "one is back");
+}
+
+static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
+{
+	struct td_core core = core_in(TD_STATE_DRY_RUN);
+
+	(void)state;
+	assert_says(&core, "no other TiCDC capture could take the 0 changefeeds and 3 tables of ticdc-1");
+	core.others.able = 1;
+	assert_says(&core, "a drain would move 0 changefeeds and 3 tables off ticdc-1; nothing was moved");
+	core.counts.dispatchers = 0;
+	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
+	core.others.able = 0; /* nor does it need anybody */
+	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
+	core.counts.dispatchers = 3;
+	core.family = TD_FAMILY_UNDRAINABLE;
+	assert_says(&core, "this version of TiCDC cannot be drained: 0 changefeeds and 3 tables would be left in ticdc-1");
+}
+
+/* Nobody has asked for a drain, so it is neither done nor left undone. */
+static void a_dry_run_without_an_answer_has_failed(void **state)
+{
+	static const struct {
+		enum td_state state;
+		const char *reason, *message;
+	} cases[] = {
+		{TD_STATE_UNRESPONSIVE, "NoAnswer",
+		 "could not look at ticdc-1: its TiCDC does not answer (are ticdc.port and ticdc.tls right?): no answer in "
+		 "3 s"},
+		{TD_STATE_TIMED_OUT, "TimedOut", "could not look at ticdc-1 within 60 s: no answer in 3 s"},
+		{TD_STATE_GONE, "NotRegistered", "could not look at ticdc-1: TiCDC has no capture in this pod"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_core core = core_in(cases[i].state);
+
+		core.goal.dry_run = true;
+		core.goal.since_ms = 30000;
+		assert_string_equal(words_for(&core, POD).phase, "Failed");
+		assert_string_equal(words_for(&core, POD).reason, cases[i].reason);
+		assert_says(&core, cases[i].message);
+	}
+}
+
+static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
+{
+	static const char *const two[] = {"orders", "bills", NULL};
+	static char names[20][32];
+	const char *many[COUNT(names) + 1] = {NULL};
+	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
+	struct td_summary summary;
+	const char *last;
+
+	(void)state;
+	td_summary_make(&core, POD, two, 0, &summary);
+	assert_null(strstr(summary.message, "orders")); /* they can be moved */
+	core.unmovable_ms = 0;
+	td_summary_make(&core, POD, two, 0, &summary);
+	assert_non_null(strstr(summary.message, ", because these have no maintainer: orders, bills"));
+
+	for (size_t i = 0; i < COUNT(names); i++) {
+		(void)snprintf(names[i], sizeof(names[i]), "changefeed-of-team-%zu-end", i + 10);
+		many[i] = names[i];
+	}
+	td_summary_make(&core, POD, many, 0, &summary);
+	last = summary.message + strlen(summary.message) - strlen("-end");
+	assert_string_equal(last, "-end"); /* "changefeed-of-team-1" would be another one */
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_state_has_words_and_all_that_concern_the_pod_name_it),
+		cmocka_unit_test(messages_fit_with_the_longest_names),
+		cmocka_unit_test(an_error_that_is_cut_is_still_text),
+		cmocka_unit_test(progress_is_what_is_left_of_what_there_was),
+		cmocka_unit_test(whoever_is_in_the_way_is_named_with_what_to_do),
+		cmocka_unit_test(a_drained_pod_that_stays_is_to_be_deleted),
+		cmocka_unit_test(drained_is_said_only_of_what_is_empty),
+		cmocka_unit_test(a_pod_that_has_gone_is_drained_or_it_is_not),
+		cmocka_unit_test(an_end_without_a_proof_says_why_and_what_was_left),
+		cmocka_unit_test(what_looked_empty_is_never_counted_as_left_behind),
+		cmocka_unit_test(a_helper_that_saw_nothing_left_says_that_it_is_not_proven),
+		cmocka_unit_test(work_that_is_neither_a_changefeed_nor_a_table_is_named),
+		cmocka_unit_test(an_end_without_a_proof_says_that_ticdc_has_refused),
+		cmocka_unit_test(refused_moves_are_not_blamed_on_the_version_of_ticdc),
+		cmocka_unit_test(who_cannot_ask_ticdc_for_5_s_wants_help),
+		cmocka_unit_test(a_pod_that_stays_keeps_the_work_that_nobody_can_take),
+		cmocka_unit_test(a_dry_run_promises_only_what_a_drain_can_do),
+		cmocka_unit_test(a_dry_run_without_an_answer_has_failed),
+		cmocka_unit_test(changefeeds_that_nobody_can_move_are_named_whole),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,459 @@
+/* Readiness against one server that is both the API server and my TiCDC, and lacks one thing. */
+#include "informers.h"
+#include "kube_peer.h"
+
+#include "base/date.h"
+#include "daemon/readiness.h"
+
+#define WITH_HOOK(command) "{\"lifecycle\":{\"preStop\":{\"exec\":{\"command\":[" command "]}}}}"
+
+#define REFUSAL(code) "{\"error_msg\":\"its words\",\"error_code\":\"" code "\"}"
+
+enum lack {
+	NOTHING,
+	TOKEN,
+	PODS,
+	OWN_HOOK,
+	HOOK,
+	FOREIGN_HOOK,
+	RIGHTS,
+	TICDC,
+	MEMBERSHIP,
+	USER,
+	MOVES,
+	COORDINATOR,
+	SECRET
+};
+
+struct test {
+	struct peer peer;
+	struct td_informer *pods, *drains;
+	struct td_ticdc_client *ticdc;
+	struct td_config config;
+	struct td_context context;
+	struct td_ready *ready;
+	enum lack lack;
+	int events;
+	bool was_ready;
+	enum td_family family;
+	int64_t wait_ms, lag_ms; /* for replication; of the one changefeed */
+	const char *drains_json;
+	const char *selected; /* instead of my pod */
+	bool is_preflight;
+	const char *said_of_ticdc; /* by the kubelet */
+	char *user;
+	int grace_s;
+};
+
+/* Family native: it has no order to move a changefeed, and its drain call needs a user. With MOVES classic, where only moves need one. */
+static void answer_cluster(struct test *test, const struct peer_request *request)
+{
+	char body[200];
+
+	if (strcmp(request->uri, "/status") == 0) {
+		peer_reply(request, 200,
+			   test->lack == MOVES ? "{\"id\":\"a\",\"is_owner\":false}"
+					       : "{\"id\":\"a\",\"is_owner\":false,\"liveness\":0}");
+	} else if (strcmp(request->uri, "/api/v1/changefeeds/ticdc-drain-probe/tables/move_table") == 0) {
+		if (test->lack == MOVES)
+			peer_reply(request, 401, REFUSAL("CDC:ErrCredentialNotFound"));
+		else
+			peer_reply(request, 400, REFUSAL("CDC:ErrChangeFeedNotExists"));
+	} else if (strstr(request->uri, "/ticdc-drain-probe/move_table?")) {
+		peer_reply(request, 500, REFUSAL(""));
+	} else if (strstr(request->uri, "/move_maintainer?")) {
+		peer_reply(request, 404, "404 page not found");
+	} else if (strcmp(request->uri, "/api/v1/captures/drain") == 0) {
+		if (test->lack == USER)
+			peer_reply(request, 401, REFUSAL("CDC:ErrUnauthorized"));
+		else if (test->lack == COORDINATOR)
+			peer_reply(request, 500, REFUSAL(""));
+		else
+			peer_reply(request, 400, REFUSAL("CDC:ErrCaptureNotExist"));
+	} else {
+		assert_non_null(strstr(request->uri, "/api/v2/changefeeds?"));
+		(void)snprintf(body, sizeof(body),
+			       "{\"items\":[{\"id\":\"orders\",\"state\":\"normal\",\"checkpoint_tso\":%lld}]}",
+			       (long long)(td_loop_wall_ms(test->peer.loop) - test->lag_ms) << 18);
+		peer_reply(request, 200, body);
+	}
+}
+
+static void on_request(struct peer *peer, const struct peer_request *request)
+{
+	struct test *test = peer->test;
+
+	peer_set_header(request, "Content-Type", "application/json");
+	if (strstr(request->uri, "/events")) {
+		test->events++;
+		peer_reply(request, 201, "{}");
+	} else if (strstr(request->uri, "/pods?")) {
+		if (test->lack == TOKEN)
+			peer_refuse(request, 401, "Unauthorized", "Unauthorized");
+		else if (test->lack == PODS)
+			peer_refuse(request, 403, "Forbidden", "m");
+		else
+			peer_reply_list(peer, request,
+					test->selected ? test->selected
+						       : "{\"metadata\":{\"name\":\"ticdc-0\",\"uid\":\"u\"}}");
+	} else if (strstr(request->uri, "/pods/ticdc-0")) {
+		char pod[800];
+
+		(void)snprintf(
+			pod, sizeof(pod),
+			"{\"metadata\":{\"name\":\"ticdc-0\",\"namespace\":\"ns\"},\"status\":{\"containerStatuses\":[%s]},"
+			"\"spec\":{\"hostNetwork\":%s,"
+			"\"terminationGracePeriodSeconds\":%d,\"initContainers\":[{},%s],\"containers\":[{\"name\":"
+			"\"capture\"},%s]}}",
+			test->said_of_ticdc ? test->said_of_ticdc : "", test->lack == FOREIGN_HOOK ? "true" : "false",
+			test->grace_s,
+			test->lack == OWN_HOOK ? "{}" : WITH_HOOK("\"/usr/local/bin/ticdc-drain-sidecar\",\"wait\""),
+			test->lack == HOOK
+				? "{}"
+				: WITH_HOOK("\"curl\",\"--header\",\"Pod: before/ticdc-0\",\"http://localhost:8321/stop\""));
+		peer_reply(request, 200, pod);
+	} else if (strstr(request->uri, "/drainrequests?dryRun=All")) {
+		if (test->lack == RIGHTS)
+			peer_refuse(request, 403, "Forbidden", "no rights");
+		else
+			peer_reply(request, 201, "{}");
+	} else if (strstr(request->uri, "/drainrequests?")) {
+		peer_reply_list(peer, request, test->drains_json ? test->drains_json : "");
+	} else if (test->lack == TICDC) {
+		peer_reply(request, 503, "");
+	} else if (strcmp(request->uri, "/api/v1/status") == 0) {
+		peer_reply(request, 200, "{\"id\":\"a\",\"is_owner\":false,\"liveness\":0}");
+	} else if (strcmp(request->uri, "/api/v1/captures") != 0) {
+		answer_cluster(test, request);
+	} else {
+		peer_reply(request, 200,
+			   test->lack == MEMBERSHIP ? "[{\"id\":\"b\",\"is_owner\":true,\"address\":\"h:2\"}]"
+						    : "[{\"id\":\"a\",\"is_owner\":true,\"address\":\"h:1\"}]");
+	}
+}
+
+static void on_change(void *userdata)
+{
+	(void)userdata;
+}
+
+static void on_failed(const struct td_error *err, void *userdata)
+{
+	(void)err;
+	(void)userdata;
+}
+
+static void start(struct test *test)
+{
+	struct td_context *context = &test->context;
+
+	peer_start(&test->peer, on_request, test);
+	test->config = (struct td_config){.pod_name = (char *)"ticdc-0",
+					  .ticdc_ca = (char *)"",
+					  .ticdc_cert = (char *)"",
+					  .ticdc_key = (char *)"",
+					  .ticdc_user = test->user ? test->user : (char *)"",
+					  .ticdc_user_file = (char *)"",
+					  .ticdc_password_file = (char *)(test->lack == SECRET ? "/nope/password" : ""),
+					  .pod_selector = (char *)"app=ticdc",
+					  .gate_port = 8321,
+					  .preflight = test->is_preflight,
+					  .replication_lag_seconds = 10,
+					  .replication_wait_seconds = test->wait_ms / 1000};
+	*context = (struct td_context){.config = &test->config,
+				       .loop = test->peer.loop,
+				       .kube = test->peer.client,
+				       .namespace_ = "ns",
+				       .pod_name = "ticdc-0",
+				       .pod_uid = "u",
+				       .process.name = test->peer.server + strlen("http://")};
+	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
+	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed}, &test->pods, &test->drains);
+	test->ready = td_ready_new(context, &test->was_ready, &test->family);
+	assert_non_null(test->ready);
+}
+
+static void stop(struct test *test)
+{
+	td_ready_free(test->ready);
+	td_informer_free(test->drains);
+	td_informer_free(test->pods);
+	td_ticdc_client_free(test->ticdc);
+	peer_stop(&test->peer);
+}
+
+static void each_missing_thing_is_named_until_it_is_mended(void **state)
+{
+	static const char *const words[] = {[TOKEN] = "does not accept the sidecar's token",
+					    [PODS] = "pods cannot be listed (a missing right?): ",
+					    [OWN_HOOK] = "the sidecar's own container has no preStop hook",
+					    [HOOK] = "http://localhost:8321/stop",
+					    [RIGHTS] = "no rights",
+					    [FOREIGN_HOOK] = "names another one (before/ticdc-0)",
+					    [TICDC] = "no TiCDC in this pod",
+					    [MEMBERSHIP] = "has not joined its cluster",
+					    [USER] = "ticdc.basicAuth.secretName",
+					    [MOVES] = "ticdc.basicAuth.secretName",
+					    [COORDINATOR] = "its words",
+					    [SECRET] = "/nope/password"};
+
+	(void)state;
+	for (enum lack lack = TOKEN; lack <= SECRET; lack++) {
+		struct test test = {.lack = lack};
+
+		start(&test);
+		peer_run_for(&test.peer, 5000);
+		assert_non_null(td_ready_why_not_ready(test.ready));
+		assert_non_null(strstr(td_ready_why_not_ready(test.ready), words[lack]));
+		assert_int_equal(test.events, 0); /* everything starts at the same time */
+		peer_run_for(&test.peer, 20000);
+		assert_int_equal(test.events, 1);
+		assert_false(test.was_ready);
+		test.lack = NOTHING;
+		test.config.ticdc_password_file = (char *)"";
+		peer_run_for(&test.peer, 31000); /* the longest pause of an informer */
+		assert_null(td_ready_why_not_ready(test.ready));
+		assert_true(test.was_ready);
+		stop(&test);
+	}
+}
+
+static void selector_that_finds_other_pods_is_named(void **state)
+{
+	struct test test = {.selected = "{\"metadata\":{\"name\":\"other\",\"uid\":\"o\"}}"};
+
+	(void)state;
+	start(&test);
+	peer_run_for(&test.peer, 5000);
+	assert_string_equal(td_ready_why_not_ready(test.ready),
+			    "podSelector app=ticdc does not select this pod: set it to labels that all TiCDC pods have");
+	stop(&test);
+}
+
+/* An image that does not exist is the commonest way for a rollout to stick, and has nothing to do with the port. */
+static void a_ticdc_that_does_not_run_is_told_from_a_wrong_port(void **state)
+{
+#define CAPTURE(state)                                                                                                      \
+	"{\"metadata\":{\"name\":\"ticdc-0\",\"uid\":\"u\"},\"spec\":{\"containers\":[{\"name\":\"capture\"}]},\"status\":" \
+	"{\"containerStatuses\":[{\"name\":\"capture\",\"state\":{" state "}}]}}"
+	struct test test = {.lack = TICDC,
+			    .selected = CAPTURE("\"waiting\":{\"reason\":\"ErrImageNeverPull\"}"),
+			    .said_of_ticdc =
+				    "{\"name\":\"capture\",\"state\":{\"waiting\":{\"reason\":\"ErrImageNeverPull\"}}}"};
+
+	(void)state;
+	start(&test);
+	peer_run_for(&test.peer, 30000);
+	assert_non_null(strstr(td_ready_why_not_ready(test.ready), "container capture does not run (ErrImageNeverPull)"));
+	assert_int_equal(test.events, 1);
+	test.said_of_ticdc = "{\"name\":\"capture\",\"state\":{\"waiting\":{\"reason\":\"ContainerCreating\"}}}";
+	peer_run_for(&test.peer, 5000);
+	assert_string_equal(td_ready_why_not_ready(test.ready), "TiCDC has not started in this pod yet");
+	test.lack = NOTHING;
+	peer_run_for(&test.peer, 5000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	stop(&test);
+}
+
+/* Another password would not help a sidecar that shows none. */
+static void a_refused_user_is_told_from_a_missing_one(void **state)
+{
+	struct test missing = {.lack = USER}, refused = {.lack = USER, .user = (char *)"drainer"};
+
+	(void)state;
+	start(&missing);
+	peer_run_for(&missing.peer, 5000);
+	assert_non_null(strstr(td_ready_why_not_ready(missing.ready), "TiCDC requires a user, and this sidecar has none"));
+	stop(&missing);
+	start(&refused);
+	peer_run_for(&refused.peer, 5000);
+	assert_non_null(strstr(td_ready_why_not_ready(refused.ready), "TiCDC refuses the sidecar's user or password"));
+	stop(&refused);
+}
+
+static void a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_nothing(void **state)
+{
+	struct test test = {.grace_s = 5}, enough = {.grace_s = 120};
+
+	(void)state;
+	start(&test);
+	test.config.shutdown_reserve_seconds = 30;
+	peer_run_for(&test.peer, 5000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	assert_int_equal(test.events, 1);
+	assert_non_null(strstr(td_buf_text(&test.peer.log), "ShortGracePeriod"));
+	stop(&test);
+
+	start(&enough);
+	enough.config.shutdown_reserve_seconds = 30;
+	peer_run_for(&enough.peer, 5000);
+	assert_null(td_ready_why_not_ready(enough.ready));
+	assert_int_equal(enough.events, 0);
+	stop(&enough);
+}
+
+static void preflight_pod_is_ready_before_there_is_a_ticdc(void **state)
+{
+	struct test test = {.selected = "", .is_preflight = true};
+
+	(void)state;
+	start(&test);
+	peer_run_for(&test.peer, 5000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	stop(&test);
+}
+
+static void who_has_not_joined_for_a_minute_does_not_stop_the_rollout(void **state)
+{
+	struct test test = {.lack = MEMBERSHIP};
+
+	(void)state;
+	start(&test);
+	peer_run_for(&test.peer, 59000);
+	assert_non_null(td_ready_why_not_ready(test.ready));
+	peer_run_for(&test.peer, 5000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	assert_non_null(strstr(td_buf_text(&test.peer.log), "NotRegistered"));
+	stop(&test);
+}
+
+static void an_unclear_answer_does_not_stop_the_rollout_and_a_refused_user_does(void **state)
+{
+	struct test unclear = {.lack = COORDINATOR}, refused = {.lack = USER};
+
+	(void)state;
+	start(&unclear);
+	peer_run_for(&unclear.peer, 59000);
+	assert_non_null(td_ready_why_not_ready(unclear.ready));
+	peer_run_for(&unclear.peer, 5000);
+	assert_null(td_ready_why_not_ready(unclear.ready));
+	stop(&unclear);
+
+	start(&refused);
+	peer_run_for(&refused.peer, 600000);
+	assert_non_null(td_ready_why_not_ready(refused.ready));
+	assert_int_equal(refused.events, 1);
+	stop(&refused);
+}
+
+static bool has_event(const struct test *test, const char *type, const char *reason)
+{
+	const char *log = td_buf_text(&test->peer.log), *event = strstr(log, reason);
+	const char *line = event;
+
+	while (line > log && line[-1] != '\n')
+		line--;
+	return event && strstr(line, type) && strstr(line, type) < strchr(event, '\n');
+}
+
+static void it_waits_for_changefeeds_that_replicated_when_its_predecessor_left(void **state)
+{
+	struct test test = {.wait_ms = 300000, .lag_ms = 100000};
+	char left[TD_TIME_TEXT_MAX], drains[400];
+	struct timespec now;
+
+	(void)state;
+	assert_return_code(clock_gettime(CLOCK_REALTIME, &now), errno);
+	td_time_format((int64_t)now.tv_sec * 1000 - 95000, left);
+	(void)snprintf(
+		drains, sizeof(drains),
+		"{\"metadata\":{\"name\":\"d\",\"uid\":\"d\"},\"spec\":{\"podName\":\"ticdc-0\",\"podUID\":\"before\"},"
+		"\"status\":{\"startTime\":\"%s\"}}",
+		left);
+	test.drains_json = drains;
+	start(&test);
+	peer_run_for(&test.peer, 20000);
+	assert_non_null(strstr(td_ready_why_not_ready(test.ready), "The slowest is default/orders, with a lag of 100 s"));
+	assert_true(has_event(&test, "Normal", "CatchingUp"));
+	assert_int_equal(test.events, 1);
+	test.lag_ms = 1000;
+	peer_run_for(&test.peer, 4000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	assert_int_equal(test.events, 1);
+	stop(&test);
+}
+
+static void when_replication_does_not_come_back_in_time_that_is_said(void **state)
+{
+	struct test test = {.wait_ms = 30000, .lag_ms = 9000};
+
+	(void)state;
+	start(&test);
+	for (int second = 0; second < 29; second++, test.lag_ms += 1000) { /* it stands still */
+		assert_non_null(td_ready_why_not_ready(test.ready));
+		peer_run_for(&test.peer, 1000);
+	}
+	peer_run_for(&test.peer, 5000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	assert_true(has_event(&test, "Warning", "NotCaughtUp"));
+	stop(&test);
+}
+
+static void nobody_asks_for_changefeeds_when_there_is_no_wait_or_no_membership(void **state)
+{
+	struct test none = {.lag_ms = 9000}, stranger = {.lack = MEMBERSHIP, .wait_ms = 300000, .lag_ms = 9000};
+
+	(void)state;
+	start(&none);
+	peer_run_for(&none.peer, 3000);
+	assert_null(td_ready_why_not_ready(none.ready));
+	assert_null(strstr(td_buf_text(&none.peer.log), "changefeeds?"));
+	stop(&none);
+	start(&stranger);
+	peer_run_for(&stranger.peer, 70000);
+	assert_null(td_ready_why_not_ready(stranger.ready));
+	assert_null(strstr(td_buf_text(&stranger.peer.log), "changefeeds?"));
+	stop(&stranger);
+}
+
+static void once_ready_it_stays_so(void **state)
+{
+	struct test test = {.lack = HOOK, .was_ready = true};
+
+	(void)state;
+	start(&test);
+	assert_null(td_ready_why_not_ready(test.ready));
+	peer_run_for(&test.peer, 30000);
+	assert_null(td_ready_why_not_ready(test.ready));
+	stop(&test);
+}
+
+static void a_password_that_has_changed_raises_the_alert_and_leaves_the_pod_in_service(void **state)
+{
+	struct test test = {0};
+
+	(void)state;
+	start(&test);
+	peer_run_for(&test.peer, 20000);
+	assert_null(td_ready_why_not_drainable(test.ready));
+	test.lack = USER;
+	peer_run_for(&test.peer, 600000);
+	assert_non_null(strstr(td_ready_why_not_drainable(test.ready), "ticdc.basicAuth.secretName"));
+	assert_null(td_ready_why_not_ready(test.ready));
+	assert_int_equal(test.events, 1);
+	test.lack = NOTHING;
+	peer_run_for(&test.peer, 60000);
+	assert_null(td_ready_why_not_drainable(test.ready));
+	stop(&test);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_missing_thing_is_named_until_it_is_mended),
+		cmocka_unit_test(selector_that_finds_other_pods_is_named),
+		cmocka_unit_test(a_ticdc_that_does_not_run_is_told_from_a_wrong_port),
+		cmocka_unit_test(a_refused_user_is_told_from_a_missing_one),
+		cmocka_unit_test(a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_nothing),
+		cmocka_unit_test(preflight_pod_is_ready_before_there_is_a_ticdc),
+		cmocka_unit_test(who_has_not_joined_for_a_minute_does_not_stop_the_rollout),
+		cmocka_unit_test(an_unclear_answer_does_not_stop_the_rollout_and_a_refused_user_does),
+		cmocka_unit_test(it_waits_for_changefeeds_that_replicated_when_its_predecessor_left),
+		cmocka_unit_test(when_replication_does_not_come_back_in_time_that_is_said),
+		cmocka_unit_test(nobody_asks_for_changefeeds_when_there_is_no_wait_or_no_membership),
+		cmocka_unit_test(once_ready_it_stays_so),
+		cmocka_unit_test(a_password_that_has_changed_raises_the_alert_and_leaves_the_pod_in_service),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

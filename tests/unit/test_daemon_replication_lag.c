@@ -1,0 +1,141 @@
+/* Whom a new pod waits for. My pod started at second 0, its predecessor began to leave 20 s before. */
+#include "daemon/replication_lag.h"
+
+#include "base_test.h"
+
+#define WALL_S 1700000000 /* at second 0 */
+
+static const struct td_error fine = {.code = TD_OK};
+
+struct test {
+	struct td_catch_up catch_up;
+	char text[TD_TEXT_MAX];
+};
+
+static struct test begin(void)
+{
+	return (struct test){.catch_up = {.left_wall_ms = (WALL_S - 20) * 1000LL,
+					  .lag_ms = 10000,
+					  .until_ms = 300000,
+					  .last_lap_ms = INT64_MAX}};
+}
+
+/* The checkpoints are seconds, too. */
+static bool is_over(struct test *test, int64_t now_s, int64_t orders_s, int64_t search_s)
+{
+	const struct td_changefeed changefeeds[] = {{"default/orders", (WALL_S + orders_s) * 1000},
+						    {"default/search", (WALL_S + search_s) * 1000}};
+
+	return td_catch_up_is_over(&test->catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
+				   (WALL_S + now_s) * 1000, test->text);
+}
+
+static void nobody_waits_while_all_replicate(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	assert_true(is_over(&test, 5, 4, 3));
+	assert_string_equal(test.text, "");
+	test = begin();
+	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &fine, 5000, (WALL_S + 5) * 1000LL, test.text));
+	assert_string_equal(test.text, "");
+}
+
+static void who_was_behind_before_delays_nobody(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	assert_true(is_over(&test, 5, 4, -31));
+	test = begin();
+	assert_false(is_over(&test, 5, 4, -30));
+}
+
+static void who_stands_still_is_waited_for_however_little_it_is_behind(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	assert_false(is_over(&test, 5, 4, -1)); /* 6 s: TiCDC has not noticed yet that a capture is gone */
+	assert_string_equal(test.text, "1 changefeed is behind. The slowest is default/search, with a lag of 6 s");
+	assert_false(is_over(&test, 20, 19, -1));
+	assert_true(is_over(&test, 25, 24, 20));
+}
+
+static void who_catches_up_is_waited_for_until_it_is_near(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	assert_false(is_over(&test, 5, -20, -15));
+	assert_string_equal(test.text, "2 changefeeds are behind. The slowest is default/orders, with a lag of 25 s");
+	assert_false(is_over(&test, 40, -20, 39));
+	for (int64_t now_s = 42; now_s < 90; now_s += 2) /* twice as fast as time */
+		assert_false(is_over(&test, now_s, -20 + 2 * (now_s - 40), now_s - 1));
+	assert_true(is_over(&test, 90, -20 + 2 * 50, 89));
+	assert_string_equal(test.text, "");
+}
+
+/* A slow sink; or TiDB's clock is behind mine. */
+static void who_follows_at_a_distance_is_waited_for_twice_that_long(void **state)
+{
+	struct test test = begin();
+	int64_t now_s = 5;
+
+	(void)state;
+	while (!is_over(&test, now_s, now_s - 25, now_s - 24))
+		now_s += 2;
+	assert_in_range(now_s, 50, 54);
+	assert_string_equal(test.text, "2 changefeeds are behind. The slowest is default/orders, with a lag of 25 s");
+}
+
+static void a_clock_that_is_ahead_delays_nobody(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	assert_true(is_over(&test, 5, 65, 64));
+}
+
+static void when_the_time_is_over_it_is_said_who_is_behind(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	assert_false(is_over(&test, 299, 298, -15));
+	assert_true(is_over(&test, 300, 299, -15));
+	assert_string_equal(test.text, "1 changefeed is behind. The slowest is default/search, with a lag of 315 s");
+}
+
+static void an_error_is_no_news_unless_it_is_for_ever(void **state)
+{
+	const struct td_error later = {.code = TD_ERR_HTTP, .http_status = 500, .text = "wait a moment"};
+	const struct td_error never = {.code = TD_ERR_HTTP, .http_status = 404, .text = "no such route"};
+	struct test test = begin();
+
+	(void)state;
+	assert_false(td_catch_up_is_over(&test.catch_up, NULL, 0, &later, 299000, 0, test.text));
+	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &later, 300000, 0, test.text));
+	assert_non_null(strstr(test.text, "wait a moment"));
+	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &never, 5000, 0, test.text));
+	assert_non_null(strstr(test.text, "no such route"));
+	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &(struct td_error){.code = TD_ERR_TOO_LARGE}, 5000, 0,
+					test.text));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(nobody_waits_while_all_replicate),
+		cmocka_unit_test(who_was_behind_before_delays_nobody),
+		cmocka_unit_test(who_stands_still_is_waited_for_however_little_it_is_behind),
+		cmocka_unit_test(who_catches_up_is_waited_for_until_it_is_near),
+		cmocka_unit_test(who_follows_at_a_distance_is_waited_for_twice_that_long),
+		cmocka_unit_test(a_clock_that_is_ahead_delays_nobody),
+		cmocka_unit_test(when_the_time_is_over_it_is_said_who_is_behind),
+		cmocka_unit_test(an_error_is_no_news_unless_it_is_for_ever),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

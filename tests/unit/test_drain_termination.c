@@ -1,0 +1,269 @@
+/* When my pod ends, until when it may be drained, and who else leaves. */
+#include "drain/termination.h"
+
+#include "base_test.h"
+
+#define NEVER INT64_MAX
+#define RESERVE 30
+
+static const struct td_config *config_with(int64_t reserve_seconds)
+{
+	static char release[] = "Release";
+	static struct td_config config = {.on_timeout = release, .grace_seconds = 600};
+
+	config.shutdown_reserve_seconds = reserve_seconds;
+	return &config;
+}
+
+/* Stands in for the informer's: a list. */
+struct td_informer {
+	struct td_kube_object pods[4];
+	size_t count;
+};
+
+const struct td_kube_object *td_informer_at(const struct td_informer *informer, size_t index)
+{
+	return index < informer->count ? &informer->pods[index] : NULL;
+}
+
+const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name)
+{
+	for (size_t i = 0; i < informer->count; i++)
+		if (strcmp(informer->pods[i].name, name) == 0)
+			return &informer->pods[i];
+	return NULL;
+}
+
+/* ---- the end of my pod ---- */
+
+static void a_pod_ends_when_it_is_deleted_or_both_hooks_wait(void **state)
+{
+	static const struct {
+		bool seen, deleted;
+		int64_t ticdc_hook_ms, sidecar_hook_ms;
+		bool ends;
+	} cases[] =
+		{
+			{true, false, NEVER, NEVER, false},
+			{true, false, 500, NEVER, false}, /* that container restarts */
+			{true, false, NEVER, 500, false},
+			{true, false, 500, 600, true}, /* a node that shuts down deletes nothing */
+			{true, true, NEVER, NEVER, true},
+			{false, false, NEVER, NEVER, false},
+			{false, false, 500, NEVER, false},
+			{false, false, 500, 600, true},
+		};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = {.leaves_wall_ms = cases[i].deleted, .grace_ms = 600000};
+		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+		struct td_ending ending = {0};
+
+		td_ending_look(&ending, cases[i].seen ? &mine : NULL, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms,
+			       config_with(RESERVE), 1000);
+		assert_int_equal(ending.ends, cases[i].ends);
+		assert_int_equal(ending.since_ms, cases[i].ends ? 1000 : 0);
+	}
+}
+
+static void the_reserve_is_at_most_a_quarter_of_the_grace(void **state)
+{
+	static const struct {
+		int64_t grace_ms, reserve_seconds, deadline_ms;
+	} cases[] = {
+		{600000, RESERVE, 571000}, {120000, RESERVE, 91000}, {60000, RESERVE, 46000},
+		{600000, 0, 601000},	   {0, RESERVE, 1000},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = cases[i].grace_ms};
+		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+		struct td_ending ending = {0};
+
+		td_ending_look(&ending, &mine, NEVER, NEVER, config_with(cases[i].reserve_seconds), 1000);
+		assert_int_equal(ending.deadline_ms, cases[i].deadline_ms);
+	}
+}
+
+static void a_pod_that_was_never_seen_has_the_grace_that_is_configured(void **state)
+{
+	struct td_ending ending = {0};
+
+	(void)state;
+	td_ending_look(&ending, NULL, 0, 0, config_with(0), 1000);
+	assert_int_equal(ending.deadline_ms, 601000);
+}
+
+/* One that shuts down or evicts writes no deletionTimestamp. */
+static void a_node_may_give_less_than_the_pod_asks_for(void **state)
+{
+	static const struct {
+		bool deleted;
+		int64_t node_seconds, deadline_ms;
+	} cases[] = {{false, 20, 21000}, {false, 0, 121000}, {false, 500, 121000}, {true, 20, 121000}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = {.leaves_wall_ms = cases[i].deleted, .grace_ms = 120000};
+		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+		struct td_config config = *config_with(0);
+		struct td_ending ending = {0};
+
+		config.node_shutdown_seconds = cases[i].node_seconds;
+		td_ending_look(&ending, &mine, 500, 500, &config, 1000);
+		td_ending_look(&ending, &mine, 500, 500, &config, 2000);
+		assert_int_equal(ending.deadline_ms, cases[i].deadline_ms);
+	}
+}
+
+static void who_is_held_is_drained_until_the_grace_ends_or_somebody_is_in_a_hurry(void **state)
+{
+	struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = 120000};
+	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+	static char hold[] = "Hold";
+	struct td_config config = *config_with(RESERVE);
+	struct td_ending ending = {0};
+
+	(void)state;
+	config.on_timeout = hold;
+	td_ending_look(&ending, &mine, 1000, NEVER, &config, 1000);
+	assert_true(ending.stays_shut);
+	assert_int_equal(ending.deadline_ms, 91000);
+	assert_int_equal(ending.until_ms, 118000); /* but for the last word */
+	pod.grace_ms = 1000;
+	td_ending_look(&ending, &mine, 1000, NEVER, &config, 50000);
+	assert_false(ending.stays_shut);
+	assert_int_equal(ending.until_ms, 50750);
+}
+
+/* Its label is taken off, or the watch has forgotten it. */
+static void a_pod_that_is_not_seen_any_more_keeps_its_grace(void **state)
+{
+	struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = 3600000};
+	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+	struct td_ending ending = {0};
+
+	(void)state;
+	td_ending_look(&ending, &mine, 500, 500, config_with(0), 1000);
+	td_ending_look(&ending, NULL, 500, 500, config_with(0), 2000);
+	assert_int_equal(ending.deadline_ms, 3601000);
+}
+
+/* The API server is away, and so is the sidecar's own hook: TiCDC's alone may be the pod's end. */
+static void a_hook_alone_is_an_end_while_the_pod_cannot_be_seen(void **state)
+{
+	struct td_pod pod = {.grace_ms = 600000};
+	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+	struct td_ending ending = {0};
+
+	(void)state;
+	td_ending_look(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS - 1);
+	assert_false(ending.ends);
+	td_ending_look(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS);
+	assert_true(ending.ends);
+	td_ending_look(&ending, &mine, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS + 1);
+	assert_false(ending.ends); /* it is there, and stays: the container restarts */
+}
+
+/* Or it leaves: not for one look may that be in doubt, or the hook is let go. */
+static void an_end_that_was_assumed_goes_on_when_it_is_seen(void **state)
+{
+	struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = 600000};
+	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+	struct td_ending ending = {0};
+
+	(void)state;
+	td_ending_look(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS);
+	td_ending_look(&ending, &mine, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS + 20000);
+	assert_true(ending.ends);
+	assert_false(ending.assumed);
+	assert_int_equal(ending.since_ms, TD_HOOK_ALONE_MS);
+	assert_int_equal(ending.deadline_ms, TD_HOOK_ALONE_MS + 600000);
+}
+
+static void the_deadline_only_comes_nearer(void **state)
+{
+	static const struct {
+		int64_t now_ms, grace_ms, deadline_ms;
+	} looks[] = {
+		{0, 600000, 600000},	  {100000, 600000, 600000}, /* looking again is no new grace */
+		{200000, 900000, 600000}, {300000, 10000, 310000},  /* kubectl delete --grace-period=10 */
+		{305000, 10000, 310000},  {306000, 5000, 310000},   /* shorter, but it counts from now: no sooner */
+		{307000, 0, 307000},
+	};
+	struct td_pod pod = {.leaves_wall_ms = 1};
+	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+	struct td_ending ending = {0};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(looks); i++) {
+		pod.grace_ms = looks[i].grace_ms;
+		td_ending_look(&ending, &mine, NEVER, NEVER, config_with(0), looks[i].now_ms);
+		assert_int_equal(ending.deadline_ms, looks[i].deadline_ms);
+		assert_int_equal(ending.since_ms, 0);
+	}
+}
+
+/* The kubelet was away, and asks anew: it has waited for no moment yet. One that asks again and again gets no more than that. */
+static void a_hook_that_comes_late_has_time_for_a_proof(void **state)
+{
+	static const struct {
+		int64_t grace_ms, hook_ms, deadline_ms;
+	} cases[] = {{600000, 100000, 600000},
+		     {600000, 595000, 605000},
+		     {600000, 900000, 910000},
+		     {20000, 25000, 35000},
+		     {10000, 25000, 30000}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = cases[i].grace_ms};
+		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+		struct td_ending ending = {0};
+
+		td_ending_look(&ending, &mine, NEVER, NEVER, config_with(0), 0);
+		td_ending_look(&ending, &mine, cases[i].hook_ms, NEVER, config_with(0), cases[i].hook_ms);
+		td_ending_look(&ending, &mine, cases[i].hook_ms, NEVER, config_with(0), cases[i].hook_ms + 5000);
+		assert_int_equal(ending.deadline_ms, cases[i].deadline_ms);
+	}
+}
+
+/* ---- the goal ---- */
+
+static void a_goal_with_any_difference_is_another_one(void **state)
+{
+	static const struct td_goal none = {0}, others[] = {
+							{.pod_leaves = true}, {.hook_waits = true},	 {.requested = true},
+							{.dry_run = true},    {.everything_goes = true}, {.since_ms = 1},
+							{.deadline_ms = 1},   {.others_leave = 1},	 {.is_down = true},
+							{.helped = true},
+						};
+
+	(void)state;
+	assert_true(td_goal_is_same(&none, &none));
+	for (size_t i = 0; i < COUNT(others); i++) {
+		assert_true(td_goal_is_same(&others[i], &others[i]));
+		assert_false(td_goal_is_same(&none, &others[i]) || td_goal_is_same(&others[i], &none));
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_pod_ends_when_it_is_deleted_or_both_hooks_wait),
+		cmocka_unit_test(the_reserve_is_at_most_a_quarter_of_the_grace),
+		cmocka_unit_test(a_pod_that_was_never_seen_has_the_grace_that_is_configured),
+		cmocka_unit_test(a_node_may_give_less_than_the_pod_asks_for),
+		cmocka_unit_test(who_is_held_is_drained_until_the_grace_ends_or_somebody_is_in_a_hurry),
+		cmocka_unit_test(a_pod_that_is_not_seen_any_more_keeps_its_grace),
+		cmocka_unit_test(a_hook_alone_is_an_end_while_the_pod_cannot_be_seen),
+		cmocka_unit_test(an_end_that_was_assumed_goes_on_when_it_is_seen),
+		cmocka_unit_test(the_deadline_only_comes_nearer),
+		cmocka_unit_test(a_hook_that_comes_late_has_time_for_a_proof),
+		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,175 @@
+/* Settings as people, editors and templates write them: the right value, or a sentence that names line, text and cure. */
+#include "settings/parse.h"
+
+#include "base_test.h"
+
+static struct td_config options;
+
+/* The size of a literal, without its end: some hold zeros. */
+#define TEXT(literal) literal, sizeof(literal) - 1
+
+static enum td_error_code apply(struct td_config *ret, const char *text, size_t len, struct td_error *err)
+{
+	/* Its end is the end of an allocation, so that ASan sees a byte too many. */
+	char *copy = malloc(len ? len : 1);
+	enum td_error_code code;
+
+	assert_non_null(copy);
+	memcpy(copy, text, len);
+	code = td_settings_apply(ret, &options, copy, len, err);
+	free(copy);
+	return code;
+}
+
+static void what_people_write_means_what_they_mean(void **state)
+{
+	static const struct {
+		const char *text;
+		size_t len;
+		const char *log_level, *selector;
+		int64_t lag_s;
+	} cases[] = {
+		/* none: the options */
+		{TEXT(""), "warn", "app=ticdc", 20},
+		{TEXT("\n\n"), "warn", "app=ticdc", 20},
+		{TEXT("\xEF\xBB\xBF"), "warn", "app=ticdc", 20},
+		{TEXT("# log-level: debug\n"), "warn", "app=ticdc", 20},
+		{TEXT("---\n"), "warn", "app=ticdc", 20},
+		{TEXT("{}"), "warn", "app=ticdc", 20},
+		{TEXT("log-level:\nreplication-lag-seconds: ~\npod-selector: null\n"), "warn", "app=ticdc", 20},
+		/* all of them */
+		{TEXT("log-level: debug\npod-selector: a=b,c=d\nreplication-lag-seconds: 10\n"), "debug", "a=b,c=d", 10},
+		{TEXT("log-level: \"debug\"\npod-selector: 'a=b,c=d'\nreplication-lag-seconds: \"10\""), "debug", "a=b,c=d",
+		 10},
+		{TEXT("{log-level: debug, pod-selector: \"a=b,c=d\", replication-lag-seconds: 10}"), "debug", "a=b,c=d", 10},
+		{TEXT("{\"log-level\":\"debug\",\"pod-selector\":\"a=b,c=d\",\"replication-lag-seconds\":10}"), "debug",
+		 "a=b,c=d", 10},
+		{TEXT("  log-level:   debug  # why\n\n  pod-selector: >-\n    a=b,c=d\n  replication-lag-seconds:\n    "
+		      "10\n"),
+		 "debug", "a=b,c=d", 10},
+		{TEXT("log-level:\tdebug\npod-selector: a=b,c=d\t\nreplication-lag-seconds: 010\n...\n"), "debug", "a=b,c=d",
+		 10},
+		{TEXT("\xEF\xBB\xBFlog-level: debug\r\npod-selector: a=b,c=d\r\nreplication-lag-seconds: 10\r\n"), "debug",
+		 "a=b,c=d", 10},
+		{TEXT("\xFF\xFE{\0l\0o\0g\0-\0l\0e\0v\0e\0l\0:\0 \0d\0e\0b\0u\0g\0}\0"), "debug", "app=ticdc", 20},
+		{TEXT("\xFE\xFF\0{\0l\0o\0g\0-\0l\0e\0v\0e\0l\0:\0 \0d\0e\0b\0u\0g\0}"), "debug", "app=ticdc", 20},
+		/* text is text */
+		{TEXT("pod-selector: yes\n"), "warn", "yes", 20},
+		{TEXT("pod-selector: 010\n"), "warn", "010", 20},
+		{TEXT("pod-selector: \"~\"\n"), "warn", "~", 20},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_config config;
+		struct td_error err;
+
+		if (apply(&config, cases[i].text, cases[i].len, &err) != TD_OK)
+			fail_msg("%zu %s: %s", i, cases[i].text, err.text);
+		assert_string_equal(config.log_level, cases[i].log_level);
+		assert_string_equal(config.pod_selector, cases[i].selector);
+		assert_int_equal(config.replication_lag_seconds, cases[i].lag_s);
+		td_config_done(&config);
+	}
+}
+
+static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
+{
+	static const struct {
+		const char *text;
+		size_t len;
+		const char *message;
+	} cases[] = {
+		{TEXT("on-timeout: Hold\nlog-level: loud\n"), "line 2: log-level: not debug, info, warn or error: \"loud\""},
+		{TEXT("on-timeout: yes\n"), "line 1: on-timeout: neither Release nor Hold: \"yes\""},
+		{TEXT("\n\nreplication-wait-seconds: 301"),
+		 "line 3: replication-wait-seconds: not a whole number from 0 to 300: \"301\""},
+		{TEXT("replication-wait-seconds: 60s"),
+		 "line 1: replication-wait-seconds: not a whole number from 0 to 300: \"60s\""},
+		{TEXT("pod-selector: \"\""), "line 1: pod-selector is required"},
+		{TEXT("ticdc-user: root"), "line 1: ticdc-user and --ticdc-password-file go together: only one is given"},
+		{TEXT("loglevel: debug"), "line 1: write log-level, not \"loglevel\""},
+		{TEXT("# x\nlogLevel: debug"), "line 2: write log-level, not \"logLevel\""},
+		{TEXT("--log-level: debug"), "line 1: write log-level, not \"--log-level\""},
+		{TEXT("level: debug"), "line 1: no such setting, --help lists them: \"level\""},
+		{TEXT("? [a]\n: b"), "line 1: no such setting, --help lists them: \"\""},
+		{TEXT("log-level: debug\ngate-port: 1"), "line 2: gate-port cannot change while a pod runs: remove it "
+							 "here, change the chart's value, and run kubectl "
+							 "ticdc-drain rollout"},
+		{TEXT("log-level: debug\non-timeout: Hold\nlog-level: info"),
+		 "line 3: log-level is already in line 1: keep one of them"},
+		{TEXT("log-level:\n  is: debug"), "line 1: must be one text or number, no list and no mapping: log-level"},
+		{TEXT("log-level: [debug]"), "line 1: must be one text or number, no list and no mapping: log-level"},
+		{TEXT("log-level: \"debug\\0\""), "line 1: must be one text or number, no list and no mapping: log-level"},
+		{TEXT("log-level: debug\n---\nlog-level: info"), "line 3: a second document begins: remove the line ---"},
+		{TEXT("log-level:debug"), "line 1: every line must read NAME: VALUE, with a space after the colon"},
+		{TEXT("log-level=debug"), "line 1: every line must read NAME: VALUE"},
+		{TEXT("- log-level: debug"), "line 1: every line must read NAME: VALUE"},
+		{TEXT("on-timeout: Hold\nlog-level:debug\n"), "line 2: could not find expected ':': every line must read"},
+		{TEXT("on-timeout: Hold\n\tlog-level: debug"),
+		 "line 2: found a tab character that violates indentation: every line must read"},
+		{TEXT("\tlog-level: debug"), "line 1: found character that cannot start any token: every line must read"},
+		{TEXT("log-level: \"debug\non-timeout: Hold\n"), "line 1: found unexpected end of stream"},
+		{TEXT("log-level: debug\n# f\xFCr"), "line 2: invalid "},
+		{TEXT("l\0o\0g\0"), "line 1: control characters are not allowed: save the file as UTF-8"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_config config;
+		struct td_error err;
+
+		if (apply(&config, cases[i].text, cases[i].len, &err) != TD_ERR_INVALID)
+			fail_msg("%zu was taken: %s", i, cases[i].text);
+		if (strncmp(err.text, cases[i].message, strlen(cases[i].message)) != 0)
+			fail_msg("%s\nis told as: %s", cases[i].text, err.text);
+	}
+}
+
+/* However much was written: the cure comes before it, and what is cut is cut between two characters. */
+static void long_values_hide_no_cure(void **state)
+{
+	char text[1000] = "log-level: x";
+	struct td_config config;
+	struct td_error err;
+
+	(void)state;
+	while (strlen(text) < sizeof(text) - 3)
+		strcat(text, "\xC3\xBC");
+	assert_int_equal(apply(&config, text, strlen(text), &err), TD_ERR_INVALID);
+	assert_non_null(strstr(err.text, "line 1: log-level: not debug, info, warn or error: \"x\xC3\xBC"));
+	assert_int_equal((unsigned char)err.text[strlen(err.text) - 1], 0xBC);
+}
+
+static int load(void **state)
+{
+	char *argv[] = {"sidecar",
+			"--pod-name=p",
+			"--pod-uid=u",
+			"--log-level=warn",
+			"--pod-selector=app=ticdc",
+			"--replication-lag-seconds=20"};
+	struct td_error err;
+	bool help, version;
+
+	(void)state;
+	return td_config_load(&options, COUNT(argv), argv, &help, &version, &err);
+}
+
+static int unload(void **state)
+{
+	(void)state;
+	td_config_done(&options);
+	return 0;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(what_people_write_means_what_they_mean),
+		cmocka_unit_test(what_is_wrong_is_told_with_line_text_and_cure),
+		cmocka_unit_test(long_values_hide_no_cure),
+	};
+
+	return cmocka_run_group_tests(tests, load, unload);
+}

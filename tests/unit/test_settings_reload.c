@@ -1,0 +1,258 @@
+/* The settings file while the daemon runs, changed as the kubelet changes a mounted ConfigMap. */
+#include "settings/reload.h"
+
+#include "base_test.h"
+
+#include <errno.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define GOOD "log-level: debug\n"
+#define WRONG "log-level: loud\n"
+
+struct test {
+	char folder[64], path[96];
+	int version; /* of the ConfigMap */
+	struct td_config options;
+	struct td_settings_text in_use;
+	struct td_loop *loop;
+	struct td_settings_file *file;
+	int changes, refusals;
+	char refusal[sizeof(((struct td_error *)0)->text)];
+};
+
+static const char *in_folder(const struct test *test, const char *name)
+{
+	static char paths[2][200];
+	static int turn;
+
+	turn = !turn;
+	(void)snprintf(paths[turn], sizeof(paths[turn]), "%s/%s", test->folder, name);
+	return paths[turn];
+}
+
+/* settings.yaml -> ..data/settings.yaml, ..data -> ..1: then ..2 is made, and the second link replaced. text NULL: the ConfigMap is gone. */
+static void mount_text(struct test *test, const char *text)
+{
+	char data[16], name[48];
+
+	(void)snprintf(data, sizeof(data), "..%d", ++test->version);
+	assert_return_code(mkdir(in_folder(test, data), 0700), errno);
+	(void)snprintf(name, sizeof(name), "%s/settings.yaml", data);
+	if (text) {
+		FILE *file = fopen(in_folder(test, name), "w");
+
+		assert_non_null(file);
+		assert_true(fputs(text, file) >= 0);
+		assert_int_equal(fclose(file), 0);
+	}
+	assert_return_code(symlink(data, in_folder(test, "..tmp")), errno);
+	assert_return_code(rename(in_folder(test, "..tmp"), in_folder(test, "..data")), errno);
+	if (!text)
+		assert_return_code(unlink(test->path), errno);
+	else if (symlink("..data/settings.yaml", test->path) < 0)
+		assert_int_equal(errno, EEXIST);
+}
+
+static void on_changed(void *userdata)
+{
+	((struct test *)userdata)->changes++;
+}
+
+static void on_refused(const struct td_error *err, void *userdata)
+{
+	struct test *test = userdata;
+
+	test->refusals++;
+	(void)snprintf(test->refusal, sizeof(test->refusal), "%s", err->text);
+}
+
+/* A daemon starts; returns its log level. */
+static const char *start(struct test *test)
+{
+	static char level[16];
+	const struct td_settings_file_options options = {.loop = test->loop,
+							 .config = &test->options,
+							 .in_use = &test->in_use,
+							 .changed = on_changed,
+							 .refused = on_refused,
+							 .userdata = test};
+	struct td_config config;
+
+	td_settings_file_free(test->file);
+	td_settings_load(&config, &test->options, &test->in_use);
+	(void)snprintf(level, sizeof(level), "%s", config.log_level);
+	td_config_done(&config);
+	test->file = td_settings_file_new(&options);
+	assert_non_null(test->file);
+	test->changes = test->refusals = 0;
+	return level;
+}
+
+static void on_pause(void *userdata)
+{
+	td_loop_stop(userdata);
+}
+
+static void run_for(struct test *test, int64_t ms)
+{
+	struct td_timer *pause = td_timer_new(test->loop, on_pause, test->loop);
+
+	td_timer_arm(pause, ms);
+	td_loop_run(test->loop);
+	td_timer_free(pause);
+}
+
+static void says(const struct test *test, int changes, int refusals, bool is_right)
+{
+	assert_int_equal(test->changes, changes);
+	assert_int_equal(test->refusals, refusals);
+	assert_int_equal(td_settings_file_is_right(test->file), is_right);
+}
+
+static void run(void (*body)(struct test *test))
+{
+	struct test test = {.folder = "/tmp/td-settings-XXXXXX"};
+	char path[128] = "--settings=", command[96];
+	char *argv[] = {"sidecar", "--pod-name=p", "--pod-uid=u", "--log-level=warn", path};
+	struct td_error err;
+	bool help, version;
+
+	assert_non_null(mkdtemp(test.folder));
+	(void)snprintf(test.path, sizeof(test.path), "%s/settings.yaml", test.folder);
+	(void)snprintf(path + strlen(path), sizeof(path) - strlen(path), "%s", test.path);
+	assert_int_equal(td_config_load(&test.options, COUNT(argv), argv, &help, &version, &err), TD_OK);
+	test.loop = td_loop_new();
+	assert_non_null(test.loop);
+	body(&test);
+	td_settings_file_free(test.file);
+	td_loop_free(test.loop);
+	td_config_done(&test.options);
+	(void)snprintf(command, sizeof(command), "rm -rf %s", test.folder);
+	assert_int_equal(system(command), 0);
+}
+
+static void change(struct test *test)
+{
+	assert_string_equal(start(test), "warn"); /* there is no file yet */
+	run_for(test, 60000);
+	says(test, 0, 0, true);
+	mount_text(test, GOOD);
+	run_for(test, 2000);
+	says(test, 1, 0, true);
+	assert_string_equal(start(test), "debug");
+	run_for(test, 60000);
+	says(test, 0, 0, true);
+	mount_text(test, GOOD "# the same\n");
+	run_for(test, 2000);
+	says(test, 1, 0, true);
+	start(test);
+	mount_text(test, NULL);
+	run_for(test, 2000);
+	says(test, 1, 0, true);
+	assert_string_equal(start(test), "warn");
+}
+
+static void every_change_is_taken_up_once(void **state)
+{
+	(void)state;
+	run(change);
+}
+
+static void refuse(struct test *test)
+{
+	mount_text(test, GOOD);
+	start(test);
+	mount_text(test, WRONG);
+	run_for(test, 60000);
+	says(test, 0, 1, false);
+	assert_non_null(strstr(test->refusal, test->path));
+	assert_non_null(strstr(test->refusal, ": line 1: log-level: not debug, info, warn or error: \"loud\""));
+	mount_text(test, WRONG);
+	run_for(test, 60000);
+	says(test, 0, 1, false);
+	mount_text(test, "\n" WRONG);
+	run_for(test, 60000);
+	says(test, 0, 2, false);
+	assert_string_equal(start(test), "debug"); /* it has died meanwhile */
+	run_for(test, 60000);
+	says(test, 0, 1, false);
+	mount_text(test, GOOD);
+	run_for(test, 60000);
+	says(test, 0, 1, true);
+}
+
+static void wrong_file_is_told_once_and_the_old_settings_stay(void **state)
+{
+	(void)state;
+	run(refuse);
+}
+
+static void refuse_from_the_start(struct test *test)
+{
+	char large[TD_FILE_MAX + 2];
+
+	mount_text(test, WRONG);
+	assert_string_equal(start(test), "warn");
+	run_for(test, 1000);
+	says(test, 0, 1, false);
+	memset(large, '\n', sizeof(large));
+	large[sizeof(large) - 1] = '\0';
+	mount_text(test, large);
+	run_for(test, 60000);
+	says(test, 0, 2, false);
+	assert_non_null(strstr(test->refusal, "larger than 16384 bytes"));
+	large[sizeof(large) - 2] = '\0'; /* no more is too much */
+	mount_text(test, large);
+	run_for(test, 60000);
+	says(test, 1, 2, true);
+}
+
+static void wrong_file_at_the_start_leaves_the_options(void **state)
+{
+	(void)state;
+	run(refuse_from_the_start);
+}
+
+static void look_without_watch(struct test *test)
+{
+	struct rlimit files, none;
+	char moved[80];
+
+	assert_return_code(getrlimit(RLIMIT_NOFILE, &files), errno);
+	none = (struct rlimit){.rlim_cur = 0, .rlim_max = files.rlim_max};
+	start(test);
+	assert_return_code(setrlimit(RLIMIT_NOFILE, &none), errno); /* no watch, and no file either */
+	run_for(test, 5000);
+	assert_return_code(setrlimit(RLIMIT_NOFILE, &files), errno);
+	says(test, 0, 1, false);
+	mount_text(test, GOOD);
+	run_for(test, 10000);
+	says(test, 1, 1, true);
+	assert_string_equal(start(test), "debug");
+	run_for(test, 1000);
+	(void)snprintf(moved, sizeof(moved), "%s-moved", test->folder);
+	assert_return_code(rename(test->folder, moved), errno);
+	run_for(test, 10000);
+	assert_return_code(rename(moved, test->folder), errno);
+	says(test, 1, 0, true);
+}
+
+static void file_that_cannot_be_watched_is_looked_at(void **state)
+{
+	(void)state;
+	run(look_without_watch);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_change_is_taken_up_once),
+		cmocka_unit_test(wrong_file_is_told_once_and_the_old_settings_stay),
+		cmocka_unit_test(wrong_file_at_the_start_leaves_the_options),
+		cmocka_unit_test(file_that_cannot_be_watched_is_looked_at),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
