@@ -208,6 +208,14 @@ class ApiTest(KubeSimTest):
         without = {**new, "metadata": {"name": "l"}}
         self.assertIn("must be specified for an update", self.call(422, "PUT", self.path(LEASES, "l"), without)["message"])
 
+    def test_status_patch_with_an_old_version_gets_a_conflict_even_if_it_changes_nothing(self):
+        version = {"metadata": {"resourceVersion": self.drain_request("d")["metadata"]["resourceVersion"]}}
+        path = self.path(DRAINS, "d") + "/status"
+        first = self.patch(200, path, {**version, "status": {"phase": "Draining"}})
+        for phase in ("Drained", "Draining"):
+            self.assertEqual(self.patch(409, path, {**version, "status": {"phase": phase}})["reason"], "Conflict")
+        self.assertEqual(self.call(200, "GET", self.path(DRAINS, "d")), first)
+
     def test_write_that_changes_nothing_keeps_the_version(self):
         lease = self.lease("l", holderIdentity="a")
         self.assertEqual(self.call(200, "PUT", self.path(LEASES, "l"), lease), lease)
@@ -471,6 +479,21 @@ class FaultTest(KubeSimTest):
         self.kube.clock.move(1)
         self.call(200, "GET", self.path(LEASES))
 
+    def test_restarted_server_answers_403_then_429_then_410_for_each_resource_at_its_own_time(self):
+        version = self.call(200, "GET", self.path(DRAINS))["metadata"]["resourceVersion"]
+        self.kube.sim("POST", "restart", {"downMs": 1000, "startupMs": {"leases": 2000, "drainrequests": 8000}})
+        with self.assertRaises(ConnectionError):
+            self.kube.raw("GET", self.path(LEASES))
+        codes = []
+        for seconds in (1, 1, 1, 2):
+            self.kube.clock.move(seconds)
+            codes.append([self.kube.call("GET", self.path(collection))[0] for collection in (LEASES, DRAINS)])
+        self.assertEqual(codes, [[403, 403], [429, 403], [200, 403], [200, 429]])
+        self.drain_request("written-while-the-cache-fills")
+        self.kube.clock.move(4)
+        self.call(410, "GET", f"{self.path(DRAINS)}?watch=1&resourceVersion={version}")
+        self.call(200, "GET", self.path(DRAINS))
+
     def test_tokens_can_be_rotated(self):
         self.addCleanup(self.kube.sim, "POST", "tokens", {"tokens": []})
         self.kube.sim("POST", "tokens", {"tokens": ["one"]})
@@ -614,6 +637,28 @@ class PodTest(PodCase):
         self.first("exited")
         self.first("removed")
         self.assertEqual(self.order("prestop-begin", "sigterm", "sigkill"), [("cdc", "sigkill")])
+
+    def test_container_that_ignores_sigterm_runs_to_the_end_of_the_grace_period(self):
+        self.pod([container("cdc")], grace=30)
+        self.control("cdc", "ignore-sigterm")
+        self.delete()
+        self.first("sigterm")
+        self.assert_comes_after(30, "sigkill")
+        self.assertEqual(self.first("exited")["code"], 137)
+
+    def test_pod_of_a_lost_node_is_not_ready_and_stays_until_it_is_deleted_by_force(self):
+        before = self.pod([container("cdc", hook="true")])["status"]
+        self.kube.sim("POST", f"pods/{self.ns}/{self.ns}/node-lost", {})
+        self.first("exited")
+        self.delete()
+        self.kube.clock.move(60)
+        status = self.call(200, "GET", self.path(PODS, self.ns))["status"]
+        conditions = {condition["type"]: condition["status"] for condition in status["conditions"]}
+        self.assertEqual((conditions["Ready"], conditions["ContainersReady"]), ("False", "True"))
+        self.assertEqual(status["containerStatuses"], before["containerStatuses"])
+        self.delete(grace=0)
+        self.first("removed")
+        self.assertEqual(self.timeline("prestop-begin", "sigterm"), [])
 
     def test_failed_hook_is_an_event_and_the_stop_goes_on(self):
         self.pod([container("cdc", hook="echo no; exit 3")])

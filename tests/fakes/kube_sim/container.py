@@ -56,6 +56,7 @@ class Container:
         self.hook = None
         self._hook_again_at = None  # when a kubelet that was restarted runs the hook once more
         self.started = False  # has run at least once
+        self.ignores_sigterm = False
         self.restarts = 0
         self.state = {"waiting": {"reason": "PodInitializing"}}
         self.last_state = {}
@@ -205,7 +206,8 @@ class Container:
         with self.pod.changed:
             if self.alive():
                 self._note(event)
-                self.pod.processes.signal(self.process, number)
+                if number != signal.SIGTERM or not self.ignores_sigterm:
+                    self.pod.processes.signal(self.process, number)
 
     def cut_off_hook(self, again_at):
         """The kubelet that runs the hook ends; another one runs it from the start, at that time. Call with pod.changed held."""

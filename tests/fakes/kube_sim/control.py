@@ -4,6 +4,8 @@
                                "action", "status", "message", "retryAfter", "delayMs", "count"}
     GET    /sim/fault          the rules, each with its "hits";  DELETE /sim/fault clears them and lets hung requests go
     POST   /sim/outage         {"ms": 5000, "how": "refuse"|"hang"}; running watches are reset; {"ms": 0} ends it
+    POST   /sim/restart        {"downMs": 1000, "startupMs": {"pods": 2000}}: an outage, then 403 and 429 for so long
+                               (see faults.py), and 410 for all versions from before
     POST   /sim/drop-watches   {"resource": "pods", "how": "close"|"expired-event"|"reset"} -> {"dropped": n}
     POST   /sim/compact        every version handed out so far is too old from now on
     POST   /sim/watches        {"tooOld": "status"|"event"};  GET lists the running watches
@@ -16,12 +18,14 @@
     GET    /sim/timeline       [{"t": unix ms, "pod", "uid", "container", "event", "code"?, "output"?, "grace"?, "signal"?}]
     GET    /sim/pods/NS/POD    {"uid", "ip", "terminating", "containers": {NAME: {"pid", "hookPid", "restartCount"}}}
     POST   /sim/pods/NS/POD/kubelet-restart           {"awaySeconds": 2}: it ends, and after that time begins again
+    POST   /sim/pods/NS/POD/node-lost                 its processes end, and no kubelet reports on it or removes it
+    POST   /sim/pods/NS/POD/CONTAINER/ignore-sigterm  as a shell does that is the container's first process
     POST   /sim/pods/NS/POD/CONTAINER/kill            {"signal": 9, "reason": "OOMKilled"}
     POST   /sim/pods/NS/POD/CONTAINER/liveness-kill
     POST   /sim/pods/NS/POD/CONTAINER/restart         start an ended container although its pod terminates
 
 Timeline events: created started exited oom killed prestop-begin prestop-end sigterm sigkill liveness-kill delete-requested
-kubelet-restart new-image removed recreated.
+kubelet-restart node-lost new-image removed recreated.
 """
 
 import threading
@@ -66,6 +70,14 @@ def _clear_faults(sim, _request):
 def _outage(sim, request):
     sim.faults.begin_outage(request["ms"] / 1000, _one_of(request, "how", "refuse", "hang"))
     return {"dropped": sim.watches.cut("reset") if request["ms"] else 0}
+
+
+def _restart(sim, request):
+    startup_seconds = {resource: ms / 1000 for resource, ms in request.get("startupMs", {}).items()}
+    sim.faults.begin_outage(request["downMs"] / 1000, "refuse", startup_seconds)
+    dropped = sim.watches.cut("reset")
+    sim.store.compact()
+    return {"dropped": dropped}
 
 
 def _drop_watches(sim, request):
@@ -113,6 +125,7 @@ _HANDLERS = {
     ("DELETE", "fault"): _clear_faults,
     ("GET", "fault"): lambda sim, _: sim.faults.describe(),
     ("POST", "outage"): _outage,
+    ("POST", "restart"): _restart,
     ("POST", "drop-watches"): _drop_watches,
     ("POST", "compact"): _compact,
     ("POST", "watches"): _set_watches,
@@ -136,11 +149,16 @@ def _pods(sim, method, parts, request):
     if parts[2:] == ["kubelet-restart"] and method == "POST":
         pod.restart_kubelet(request.get("awaySeconds", 2))
         return {}
+    if parts[2:] == ["node-lost"] and method == "POST":
+        pod.lose_node()
+        return {}
     container = next((c for c in pod.inits + pod.mains if c.name == parts[2]), None) if len(parts) == 4 else None
-    if container is None or method != "POST" or parts[3] not in ("kill", "liveness-kill", "restart"):
+    if container is None or method != "POST" or parts[3] not in ("kill", "liveness-kill", "restart", "ignore-sigterm"):
         raise ApiError(404, "no such container or operation")
     if parts[3] == "liveness-kill":
         threading.Thread(target=container.liveness_kill, daemon=True).start()
+    elif parts[3] == "ignore-sigterm":
+        container.ignores_sigterm = True
     elif parts[3] == "kill" and not container.kill(request.get("signal", 9), request.get("reason")):
         raise ApiError(409, "the container is not running")
     elif parts[3] == "restart" and not (pod.terminating() and container.restart_while_terminating()):

@@ -12,10 +12,16 @@ matches all. The first matching rule with uses left applies. Actions, carried ou
 
 An outage is over after its time. In it every API request is reset ("refuse": the port is shared with /sim/, so a connection is accepted
 and then reset on its first request) or held and then reset ("hang").
+
+An API server that starts serves each resource at another time (seen with Kubernetes 1.34). In the first half of a
+resource's startup it answers 403, because it has not read the roles yet. In the second half it answers lists and
+watches with 429, because the watch cache is not filled yet.
 """
 
 import threading
 from collections import Counter
+
+from .errors import ApiError
 
 ACTIONS = ("status", "hang", "drop", "garbage", "truncate", "delay")
 _CRITERIA = ("verb", "resource", "subresource", "name", "token")
@@ -42,6 +48,7 @@ class Faults:
         self._rules = []
         self._outage_until = 0.0
         self._outage_how = "refuse"
+        self._startup_seconds = {}  # by resource, counted from the end of the outage
         self._requests = Counter()
 
     def add(self, spec):
@@ -72,8 +79,9 @@ class Faults:
                     return rule
         return None
 
-    def begin_outage(self, seconds, how):
+    def begin_outage(self, seconds, how, startup_seconds=None):
         with self._lock:
+            self._startup_seconds = startup_seconds or {}
             self._outage_until = self._clock.monotonic() + seconds
             self._outage_how = how
 
@@ -82,6 +90,17 @@ class Faults:
         with self._lock:
             left = self._outage_until - self._clock.monotonic()
             return (left, self._outage_how) if left > 0 else None
+
+    def check_started(self, facts):
+        """Raises the error of an API server that does not serve this request yet."""
+        verb, resource = facts["verb"], facts["resource"]
+        with self._lock:
+            elapsed = self._clock.monotonic() - self._outage_until
+            startup = self._startup_seconds.get(resource, 0)
+        if 0 <= elapsed < startup / 2:
+            raise ApiError(403, f'{resource} is forbidden: User "kube-sim" cannot {verb} resource "{resource}"')
+        if 0 <= elapsed < startup and verb in ("list", "watch"):
+            raise ApiError(429, "storage is (re)initializing", retry_after=1)
 
     def count(self, facts):
         with self._lock:

@@ -12,8 +12,11 @@ Claims:
 - a kubelet that is restarted while a hook runs begins the pod's end anew (seen in a 1.20 kubelet; control API).
 - with --breaks-hooks-off a shorter grace breaks off the hooks that run, and they run once more with the new grace: kubelets from 1.38 on
   (kuberuntime_container.go, executePreStopHook).
+- of a pod whose node is lost, the node controller sets Ready to False. The rest of its status stays, and so does the
+  object, until it is deleted without grace.
 
-Leaves out readiness (running is ready), and pod phases Succeeded and Failed.
+Leaves out readiness (running is ready), pod phases Succeeded and Failed, and that packets to a lost node vanish: its
+ports refuse.
 """
 
 import os
@@ -49,6 +52,7 @@ class Pod:
         self._deadline = float("inf")
         self._started_at = rfc3339(self.clock.time())
         self._is_ending = False  # the status stays what it is
+        self._node_is_lost = False
         self._status_lock = threading.Lock()
 
     # ---- what containers need ----
@@ -135,6 +139,23 @@ class Pod:
                 container.cut_off_hook(back_at)
             self.changed.notify_all()
 
+    def lose_node(self):
+        """The machine is switched off: all processes end at once, without hooks."""
+        with self._status_lock:
+            self._node_is_lost = True
+        with self.changed:
+            self._deadline = AT_ONCE
+            self.note("", "node-lost")
+            self.changed.notify_all()
+        not_ready = {"type": "Ready", "status": "False", "lastTransitionTime": rfc3339(self.clock.time())}
+
+        def mark_not_ready(obj):
+            conditions = obj["status"]["conditions"]
+            conditions[:] = [not_ready if condition["type"] == "Ready" else condition for condition in conditions]
+            return obj
+
+        self._store.update(PODS, self.namespace, self.name, mark_not_ready, "status", uid=self.uid)
+
     def _start_containers(self):
         for container in self.inits:
             thread = _in_background(container.supervise)
@@ -169,7 +190,8 @@ class Pod:
 
     def _remove(self):
         try:
-            self._store.delete(PODS, self.namespace, self.name, grace=0, uid=self.uid)
+            if not self._node_is_lost:
+                self._store.delete(PODS, self.namespace, self.name, grace=0, uid=self.uid)
         except ApiError:
             pass  # was deleted without grace
         self.removed.wait()
@@ -193,6 +215,8 @@ class Pod:
         if self._is_ending:
             return
         with self._status_lock:  # a later status must not be overtaken by an earlier one
+            if self._node_is_lost:
+                return
             with self.changed:
                 status = self._status()
             try:

@@ -96,6 +96,7 @@ class Handler(BaseHTTPRequestHandler):
         sim.faults.count(facts)
         if sim.tokens and token not in sim.tokens:
             raise ApiError(401, "Unauthorized")
+        sim.faults.check_started(facts)
         call = replace(call, limited=sim.rights.check(token, call))
         rule = sim.faults.match(facts)
         if rule and rule.action == "delay":
