@@ -785,7 +785,7 @@ class RolloutTest(PodCase):
     def test_policies_add_what_the_template_says(self):
         self.template()
         pod = self.new_pod(app="ticdc", dry_run=False)
-        self.assertEqual(pod["metadata"]["annotations"], {"drain.ticdc.dev/made-with": "t/1.2"})
+        self.assertEqual(pod["metadata"]["annotations"], {"drain.ticdc.dev/made-with": "t/1.2", "drain.ticdc.dev/former-grace-period-seconds": "30"})
         self.assertEqual([c["name"] for c in pod["spec"]["containers"]], ["cdc", "ticdc-drain"])
         self.assertEqual(pod["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"], ["echo", f"of {self.ns}/asked"])
         self.assertEqual((pod["spec"]["volumes"], pod["spec"]["terminationGracePeriodSeconds"]), ([{"name": "v"}], 60))

@@ -146,9 +146,12 @@ static void a_rollout_fits_and_fills_the_schemas(void **state)
 			(struct td_condition){.truth = TD_TRUTH_FALSE, .reason = "Why", .message = "m", .set = "a=b"};
 	patch = td_template_new_status(&status, since, 0);
 	assert_fits(schema_of(templates, "status"), json_object_get(patch, "status"), "status");
-	json_object_foreach (json_object_get(schema_of(templates, "status"), "properties"), key, ignored)
-		if (!json_object_get(json_object_get(patch, "status"), key))
+	json_object_foreach (json_object_get(schema_of(templates, "status"), "properties"), key, ignored) {
+		bool is_optional = strcmp(key, "sidecarRefusedGeneration") == 0;
+
+		if (!is_optional && !json_object_get(json_object_get(patch, "status"), key))
 			fail_msg("status.%s is never written", key);
+	}
 	for (int goal = 0; goal < TD_ROLLOUT_GOAL_COUNT; goal++) {
 		json_t *name = json_string(td_rollout_goal_name((enum td_rollout_goal)goal));
 

@@ -1,19 +1,52 @@
 """What the MutatingAdmissionPolicies of charts/ticdc-drain/cluster make of a new pod: each SidecarTemplate of its namespace that fits adds the
-sidecar, TiCDC's hook, volumes, a grace period and the annotation drain.ticdc.dev/made-with, and spec.rollout says to which pods.
+sidecar, TiCDC's hook, volumes, a grace period and the annotation drain.ticdc.dev/made-with, and spec.rollout says to which pods. Where the grace
+period is raised, an annotation and the liveness and startup probes keep the former period.
 
-A dry run also gets the annotation drain.ticdc.dev/rollout. Policies that are "old" know neither that nor spec.rollout; with "missing" ones no pod
-is changed. spoilt: somebody else takes the sidecar out again, but not of dry runs. They hear of a template lagSeconds after it was written.
+A pod that opts out, or whose restartPolicy is not Always, is left alone. While status.sidecarRefusedGeneration is the template's generation, a
+real pod gets only the annotation drain.ticdc.dev/left-out. A dry run ignores that mark, and also gets the annotation drain.ticdc.dev/rollout.
 
-Leaves out securityContext, resources of the pod, pull secrets; and updates: nobody applies a pod again here.
+Policies that are "without-mark" know nothing of opt-out, restartPolicy, mark and former period. "old" ones do not know spec.rollout either. With
+"missing" ones no pod is changed. spoilt: another webhook takes the sidecar out again, but not of dry runs. They hear of a template lagSeconds
+after it was written.
+
+Leaves out securityContext, resources of the pod, pull secrets, mirror pods; and updates: no operator applies a pod again here.
 """
 
 import copy
 
 MADE_WITH, ROLLOUT = "drain.ticdc.dev/made-with", "drain.ticdc.dev/rollout"
+INJECT, LEFT_OUT = "drain.ticdc.dev/inject", "drain.ticdc.dev/left-out"
+FORMER_GRACE = "drain.ticdc.dev/former-grace-period-seconds"
+
+
+def _containers(spec):
+    return spec["containers"] + spec.get("initContainers", [])
 
 
 def _has_sidecar(spec):
-    return any(container.get("name") == "ticdc-drain" for container in spec["containers"] + spec.get("initContainers", []))
+    return any(container.get("name") == "ticdc-drain" for container in _containers(spec))
+
+
+def _is_eligible(pod):
+    opts_out = (pod["metadata"].get("annotations") or {}).get(INJECT) == "false"
+    return not opts_out and pod["spec"].get("restartPolicy", "Always") == "Always"
+
+
+def _is_refused(template):
+    generation = (template.get("status") or {}).get("sidecarRefusedGeneration")
+    return generation is not None and generation == template["metadata"].get("generation")
+
+
+def _annotate(pod, key, value):
+    pod["metadata"]["annotations"] = {**(pod["metadata"].get("annotations") or {}), key: value}
+
+
+def _keep_former_grace(pod, former):
+    _annotate(pod, FORMER_GRACE, str(former))
+    for container in _containers(pod["spec"]):
+        for probe in ("livenessProbe", "startupProbe"):
+            if probe in container:
+                container[probe].setdefault("terminationGracePeriodSeconds", max(former, 1))
 
 
 class Policies:
@@ -33,15 +66,22 @@ class Policies:
         """A pod as its maker wrote it, and then as it is made."""
         if self.are == "missing" or not (pod.get("spec") or {}).get("containers"):
             return pod
+        if self.are == "of-today" and not _is_eligible(pod):
+            return pod
+        pod = copy.deepcopy(pod)
         heard = [templates for when, templates in list(self._written) if when <= self._clock.monotonic() - self.lag][-1]
         for template in heard:
-            if template["metadata"]["namespace"] == pod["metadata"]["namespace"] and self._fits(template["spec"], pod, dry_run):
-                pod = self._add(copy.deepcopy(template["spec"]), pod, dry_run)
+            if template["metadata"]["namespace"] != pod["metadata"]["namespace"] or not self._fits(template["spec"], pod, dry_run):
+                continue
+            if self.are == "of-today" and _is_refused(template) and not dry_run:
+                _annotate(pod, LEFT_OUT, "refused with its sidecar")
+            else:
+                self._add(copy.deepcopy(template["spec"]), pod, dry_run)
         return pod
 
     def _fits(self, template, pod, dry_run):
         labels = pod["metadata"].get("labels") or {}
-        rollout = template.get("rollout", "NewPods") if self.are == "of-today" else "NewPods"
+        rollout = "NewPods" if self.are == "old" else template.get("rollout", "NewPods")
         return (all(labels.get(key) == value for key, value in template["podLabels"].items())
                 and any(container.get("name") == template["containerName"] for container in pod["spec"]["containers"])
                 and not _has_sidecar(pod["spec"])
@@ -50,15 +90,20 @@ class Policies:
 
     def _add(self, template, pod, dry_run):
         meta, spec = pod["metadata"], pod["spec"]
-        annotations = {**(meta.get("annotations") or {}), MADE_WITH: template["madeWith"]}
-        if dry_run and self.are == "of-today":
-            annotations[ROLLOUT] = template.get("rollout", "NewPods")
+        _annotate(pod, MADE_WITH, template["madeWith"])
+        if dry_run and self.are != "old":
+            _annotate(pod, ROLLOUT, template.get("rollout", "NewPods"))
+        former = spec.get("terminationGracePeriodSeconds", 30)
+        spec["terminationGracePeriodSeconds"] = max(former, template["terminationGracePeriodSeconds"])
+        if self.are == "of-today":
+            meta["annotations"].pop(LEFT_OUT, None)
+            if former < template["terminationGracePeriodSeconds"]:
+                _keep_former_grace(pod, former)
         hook = [word.replace("$(POD)", f"{meta['namespace']}/{meta['name']}") for word in template["hook"]]
-        containers = [{**container, "lifecycle": {**container.get("lifecycle", {}), "preStop": {"exec": {"command": hook}}}}
-                      if container["name"] == template["containerName"] else container for container in spec["containers"]]
+        for container in spec["containers"]:
+            if container["name"] == template["containerName"]:
+                container["lifecycle"] = {**container.get("lifecycle", {}), "preStop": {"exec": {"command": hook}}}
+        spec["containers"].append(template["sidecar"])
         volumes = spec.get("volumes", [])
         names = [volume["name"] for volume in volumes]
-        return {**pod, "metadata": {**meta, "annotations": annotations}, "spec": {
-            **spec, "containers": [*containers, template["sidecar"]],
-            "volumes": volumes + [volume for volume in template["volumes"] if volume["name"] not in names],
-            "terminationGracePeriodSeconds": max(spec.get("terminationGracePeriodSeconds", 30), template["terminationGracePeriodSeconds"])}}
+        spec["volumes"] = volumes + [volume for volume in template["volumes"] if volume["name"] not in names]
