@@ -1,0 +1,65 @@
+/* Runs real code of pkg-c/ in virtual time. This folder takes the place of net/loop.c, kube/client.c
+ * and base/log.c when a simulation is linked. The informer and the reflector are the real ones.
+ *
+ * A simulation is many lives. A seed decides all of a life, so the same seed replays it.
+ * A simulated process is a td_loop. To let it die, free what was made on the loop, then the loop. */
+#ifndef TD_VIRTUAL_SIM_H
+#define TD_VIRTUAL_SIM_H
+
+#include "../simulation/random.h"
+#include "net/loop.h"
+
+struct simulation {
+	const char *make_target; /* for the line that says how to replay a failure */
+	/* Builds a world, runs it with sim_step, and frees it. Clock and API server begin empty. */
+	void (*live)(void);
+	/* Names of sim_count, ended by NULL. A run of 1000 lives fails if it never counts one of them. */
+	const char *const *required_counts;
+	/* Each life runs in a fork, so `live` need not free anything. */
+	bool forks_lives;
+};
+
+/* The whole program: [--first S] [--seeds N] [--all-failures] on two cores, or --seed S with a trace. */
+int sim_main(int argc, char **argv, const struct simulation *simulation);
+
+/* ---- time ---- */
+
+int64_t sim_now_ms(void); /* since the life began; td_loop_now_ms has another origin in each process */
+int64_t sim_wall_ms(void);
+
+/* Runs the next timer that is due by until_ms. False if there is none (the clock is then at
+ * until_ms), or if the life has failed. Timers that are due together run in the order of arming. */
+bool sim_step(int64_t until_ms);
+
+/* Calls fn once, on behalf of the world. It cannot be cancelled: use a td_timer on a loop for that. */
+void sim_after(int64_t delay_ms, td_timer_fn fn, void *userdata);
+
+/* Names the process in the trace. The name is copied. */
+void sim_name_process(struct td_loop *loop, const char *name);
+
+/* No timer of the process runs until then, and it gets no response. 0 thaws it. */
+void sim_freeze(struct td_loop *loop, int64_t until_ms);
+
+/* The same for good, for a process whose parts cannot be freed. Needs forks_lives. */
+void sim_kill(struct td_loop *loop);
+
+/* ---- chance ---- */
+
+struct rng *sim_rng(void);
+int64_t sim_range(int64_t low, int64_t high); /* both included */
+bool sim_chance(int permille);
+
+/* ---- results ---- */
+
+/* Fails the life. Only its first failure is kept. Failures are grouped by their format. */
+void sim_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+bool sim_has_failed(void);
+
+/* Counts that something happened, over all lives. what: a string constant. */
+void sim_count(const char *what);
+
+/* A line of the trace, which only a replay prints. td_log writes there, too. */
+bool sim_is_tracing(void);
+void sim_trace(const char *who, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+#endif
