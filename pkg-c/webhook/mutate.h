@@ -1,20 +1,35 @@
-/* What the two policies of charts/ticdc-drain/cluster/policies.yaml make of a pod, for API servers that know no such policies. That file is the
- * definition: a change there needs the same change here, and tests/cluster/alike.py compares them. Pure. */
+/* What the two policies of charts/ticdc-drain/cluster/policies.yaml do to a pod, for API servers that
+ * have no such policies. That file is the definition: a change there needs the same change here, and
+ * tests/cluster/alike.py compares them.
+ *
+ * The result depends only on the pod and on the SidecarTemplates, never on earlier requests. A second
+ * call changes nothing more. Any JSON is safe as input. */
 #ifndef TD_WEBHOOK_MUTATE_H
 #define TD_WEBHOOK_MUTATE_H
 
 #include <jansson.h>
 #include <stdbool.h>
 
-/* What a new pod is to get: the spec of the first of these SidecarTemplates that is for it. NULL: none is. is_dry_run: the API server is only
- * asked for the pod, and makes none. */
-const json_t *td_injection_find(const json_t *templates, const json_t *pod, bool is_dry_run);
+enum td_mutation {
+	TD_MUTATION_NONE,
+	TD_MUTATION_KEPT,     /* the pod already had the sidecar; probes or immutable fields were set */
+	TD_MUTATION_LEFT_OUT, /* the API server refuses the sidecar, so the pod got only an annotation */
+	TD_MUTATION_INJECTED,
+};
 
-/* The pod gets it. name: what it will be called; "": not known yet. */
-void td_injection_add(json_t *pod, const json_t *text, bool is_dry_run, const char *namespace_, const char *name);
+struct td_mutate_request {
+	const char *namespace_;
+	const char *name; /* "" if the API server has yet to generate it */
+	bool is_dry_run;
+};
 
-/* Somebody writes a pod anew, as it was before the sidecar came. Hooks and grace period are fixed in a pod: it keeps those that it has. False:
- * it has no sidecar of ours. */
-bool td_injection_keep(json_t *pod, const json_t *old);
+/* True if a SidecarTemplate could add the sidecar to this new pod. */
+bool td_mutate_needs_templates(const json_t *pod);
+
+/* Changes a new pod in place. templates: the SidecarTemplates of its namespace; may be NULL. */
+enum td_mutation td_mutate_create(json_t *pod, const json_t *templates, const struct td_mutate_request *request);
+
+/* Restores the immutable fields that injection has changed, if an update would revert them. */
+enum td_mutation td_mutate_update(json_t *pod, const json_t *old);
 
 #endif

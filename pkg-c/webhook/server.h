@@ -1,5 +1,6 @@
-/* A mutating admission webhook, for clusters whose API server cannot add the sidecar by itself (Kubernetes before 1.36). It keeps nothing: each new
- * pod is one question for the SidecarTemplates of its namespace. So any number of replicas may run, and an older or newer one does the same. */
+/* A mutating admission webhook, for clusters whose API server cannot add the sidecar by itself
+ * (Kubernetes before 1.36). It has no state: for each new pod it lists the SidecarTemplates of the
+ * pod's namespace. So any number of replicas may run, and no client can influence another pod. */
 #ifndef TD_WEBHOOK_SERVER_H
 #define TD_WEBHOOK_SERVER_H
 

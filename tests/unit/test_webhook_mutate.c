@@ -1,160 +1,261 @@
-/* What becomes of a pod, in few words: that it is the same as by the policies, tests/cluster/alike.py says, on a real API server. */
+/* What becomes of a pod. tests/cluster/alike.py shows on real API servers that the policies agree. */
 #include "webhook/mutate.h"
 
-#include "base_test.h"
+#include "base/json.h"
 
-#define TEXT                                                                                                                \
-	"{'spec': {'podLabels': {'a': 'b'}, 'containerName': 'ticdc', 'madeWith': 'r/1', 'hook': ['curl', 'Pod: $(POD) "    \
-	"$(POD)'],"                                                                                                         \
-	" 'terminationGracePeriodSeconds': 600, 'volumes': [{'name': 'v', 'secret': {}}], 'imagePullSecrets': [{'name': "   \
-	"'s'}],"                                                                                                            \
-	" 'sidecar': {'name': 'ticdc-drain', 'resources': {}, 'securityContext': {'runAsNonRoot': true}}}}"
-#define POD(metadata, spec)                                                                                                 \
-	"{'metadata': {'labels': {'a': 'b', 'c': 'd'}" metadata                                                             \
-	"}, 'spec': {'containers': [{'name': 'log'}, {'name': 'ticdc'}]" spec "}}"
-#define ADDED "'lifecycle': {'preStop': {'exec': {'command': ['curl', 'Pod: ns/p-0 ns/p-0']}}}}, {'name': 'ticdc-drain', "
+#include "json_text.h"
 
-static json_t *parse(const char *text)
+#define ANNOTATIONS "metadata.annotations"
+#define FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
+#define LEFT_OUT "drain.ticdc.dev/left-out"
+
+static const struct td_mutate_request real = {.namespace_ = "ns", .name = "p-0"};
+static const struct td_mutate_request dry_run = {.namespace_ = "ns", .name = "p-0", .is_dry_run = true};
+
+/* Returns base, with the members of changes merged into it. */
+static json_t *merged(const char *base, const char *changes)
 {
-	char *copy = strdup(text);
-	json_t *json;
+	json_t *object = parse(base);
+	json_t *more = parse(changes);
 
-	for (char *c = copy; *c; c++)
-		*c = *c == '\'' ? '"' : *c;
-	json = json_loads(copy, 0, NULL);
-	if (!json)
-		fail_msg("no JSON: %s", copy);
-	free(copy);
-	return json;
+	assert_int_equal(json_object_update_recursive(object, more), 0);
+	json_decref(more);
+	return object;
 }
 
-static void check(json_t *is, const char *wanted)
+static json_t *new_pod(const char *changes)
 {
-	json_t *should = parse(wanted);
+	return merged("{'metadata': {'labels': {'a': 'b', 'c': 'd'}}, 'spec': {'restartPolicy': 'Always',"
+		      " 'terminationGracePeriodSeconds': 30, 'containers': [{'name': 'log'}, {'name': 'ticdc'}]}}",
+		      changes);
+}
 
-	if (!json_equal(is, should))
-		fail_msg("%s", json_dumps(is, JSON_COMPACT));
-	json_decref(should);
-	json_decref(is);
+static json_t *new_template(const char *changes)
+{
+	return merged("{'metadata': {'generation': 2}, 'spec': {'podLabels': {'a': 'b'}, 'containerName': 'ticdc',"
+		      " 'madeWith': 'r/1', 'hook': ['curl', '$(POD) $(POD)'], 'terminationGracePeriodSeconds': 600,"
+		      " 'volumes': [{'name': 'v', 'secret': {}}], 'imagePullSecrets': [{'name': 's'}],"
+		      " 'sidecar': {'name': 'ticdc-drain', 'resources': {}, 'securityContext': {}, 'livenessProbe': {}}}}",
+		      changes);
+}
+
+/* Also checks that the result tells whether the pod has changed, and that a second call is idle. */
+static enum td_mutation create(json_t *pod, const char *template_changes, const struct td_mutate_request *request)
+{
+	json_t *templates = json_pack("[o]", new_template(template_changes));
+	json_t *before = json_deep_copy(pod);
+	enum td_mutation mutation = td_mutate_create(pod, templates, request);
+	json_t *after = json_deep_copy(pod);
+
+	assert_int_equal(mutation == TD_MUTATION_NONE, json_equal(before, after));
+	assert_int_equal(td_mutate_create(pod, templates, request), TD_MUTATION_NONE);
+	assert_true(json_equal(pod, after));
+	json_decref(after);
+	json_decref(before);
+	json_decref(templates);
+	return mutation;
+}
+
+static void assert_json(const json_t *actual, const char *text)
+{
+	json_t *expected = parse(text);
+
+	if (!json_equal(actual, expected))
+		fail_msg("%s, and not %s", json_dumps(actual, JSON_COMPACT | JSON_ENCODE_ANY), text);
+	json_decref(expected);
+}
+
+static json_t *container(const json_t *pod, const char *name)
+{
+	json_t *found = td_json_named(td_json_at(pod, "spec.containers"), name);
+
+	return found ? found : td_json_named(td_json_at(pod, "spec.initContainers"), name);
 }
 
 static void new_pod_gets_what_the_template_says(void **state)
 {
-	static const struct {
-		const char *pod, *becomes;
-	} cases[] = {
-		{POD("", ", 'terminationGracePeriodSeconds': 30"),
-		 "{'metadata': {'labels': {'a': 'b', 'c': 'd'}, 'annotations': {'drain.ticdc.dev/made-with': 'r/1'}}, "
-		 "'spec': {'containers':"
-		 " [{'name': 'log'}, {'name': 'ticdc', " ADDED
-		 "'resources': {}, 'securityContext': {'runAsNonRoot': true}}],"
-		 " 'terminationGracePeriodSeconds': 600, 'volumes': [{'name': 'v', 'secret': {}}], 'imagePullSecrets': "
-		 "[{'name': 's'}]}}"},
-		{POD(", 'annotations': {'x': 'y'}",
-		     ", 'terminationGracePeriodSeconds': 900, 'volumes': [{'name': 'v', 'emptyDir': {}}],"
-		     " 'imagePullSecrets': [{'name': 't'}], 'securityContext': {'runAsUser': 0}, 'resources': {}"),
-		 "{'metadata': {'labels': {'a': 'b', 'c': 'd'}, 'annotations': {'x': 'y', 'drain.ticdc.dev/made-with': "
-		 "'r/1'}}, 'spec':"
-		 " {'containers': [{'name': 'log'}, {'name': 'ticdc', " ADDED
-		 "'securityContext': {'runAsNonRoot': true, 'runAsUser': 65532}}],"
-		 " 'terminationGracePeriodSeconds': 900, 'volumes': [{'name': 'v', 'emptyDir': {}}], 'imagePullSecrets': "
-		 "[{'name': 't'},"
-		 " {'name': 's'}], 'securityContext': {'runAsUser': 0}, 'resources': {}}}"},
-	};
+	json_t *pod = new_pod("{}");
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		json_t *pod = parse(cases[i].pod), *templates = parse("[" TEXT "]");
-
-		td_injection_add(pod, td_injection_find(templates, pod, false), false, "ns", "p-0");
-		assert_null(td_injection_find(templates, pod,
-					      false)); /* the policies of a newer Kubernetes may have been first */
-		check(pod, cases[i].becomes);
-		json_decref(templates);
-	}
+	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
+	assert_json(td_json_at(pod, ANNOTATIONS), "{'drain.ticdc.dev/made-with': 'r/1', '" FORMER_GRACE "': '30'}");
+	assert_json(td_json_at(pod, "spec"),
+		    "{'restartPolicy': 'Always', 'terminationGracePeriodSeconds': 600, 'containers': [{'name': 'log'},"
+		    " {'name': 'ticdc', 'lifecycle': {'preStop': {'exec': {'command': ['curl', 'ns/p-0 ns/p-0']}}}},"
+		    " {'name': 'ticdc-drain', 'resources': {}, 'securityContext': {}, 'livenessProbe': {}}],"
+		    " 'volumes': [{'name': 'v', 'secret': {}}], 'imagePullSecrets': [{'name': 's'}]}");
+	json_decref(pod);
 }
 
-static void other_pods_stay_as_they_are(void **state)
+static void new_pod_keeps_what_it_has(void **state)
 {
-	static const char *const pods[] = {
-		"{}",
-		"{'metadata': {'labels': {'a': 'c'}}, 'spec': {'containers': [{'name': 'ticdc'}]}}",
-		"{'metadata': {'labels': {'a': 'b'}}, 'spec': {'containers': [{'name': 'cdc'}]}}",
-		POD("", ", 'initContainers': [{'name': 'ticdc-drain'}]"),
-	};
+	json_t *pod = new_pod("{'metadata': {'annotations': {'x': 'y'}}, 'spec': {'terminationGracePeriodSeconds': 900,"
+			      " 'volumes': [{'name': 'v', 'emptyDir': {}}], 'imagePullSecrets': [{'name': 't'}],"
+			      " 'securityContext': {'runAsUser': 0}, 'resources': {}}}");
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(pods); i++) {
-		json_t *pod = parse(pods[i]), *templates = parse("[" TEXT "]");
+	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
+	assert_json(td_json_at(pod, ANNOTATIONS), "{'x': 'y', 'drain.ticdc.dev/made-with': 'r/1'}");
+	assert_int_equal(json_integer_value(td_json_at(pod, "spec.terminationGracePeriodSeconds")), 900);
+	assert_json(td_json_at(pod, "spec.volumes"), "[{'name': 'v', 'emptyDir': {}}]");
+	assert_json(td_json_at(pod, "spec.imagePullSecrets"), "[{'name': 't'}, {'name': 's'}]");
+	assert_json(container(pod, "ticdc-drain"),
+		    "{'name': 'ticdc-drain', 'securityContext': {'runAsUser': 65532}, 'livenessProbe': {}}");
+	json_decref(pod);
+}
 
-		assert_null(td_injection_find(templates, pod, true));
-		json_decref(templates);
+static void only_ticdc_servers_get_a_sidecar(void **state)
+{
+	static const char *const others[] = {
+		"{'metadata': {'labels': {'a': 'c'}}}",
+		"{'spec': {'containers': [{'name': 'cdc'}]}}",
+		"{'spec': {'initContainers': [{'name': 'ticdc-drain'}]}}",
+		"{'spec': {'restartPolicy': 'Never'}}",
+		"{'spec': {'restartPolicy': 'OnFailure'}}",
+		"{'metadata': {'annotations': {'drain.ticdc.dev/inject': 'false'}}}",
+		"{'metadata': {'annotations': {'kubernetes.io/config.mirror': ''}}}",
+		"{'metadata': 1, 'spec': []}",
+	};
+	json_t *pod = new_pod("{'metadata': {'annotations': {'drain.ticdc.dev/inject': 'False'}}}");
+
+	(void)state;
+	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
+	json_decref(pod);
+	for (size_t i = 0; i < COUNT(others); i++) {
+		pod = new_pod(others[i]);
+		assert_int_equal(create(pod, "{}", &real), TD_MUTATION_NONE);
+		assert_int_equal(create(pod, "{}", &dry_run), TD_MUTATION_NONE);
 		json_decref(pod);
 	}
 }
 
-static void rollout_says_which_pods_get_it(void **state)
+static void mode_and_mark_say_which_pods_get_it(void **state)
 {
 	static const struct {
-		const char *rollout, *said; /* by a dry run; NULL: it gets no sidecar */
-		bool is_real;		    /* a pod that is made gets one */
+		const char *template;
+		const char *mode; /* that a dry run returns; NULL: it gets no sidecar */
+		enum td_mutation real;
 	} cases[] = {
-		{"", "NewPods", true},
-		{"'rollout': 'NewPods',", "NewPods", true},
-		{"'rollout': 'AllPods',", "AllPods", true},
-		{"'rollout': 'Look',", "Look", false},
-		{"'rollout': 'Remove',", NULL, false},
-		{"'rollout': 'of a later version',", NULL, false},
+		{"{}", "NewPods", TD_MUTATION_INJECTED},
+		{"{'spec': {'rollout': 'NewPods'}}", "NewPods", TD_MUTATION_INJECTED},
+		{"{'spec': {'rollout': 'AllPods'}}", "AllPods", TD_MUTATION_INJECTED},
+		{"{'spec': {'rollout': 'Look'}}", "Look", TD_MUTATION_NONE},
+		{"{'spec': {'rollout': 'Remove'}}", NULL, TD_MUTATION_NONE},
+		{"{'spec': {'rollout': 'of a later version'}}", NULL, TD_MUTATION_NONE},
+		{"{'status': {'sidecarRefusedGeneration': 2}}", "NewPods", TD_MUTATION_LEFT_OUT},
+		{"{'status': {'sidecarRefusedGeneration': 1}}", "NewPods", TD_MUTATION_INJECTED},
+		{"{'metadata': {'generation': null}}", "NewPods", TD_MUTATION_INJECTED},
+		{"{'spec': {'rollout': 'Look'}, 'status': {'sidecarRefusedGeneration': 2}}", "Look", TD_MUTATION_NONE},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		json_t *templates, *pod;
-		char text[512];
+		json_t *pod = new_pod("{}");
+		json_t *tried = new_pod("{}");
 
-		(void)snprintf(text, sizeof(text),
-			       "[{'spec': {%s 'podLabels': {'a': 'b'}, 'containerName': 'ticdc', 'sidecar': {}}}]",
-			       cases[i].rollout);
-		templates = parse(text);
-		for (int is_dry_run = 0; is_dry_run < 2; is_dry_run++) {
-			const json_t *found;
-
-			pod = parse(POD("", ""));
-			found = td_injection_find(templates, pod, is_dry_run);
-			assert_int_equal(found != NULL, is_dry_run ? cases[i].said != NULL : cases[i].is_real);
-			if (found) {
-				const json_t *said;
-
-				td_injection_add(pod, found, is_dry_run, "ns", "p-0");
-				said = json_object_get(json_object_get(json_object_get(pod, "metadata"), "annotations"),
-						       "drain.ticdc.dev/rollout");
-				if (is_dry_run)
-					assert_string_equal(json_string_value(said), cases[i].said);
-				else
-					assert_null(said);
-			}
-			json_decref(pod);
-		}
-		json_decref(templates);
+		assert_int_equal(create(pod, cases[i].template, &real), cases[i].real);
+		assert_int_equal(container(pod, "ticdc-drain") != NULL, cases[i].real == TD_MUTATION_INJECTED);
+		assert_int_equal(td_json_text_of(pod, ANNOTATIONS, LEFT_OUT) != NULL, cases[i].real == TD_MUTATION_LEFT_OUT);
+		assert_null(td_json_text_of(pod, ANNOTATIONS, "drain.ticdc.dev/rollout"));
+		assert_int_equal(create(tried, cases[i].template, &dry_run) == TD_MUTATION_INJECTED, cases[i].mode != NULL);
+		if (cases[i].mode)
+			assert_string_equal(td_json_text_of(tried, ANNOTATIONS, "drain.ticdc.dev/rollout"), cases[i].mode);
+		json_decref(tried);
+		json_decref(pod);
 	}
 }
 
-static void what_is_fixed_in_a_pod_stays(void **state)
+static void pod_that_was_left_out_gets_the_sidecar_when_the_mark_is_gone(void **state)
 {
-	json_t *old = parse("{'metadata': {'annotations': {'drain.ticdc.dev/made-with': 'r/1'}}, 'spec': "
-			    "{'terminationGracePeriodSeconds': 600,"
-			    " 'containers': [{'name': 'ticdc', 'lifecycle': {'preStop': {'exec': {'command': ['a']}}}}, "
-			    "{'name': 'gone'}]}}");
-	json_t *pod =
-		parse("{'spec': {'terminationGracePeriodSeconds': 30, 'containers': [{'name': 'log'},"
-		      " {'name': 'ticdc', 'image': 'new', 'lifecycle': {'postStart': {}, 'preStop': {'sleep': {}}}}]}}");
+	json_t *pod = new_pod("{}");
 
 	(void)state;
-	assert_false(td_injection_keep(old, pod)); /* that one has no sidecar */
-	assert_true(td_injection_keep(pod, old));
-	check(pod, "{'spec': {'terminationGracePeriodSeconds': 600, 'containers': [{'name': 'log'}, {'name': 'ticdc', "
-		   "'image': 'new',"
-		   " 'lifecycle': {'postStart': {}, 'preStop': {'exec': {'command': ['a']}}}}]}}");
+	assert_int_equal(create(pod, "{'status': {'sidecarRefusedGeneration': 2}}", &real), TD_MUTATION_LEFT_OUT);
+	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
+	assert_null(td_json_text_of(pod, ANNOTATIONS, LEFT_OUT));
+	json_decref(pod);
+}
+
+static void probes_keep_the_former_grace_period(void **state)
+{
+	static const struct {
+		int pod_s;
+		const char *probe;
+	} cases[] = {
+		{30, "{'terminationGracePeriodSeconds': 30}"},
+		{0, "{'terminationGracePeriodSeconds': 1}"},
+		{599, "{'terminationGracePeriodSeconds': 599}"},
+		{600, "{}"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *pod =
+			new_pod("{'spec': {'initContainers': [{'name': 'native', 'startupProbe': {}}], 'containers': ["
+				" {'name': 'log', 'livenessProbe': {'terminationGracePeriodSeconds': 90}},"
+				" {'name': 'ticdc', 'livenessProbe': {}, 'startupProbe': {}, 'readinessProbe': {}}]}}");
+
+		json_integer_set(td_json_at(pod, "spec.terminationGracePeriodSeconds"), cases[i].pod_s);
+		assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
+		assert_json(td_json_at(container(pod, "ticdc"), "livenessProbe"), cases[i].probe);
+		assert_json(td_json_at(container(pod, "ticdc"), "startupProbe"), cases[i].probe);
+		assert_json(td_json_at(container(pod, "native"), "startupProbe"), cases[i].probe);
+		assert_json(td_json_at(container(pod, "ticdc"), "readinessProbe"), "{}");
+		assert_json(td_json_at(container(pod, "log"), "livenessProbe"), "{'terminationGracePeriodSeconds': 90}");
+		json_decref(pod);
+	}
+}
+
+static void probe_of_a_later_injector_keeps_it_too(void **state)
+{
+	json_t *pod = new_pod("{}");
+
+	(void)state;
+	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
+	json_array_append_new(td_json_at(pod, "spec.containers"), parse("{'name': 'proxy', 'livenessProbe': {}}"));
+	assert_false(td_mutate_needs_templates(pod));
+	assert_int_equal(td_mutate_create(pod, NULL, &real), TD_MUTATION_KEPT);
+	assert_json(td_json_at(container(pod, "proxy"), "livenessProbe"), "{'terminationGracePeriodSeconds': 30}");
+	json_decref(pod);
+}
+
+static void former_grace_period_that_is_no_number_is_ignored(void **state)
+{
+	static const char *const values[] = {"", "-1", "-0", "1s", " 1", "1000000000000000000"};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(values); i++) {
+		json_t *pod = new_pod("{'metadata': {'annotations': {}}, 'spec': {'containers':"
+				      " [{'name': 'ticdc', 'livenessProbe': {}}, {'name': 'ticdc-drain'}]}}");
+
+		json_object_set_new(td_json_at(pod, ANNOTATIONS), FORMER_GRACE, json_string(values[i]));
+		assert_int_equal(create(pod, "{}", &real), TD_MUTATION_NONE);
+		json_decref(pod);
+	}
+}
+
+static void update_keeps_the_immutable_fields(void **state)
+{
+	json_t *old = parse("{'metadata': {'annotations': {'drain.ticdc.dev/made-with': 'r/1'}}, 'spec': {"
+			    " 'terminationGracePeriodSeconds': 600,"
+			    " 'initContainers': [{'name': 'native', 'startupProbe': {'terminationGracePeriodSeconds': 30}}],"
+			    " 'containers': [{'name': 'log', 'livenessProbe': {}}, {'name': 'ticdc',"
+			    " 'livenessProbe': {'terminationGracePeriodSeconds': 30},"
+			    " 'lifecycle': {'preStop': {'exec': {'command': ['a']}}}}, {'name': 'gone'}]}}");
+	json_t *pod = parse("{'spec': {'terminationGracePeriodSeconds': 30,"
+			    " 'initContainers': [{'name': 'native', 'startupProbe': {}}],"
+			    " 'containers': [{'name': 'log', 'livenessProbe': {}}, {'name': 'ticdc', 'image': 'new',"
+			    " 'livenessProbe': {}, 'lifecycle': {'postStart': {}, 'preStop': {'sleep': {}}}}]}}");
+
+	(void)state;
+	assert_int_equal(td_mutate_update(old, pod), TD_MUTATION_NONE); /* pod was not injected */
+	assert_int_equal(td_mutate_update(pod, old), TD_MUTATION_KEPT);
+	assert_json(pod, "{'spec': {'terminationGracePeriodSeconds': 600,"
+			 " 'initContainers': [{'name': 'native', 'startupProbe': {'terminationGracePeriodSeconds': 30}}],"
+			 " 'containers': [{'name': 'log', 'livenessProbe': {}}, {'name': 'ticdc', 'image': 'new',"
+			 " 'livenessProbe': {'terminationGracePeriodSeconds': 30},"
+			 " 'lifecycle': {'postStart': {}, 'preStop': {'exec': {'command': ['a']}}}}]}}");
+	json_decref(pod);
 	json_decref(old);
 }
 
@@ -162,9 +263,14 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(new_pod_gets_what_the_template_says),
-		cmocka_unit_test(other_pods_stay_as_they_are),
-		cmocka_unit_test(rollout_says_which_pods_get_it),
-		cmocka_unit_test(what_is_fixed_in_a_pod_stays),
+		cmocka_unit_test(new_pod_keeps_what_it_has),
+		cmocka_unit_test(only_ticdc_servers_get_a_sidecar),
+		cmocka_unit_test(mode_and_mark_say_which_pods_get_it),
+		cmocka_unit_test(pod_that_was_left_out_gets_the_sidecar_when_the_mark_is_gone),
+		cmocka_unit_test(probes_keep_the_former_grace_period),
+		cmocka_unit_test(probe_of_a_later_injector_keeps_it_too),
+		cmocka_unit_test(former_grace_period_that_is_no_number_is_ignored),
+		cmocka_unit_test(update_keeps_the_immutable_fields),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

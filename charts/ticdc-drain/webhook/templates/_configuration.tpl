@@ -1,0 +1,82 @@
+{{/* A MutatingWebhookConfiguration, from a dict of root, name, tries and trusted (the certificates). It has one webhook for each try and each entry
+     of the value `pods`. */}}
+{{- define "configuration" -}}
+{{- $root := .root -}}
+{{- $issuer := $root.Values.certificate.issuer -}}
+{{- $live := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" .name -}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: {{ .name }}
+  annotations:
+    admissions.enforcer/disabled: "true" # AKS: do not edit the selectors, which leave out kube-system already
+    {{- if $issuer }}
+    cert-manager.io/inject-ca-from: {{ $root.Release.Namespace }}/ticdc-drain-webhook
+    {{- end }}
+webhooks:
+{{- range $try := .tries }}
+{{- range $i, $labels := $root.Values.pods }}
+{{- if not $labels }}
+{{- fail "pods: an entry without labels is for every pod of the cluster" }}
+{{- end }}
+{{- $name := printf "%s-%d.drain.ticdc.dev" $try $i }}
+  - name: {{ $name }}
+    rules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods], scope: Namespaced}
+    objectSelector:
+      matchLabels:
+        {{- toYaml $labels | nindent 8 }}
+    namespaceSelector:
+      {{- include "namespaceSelector" (dict "namespace" $root.Release.Namespace "name" $name "live" $live) | nindent 6 }}
+    matchConditions:
+      {{- include "matchConditions" (slice $root.Values.pods 0 $i) | nindent 6 }}
+    matchPolicy: Equivalent
+    failurePolicy: Ignore # a pod without a sidecar is better than none
+    reinvocationPolicy: {{ eq $try "first" | ternary "IfNeeded" "Never" }}
+    timeoutSeconds: 3
+    sideEffects: None
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: {name: ticdc-drain-webhook, namespace: {{ $root.Release.Namespace }}, path: /, port: 443}
+      {{- if not $issuer }}
+      caBundle: {{ b64enc $.trusted }}
+      {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The cluster's own pods and the webhook's must never wait for the webhook. Terms that a cloud has added to the live selector stay: Helm 4 would
+     report a conflict, after it has already changed the certificate and the pods. From a dict of namespace, name and live. */}}
+{{- define "namespaceSelector" -}}
+{{- $term := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system" .namespace) -}}
+{{- $selector := dict "matchExpressions" (list $term) -}}
+{{- range $webhook := .live.webhooks -}}
+{{- if and (eq $webhook.name $.name) (has $term (dig "namespaceSelector" "matchExpressions" list $webhook)) -}}
+{{- $selector = $webhook.namespaceSelector -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $selector -}}
+{{- end }}
+
+{{/* The API server calls the webhook only while there is something to do. So the tries end with the first success, and an ordinary update, such as a
+     new label, never waits for the webhook. From the list of the earlier entries of `pods`. */}}
+{{- define "matchConditions" -}}
+- name: new-pod-lacks-the-sidecar-or-a-probes-grace-period
+  expression: >-
+    request.operation != 'CREATE' || [object.spec.containers + object.spec.?initContainers.orValue([])].exists(containers,
+    !containers.exists(c, c.name == 'ticdc-drain') ||
+    (object.metadata.?annotations[?'drain.ticdc.dev/former-grace-period-seconds'].hasValue() &&
+    containers.exists(c, c.name != 'ticdc-drain' && ['livenessProbe', 'startupProbe'].exists(probe,
+    probe in c && !has(c[probe].terminationGracePeriodSeconds)))))
+- name: update-reverts-what-was-injected
+  expression: >-
+    request.operation != 'UPDATE' || (oldObject.metadata.?annotations[?'drain.ticdc.dev/made-with'].hasValue() &&
+    (object.spec.terminationGracePeriodSeconds != oldObject.spec.terminationGracePeriodSeconds ||
+    [[object, oldObject].map(pod, (pod.spec.containers + pod.spec.?initContainers.orValue([])).map(c,
+    [c.?lifecycle, c.?livenessProbe, c.?startupProbe]))].exists(both, both[0] != both[1])))
+{{- with . }}
+- name: no-earlier-entry-matches # or the tries of several entries would add up
+  expression: >-
+    !{{ toJson . }}.exists(entry, entry.all(label, object.metadata.?labels[?label] == optional.of(entry[label])))
+{{- end }}
+{{- end }}

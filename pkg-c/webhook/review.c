@@ -1,0 +1,135 @@
+/* See review.h. */
+#include "webhook/review.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAMESPACE_LENGTH_MAX 63
+#define NAME_LENGTH_MAX 253
+
+static bool is_namespace(const char *text)
+{
+	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-");
+
+	return len > 0 && len <= NAMESPACE_LENGTH_MAX && text[len] == '\0';
+}
+
+/* Returns what is wrong with the review, or NULL. */
+static const char *validate(const struct td_review *review)
+{
+	size_t containers = json_array_size(td_json_at(review->pod, "spec.containers")) +
+			    json_array_size(td_json_at(review->pod, "spec.initContainers"));
+
+	if (!json_is_object(review->pod))
+		return "request.object is missing";
+	if (containers > TD_REVIEW_CONTAINERS_MAX)
+		return "the pod has too many containers";
+	if (strlen(review->request.name) > NAME_LENGTH_MAX)
+		return "request.name is too long";
+	if (review->is_create && !is_namespace(review->request.namespace_))
+		return "request.namespace is no name of a namespace";
+	return NULL;
+}
+
+bool td_review_init(struct td_review *review, const char *body, size_t len, struct td_error *err)
+{
+	json_t *root = td_json_parse(body, len, JSON_ALLOW_NUL, err);
+	const char *problem;
+
+	if (!root)
+		return false;
+	*review = (struct td_review){
+		.root = root,
+		.pod = td_json_at(root, "request.object"),
+		.request.namespace_ = td_json_text_or(root, "request.namespace", ""),
+		.request.name = td_json_text_or(root, "request.name", ""),
+		.is_create = td_json_is(root, "request.operation", "CREATE"),
+	};
+	(void)td_json_bool(root, "request.dryRun", &review->request.is_dry_run);
+	problem = validate(review);
+	if (problem) {
+		(void)td_error_set(err, TD_ERR_INVALID, "%s", problem);
+		td_review_done(review);
+	}
+	return !problem;
+}
+
+void td_review_done(struct td_review *review)
+{
+	json_decref(review->root);
+	*review = (struct td_review){0};
+}
+
+bool td_review_needs_templates(const struct td_review *review)
+{
+	return review->is_create && td_mutate_needs_templates(review->pod);
+}
+
+static void add_operation(json_t *patch, const char *path, json_t *value)
+{
+	if (value)
+		(void)json_array_append_new(patch, json_pack("{s:s, s:s, s:O}", "op", "add", "path", path, "value", value));
+}
+
+/* Returns a JSON patch in base64. It replaces whole parts of the pod, which is safe because the API
+ * server applies it to the very pod that it has sent. */
+static json_t *encode_patch(const json_t *pod)
+{
+	json_t *patch = json_array();
+	json_t *encoded;
+	unsigned char *base64;
+	char *text;
+
+	add_operation(patch, "/metadata/annotations", td_json_at(pod, "metadata.annotations"));
+	add_operation(patch, "/spec", td_json_at(pod, "spec"));
+	text = json_dumps(patch, JSON_COMPACT);
+	base64 = td_alloc(strlen(text) / 3 * 4 + 5);
+	(void)EVP_EncodeBlock(base64, (const unsigned char *)text, (int)strlen(text));
+	encoded = json_string((const char *)base64);
+	free(base64);
+	free(text);
+	json_decref(patch);
+	return encoded;
+}
+
+/* Returns what kubectl prints to the client that creates the pod, or NULL. */
+static const char *warning_for(const struct td_review *review, enum td_mutation mutation)
+{
+	if (mutation == TD_MUTATION_LEFT_OUT)
+		return "ticdc-drain: this pod was refused with its sidecar, and is made without it";
+	if (mutation == TD_MUTATION_INJECTED && review->request.is_dry_run)
+		return "ticdc-drain: the webhook adds the sidecar";
+	return NULL;
+}
+
+char *td_review_respond(struct td_review *review, const json_t *templates, enum td_mutation *ret_mutation)
+{
+	const char *uid = td_json_text_or(review->root, "request.uid", "");
+	json_t *response = json_pack("{s:s, s:b}", "uid", uid, "allowed", true);
+	enum td_mutation mutation;
+	const char *warning;
+	json_t *root;
+	char *text;
+
+	if (review->is_create)
+		mutation = td_mutate_create(review->pod, templates, &review->request);
+	else
+		mutation = td_mutate_update(review->pod, td_json_at(review->root, "request.oldObject"));
+	if (mutation != TD_MUTATION_NONE) {
+		(void)json_object_set_new(response, "patchType", json_string("JSONPatch"));
+		(void)json_object_set_new(response, "patch", encode_patch(review->pod));
+	}
+	warning = warning_for(review, mutation);
+	if (warning)
+		(void)json_object_set_new(response, "warnings", json_pack("[s]", warning));
+	root = json_pack("{s:s, s:s, s:o}", "apiVersion", "admission.k8s.io/v1", "kind", "AdmissionReview", "response",
+			 response);
+	text = json_dumps(root, JSON_COMPACT);
+	json_decref(root);
+	*ret_mutation = mutation;
+	return text;
+}

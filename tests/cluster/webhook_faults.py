@@ -1,0 +1,151 @@
+"""What the webhook must survive, on an API server of alike.py: other injectors, a cloud that edits its configuration,
+a cold cache, and calls that fail. Each check yields what is wrong.
+
+The checks take the cluster of alike.py, and its function that returns a TiCDC pod.
+"""
+import base64
+import contextlib
+import http.server
+import json
+import re
+import ssl
+import threading
+import urllib.request
+
+from api_server import ROOT
+
+CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
+JSON_PATCH, MERGE_PATCH = "application/json-patch+json", "application/merge-patch+json"
+PROXY = {"name": "proxy", "image": "proxy:1", "livenessProbe": {"httpGet": {"path": "/", "port": 15021}}}
+TRIES = 5
+
+
+def container_names(pod):
+    return [container["name"] for container in pod["spec"]["containers"]]
+
+
+def dry_run(cluster, pod):
+    return cluster.must("POST", f"{cluster.pods}?dryRun=All", pod)
+
+
+def failed_calls(cluster):
+    """The number of webhook calls that have failed, by the API server's own count."""
+    request = urllib.request.Request(f"{cluster.url}/metrics", headers={"Authorization": f"Bearer {cluster.token}"})
+    with urllib.request.urlopen(request, context=cluster.context, timeout=60) as response:
+        metrics = response.read().decode()
+    return sum(map(int, re.findall(r"^apiserver_admission_webhook_fail_open_count\S* (\d+)$", metrics, re.MULTILINE)))
+
+
+class MeshInjector(http.server.BaseHTTPRequestHandler):
+    """Adds a proxy with a probe, and records in an annotation which containers it has seen."""
+
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["request"]
+        annotations = request["object"]["metadata"].get("annotations", {})
+        annotations["seen"] = " ".join(container_names(request["object"]))
+        patch = [{"op": "add", "path": "/metadata/annotations", "value": annotations},
+                 {"op": "add", "path": "/spec/containers/-", "value": PROXY}]
+        response = {"uid": request["uid"], "allowed": True, "patchType": "JSONPatch",
+                    "patch": base64.b64encode(json.dumps(patch).encode()).decode()}
+        body = json.dumps({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response})
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def mesh(cluster, new_pod):
+    """An injector with the name of Istio's. Like that, it is called only once."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(cluster.folder / "server.crt", cluster.folder / "server.key")
+    with http.server.HTTPServer(("127.0.0.1", 0), MeshInjector) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        webhook = {
+            "name": "mesh.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+            "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}],
+            "failurePolicy": "Ignore",
+            "clientConfig": {"url": f"https://127.0.0.1:{server.server_port}/",
+                             "caBundle": base64.b64encode((cluster.folder / "ca.crt").read_bytes()).decode()}}
+        cluster.must("POST", CONFIGURATIONS, {"metadata": {"name": "istio-sidecar-injector"}, "webhooks": [webhook]})
+        cluster.wait_until("the mesh injects", lambda: "proxy" in container_names(dry_run(cluster, new_pod())))
+        yield
+        cluster.must("DELETE", f"{CONFIGURATIONS}/istio-sidecar-injector")
+        cluster.wait_until("the mesh is gone", lambda: "proxy" not in container_names(dry_run(cluster, new_pod())))
+        server.shutdown()
+
+
+def check_mesh(cluster, new_pod):
+    """The mesh sees the sidecar, and the probe of its proxy keeps the pod's former grace period."""
+    with mesh(cluster, new_pod):
+        pod = dry_run(cluster, new_pod())
+    if "ticdc-drain" not in pod["metadata"]["annotations"]["seen"]:
+        yield "the injector of a mesh does not see the sidecar"
+    proxy = pod["spec"]["containers"][container_names(pod).index("proxy")]
+    if proxy["livenessProbe"].get("terminationGracePeriodSeconds") != 30:
+        yield f"the probe of a container that is injected later: {proxy['livenessProbe']}"
+
+
+def check_retries(cluster, new_pod):
+    """A workload controller repeats a pod that is refused for another reason. Each try gets the sidecar."""
+    for attempt in range(9):
+        pod = cluster.must("POST", cluster.pods, new_pod())
+        cluster.must("DELETE", f"{cluster.pods}/{pod['metadata']['name']}?gracePeriodSeconds=0")
+        if "ticdc-drain" not in container_names(pod):
+            yield f"try {attempt + 1} of the same pod gets no sidecar"
+
+
+def check_cold_cache(cluster, new_pod):
+    """A changed CRD empties the API server's cache of SidecarTemplates, as a restart does."""
+    before = failed_calls(cluster)
+    for change in range(3):
+        path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/sidecartemplates.drain.ticdc.dev"
+        field = "/spec/versions/0/schema/openAPIV3Schema/description"
+        cluster.must("PATCH", path, [{"op": "add", "path": field, "value": str(change)}], JSON_PATCH)
+        for _ in range(5):
+            dry_run(cluster, new_pod())
+    if failed_calls(cluster) > before:
+        yield f"{failed_calls(cluster) - before} calls have failed after a change of the CRD"
+
+
+def check_failing_calls(cluster, new_pod):
+    """While calls fail, a new pod has all its tries, and an ordinary update needs no call."""
+    name = cluster.must("POST", cluster.pods, new_pod(metadata={"name": "running"}))["metadata"]["name"]
+    cluster.webhook.terminate()
+    cluster.webhook.wait()
+    before = failed_calls(cluster)
+    cluster.must("PATCH", f"{cluster.pods}/{name}", {"metadata": {"labels": {"x": "y"}}}, MERGE_PATCH)
+    after_update = failed_calls(cluster)
+    dry_run(cluster, new_pod())
+    calls = after_update - before, failed_calls(cluster) - after_update
+    if calls != (0, TRIES):
+        yield f"without a webhook, a new label causes {calls[0]} calls, and a new pod {calls[1]}"
+    cluster.must("DELETE", f"{cluster.pods}/{name}?gracePeriodSeconds=0")
+    cluster.start_webhook()
+    cluster.wait_until("the webhook is back", lambda: cluster.adds() == "webhook")
+
+
+def check_edited_selectors(cluster, _):
+    """AKS adds terms to each namespaceSelector. A renewal succeeds, and the old certificate stays trusted."""
+    term = {"key": "kubernetes.azure.com/managedby", "operator": "NotIn", "values": ["aks"]}
+    for configuration in cluster.must("GET", CONFIGURATIONS)["items"]:
+        for webhook in configuration["webhooks"]:
+            webhook["namespaceSelector"]["matchExpressions"].append(term)
+        path = f"{CONFIGURATIONS}/{configuration['metadata']['name']}?fieldManager=admissionsenforcer"
+        cluster.must("PUT", path, configuration)
+    try:
+        cluster.run("helm", "upgrade", "ticdc-drain-webhook", ROOT / "charts" / "ticdc-drain" / "webhook",
+                    "-n", "ticdc-drain", "--reset-then-reuse-values", "--set-string=certificate.renewal=2")
+    except RuntimeError as error:
+        yield f"a renewal fails where the selectors were edited: {str(error)[-300:]}"
+    if cluster.adds() != "webhook":
+        yield "no sidecar after a renewal"
+
+
+def check_webhook(cluster, new_pod):
+    for check in (check_mesh, check_retries, check_cold_cache, check_failing_calls, check_edited_selectors):
+        yield from check(cluster, new_pod)
