@@ -15,7 +15,7 @@ spec:
     plural: drainrequests
     singular: drainrequest
     shortNames: [drain, drains]
-    categories: [ticdc]
+    categories: [ticdc-drain] # not ticdc, which is a kind of TiDB Operator v2. Written out, so that it replaces an older list
   versions:
     - name: v1alpha1
       served: true

@@ -47,14 +47,3 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: ticdc-drain
----
-# The sidecars' own token, for pods that keep their account.
-apiVersion: v1
-kind: Secret
-type: kubernetes.io/service-account-token
-metadata:
-  name: ticdc-drain-token
-  labels:
-    app.kubernetes.io/name: ticdc-drain
-  annotations:
-    kubernetes.io/service-account.name: ticdc-drain

@@ -29,6 +29,7 @@ spec:
     spec:
       serviceAccountName: ticdc-drain # drain: see rbac.yaml
       terminationGracePeriodSeconds: 600 # drain: time for moving the work, and for TiCDC's own shutdown
+      # drain: give each liveness and startup probe of yours terminationGracePeriodSeconds: 30, or a hung container restarts only after the 600 s
       initContainers:
         # drain: the sidecar. Kubernetes before 1.29 has no native sidecars: there this is one of the containers, without restartPolicy and
         # startupProbe.

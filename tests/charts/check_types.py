@@ -35,14 +35,15 @@ class ObjectsFitTheirTypes(unittest.TestCase):
         kinds = set()
         for path in sorted(glob.glob(os.path.join(ROOT, "manifests", "*.yaml"))):
             kinds |= self.fits(parse(read(path)), path)
-        self.assertEqual(kinds, {"CustomResourceDefinition", "Role", "RoleBinding", "Secret", "Service", "ServiceAccount", "StatefulSet"})
+        self.assertEqual(kinds, {"CustomResourceDefinition", "Role", "RoleBinding", "Service", "ServiceAccount", "StatefulSet"})
 
     def test_cluster_wide_part(self):
         for path in sorted(glob.glob(os.path.join(ROOT, "charts", "ticdc-drain", "cluster", "*.yaml"))):
             self.assertTrue(self.fits(parse(read(path)), path))
 
     def test_webhook(self):
-        self.fits(parse(must("helm", "template", "w", os.path.join(ROOT, "charts", "ticdc-drain", "webhook"), "--set=image=r:1", "--kube-version=1.30.0")), "webhook")
+        self.fits(parse(must("helm", "template", "w", os.path.join(ROOT, "charts", "ticdc-drain", "webhook"), "--set=image=r:1", "--kube-version=1.30.0",
+                             "--set=allowFrom[0].ipBlock.cidr=10.0.0.0/28")), "webhook")
 
     def test_chart(self):
         for args in (["--include-crds"], *(["-f", example] for example in EXAMPLES)):

@@ -56,6 +56,26 @@ spec:
 {{- end -}}
 {{- end }}
 
+{{/* Does the release create the sidecars' long-lived token? Only the sidecars of a SidecarTemplate use it, but the plugin can create a SidecarTemplate
+     later, and the administrator can add its resource later. That is ruled out before Kubernetes 1.30, and by the values of a merged sidecar in a cluster
+     without the resource. Empty: no. */}}
+{{- define "ticdc-drain.hasToken" -}}
+{{- $choice := .Values.serviceAccount.tokenSecret -}}
+{{- $known := .Capabilities.APIVersions.Has "drain.ticdc.dev/v1alpha1/SidecarTemplate" -}}
+{{- $isTooOld := semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version -}}
+{{- $isForMerging := and .Values.serviceAccount.projectedToken (eq (toString .Values.preflight.enabled) "false") -}}
+{{- if include "ticdc-drain.bringsTemplate" . -}}
+{{- if eq (toString $choice) "false" -}}
+{{- fail "serviceAccount.tokenSecret: the sidecars of a SidecarTemplate need that Secret. Leave out this value or sidecarTemplate (docs/merge.md)" -}}
+{{- end -}}
+yes
+{{- else if kindIs "bool" $choice -}}
+{{- if $choice }}yes{{ end -}}
+{{- else if or $known (not (or $isTooOld $isForMerging)) -}}
+yes
+{{- end -}}
+{{- end }}
+
 {{/* NAME/TEXT.IMAGE, two hashes. TEXT is of all that only a new pod can get. Running sidecars get a new image, probes have no effect on a drain, and what
      stands in the settings file reaches them as they run. */}}
 {{- define "ticdc-drain.madeWith" -}}

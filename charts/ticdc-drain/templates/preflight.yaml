@@ -11,7 +11,9 @@ metadata:
     {{- include "ticdc-drain.labels" . | nindent 4 }}
 spec:
   replicas: 1
-  strategy: {type: Recreate}
+  strategy: # the old controller stays until the new one is Ready, and a pod on a dead node does not hold the new one back
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
   selector:
     matchLabels: &labels
       app.kubernetes.io/name: {{ .Chart.Name }}
@@ -29,12 +31,14 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- range $key := list "nodeSelector" "tolerations" "affinity" }}
+      {{- range $key := list "nodeSelector" "affinity" }}
       {{- with get $.Values.preflight $key }}
       {{ $key }}:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
+      tolerations:
+        {{- include "ticdc-drain.tolerations" .Values.preflight.tolerations | nindent 8 }}
       serviceAccountName: {{ $rollout | default (include "ticdc-drain.serviceAccountName" .) }}
       {{- include "ticdc-drain.pullSecrets" . | nindent 6 }}
       containers:
