@@ -1,5 +1,9 @@
 /* See server.h. A review that fails is answered with an error. The API server counts it, and goes on
- * with the next webhook entry or with the pod as it is (failurePolicy: Ignore). */
+ * with the next webhook entry or with the pod as it is (failurePolicy: Ignore).
+ *
+ * Any client can send large reviews on many connections. So reviews wait in a queue, the smallest
+ * first, and each turn of the loop parses a limited number of bytes. The reviews of real pods, the
+ * probes and the heartbeat then go on in between. */
 #include "webhook/server.h"
 
 #include "base/json.h"
@@ -13,7 +17,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
+#define TURN_BYTES ((size_t)128 * 1024)
 #define LIST_TIMEOUT_MS 2000 /* the API server waits for 3 s */
 #define SHUTDOWN_DELAY_S 10  /* until every API server has seen that this endpoint is gone */
 
@@ -23,27 +29,56 @@ static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1a
  * a limit with 429. It serves a list with a limit from etcd. */
 static const char *const first_page[] = {"limit", "500", NULL};
 
+/* A review without a response yet. It is in the queue, or its call is under way. It keeps no parsed
+ * tree, which can be 60 times as large as the body: the body is parsed again after the call. */
+struct pending {
+	TAILQ_ENTRY(pending) link;
+	struct webhook *webhook;
+	struct td_http_exchange *exchange;
+	const char *body; /* borrowed from the exchange */
+	size_t len;
+	struct td_kube_call *call;
+	json_t *templates; /* NULL until they are listed */
+};
+
 struct webhook {
 	struct td_loop *loop;
 	struct td_kube_client *kube;
+	TAILQ_HEAD(, pending) queue;
+	struct td_timer *worker;
 	struct td_timer *beat;
 	uint64_t *beats;
 	int64_t left_s; /* until the process exits; INT64_MAX before SIGTERM */
 };
 
-/* A review that waits for the SidecarTemplates. It keeps no parsed tree, which can be 60 times as
- * large as the body: the body is parsed again. So at most one such tree exists at a time. */
-struct pending {
-	struct td_http_exchange *exchange;
-	struct td_kube_call *call;
-};
-
-/* ---- responses ---- */
-
-static void fail(struct td_http_exchange *exchange, int status, const struct td_mutate_request *request, const char *why)
+static void pending_free(struct pending *pending)
 {
-	td_log(TD_LOG_WARN, "review_failed", "namespace", request->namespace_, "pod", request->name, "error", why, NULL);
-	td_http_reply(exchange, status, "text/plain", why, strlen(why));
+	json_decref(pending->templates);
+	free(pending);
+}
+
+static void enqueue(struct pending *pending)
+{
+	struct webhook *webhook = pending->webhook;
+	struct pending *larger = TAILQ_FIRST(&webhook->queue);
+
+	if (!larger)
+		td_timer_arm(webhook->worker, 0);
+	while (larger && larger->len <= pending->len)
+		larger = TAILQ_NEXT(larger, link);
+	if (larger)
+		TAILQ_INSERT_BEFORE(larger, pending, link);
+	else
+		TAILQ_INSERT_TAIL(&webhook->queue, pending, link);
+}
+
+/* ---- responses: each of them frees the pending review ---- */
+
+static void fail(struct pending *pending, int status, const char *why)
+{
+	td_log(TD_LOG_WARN, "review_failed", "error", why, NULL);
+	td_http_reply(pending->exchange, status, "text/plain", why, strlen(why));
+	pending_free(pending);
 }
 
 static void log_mutation(const struct td_mutate_request *request, enum td_mutation mutation)
@@ -56,85 +91,97 @@ static void log_mutation(const struct td_mutate_request *request, enum td_mutati
 		       "refused with it", NULL);
 }
 
-static void respond(struct td_http_exchange *exchange, struct td_review *review, const json_t *templates)
+static void respond(struct pending *pending, struct td_review *review)
 {
 	enum td_mutation mutation;
-	char *response = td_review_respond(review, templates, &mutation);
+	char *response = td_review_respond(review, pending->templates, &mutation);
 
 	log_mutation(&review->request, mutation);
-	td_http_reply(exchange, 200, "application/json", response, strlen(response));
+	td_http_reply(pending->exchange, 200, "application/json", response, strlen(response));
 	free(response);
+	pending_free(pending);
 }
 
 /* ---- reviews ---- */
 
-/* Parses the request's body. If it is no review, ends the exchange with 400 and returns false. */
-static bool parse_or_fail(struct td_http_exchange *exchange, struct td_review *ret_review)
-{
-	static const struct td_mutate_request unknown = {.namespace_ = "", .name = ""};
-	struct td_error err;
-	size_t len;
-	const char *body = td_http_body(exchange, &len);
-
-	if (td_review_init(ret_review, body, len, &err))
-		return true;
-	fail(exchange, 400, &unknown, err.text);
-	return false;
-}
-
 static void on_templates(json_t *list, const struct td_error *err, void *userdata)
 {
 	struct pending *pending = userdata;
-	struct td_http_exchange *exchange = pending->exchange;
-	struct td_review review;
 
-	free(pending);
-	if (!parse_or_fail(exchange, &review))
-		return;
+	pending->call = NULL;
+	pending->templates = json_incref(td_json_at(list, "items"));
 	if (err->code != TD_OK)
-		fail(exchange, 500, &review.request, err->text);
-	else if (!json_is_array(td_json_at(list, "items")))
-		fail(exchange, 500, &review.request, "the list of SidecarTemplates has no items");
+		fail(pending, 500, err->text);
+	else if (!json_is_array(pending->templates))
+		fail(pending, 500, "the list of SidecarTemplates has no items");
 	else
-		respond(exchange, &review, td_json_at(list, "items"));
-	td_review_done(&review);
+		enqueue(pending);
 }
 
-static void on_client_gone(void *userdata)
-{
-	struct pending *pending = userdata;
-
-	td_kube_cancel(pending->call);
-	free(pending);
-}
-
-static void list_templates(struct webhook *webhook, struct td_http_exchange *exchange, const char *namespace_)
+static void list_templates(struct pending *pending, const char *namespace_)
 {
 	const struct td_kube_request list = {.verb = TD_KUBE_LIST,
 					     .resource = &sidecartemplates,
 					     .namespace_ = namespace_,
 					     .query = first_page,
 					     .timeout_ms = LIST_TIMEOUT_MS};
-	struct pending *pending = td_alloc(sizeof(*pending));
 
-	pending->exchange = exchange;
-	pending->call = td_kube_start(webhook->kube, &list, on_templates, pending);
-	td_http_defer(exchange, on_client_gone, pending);
+	pending->call = td_kube_start(pending->webhook->kube, &list, on_templates, pending);
+}
+
+static void process(struct pending *pending)
+{
+	struct td_review review;
+	struct td_error err;
+
+	if (!td_review_init(&review, pending->body, pending->len, &err)) {
+		fail(pending, 400, err.text);
+		return;
+	}
+	if (!pending->templates && td_review_needs_templates(&review))
+		list_templates(pending, review.request.namespace_);
+	else
+		respond(pending, &review);
+	td_review_done(&review);
+}
+
+static void process_queue(void *userdata)
+{
+	struct webhook *webhook = userdata;
+	struct pending *pending;
+	size_t parsed = 0;
+
+	while (parsed < TURN_BYTES && (pending = TAILQ_FIRST(&webhook->queue)) != NULL) {
+		TAILQ_REMOVE(&webhook->queue, pending, link);
+		parsed += pending->len;
+		process(pending);
+	}
+	if (!TAILQ_EMPTY(&webhook->queue))
+		td_timer_arm(webhook->worker, 0);
+}
+
+static void on_client_gone(void *userdata)
+{
+	struct pending *pending = userdata;
+
+	if (pending->call)
+		td_kube_cancel(pending->call);
+	else
+		TAILQ_REMOVE(&pending->webhook->queue, pending, link);
+	pending_free(pending);
 }
 
 static void on_review(struct td_http_exchange *exchange, void *userdata)
 {
-	struct td_review review;
+	struct pending *pending = td_alloc(sizeof(*pending));
 
+	pending->webhook = userdata;
+	pending->exchange = exchange;
+	pending->body = td_http_body(exchange, &pending->len);
 	/* With a new connection the next call can reach another replica, and a renewed certificate. */
 	td_http_add_header(exchange, "Connection", "close");
-	if (!parse_or_fail(exchange, &review))
-		return;
-	if (td_review_needs_templates(&review))
-		list_templates(userdata, exchange, review.request.namespace_);
-	else
-		respond(exchange, &review, NULL);
-	td_review_done(&review);
+	td_http_defer(exchange, on_client_gone, pending);
+	enqueue(pending);
 }
 
 static void on_probe(struct td_http_exchange *exchange, void *userdata)
@@ -182,6 +229,8 @@ int td_webhook_run(const struct td_config *config, uint64_t *beats)
 		return 1;
 	}
 	webhook.kube = td_kube_client_new(td_http_client_new(webhook.loop), &kube, "User-Agent: ticdc-drain-webhook");
+	TAILQ_INIT(&webhook.queue);
+	webhook.worker = td_timer_new(webhook.loop, process_queue, &webhook);
 	webhook.beat = td_timer_new(webhook.loop, beat, &webhook);
 	td_http_server_on(server, "POST", "/", on_review, &webhook);
 	td_http_server_on(server, "GET", "/healthz", on_probe, NULL);

@@ -1,10 +1,12 @@
 """What the webhook must survive, on an API server of alike.py: other injectors, a cloud that edits its configuration,
-a cold cache, and calls that fail. Each check yields what is wrong.
+a cold cache, calls that fail, and clients with large reviews.
 
-The checks take the cluster of alike.py, and its function that returns a TiCDC pod.
+Each check takes the cluster of alike.py and its function that returns a TiCDC pod, and yields what is wrong.
 """
 import base64
+import concurrent.futures
 import contextlib
+import http.client
 import http.server
 import json
 import re
@@ -18,6 +20,7 @@ CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigura
 JSON_PATCH, MERGE_PATCH = "application/json-patch+json", "application/merge-patch+json"
 PROXY = {"name": "proxy", "image": "proxy:1", "livenessProbe": {"httpGet": {"path": "/", "port": 15021}}}
 TRIES = 5
+CLIENTS = 60
 
 
 def container_names(pod):
@@ -129,6 +132,34 @@ def check_failing_calls(cluster, new_pod):
     cluster.wait_until("the webhook is back", lambda: cluster.adds() == "webhook")
 
 
+def check_large_reviews(cluster, new_pod):
+    """Many clients send a review whose parsed tree has 14 MiB. Pods get their sidecar meanwhile.
+
+    Outside a pod the webhook has a quarter of the chart's memory, so these reviews are not the largest possible.
+    """
+    service = cluster.must("GET", "/api/v1/namespaces/ticdc-drain/services/ticdc-drain-webhook")
+    request = {"operation": "CREATE", "namespace": "other", "object": new_pod(volumes=[{}] * 60000)}
+    body = json.dumps({"request": request}, separators=(",", ":"))
+    context = ssl.create_default_context(cafile=cluster.folder / "first.crt")
+    context.check_hostname = False
+
+    def send():
+        connection = http.client.HTTPSConnection(service["spec"]["clusterIP"], context=context, timeout=120)
+        with contextlib.closing(connection):
+            connection.request("POST", "/", body)
+            connection.getresponse()
+
+    bare = 0
+    with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+        clients = [pool.submit(send) for _ in range(CLIENTS)]
+        while concurrent.futures.wait(clients, timeout=0.2).not_done:
+            bare += "ticdc-drain" not in container_names(dry_run(cluster, new_pod()))
+    if bare:
+        yield f"{bare} pods get no sidecar beside large reviews"
+    if "daemon_ended" in (cluster.folder / "webhook.log").read_text():
+        yield "large reviews end the webhook's process"
+
+
 def check_edited_selectors(cluster, _):
     """AKS adds terms to each namespaceSelector. A renewal succeeds, and the old certificate stays trusted."""
     term = {"key": "kubernetes.azure.com/managedby", "operator": "NotIn", "values": ["aks"]}
@@ -147,5 +178,6 @@ def check_edited_selectors(cluster, _):
 
 
 def check_webhook(cluster, new_pod):
-    for check in (check_mesh, check_retries, check_cold_cache, check_failing_calls, check_edited_selectors):
+    for check in (check_mesh, check_retries, check_cold_cache, check_large_reviews, check_failing_calls,
+                  check_edited_selectors):
         yield from check(cluster, new_pod)

@@ -1,26 +1,52 @@
+{{- define "ticdc-drain.podMonitorMetadata" -}}
+namespace: {{ .Release.Namespace }}
+labels:
+  {{- include "ticdc-drain.labels" . | nindent 2 }}
+  {{- with .Values.podMonitor.labels }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{- define "ticdc-drain.metricsEndpoint" -}}
+- port: drain
+  path: /metrics
+{{- with .Values.server.tlsSecretName }}
+  scheme: https
+  tlsConfig:
+    serverName: {{ quote $.Values.podMonitor.serverName }}
+    ca:
+      secret: {name: {{ quote . }}, key: ca.crt}
+{{- end }}
+{{- end }}
+
 {{- if .Values.podMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "ticdc-drain.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "ticdc-drain.labels" . | nindent 4 }}
-    {{- with .Values.podMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "ticdc-drain.podMonitorMetadata" . | nindent 2 }}
 spec:
   selector:
     matchLabels:
       {{- include "ticdc-drain.podLabels" . | nindent 6 }}
   podMetricsEndpoints:
-    - port: drain
-      path: /metrics
-{{- with .Values.server.tlsSecretName }}
-      scheme: https
-      tlsConfig:
-        serverName: {{ quote $.Values.podMonitor.serverName }}
-        ca:
-          secret: {name: {{ quote . }}, key: ca.crt}
+    {{- include "ticdc-drain.metricsEndpoint" . | nindent 4 }}
+{{- if include "ticdc-drain.hasPreflight" . }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "ticdc-drain.fullname" . }}-preflight
+  {{- include "ticdc-drain.podMonitorMetadata" . | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: {{ .Chart.Name }}
+      app.kubernetes.io/instance: {{ .Release.Name }}
+      app.kubernetes.io/component: preflight
+  podMetricsEndpoints:
+    {{- include "ticdc-drain.metricsEndpoint" . | nindent 4 }}
+      metricRelabelings: # the other metrics describe sidecars, and would show the controller as a sidecar
+        - {action: keep, sourceLabels: [__name__], regex: ticdc_drain_protection_lost}
 {{- end }}
 {{- end }}
