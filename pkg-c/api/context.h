@@ -16,7 +16,7 @@ struct td_context {
 	/* Which pod it is about, and TiCDC's process in it: mine, or those of a pod that I help. */
 	const char *pod_name, *pod_uid;
 	struct td_ticdc_peer process;
-	bool helps;
+	bool is_remote;
 };
 
 /* An Event of that pod, for `kubectl describe`. Written once: nobody decides by an Event. type: "Normal" or "Warning"; reason: CamelCase. */
@@ -28,5 +28,16 @@ struct td_event_subject {
 };
 void td_context_record_of(const struct td_context *context, const struct td_event_subject *subject, const char *type,
 			  const char *reason, const char *message);
+
+extern const struct td_kube_resource td_events;
+
+/* Returns the body of such an Event, with a random name, for a caller that sends it itself. */
+json_t *td_event_new(const struct td_context *context, const struct td_event_subject *subject, const char *type,
+		     const char *reason, const char *message);
+
+/* Records a Warning that several daemons may notice. The Event's name follows from the subject's
+ * uid and the reason, so the API server keeps the first and rejects the rest. */
+void td_event_warn_once(const struct td_context *context, const struct td_event_subject *subject, const char *reason,
+			const char *message);
 
 #endif

@@ -3,27 +3,74 @@
 
 #include "base/buf.h"
 #include "base/json.h"
+#include "base/memory.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define MESSAGE_MAX 16384 /* more than any of ours */
+
+#define DNS_NAME_MAX 253
+
+bool td_is_dns_name(const char *name)
+{
+	size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.");
+
+	if (len == 0 || len > DNS_NAME_MAX || name[len] != '\0')
+		return false;
+	return name[0] != '-' && name[0] != '.';
+}
+
+const char *td_message_argument(const char *name, const char *placeholder)
+{
+	return td_is_dns_name(name) ? name : placeholder;
+}
+
+static bool is_between(unsigned char byte, unsigned char first, unsigned char last)
+{
+	return byte >= first && byte <= last;
+}
+
+/* Returns the length of the UTF-8 control character that text begins with, or 0. */
+static size_t control_length(const unsigned char *text)
+{
+	if (text[0] < 0x20 || text[0] == 0x7f)
+		return 1;
+	if (text[0] == 0xc2 && is_between(text[1], 0x80, 0x9f)) /* U+0080 to U+009F */
+		return 2;
+	if (text[0] == 0xe2 && text[1] == 0x80 && is_between(text[2], 0xa8, 0xae)) /* U+2028 to U+202E */
+		return 3;
+	if (text[0] == 0xe2 && text[1] == 0x81 && is_between(text[2], 0xa6, 0xa9)) /* U+2066 to U+2069 */
+		return 3;
+	return 0;
+}
+
+void td_message_sanitize(char *text)
+{
+	for (; *text; text++)
+		memset(text, ' ', control_length((const unsigned char *)text));
+}
 
 json_t *td_message_new(const char *text, const char *namespace_)
 {
 	/* A plugin takes options only behind its name. */
 	static const char kubectl[] = "kubectl ", plugin[] = "kubectl ticdc-drain ";
 	struct td_buf out;
+	char *clean = td_copy_text(text);
 	json_t *message;
 
+	td_message_sanitize(clean);
+	text = clean;
 	td_buf_init(&out, MESSAGE_MAX);
 	for (const char *at; (at = strstr(text, kubectl)); text = at) {
 		at += strlen(strncmp(at, plugin, strlen(plugin)) == 0 ? plugin : kubectl);
 		(void)td_buf_append(&out, text, (size_t)(at - text));
 		if (strncmp(at, "-n ", 3) != 0)
-			(void)td_buf_append_format(&out, "-n %s ", namespace_);
+			(void)td_buf_append_format(&out, "-n %s ", td_message_argument(namespace_, "NAMESPACE"));
 	}
 	(void)td_buf_append_text(&out, text);
 	message = td_json_string(td_buf_text(&out));
 	td_buf_done(&out);
+	free(clean);
 	return message;
 }

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #define GRACE_MAX_S 3153600000 /* a century: the API takes any int64 */
+#define FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
+#define DEFAULT_GRACE_S 30
 
 const struct td_kube_resource td_pods = {"", "v1", "pods"};
 
@@ -103,13 +105,16 @@ bool td_pod_is_start(const char *waiting_reason)
 	return strcmp(waiting_reason, "ContainerCreating") == 0 || strcmp(waiting_reason, "PodInitializing") == 0;
 }
 
-const json_t *td_pod_find_ticdc(const json_t *object)
+static const char *find_ticdc_name(const json_t *object)
 {
 	const char *name = find_only(object, true);
 
-	if (!name)
-		name = find_only(object, false);
-	return td_json_named(td_json_at(object, "status.containerStatuses"), name);
+	return name ? name : find_only(object, false);
+}
+
+const json_t *td_pod_find_ticdc(const json_t *object)
+{
+	return td_json_named(td_json_at(object, "status.containerStatuses"), find_ticdc_name(object));
 }
 
 static int64_t grace_ms(const json_t *object, const char *path)
@@ -120,6 +125,65 @@ static int64_t grace_ms(const json_t *object, const char *path)
 	if (seconds < 0)
 		seconds = 0;
 	return (seconds < GRACE_MAX_S ? seconds : GRACE_MAX_S) * 1000;
+}
+
+static int64_t read_former_grace_ms(const json_t *object)
+{
+	const char *text = td_json_text_of(object, "metadata.annotations", FORMER_GRACE);
+	int64_t seconds = DEFAULT_GRACE_S;
+
+	if (text)
+		(void)td_text_to_int64(text, 0, GRACE_MAX_S, &seconds);
+	return seconds * 1000;
+}
+
+static int64_t read_probe_grace_ms(const json_t *object)
+{
+	const json_t *ticdc = td_json_named(td_json_at(object, "spec.containers"), find_ticdc_name(object));
+	int64_t liveness_ms = grace_ms(ticdc, "livenessProbe.terminationGracePeriodSeconds");
+	int64_t startup_ms = grace_ms(ticdc, "startupProbe.terminationGracePeriodSeconds");
+
+	if (!liveness_ms || (startup_ms && startup_ms < liveness_ms))
+		return startup_ms;
+	return liveness_ms;
+}
+
+static uint16_t read_sidecar_port(const json_t *object)
+{
+	const json_t *port = td_json_named(td_json_at(td_pod_find_sidecar(object), "ports"), "drain");
+	int64_t number = 0;
+
+	(void)td_json_int(port, "containerPort", &number);
+	return number > 0 && number <= UINT16_MAX ? (uint16_t)number : 0;
+}
+
+static const json_t *find_condition(const json_t *object, const char *type)
+{
+	return td_json_find(td_json_at(object, "status.conditions"), "type", type);
+}
+
+/* True if the control plane, and not the kubelet, has marked the pod. The node controller sets Ready
+ * to False and leaves ContainersReady alone; a kubelet does that only for a readiness gate. The pod
+ * garbage collector deletes the pods of a node that is gone or out of service. */
+static bool is_node_lost(const json_t *object)
+{
+	const json_t *ready = find_condition(object, "Ready");
+
+	if (td_json_is(find_condition(object, "DisruptionTarget"), "reason", "DeletionByPodGC"))
+		return true;
+	if (td_json_is(ready, "reason", "ReadinessGatesNotReady"))
+		return false;
+	return td_json_is(ready, "status", "False") &&
+	       td_json_is(find_condition(object, "ContainersReady"), "status", "True");
+}
+
+static void read_node(const json_t *object, struct td_pod *pod)
+{
+	const char *name = td_json_text_or(object, "spec.nodeName", "");
+
+	pod->is_node_lost = is_node_lost(object);
+	if (pod->is_node_lost && strlen(name) < sizeof(pod->lost_node))
+		(void)td_text_copy(pod->lost_node, sizeof(pod->lost_node), name);
 }
 
 void td_pod_project(const json_t *object, void *value)
@@ -134,12 +198,21 @@ void td_pod_project(const json_t *object, void *value)
 		grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds" : "spec.terminationGracePeriodSeconds");
 	pod->restarts = -1;
 	(void)td_json_int(ticdc, "restartCount", &pod->restarts);
-	pod->ready = td_json_is(td_json_find(td_json_at(object, "status.conditions"), "type", "Ready"), "status", "True");
+	pod->ready = td_json_is(find_condition(object, "Ready"), "status", "True");
 	pod->sidecar = read_sidecar(object);
 	pod->is_down = td_json_at(ticdc, "state.waiting") || td_json_at(ticdc, "state.terminated");
 	(void)td_time_parse(td_json_text(ticdc, "state.terminated.finishedAt"), &pod->ended_wall_ms);
 	pod->on_host_network = json_is_true(td_json_at(object, "spec.hostNetwork"));
-	if (!td_pod_is_over(object)) /* else the address may be another pod's by now */
+	pod->is_terminal = td_pod_is_over(object);
+	pod->is_meant_to_end = strcmp(td_json_text_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
+	pod->has_other_containers = !find_only(object, false);
+	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
+	pod->sidecar_port = read_sidecar_port(object);
+	(void)td_time_parse(td_json_text(ticdc, "state.running.startedAt"), &pod->started_wall_ms);
+	pod->former_grace_ms = read_former_grace_ms(object);
+	pod->probe_grace_ms = read_probe_grace_ms(object);
+	read_node(object, pod);
+	if (!pod->is_terminal) /* else the address may be another pod's by now */
 		(void)td_text_copy(pod->ip, sizeof(pod->ip), td_json_text(object, "status.podIP"));
 }
 
@@ -168,6 +241,24 @@ bool td_pod_leaves(const struct td_kube_object *object)
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX])
 {
 	(void)snprintf(into, TD_ADDRESS_MAX, strchr(ip, ':') ? "[%s]%s" : "%s%s", ip, strrchr(port_of, ':'));
+}
+
+void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod, char ret_name[TD_ADDRESS_MAX],
+		     char ret_address[TD_ADDRESS_MAX])
+{
+	const char *name = config->ticdc_server_name;
+	const char *local_pod = strstr(name, config->pod_name);
+
+	td_pod_address(td_pod_of(pod)->ip, config->ticdc_address, ret_address);
+	if (local_pod) /* each pod has a certificate for its own name */
+		(void)snprintf(ret_name, TD_ADDRESS_MAX, "%.*s%s%s", (int)(local_pod - name), name, pod->name,
+			       local_pod + strlen(config->pod_name));
+	else if (name[0])
+		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, name);
+	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0) /* a certificate for loopback */
+		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, config->ticdc_address);
+	else
+		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, ret_address);
 }
 
 /* ".ns.svc:8300" of "ticdc-0.ticdc-peer.ns.svc:8300". */
@@ -230,7 +321,7 @@ unsigned td_pod_count_leaving(const struct td_informer *pods, const char *uid)
 	unsigned count = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
-		count += td_pod_leaves(pod) && strcmp(pod->uid, uid) != 0;
+		count += td_pod_leaves(pod) && !td_pod_of(pod)->is_meant_to_end && strcmp(pod->uid, uid) != 0;
 	return count;
 }
 

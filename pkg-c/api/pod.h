@@ -4,6 +4,7 @@
 
 #include "coordinator/types.h"
 #include "kube/informer.h"
+#include "settings/config.h"
 
 #include <jansson.h>
 
@@ -29,6 +30,27 @@ struct td_pod {
 	bool on_host_network;
 	enum td_sidecar sidecar;
 	char ip[46]; /* "" while it has none, and when it has ended */
+
+	/* The phase is Succeeded or Failed: all containers have ended permanently. */
+	bool is_terminal;
+	/* The restartPolicy is not Always, as in a Job. Such a pod is not a TiCDC server. */
+	bool is_meant_to_end;
+	/* The pod has containers besides TiCDC's and the sidecar. */
+	bool has_other_containers;
+	/* The deletion granted less time than spec.terminationGracePeriodSeconds. */
+	bool is_grace_cut;
+	/* Kubernetes has lost contact with the pod's node, so the container statuses are stale. */
+	bool is_node_lost;
+	/* The name of that lost node. It is "" otherwise, and if the name does not fit. */
+	char lost_node[96];
+	/* The sidecar's container port for probes and metrics, or 0 if the spec does not name it. */
+	uint16_t sidecar_port;
+	/* When the running TiCDC container started, by its node's clock, or 0. */
+	int64_t started_wall_ms;
+	/* The grace period that the pod had before it got the sidecar. */
+	int64_t former_grace_ms;
+	/* The shortest grace period after a failed probe of TiCDC's container, or 0 if none is set. */
+	int64_t probe_grace_ms;
 };
 
 /* For an informer: value is a struct td_pod of zeros. */
@@ -53,6 +75,11 @@ bool td_pod_has_hook(const json_t *object, const char *containers, const char *w
 /* "IP:port" of a pod, with the port of another address ("host:port"). */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
+/* Finds the TiCDC of another pod. It listens on the same port as the configured TiCDC, and its
+ * certificate has the same form. ret_name is the name to verify, ret_address the "IP:port" to dial. */
+void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod, char ret_name[TD_ADDRESS_MAX],
+		     char ret_address[TD_ADDRESS_MAX]);
+
 /* A capture that advertises this "host:port" runs in this pod: host is the pod's IP, its name, or a DNS name that begins with it
  * ("ticdc-0.ticdc-peer.ns.svc:8300"). Pods of other namespaces and clusters may have the same name, and other captures of this TiCDC run in
  * them: what is behind the Service's name must be as in own, which my capture advertises ("": not known). Good for counting others; my own
@@ -64,7 +91,7 @@ const struct td_kube_object *td_pod_at(const struct td_informer *pods, const cha
 
 bool td_pod_is_there(const struct td_informer *pods, const char *uid);
 
-/* How many others leave than the one of this uid. */
+/* Counts the terminating TiCDC pods, except the pod with this uid. */
 unsigned td_pod_count_leaving(const struct td_informer *pods, const char *uid);
 
 /* The order among pods that leave: by the end of their grace period, then by name. */

@@ -3,6 +3,7 @@
 #include "daemon/app.h"
 
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/watchdog.h"
 #include "drain/target.h"
 #include "api/drainrequest.h"
@@ -30,7 +31,7 @@ enum part { GATE, ACCOUNT, SERVER, PART_COUNT };
 
 struct td_app {
 	const struct td_config *options; /* without the settings file */
-	struct td_config *config;	 /* with it, as far as it leads to TiCDC */
+	struct td_config config;	 /* with it, as far as it leads to TiCDC */
 	struct td_config other;		 /* the same, led by what is tried */
 	struct td_settings_file *settings;
 	const char *version;
@@ -69,14 +70,14 @@ static void look(void *userdata)
 	struct td_app *app = userdata;
 	int64_t now_ms = td_loop_now_ms(app->loop);
 	int64_t ticdc_hook_ms = td_gate_waiting_since_ms(app->gate, TD_HOOK_TICDC);
-	const struct td_kube_object *mine = td_pod_find(app->pods, app->config->pod_name, app->config->pod_uid);
+	const struct td_kube_object *mine = td_pod_find(app->pods, app->config.pod_name, app->config.pod_uid);
 
 	if (!app->target)
 		return;
 	if (mine)
 		app->kept->network = td_pod_of(mine)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
 	td_ending_look(&app->kept->ending, mine, ticdc_hook_ms, td_gate_waiting_since_ms(app->gate, TD_HOOK_SIDECAR),
-		       app->config, now_ms);
+		       &app->config, now_ms);
 	if (app->kept->family == TD_FAMILY_MANAGED)
 		td_target_manage(app->target);
 	td_target_look(app->target, &app->kept->ending, ticdc_hook_ms != INT64_MAX);
@@ -129,7 +130,7 @@ static void on_settings_changed(void *userdata)
 {
 	struct td_app *app = userdata;
 
-	td_log(TD_LOG_INFO, "settings_changed", "file", app->config->settings, NULL);
+	td_log(TD_LOG_INFO, "settings_changed", "file", app->config.settings, NULL);
 	td_loop_stop(app->loop);
 }
 
@@ -157,10 +158,10 @@ static void load_settings(struct td_app *app)
 {
 	struct td_kept *kept = app->kept;
 
-	td_settings_load(app->config, app->options, &kept->settings);
+	td_settings_load(&app->config, app->options, &kept->settings);
 	td_settings_recall(&app->other, app->options, &kept->way);
 	if (!app->options->preflight) /* there is no TiCDC that could answer */
-		td_config_swap_leads(app->config, &app->other);
+		td_config_swap_leads(&app->config, &app->other);
 }
 
 static void on_tried(const struct td_error *err, void *userdata)
@@ -272,20 +273,20 @@ static void fill_contexts(struct td_app *app)
 	struct td_kube_client *kube = td_kube_client_new(app->http, &app->kube_config, "User-Agent: ticdc-drain-sidecar");
 	struct td_context *context = &app->context;
 
-	*context = make_context(app, kube, app->config);
+	*context = make_context(app, kube, &app->config);
 	app->other_context = make_context(app, kube, &app->other);
-	if (app->config->preflight)
-		app->pods = follow(app, &td_pods, app->config->pod_selector, sizeof(struct td_rollout_pod),
+	if (app->config.preflight)
+		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_rollout_pod),
 				   td_rollout_pod_project);
 	else
-		app->pods = follow(app, &td_pods, app->config->pod_selector, sizeof(struct td_pod), td_pod_project);
+		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod), td_pod_project);
 	context->pods = app->pods;
 	context->drains = app->drains = follow(app, &td_drainrequests, NULL, sizeof(struct td_drain), td_drain_project);
 }
 
 static bool start_server(struct td_app *app, struct td_error *err)
 {
-	const struct td_config *config = app->config;
+	const struct td_config *config = &app->config;
 	const struct td_http_server_options options = {.listen = config->listen,
 						       .certificate_file = given(config->tls_cert),
 						       .key_file = given(config->tls_key),
@@ -307,7 +308,7 @@ static bool start_part(struct td_app *app, enum part part, struct td_error *err)
 {
 	switch (part) {
 	case GATE:
-		return td_gate_listen(app->gate, (int)app->config->gate_port, err);
+		return td_gate_listen(app->gate, (int)app->config.gate_port, err);
 	case ACCOUNT:
 		if (td_kube_config_find_account(&app->kube_config, err) == TD_OK)
 			return true;
@@ -347,12 +348,11 @@ static bool start(struct td_app *app, struct td_error *err)
 	struct td_kept *kept = app->kept;
 
 	load_settings(app);
-	td_log_set_level((enum td_log_level)td_log_level_from_text(app->config->log_level)); /* checked by then */
-	app->loop = td_loop_new();
+	td_log_set_level((enum td_log_level)td_log_level_from_text(app->config.log_level)); /* checked by then */
 	app->timer = td_timer_new(app->loop, look, app);
 	app->beat = td_timer_new(app->loop, beat, app);
 	app->again = td_timer_new(app->loop, start_parts, app);
-	if (td_kube_config_load(&app->kube_config, app->config->service_account, kept->namespace_, err) != TD_OK)
+	if (td_kube_config_load(&app->kube_config, app->config.service_account, kept->namespace_, err) != TD_OK)
 		return false;
 	app->http = td_http_client_new(app->loop);
 	fill_contexts(app);
@@ -365,15 +365,15 @@ static bool start(struct td_app *app, struct td_error *err)
 	app->ready = td_ready_new(context, &kept->was_ready, &kept->family);
 	app->housekeeping = td_housekeeping_new(context);
 	app->substitute = td_substitute_new(context);
-	if (app->config->preflight && variable("TICDC_DRAIN_TEMPLATE")[0])
+	if (app->config.preflight && variable("TICDC_DRAIN_TEMPLATE")[0])
 		app->rollout =
 			td_rollout_new(context, variable("TICDC_DRAIN_TEMPLATE"), variable("TICDC_DRAIN_SIDECAR_TOKEN"));
-	if (app->config->preflight)
+	if (app->config.preflight)
 		app->preflight = td_preflight_new(context, app->rollout);
 	else
 		app->target = td_target_new(context, &kept->process, on_change, app);
-	if (app->target && !td_config_leads_alike(app->config, &app->other))
-		(void)td_trial_new(&app->other_context, app->config, on_tried, app);
+	if (app->target && !td_config_leads_alike(&app->config, &app->other))
+		(void)td_trial_new(&app->other_context, &app->config, on_tried, app);
 	td_loop_on_signal(app->loop, SIGTERM, on_signal, app);
 	td_loop_on_signal(app->loop, SIGINT, on_signal, app);
 	app->gate = td_gate_new(app->loop, context->namespace_, context->pod_name, &kept->network, on_change, app);
@@ -393,19 +393,31 @@ static bool start(struct td_app *app, struct td_error *err)
 	return true;
 }
 
+struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options, const char *version, struct td_kept *kept,
+			    struct td_error *err)
+{
+	struct td_app *app = td_alloc(sizeof(*app));
+
+	app->options = options;
+	app->version = version;
+	app->kept = kept;
+	app->loop = loop;
+	if (!start(app, err))
+		return NULL; /* NOLINT(clang-analyzer-unix.Malloc): the process exits */
+	td_log(TD_LOG_INFO, "started", "version", version, "pod", app->config.pod_name, "ticdc", app->config.ticdc_address,
+	       NULL);
+	return app;
+}
+
 int td_app_run(const struct td_config *options, const char *version, struct td_kept *kept)
 {
-	struct td_config config;
-	struct td_app app = {.options = options, .config = &config, .version = version, .kept = kept};
+	struct td_loop *loop = td_loop_new();
 	struct td_error err;
-	bool started = start(&app, &err);
 
-	if (started) {
-		td_log(TD_LOG_INFO, "started", "version", version, "pod", config.pod_name, "ticdc", config.ticdc_address,
-		       NULL);
-		td_loop_run(app.loop);
-	} else {
+	if (!td_app_start(loop, options, version, kept, &err)) {
 		td_log(TD_LOG_ERROR, "start_failed", "error", err.text, NULL);
+		return 1;
 	}
-	return started ? 0 : 1;
+	td_loop_run(loop);
+	return 0;
 }

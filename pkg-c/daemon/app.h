@@ -21,6 +21,13 @@ struct td_kept {
 	enum td_network network;
 };
 
+struct td_app;
+
+/* Sets the daemon up on this loop. It is never freed: it ends with the process. Returns NULL with
+ * *err set if it cannot start. */
+struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options, const char *version, struct td_kept *kept,
+			    struct td_error *err);
+
 /* Runs until SIGTERM or SIGINT, or until the settings change: then it must be started again. Returns the exit status. */
 int td_app_run(const struct td_config *options, const char *version, struct td_kept *kept);
 

@@ -2,10 +2,21 @@
 #include "daemon/pod_checks.h"
 
 #include "base/json.h"
+#include "api/message.h"
 #include "api/pod.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define NAME_IN_COMMAND_MAX 80
+
+/* Returns the pod's name for a command. A name that might be cut off could be another pod's. */
+static const char *pod_argument(const json_t *pod)
+{
+	const char *name = td_json_text_or(pod, "metadata.name", "");
+
+	return strlen(name) <= NAME_IN_COMMAND_MAX ? td_message_argument(name, "POD") : "POD";
+}
 
 /* The kubelet says by turns that it pulls an image and that it waits before the next try, and the same of a container that ends again and again. The
  * sentence stays the same meanwhile: each new one is an event. */
@@ -13,13 +24,14 @@ bool td_advice_for_ticdc(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
 	const char *name = td_json_text(ticdc, "name"), *waits = td_json_text(ticdc, "state.waiting.reason");
-	const char *ended = td_json_text(ticdc, "state.terminated.reason"),
-		   *said = td_json_text_or(pod, "metadata.name", "POD");
+	const char *ended = td_json_text(ticdc, "state.terminated.reason");
+	const char *said = pod_argument(pod);
 
 	if (!ended && waits && strcmp(waits, "CrashLoopBackOff") == 0)
 		ended = td_json_text(ticdc, "lastState.terminated.reason");
 	if (!name || (!waits && !ended))
 		return false;
+	name = td_message_argument(name, "CONTAINER");
 	if (ended)
 		(void)snprintf(into, TD_TEXT_MAX,
 			       "container %.63s does not run, it has ended (%.40s): kubectl logs %s -c %.63s --previous",
@@ -78,7 +90,7 @@ bool td_advice_for_hook(const json_t *pod, char into[TD_TEXT_MAX])
 				into, TD_TEXT_MAX,
 				"the preStop hook of this pod names another one (%.80s), as after a restore, so the "
 				"sidecar ignores it. Drain the pod with a DrainRequest, then kubectl delete pod %.80s",
-				json_string_value(word) + 5, name);
+				json_string_value(word) + 5, pod_argument(pod));
 			return true;
 		}
 	}

@@ -8,6 +8,7 @@
 #include "daemon/replication_lag.h"
 #include "daemon/pod_checks.h"
 #include "api/drainrequest.h"
+#include "api/message.h"
 #include "api/pod.h"
 #include "settings/validate.h"
 
@@ -88,6 +89,7 @@ static void retry(struct td_ready *ready, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
+	td_message_sanitize(text);
 	if (strcmp(text, ready->missing) != 0)
 		ready->is_told = false;
 	(void)td_text_copy(ready->missing, sizeof(ready->missing), text);
@@ -343,6 +345,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 					   td_loop_wall_ms(loop), ready->missing);
 
 	ready->ticdc_call = NULL;
+	td_message_sanitize(ready->missing);
 	if (!is_over) {
 		tell_missing(ready, "Normal", "CatchingUp");
 		td_timer_arm(ready->timer, count > FEW ? LOOK_MS : soon(ready, LOOK_MS));

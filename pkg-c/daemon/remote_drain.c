@@ -173,7 +173,7 @@ static void start_target(struct td_substitute *substitute, const struct td_kube_
 	client->context.pod_name = client->pod_name;
 	client->context.pod_uid = client->pod_uid;
 	client->context.process = (struct td_ticdc_peer){.name = client->server_name, .connect_to = client->address};
-	client->context.helps = true;
+	client->context.is_remote = true;
 	client->target = td_target_new(&client->context, &memory, look_later, substitute);
 	td_log(TD_LOG_INFO, "stands_in", "pod", pod->name, "ticdc", client->address, NULL);
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/watchdog.h"
 #include "api/drainrequest.h"
+#include "api/message.h"
 #include "api/pod.h"
 
 #include <stdio.h>
@@ -55,12 +56,6 @@ static bool is_ours(const struct td_housekeeping *housekeeping, const struct td_
 	return !drain->selector || drain->selector == td_drain_hash(housekeeping->context->config->pod_selector);
 }
 
-/* With another name the API server would be asked for something else than a pod. */
-static bool is_pod_name(const char *name)
-{
-	return name[0] != '\0' && name[0] != '.' && name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] == '\0';
-}
-
 /* A report: its pod was let go without a last word; and then it is kept for a week. One that never had a word is nobody's. */
 static void look_at_report(const struct td_housekeeping *housekeeping, const struct td_drain *drain, int64_t wall_ms,
 			   struct chore *ret)
@@ -71,7 +66,7 @@ static void look_at_report(const struct td_housekeeping *housekeeping, const str
 				      .deletes = true};
 	} else if (is_ours(housekeeping, drain) && !td_pod_find(housekeeping->context->pods, drain->pod, drain->report_of)) {
 		*ret = (struct chore){.due_wall_ms = drain->is_answered ? wall_ms : unanswered_ms(housekeeping, drain),
-				      .may_be_theirs = is_pod_name(drain->pod),
+				      .may_be_theirs = td_is_dns_name(drain->pod),
 				      .deletes = !drain->is_answered,
 				      .summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
 						  .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
@@ -98,7 +93,7 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 		if (!is_ours(housekeeping, drain) || td_pod_is_there(housekeeping->context->pods, drain->taken_by))
 			return;
 		*ret = (struct chore){.due_wall_ms = wall_ms,
-				      .may_be_theirs = is_pod_name(drain->pod),
+				      .may_be_theirs = td_is_dns_name(drain->pod),
 				      .summary = {.phase = drain->is_drained ? "Drained"
 							   : drain->dry_run  ? "Failed"
 									     : "Undrained",
@@ -109,7 +104,7 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 						 : "the pod was gone before it was drained");
 	} else if (!drain->is_answered && !td_pod_find(housekeeping->context->pods, drain->pod, NULL)) {
 		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_HANGS_MS),
-				      .may_be_theirs = is_pod_name(drain->pod),
+				      .may_be_theirs = td_is_dns_name(drain->pod),
 				      .summary = {.phase = "Failed", .reason = "NotFound"}};
 		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s \"%s\": no TiCDC pod %s",
 			       drain->pod[0] ? "spec.podName" : "spec.captureID",

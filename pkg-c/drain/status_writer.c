@@ -96,7 +96,7 @@ static json_t *make_body(struct td_report *report)
 					     .core = report->has_core ? &report->core : NULL,
 					     .summary = &report->shown,
 					     .is_over = report->telling != TD_TELLS_PROGRESS,
-					     .helper = o->helps ? o->config->pod_name : NULL,
+					     .helper = o->is_remote ? o->config->pod_name : NULL,
 					     .now_ms = td_loop_now_ms(o->loop),
 					     .wall_ms = td_loop_wall_ms(o->loop)};
 

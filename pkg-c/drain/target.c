@@ -173,7 +173,7 @@ void td_target_look(struct td_target *target, const struct td_ending *ending, bo
 	struct td_goal goal = {.pod_leaves = ending->ends,
 			       .hook_waits = ending->ends && hook_waits,
 			       .everything_goes = td_report_namespace_goes(target->report),
-			       .helped = !o->helps && told && told->help == TD_HELP_GIVEN && !told->is_over,
+			       .helped = !o->is_remote && told && told->help == TD_HELP_GIVEN && !told->is_over,
 			       .since_ms = ending->since_ms,
 			       .deadline_ms = ending->until_ms,
 			       .others_leave = td_pod_count_leaving(o->pods, o->pod_uid)};
@@ -236,16 +236,16 @@ void td_target_tell(struct td_target *target, bool is_over)
 	const struct td_core *core = td_target_core(target);
 	const struct td_drain *told = find_told(target, core->goal.pod_leaves);
 	bool is_there = td_pod_find(o->pods, o->pod_name, o->pod_uid);
-	enum td_telling telling = !is_over ? TD_TELLS_PROGRESS : o->helps && is_there ? TD_TELLS_END : TD_TELLS_LAST;
+	enum td_telling telling = !is_over ? TD_TELLS_PROGRESS : o->is_remote && is_there ? TD_TELLS_END : TD_TELLS_LAST;
 	char name[TD_NAME_MAX];
 
 	if (td_informer_staleness_ms(o->drains) < 0 ||
-	    (o->helps ? is_silent_helper(target, told, telling) : is_silent(target, told)))
+	    (o->is_remote ? is_silent_helper(target, told, telling) : is_silent(target, told)))
 		return;
-	if (o->helps && telling == TD_TELLS_LAST)
+	if (o->is_remote && telling == TD_TELLS_LAST)
 		td_summary_when_gone(core, o->pod_name, &target->summary);
-	target->speaks = o->helps || core->goal.pod_leaves;
-	target->gives = o->helps && !target->summary.wants_help;
+	target->speaks = o->is_remote || core->goal.pod_leaves;
+	target->gives = o->is_remote && !target->summary.wants_help;
 	if (is_over && !target->is_over)
 		td_context_record(o, target->summary.is_fault ? "Warning" : "Normal", target->summary.phase,
 				  target->summary.message);
@@ -257,7 +257,8 @@ void td_target_tell(struct td_target *target, bool is_over)
 
 bool td_target_is_told(const struct td_target *target)
 {
-	if (target->context->helps && is_told_by_another(target, find_told(target, td_target_core(target)->goal.pod_leaves)))
+	if (target->context->is_remote &&
+	    is_told_by_another(target, find_told(target, td_target_core(target)->goal.pod_leaves)))
 		return true;
 	return td_report_is_done(target->report) && td_report_is_done(target->request) && td_report_is_done(target->other);
 }

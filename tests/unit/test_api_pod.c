@@ -1,13 +1,13 @@
 /* What is read off a pod, and which capture and which place in the order are its own. */
 #include "api/pod.h"
 
-#include "base_test.h"
+#include "json_text.h"
 
 #include <inttypes.h>
 
 static struct td_pod read_pod(const char *json)
 {
-	json_t *object = json_loads(json, 0, NULL);
+	json_t *object = parse(json);
 	struct td_pod pod = {0};
 
 	assert_non_null(object);
@@ -274,6 +274,59 @@ static void a_hook_is_found_by_its_command_in_the_containers_that_are_meant(void
 	json_decref(pod);
 }
 
+#define ON_NODE(conditions) "{'spec':{'nodeName':'node-1'},'status':{'conditions':[" conditions "]}}"
+#define CONTAINERS(status) "{'type':'ContainersReady','status':'" status "'},"
+
+static void a_node_is_lost_if_the_control_plane_has_marked_the_pod(void **state)
+{
+	static const struct {
+		const char *json, *node;
+	} cases[] = {
+		{ON_NODE(CONTAINERS("True") "{'type':'Ready','status':'False'}"), "node-1"},
+		{ON_NODE("{'type':'DisruptionTarget','status':'True','reason':'DeletionByPodGC'}"), "node-1"},
+		{ON_NODE(CONTAINERS("True") "{'type':'Ready','status':'True'}"), ""},
+		{ON_NODE(CONTAINERS("False") "{'type':'Ready','status':'False','reason':'ContainersNotReady'}"), ""},
+		{ON_NODE(CONTAINERS("True") "{'type':'Ready','status':'False','reason':'ReadinessGatesNotReady'}"), ""},
+		{ON_NODE("{'type':'DisruptionTarget','status':'True','reason':'EvictionByEvictionAPI'}"), ""},
+		{ON_NODE(""), ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = read_pod(cases[i].json);
+
+		assert_int_equal(pod.is_node_lost, cases[i].node[0] != '\0');
+		assert_string_equal(pod.lost_node, cases[i].node);
+	}
+}
+
+static void a_pod_that_does_not_always_restart_is_meant_to_end(void **state)
+{
+	(void)state;
+	assert_false(read_pod("{}").is_meant_to_end);
+	assert_false(read_pod("{'spec':{'restartPolicy':'Always'}}").is_meant_to_end);
+	assert_true(read_pod("{'spec':{'restartPolicy':'Never'}}").is_meant_to_end);
+	assert_true(read_pod("{'spec':{'restartPolicy':'OnFailure'}}").is_meant_to_end);
+}
+
+#define FORMER(value) "{'metadata':{'annotations':{'drain.ticdc.dev/former-grace-period-seconds':'" value "'}}}"
+#define PROBE(kind, seconds) ",'" kind "Probe':{'terminationGracePeriodSeconds':" #seconds "}"
+#define TICDC(probes) "{'spec':{'containers':[{'name':'ticdc'" probes "},{'name':'ticdc-drain'" PROBE("liveness", 1) "}]}}"
+
+static void the_grace_periods_from_before_the_sidecar_are_read(void **state)
+{
+	(void)state;
+	assert_int_equal(read_pod("{}").former_grace_ms, 30000);
+	assert_int_equal(read_pod(FORMER("45")).former_grace_ms, 45000);
+	assert_int_equal(read_pod(FORMER("0")).former_grace_ms, 0);
+	assert_int_equal(read_pod(FORMER("-1")).former_grace_ms, 30000);
+	assert_int_equal(read_pod(FORMER("9223372036854775807")).former_grace_ms, 30000);
+	assert_int_equal(read_pod(TICDC("")).probe_grace_ms, 0);
+	assert_int_equal(read_pod(TICDC(PROBE("startup", 7))).probe_grace_ms, 7000);
+	assert_int_equal(read_pod(TICDC(PROBE("liveness", 9))).probe_grace_ms, 9000);
+	assert_int_equal(read_pod(TICDC(PROBE("liveness", 9) PROBE("startup", 7))).probe_grace_ms, 7000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -289,6 +342,9 @@ int main(void)
 		cmocka_unit_test(a_pod_of_the_same_name_elsewhere_is_another_one),
 		cmocka_unit_test(a_hook_is_found_by_its_command_in_the_containers_that_are_meant),
 		cmocka_unit_test(the_order_is_by_deletion_then_by_name),
+		cmocka_unit_test(a_node_is_lost_if_the_control_plane_has_marked_the_pod),
+		cmocka_unit_test(a_pod_that_does_not_always_restart_is_meant_to_end),
+		cmocka_unit_test(the_grace_periods_from_before_the_sidecar_are_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
