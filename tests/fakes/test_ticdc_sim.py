@@ -18,7 +18,7 @@ import time
 import unittest
 from pathlib import Path
 
-from ticdc_sim import connection, control
+from ticdc_sim import connection, control, views
 from ticdc_sim.cluster import TICK_SECONDS, Cluster
 from ticdc_sim.families import FAMILIES, Durations
 
@@ -322,6 +322,16 @@ class FakeDrain(unittest.TestCase):
             self.assertEqual((answer.status, answer.text), (200, "{}"))
         sim.until(lambda: not left())
         sim.until(lambda: len(left()) == 3)
+
+    def test_each_maintainer_balances_on_its_own_timer(self):
+        sim = Sim("N0")
+        sim.start("127.0.0.4:8300")
+        sim.sleep(6)
+        began = {}
+        for event in sim.judge()["timeline"]:
+            if event["event"] == "move_start":
+                began.setdefault(event["name"].split("/")[0], event["t"])
+        self.assertEqual((len(began), len(set(began.values()))), (6, 6))
 
 
 class NativeDrain(unittest.TestCase):
@@ -758,11 +768,11 @@ class Deaths(unittest.TestCase):
         sim.fault("etcd_pause", ms=20000)
         sim.sleep(9.9)
         self.assertEqual(sim.exits, [])
-        sim.sleep(4.2)
+        sim.sleep(5.2)
         self.assertEqual(sorted(sim.exits), [(address, -signal.SIGKILL) for address in sim.addresses])
         for address in sim.addresses:
             sim.start(address)  # the kubelet does
-        sim.sleep(5)
+        sim.sleep(4)
         self.assertFalse(any(c["registered"] for c in sim.state()["captures"] if c["up"]))
         sim.wait_ready()
         sim.until(lambda: sim.total("dispatchers") == 70)
@@ -889,6 +899,36 @@ class FalseFinishes(unittest.TestCase):
         self.assertEqual(sim.get(target, "/status").json["liveness"], 2)
         self.assertGreater(sim.truth(target)["maintainers"], 0)
 
+    def test_a_process_that_lost_its_lease_answers_a_moment_longer(self):
+        sim = Sim("N1")
+        owner = sim.owner()
+        capture = sim.cluster.by_address(owner)
+        sim.fault("lease_lost", capture=owner)
+        sim.sleep(0.15)
+        status = views.status(sim.cluster, capture)
+        self.assertEqual((capture.serving(), status["liveness"], status["is_owner"], capture.empty()), (True, 2, True, True))
+        self.assertLessEqual(sim.took(lambda: sim.exits), 1000)
+
+    def test_calls_hang_on_a_vanished_coordinator_until_its_lease_ends(self):
+        sim = Sim("N1")
+        owner = sim.owner()
+        target = sim.other(owner)
+        sim.drain_until_zero(target)
+        for address in (owner, sim.other(owner, target)):
+            sim.fault("lose", capture=address)
+        began = sim.cluster.now()
+        self.assertIn("i/o timeout", sim.get(target, "/api/v1/captures").text)
+        self.assertGreater(sim.cluster.now() - began, 10000)
+        self.assertIn("election: no leader", sim.get(target, "/api/v1/captures").text)
+
+    def test_a_process_that_restarts_after_its_drain_gets_work(self):
+        sim = Sim("N1")
+        target = sim.other(sim.owner())
+        sim.drain_until_zero(target)
+        sim.kill(target)
+        sim.start(target)
+        self.assertLess(sim.took(lambda: sim.truth(target)["dispatchers"] >= 18), 2000)
+
     def test_a_stale_owner_says_0_by_what_it_remembers(self):
         sim = Sim("N1")
         first = sim.owner()
@@ -953,6 +993,27 @@ class Processes(unittest.TestCase):
         self.assertEqual(self.json(capture["address"], "GET", "/api/v1/status")["id"], capture["id"])
         self.json(control_address, "DELETE", "/sim/fault")
         self.assertRaises(http.client.RemoteDisconnected, hung.getresponse)
+
+    def test_a_lost_capture_refuses_or_is_silent(self):
+        _, control_address = self.run_sim("cluster", "--family", "N1")
+        for index, (how, symptom) in enumerate((("refuse", "refused"), ("freeze", "no response"), ("vanish", "no connection"))):
+            address = (f"127.{100 + os.getpid() % 100}.2.{index + 1}", 8300)
+            process, name = self.run_sim("capture", "--control", control_address, "--listen", "%s:%d" % address)
+            self.json(control_address, "POST", "/sim/fault", {"name": "lose", "capture": name, "how": how})
+            self.until(lambda: self.symptom(address) == symptom)
+            self.assertIsNone(process.poll())
+
+    def symptom(self, address):
+        try:
+            client = socket.create_connection(address, timeout=0.2)
+        except OSError as error:
+            return "no connection" if isinstance(error, TimeoutError) else "refused"
+        with client:
+            try:
+                client.sendall(b"GET /status HTTP/1.1\r\n\r\n")
+                return client.recv(1)
+            except OSError as error:
+                return "no response" if isinstance(error, TimeoutError) else "reset"
 
     def test_a_capture_ends_with_its_process_and_the_process_as_the_cluster_says(self):
         central, control_address = self.run_sim("cluster", "--family", "N0", "--changefeeds", "1", "--tables", "3", "--move-ms", "200",

@@ -8,10 +8,13 @@ import uuid
 
 
 class Capture:
-    def __init__(self, address, rng, unix_ms, kill):
+    def __init__(self, address, rng, unix_ms, kill, disconnect):
         self.address = address
+        self.place = None  # (address, pod uid): the same for a process that restarts in its pod
         self.token = uuid.uuid4().hex  # names this process on relayed connections
         self.kill = kill  # ends the process that holds the socket
+        self.disconnect = disconnect  # disconnect(how) takes that socket off the network; see incidents.LOSSES
+        self.silent = False  # lost in a way that leaves requests without a response
         self.id = new_id(rng)
         self.pid = rng.randrange(2, 60000)
         self.start_time = unix_ms() / 1000

@@ -23,6 +23,7 @@ from .work import Changefeed
 
 TICK_SECONDS = 0.02
 _REMOVE_MS = 5000
+_REFILL_MS = 500
 
 
 class Cluster:
@@ -47,6 +48,7 @@ class Cluster:
         self.drain_cleared_ms = float("-inf")
         self.etcd_back_ms = float("-inf")
         self.placed = False
+        self.drained_places = set()  # Capture.place of the processes that ended drained
         self._timers = []
         self._timer_order = itertools.count()
         self._due = {}
@@ -112,8 +114,8 @@ class Cluster:
                 schedulers.place_maintainers(self)
             if not off or off.get("work") == "maintainers":
                 schedulers.place_spans(self)
-        if self.family.balances and self._every("balance_spans", 5000, now):
-            schedulers.balance_spans(self)
+        if self.family.balances:
+            schedulers.balance_spans(self, now)
         if self.family.balances and self._every("balance_maintainers", 60000, now):
             schedulers.balance_maintainers(self)
         for capture in self.captures:
@@ -142,6 +144,10 @@ class Cluster:
         """The process that answers at this address now."""
         return next((c for c in self.captures if c.address == address and c.up), None)
 
+    def is_silent(self, address):
+        """True if requests to this address get no response."""
+        return not self.by_address(address) and any(c.silent for c in self.captures if c.address == address)
+
     def find(self, name):
         """By address or id, for the control API."""
         return self.by_address(name) or next((c for c in self.captures if c.id == name), None)
@@ -151,9 +157,10 @@ class Cluster:
         leader = self.registered(self.election.leader_id())
         return leader.coordinator if leader and leader.up else None
 
-    def start_capture(self, address, kill):
+    def start_capture(self, address, kill, disconnect=lambda how: None, pod=""):
         with self.lock:
-            capture = Capture(address, self.rng, self.unix_ms, kill)
+            capture = Capture(address, self.rng, self.unix_ms, kill, disconnect)
+            capture.place = (address, pod)
             capture.has_broker = not self.family.classic
             self.captures.append(capture)
             self.judge.event("capture_started", capture_id=capture.id, address=address)
@@ -170,13 +177,21 @@ class Cluster:
             capture.registered = True
             self.judge.event("registered", capture_id=capture.id, address=capture.address)
             self.later(300, lambda: setattr(capture, "capability_known", True))
+            if capture.place in self.drained_places:
+                self.drained_places.remove(capture.place)
+                self.later(_REFILL_MS, lambda: schedulers.refill(self, capture))
+
+    def note_stop(self, capture, how):
+        self.judge.stop(capture, how, capture.truth(self.now()))
+        if capture.had_work and not capture.dispatchers:
+            self.drained_places.add(capture.place)
 
     def stop_capture(self, capture, on_exit):
         """SIGTERM: everything is cancelled at once, the key goes last, then `on_exit(code)`."""
         with self.lock:
             if not capture.up:
                 return
-            self.judge.stop(capture, "sigterm", capture.truth(self.now()))
+            self.note_stop(capture, "sigterm")
             capture.up, capture.stopping = False, True
             capture.clear()
             self.election.leave(capture.id)
@@ -194,7 +209,7 @@ class Cluster:
             if not capture.serving():
                 return
             if capture.up:
-                self.judge.stop(capture, "crash", capture.truth(self.now()))
+                self.note_stop(capture, "crash")
             capture.up = capture.stopping = False
             capture.clear()
             capture.lease_end_ms = self.now() + self.durations.ttl_ms

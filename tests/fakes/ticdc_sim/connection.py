@@ -42,7 +42,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.connection.settimeout(_IDLE_SECONDS)
         request = self._read()
         if not self._capture.serving():
-            self.close_connection = True
+            self._close_unanswered()
             return
         found = routes.match(self._cluster, request)
         with self._cluster.lock:
@@ -55,7 +55,7 @@ class _Handler(BaseHTTPRequestHandler):
         elif self._capture.serving():
             self._send(response)
         else:
-            self.close_connection = True
+            self._close_unanswered()
 
     do_GET = do_PUT = do_POST = do_DELETE = do_HEAD = do_PATCH = _answer
 
@@ -88,6 +88,12 @@ class _Handler(BaseHTTPRequestHandler):
                 if not self.connection.recv(1, socket.MSG_PEEK):
                     return
                 time.sleep(0.1)
+
+    def _close_unanswered(self):
+        """The connections of a process that has died are closed. Those of a silent process stay open until the client leaves."""
+        self.close_connection = True
+        while self._capture.silent and self.connection.recv(4096):
+            pass
 
     def _reset(self):
         self.close_connection = True

@@ -46,7 +46,7 @@ class Election:
     def _dissolve(self, capture):
         if capture.coordinator and not (capture.up and self._cluster.faults.find("stale_owner", capture)):
             capture.coordinator = None
-            capture.owner_until_ms = self._cluster.now() + 100
+            capture.owner_until_ms = max(capture.owner_until_ms, self._cluster.now() + 100)
 
     def step(self, now):
         if self._cluster.etcd_wait_ms():

@@ -62,5 +62,5 @@ def cluster_unavailable():
     return ApiError("", "TiCDC cluster is unavailable, please try again later")
 
 
-def dial_error(method, address, path):
-    return ApiError("", f'{method.title()} "http://{address}{path}": dial tcp {address}: connect: connection refused')
+def dial_error(method, address, path, cause="connect: connection refused"):
+    return ApiError("", f'{method.title()} "http://{address}{path}": dial tcp {address}: {cause}')

@@ -34,6 +34,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "etcd_pause": {"ms"},  # it stands still; for longer than a lease lasts: every process ends by itself
     "id_change": set(),
     "fence": set(),
+    "lease_lost": set(),  # at once as well: it says Stopping, closes its tables, answers for up to a second, and ends
+    "lose": {"how"},  # at once as well, and its container goes on running; how: one of incidents.LOSSES, default vanish
     "rest": {"changefeed", "state", "ms"},  # at once as well: stopped or finished, while its dispatchers close for so long
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
     "sink_hangs": {"changefeeds"},  # it takes nothing, and says no error: their checkpoints stand still

@@ -7,7 +7,9 @@ from functools import partial
 
 from .capture import new_id
 
-AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest")
+AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose")
+# vanish: its node is dead, and no packet gets a reply. freeze: the kernel still accepts connections. refuse: its port is closed.
+LOSSES = ("vanish", "freeze", "refuse")
 
 
 def at_once(cluster, fault):
@@ -26,7 +28,19 @@ def at_once(cluster, fault):
     capture = cluster.find(fault.get("capture", ""))
     if not capture:
         raise ValueError(f"{fault['name']} needs a capture that is up")
-    _AT_ONCE[fault["name"]](cluster, capture)
+    if fault["name"] == "lose":
+        _lose(cluster, capture, fault.get("how", "vanish"))
+    else:
+        _AT_ONCE[fault["name"]](cluster, capture)
+
+
+def _lose(cluster, capture, how):
+    """Its work stops now, its lease ends later, and no kubelet restarts it (section 10)."""
+    if how not in LOSSES:
+        raise ValueError(f"lose needs a how out of {', '.join(LOSSES)}")
+    capture.silent = how != "refuse"
+    cluster.lose_capture(capture)
+    capture.disconnect(how)
 
 
 def _pause_etcd(cluster, ms):
@@ -40,14 +54,26 @@ def _pause_etcd(cluster, ms):
 
 
 def _lose_lease(cluster, capture):
-    """The process ends by itself. The classic one goes on under another id."""
+    """The process closes its tables, answers for up to a second more, and ends (F). The classic one goes on under another id."""
     if not capture.up:
         return
     if cluster.family.classic:
         _change_id(cluster, capture)
         return
-    cluster.lose_capture(capture)
+    cluster.note_stop(capture, "crash")
+    capture.up, capture.stopping = False, True
+    capture.clear()
     capture.lease_end_ms = cluster.now()
+    if cluster.family.native_drain:
+        _fence(cluster, capture)
+    last_ms = cluster.rng.uniform(200, 1000)
+    if capture.coordinator:
+        capture.owner_until_ms = cluster.now() + last_ms
+    cluster.later(last_ms, partial(_exit, capture))
+
+
+def _exit(capture):
+    capture.stopping = False
     capture.kill()
 
 
@@ -69,7 +95,7 @@ def _change_id(cluster, capture):
     cluster.register_later(capture)
 
 
-_AT_ONCE = {"id_change": _change_id, "fence": _fence}
+_AT_ONCE = {"id_change": _change_id, "fence": _fence, "lease_lost": _lose_lease}
 
 
 def step(cluster, now):

@@ -24,10 +24,11 @@ _CHUNK = 64 * 1024
 class _Relay:
     def __init__(self, control, address, advertise, tls):
         self._tls = tls
+        self._plug = None  # the connection that fills the accept queue
         self._control_address = control
         self._listener = listen(address)
         self._session = socket.create_connection(control)
-        self._session.sendall(b"TICDC-SIM " + json.dumps({"capture": advertise}).encode() + b"\n")
+        self._session.sendall(b"TICDC-SIM " + json.dumps({"capture": advertise, "pod": os.environ.get("POD_UID", "")}).encode() + b"\n")
         self._replies = self._session.makefile("r")
         hello = json.loads(self._replies.readline())
         self._token = hello["token"]
@@ -62,7 +63,22 @@ class _Relay:
                 order = json.loads(self._replies.readline() or '{"exit": 1}')
                 if order.get("die"):
                     os.kill(os.getpid(), signal.SIGKILL)
+                if "disconnect" in order:
+                    return self._disconnect(order["disconnect"])
                 return order["exit"]
+
+    def _disconnect(self, how):
+        """Accepts nothing more, and waits for a signal or for the end of the central process. Returns the exit code."""
+        if how == "refuse":
+            self._listener.close()
+        elif how == "vanish":
+            # The kernel drops each SYN without a reply while the accept queue is full.
+            self._listener.listen(0)
+            self._plug = socket.socket()
+            self._plug.setblocking(False)
+            self._plug.connect_ex(self._listener.getsockname())
+        select.select([self._wakeup, self._session], [], [])
+        return 1
 
     def _relay(self, client):
         try:

@@ -13,6 +13,7 @@ from .endpoints import Response
 from .errors import ApiError, BindError
 
 _FORWARDS_MAX = 2
+_DIAL_SECONDS = 30  # a forward has no timeout of its own (2.2); any wait beyond a client's patience looks the same
 
 
 @dataclass(frozen=True)
@@ -121,7 +122,10 @@ def _forward(cluster, capture, request, address):
 
 def _call(cluster, address, request):
     with cluster.lock:
-        peer = cluster.by_address(address)
+        peer, is_silent = cluster.by_address(address), cluster.is_silent(address)
+    if is_silent:
+        cluster.clock.sleep(_DIAL_SECONDS)
+        raise errors.dial_error(request.method, address, request.target, "i/o timeout")
     if not peer:
         raise errors.dial_error(request.method, address, request.target)
     response = serve(cluster, peer, request)

@@ -9,6 +9,7 @@ from math import ceil
 
 _BALANCE_AFTER_CLEAR_MS = 120000
 _MAINTAINER_BALANCE_MS = 60000
+_SPAN_BALANCE_MS = 5000
 
 
 def place_maintainers(cluster):
@@ -60,16 +61,39 @@ def _drain_mode(cluster, changefeed, mode, target, epoch, nodes, load):
         _send(cluster, changefeed, span, nodes, load)
 
 
-def balance_spans(cluster):
-    """Every 5 s per changefeed, if it is settled: every registered node is filled up to spans / nodes. This is what flows back in N0."""
-    if cluster.now() - cluster.drain_cleared_ms < _BALANCE_AFTER_CLEAR_MS:
+def balance_spans(cluster, now):
+    """Each maintainer has a 5 s timer of its own (F). If its changefeed is settled then, every registered node is filled up
+    to spans / nodes. This is what flows back in N0."""
+    for changefeed in cluster.changefeeds.values():
+        if changefeed.balance_ms is None:
+            changefeed.balance_ms = now + changefeed.gid[0] % _SPAN_BALANCE_MS
+        if now >= changefeed.balance_ms:
+            changefeed.balance_ms = now + _SPAN_BALANCE_MS
+            _balance_changefeed(cluster, changefeed, now)
+
+
+def _balance_changefeed(cluster, changefeed, now):
+    node, spans = cluster.maintainer_node(changefeed), changefeed.spans.values()
+    if not node or not changefeed.running() or node.drain_target or now - cluster.drain_cleared_ms < _BALANCE_AFTER_CLEAR_MS:
         return
-    for changefeed, node in cluster.living_maintainers():
-        spans = changefeed.spans.values()
-        if node.drain_target or any(not s.node for s in spans) or cluster.span_operators_of(changefeed):
-            continue
-        for mode in changefeed.modes:
-            _balance_mode(cluster, changefeed, [s for s in spans if s.mode == mode])
+    if any(not s.node for s in spans) or cluster.span_operators_of(changefeed):
+        return
+    for mode in changefeed.modes:
+        _balance_mode(cluster, changefeed, [s for s in spans if s.mode == mode])
+
+
+def refill(cluster, capture):
+    """A process that has restarted in the pod of a drained capture gets its share of the tables at once.
+
+    TiCDC's balance may pause for two minutes after a drain, but new tables and retried changefeeds go to the emptiest capture
+    at any time. The simulator assumes the worst, so that a test cannot take such a process for empty."""
+    if not capture.up or capture.liveness or not capture.registered:
+        return
+    nodes = sum(c.up for c in cluster.members())
+    for changefeed in cluster.movable():
+        settled = [s for s in changefeed.spans.values() if s.node not in ("", capture.id) and s.key not in cluster.span_operators]
+        for span in settled[:len(changefeed.spans) // nodes]:
+            cluster.move_span(changefeed, span, capture)
 
 
 def _balance_mode(cluster, changefeed, spans):

@@ -32,6 +32,7 @@ class Changefeed:
         self.previous_maintainer_addr = ""
         self.bootstrapped = False
         self.bootstrap_ms = 0.0  # when a maintainer that exists may finish bootstrapping
+        self.balance_ms = None  # when its maintainer's balance timer fires next
         self.spans = {(table, mode): Span(name, table, mode) for mode in self.modes for table in table_ids}
         self.checkpoint_ms = int(created * 1000)  # all before is replicated
         self.report = None  # (epoch, dispatchers on the target, moves off it): the maintainer's last status about a drain
