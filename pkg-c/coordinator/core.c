@@ -2,6 +2,7 @@
 #include "coordinator/core.h"
 
 #include "base/text.h"
+#include "coordinator/peer_loss.h"
 #include "coordinator/polling.h"
 #include "coordinator/proof.h"
 #include "coordinator/states.h"
@@ -41,7 +42,10 @@ static void forget_answers(struct td_core *core)
 	core->left = -1;
 	core->has_slot = false;
 	core->progress_ms = core->now_ms;
-	core->others_drain_ms = 0;
+	core->others_drain_ms = core->others_marked_ms = 0;
+	core->hand_off = (struct td_hand_off){0};
+	core->first_zero_ms = INT64_MAX;
+	core->peer_loss.seen_ms = core->now_ms; /* a loss concerns no goal, and ages by itself */
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
 	core->unregistered_ms = core->nowhere_ms = core->headless_ms = core->zero_ms = core->blocked_ms =
@@ -57,6 +61,7 @@ static void forget_process(struct td_core *core)
 	core->proof_ms = INT64_MIN;
 	core->goal.requested = false;
 	forget_answers(core);
+	td_peer_loss_reset(core);
 	td_core_become(core, TD_STATE_IDLE);
 }
 
@@ -71,6 +76,8 @@ void td_core_init(struct td_core *core, const struct td_memory *memory, int64_t 
 	core->answered_ms = memory->answered_ms ? memory->answered_ms : INT64_MIN;
 	core->initial = memory->initial;
 	core->initial_known = memory->is_marked;
+	if (memory->has_lost_peers)
+		core->peer_loss = memory->peer_loss;
 }
 
 void td_core_remember(const struct td_core *core, struct td_memory *ret)
@@ -81,6 +88,8 @@ void td_core_remember(const struct td_core *core, struct td_memory *ret)
 		ret->answered_ms = core->answered_ms;
 	if (ret->is_marked)
 		ret->initial = core->initial;
+	ret->has_lost_peers = core->peer_loss.since_ms != INT64_MAX;
+	ret->peer_loss = core->peer_loss;
 }
 
 void td_core_restarted(struct td_core *core, int64_t now_ms)
@@ -141,6 +150,11 @@ static void take_counts(struct td_core *core, const struct td_counts *counts)
 {
 	if (counts->maintainers + counts->dispatchers < core->counts.maintainers + core->counts.dispatchers)
 		note_progress(core);
+	if (core->state == TD_STATE_HANDING_OFF && core->moved_ms != INT64_MIN &&
+	    counts->dispatchers > core->counts.dispatchers) {
+		core->hand_off.returned += counts->dispatchers - core->counts.dispatchers;
+		core->hand_off.returned_ms = core->now_ms;
+	}
 	td_proof_read(core, counts);
 	if (!core->initial_known || counts->maintainers > core->initial.maintainers)
 		core->initial.maintainers = counts->maintainers;
@@ -151,11 +165,15 @@ static void take_counts(struct td_core *core, const struct td_counts *counts)
 
 static void take_others(struct td_core *core, const struct td_others *others)
 {
-	if (strcmp(others->coordinator, core->others.coordinator) != 0)
+	if (strcmp(others->coordinator, core->others.coordinator) != 0) {
 		core->has_slot = false; /* a new one knows of no drain */
+		core->first_zero_ms = INT64_MAX;
+	}
 	core->others = *others;
 	if (others->draining)
 		core->others_drain_ms = core->now_ms;
+	if (others->draining || others->stopping)
+		core->others_marked_ms = core->now_ms;
 	note(core, TD_ASK_CAPTURES, &core->unregistered_ms, !others->registered);
 	note(core, TD_ASK_CAPTURES, &core->nowhere_ms, !others->able);
 	note(core, TD_ASK_CAPTURES, &core->headless_ms, !others->coordinator[0]);
@@ -169,6 +187,10 @@ static bool may_count_calls(const struct td_core *core, int64_t left)
 
 static void take_left(struct td_core *core, int64_t left)
 {
+	if (left != 0)
+		core->first_zero_ms = INT64_MAX;
+	else if (core->first_zero_ms == INT64_MAX)
+		core->first_zero_ms = core->now_ms;
 	if (may_count_calls(core, left)) {
 		core->left = left;
 		note(core, TD_ASK_DRAIN, &core->zero_ms, true);
@@ -189,8 +211,30 @@ static void take_left(struct td_core *core, int64_t left)
 			   (core->status.liveness == TD_STOPPING && !core->has_slot)));
 }
 
+static void take_moves(struct td_core *core, const struct td_answer *answer)
+{
+	note(core, TD_ASK_MOVE, &core->unmovable_ms, answer->unmovable);
+	if (answer->moved)
+		core->moved_ms = core->now_ms;
+	if (core->state == TD_STATE_HANDING_OFF && answer->covers_all) {
+		core->hand_off.rounds++;
+		core->hand_off.began_ms = core->asks[TD_ASK_MOVE].asked_ms;
+		core->hand_off.ended_ms = core->now_ms;
+	}
+}
+
+/* While this sidecar is cut off, the silence of a remote process says nothing about that process. */
+static void take_network(struct td_core *core, bool connected)
+{
+	struct td_ask *status = &core->asks[TD_ASK_STATUS];
+
+	if (!connected && status->failing_ms != INT64_MAX)
+		status->failing_ms = core->now_ms;
+}
+
 static void take(struct td_core *core, const struct td_answer *answer)
 {
+	td_peer_loss_observe(core, answer);
 	switch (answer->kind) {
 	case TD_ASK_STATUS:
 		core->status = answer->status;
@@ -213,10 +257,12 @@ static void take(struct td_core *core, const struct td_answer *answer)
 		take_left(core, answer->left);
 		break;
 	case TD_ASK_MOVE:
-		note(core, TD_ASK_MOVE, &core->unmovable_ms, answer->unmovable);
-		if (answer->moved)
-			core->moved_ms = core->now_ms;
+		take_moves(core, answer);
 		break;
+	case TD_ASK_NETWORK:
+		take_network(core, answer->connected);
+		break;
+	case TD_ASK_PEERS:
 	case TD_ASK_RESIGN:
 	case TD_ASK_COUNT:
 		break;
@@ -226,7 +272,8 @@ static void take(struct td_core *core, const struct td_answer *answer)
 /* Nothing is read into their silence, and their errors say nothing about the way to TiCDC. */
 static bool may_take_long(enum td_question_kind kind)
 {
-	return kind == TD_ASK_COUNTS || kind == TD_ASK_SHARING || kind == TD_ASK_MOVE;
+	return kind == TD_ASK_COUNTS || kind == TD_ASK_SHARING || kind == TD_ASK_MOVE || kind == TD_ASK_PEERS ||
+	       kind == TD_ASK_NETWORK;
 }
 
 static void take_failure(struct td_core *core, enum td_question_kind kind, const char *why, unsigned strikes)
@@ -237,11 +284,22 @@ static void take_failure(struct td_core *core, enum td_question_kind kind, const
 	if (ask->failing_ms == INT64_MAX || core->now_ms - ask->failed_ms >= TD_OLD_NEWS_MS)
 		ask->failing_ms = core->now_ms;
 	ask->failed_ms = core->now_ms;
+	if (kind == TD_ASK_DRAIN)
+		core->first_zero_ms = INT64_MAX;
 	ask->strikes += strikes;
 	if (ask->strikes < STRIKES || may_take_long(kind))
 		return;
 	ask->strikes = 0;
 	core->detour = !ask->detour;
+}
+
+/* The local process has reached etcd, so no other capture knows better: no reason for a detour. */
+static void take_no_leader(struct td_core *core, struct td_ask *ask)
+{
+	ask->strikes = 0;
+	core->detour = false;
+	if (core->headless_ms == INT64_MAX)
+		core->headless_ms = core->now_ms;
 }
 
 static bool tells_who(enum td_question_kind kind)
@@ -278,6 +336,8 @@ void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_
 		core->refused_ms = ask->asked_ms;
 	if (why) {
 		take_failure(core, answer->kind, why, 1);
+		if (answer->no_leader && !ask->detour)
+			take_no_leader(core, ask);
 		if (is_lost(core, answer))
 			td_core_become(core, TD_STATE_IDENTIFYING);
 		return;
@@ -323,6 +383,12 @@ static void run(struct td_core *core)
 	} while (core->state != before);
 }
 
+/* True if TiCDC forwards such a request, so that any capture can be asked. */
+static bool is_forwarded(enum td_question_kind kind)
+{
+	return !tells_who(kind) && kind != TD_ASK_SHARING && kind != TD_ASK_PEERS && kind != TD_ASK_NETWORK;
+}
+
 static void ask(struct td_core *core, enum td_question_kind kind, struct td_question *ret)
 {
 	struct td_ask *ask = &core->asks[kind];
@@ -330,7 +396,7 @@ static void ask(struct td_core *core, enum td_question_kind kind, struct td_ques
 	ask->under_way = true;
 	ask->asked_ms = core->now_ms;
 	ask->asked_event = ++core->events;
-	ask->detour = core->detour && !tells_who(kind) && kind != TD_ASK_SHARING;
+	ask->detour = core->detour && is_forwarded(kind);
 	if (kind == TD_ASK_FAMILY) {
 		if (strcmp(core->family_of, core->others.coordinator) != 0)
 			core->family = TD_FAMILY_UNKNOWN;
@@ -342,6 +408,8 @@ static void ask(struct td_core *core, enum td_question_kind kind, struct td_ques
 	}
 	*ret = (struct td_question){.kind = kind, .family = core->family, .detour = ask->detour};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
+	if (core->state == TD_STATE_HANDING_OFF)
+		ret->round = core->hand_off.rounds + 1;
 }
 
 bool td_core_next(struct td_core *core, int64_t now_ms, struct td_question *ret)

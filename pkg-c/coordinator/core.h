@@ -27,6 +27,8 @@
 
 #define TD_PROOF_LASTS_MS 2000
 #define TD_ELECTION_MS 20000 /* TiCDC needs up to 15 s for a new coordinator */
+/* A peer that takes longer to respond to a probe counts as silent. Less than a connect timeout. */
+#define TD_PROBE_MS 1800
 
 enum td_state {
 	TD_STATE_IDLE,		   /* nothing is wanted */
@@ -59,6 +61,7 @@ struct td_goal {
 	bool is_down;	       /* the kubelet says that the process does not run: the one that answered last, if one did */
 	bool has_ended;	       /* and that it ran when the pod began to leave */
 	bool helped;	       /* somebody else empties it, who gets answers where I get none */
+	bool is_remote;	       /* the process runs in another pod. The driver sets it; it never changes */
 	int64_t since_ms;      /* when this was first wanted */
 	int64_t deadline_ms;   /* 0: none */
 	unsigned others_leave; /* other pods that end now */
@@ -75,6 +78,8 @@ enum td_question_kind {
 	TD_ASK_RESIGN,	 /* TiCDC's coordinator shall give its office to another capture */
 	TD_ASK_DRAIN,	 /* TiCDC: empty my capture; how much is left */
 	TD_ASK_MOVE,	 /* the tables that are left shall move, one by one */
+	TD_ASK_PEERS,	 /* the other pods and captures, directly: is any of them alive */
+	TD_ASK_NETWORK,	 /* the API server: does the network of this sidecar work */
 	TD_ASK_COUNT
 };
 
@@ -83,6 +88,8 @@ struct td_question {
 	char capture[TD_ID_MAX]; /* mine; "" before it is known: then only the process itself is asked */
 	enum td_family family;	 /* as far as it is known */
 	bool detour; /* through another capture than mine, which does not answer or cannot reach TiCDC's coordinator */
+	/* MOVE: the round of a hand-off, in which no table is moved twice. 0 outside a hand-off. */
+	unsigned round;
 };
 
 /* The other captures, seen from mine. When TiCDC answers that nobody coordinates it, that is a whole answer, too: registered, and nothing
@@ -97,8 +104,15 @@ struct td_others {
 	bool leave;	   /* there is one whose pod leaves: a pod that hangs in its end has none, and delays nobody */
 	bool before;	   /* there is one whose pod has a place before mine: its drain begins first */
 	bool draining;	   /* TiCDC drains one whose pod leaves, and has not finished */
+	bool stopping;	   /* a terminating pod has a capture that TiCDC has finished draining */
 	char slot_pod[TD_NAME_MAX]; /* pod (or capture) that TiCDC keeps its only drain slot for; "": none that we see */
 	bool slot_pod_stays;	    /* it is drained, and its pod stays: it can give way */
+};
+
+/* What a direct probe of all peers has found. If both are false, all peers are lost. */
+struct td_peer_probe {
+	bool alive;    /* a peer responds and is not draining, or cannot be judged */
+	bool starting; /* a capture may come soon: its pod is new, is being replaced, or was drained */
 };
 
 struct td_answer {
@@ -106,18 +120,43 @@ struct td_answer {
 	const char *why;      /* NULL: the answer is whole. Else why there is none; nothing else is read then */
 	bool refused;	      /* with why, of STATUS: nobody listens at its port */
 	bool unknown_capture; /* with why, of DRAIN: TiCDC knows no capture of that id */
+	bool no_leader;	      /* with why: TiCDC has responded that it has no coordinator */
 
-	struct td_status status; /* STATUS, COUNTS */
-	struct td_counts counts; /* COUNTS */
-	bool shares_data;	 /* SHARING */
-	struct td_others others; /* CAPTURES */
-	enum td_family family;	 /* FAMILY */
-	int64_t left;		 /* DRAIN */
-	bool unmovable;		 /* MOVE: all tables that are left are of changefeeds without a maintainer */
-	bool moved;		 /* MOVE: TiCDC has taken an order */
+	struct td_status status;    /* STATUS, COUNTS */
+	struct td_counts counts;    /* COUNTS */
+	bool shares_data;	    /* SHARING */
+	struct td_others others;    /* CAPTURES */
+	enum td_family family;	    /* FAMILY */
+	int64_t left;		    /* DRAIN */
+	bool unmovable;		    /* MOVE: all tables that are left are of changefeeds without a maintainer */
+	bool moved;		    /* MOVE: TiCDC has taken an order */
+	bool covers_all;	    /* MOVE: the pass has reached the last table */
+	struct td_peer_probe peers; /* PEERS */
+	bool connected;		    /* NETWORK */
 };
 
 /* ---- the core ---- */
+
+/* See peer_loss.h. */
+struct td_peer_loss {
+	int64_t seen_ms;      /* the last sign of life of a peer */
+	int64_t since_ms;     /* since when every probe has found the peers lost; INT64_MAX: not so */
+	int64_t probed_ms;    /* when the last such probe returned */
+	bool newcomer;	      /* that probe found a pod that is starting */
+	uint32_t least_work;  /* the least that the local process has held since since_ms */
+	int64_t work_left_ms; /* when least_work last fell */
+};
+
+/* A round of a hand-off requests one move of each table that the local process holds. */
+struct td_hand_off {
+	unsigned rounds;  /* that are complete */
+	int64_t began_ms; /* when the last pass of the last round began */
+	int64_t ended_ms; /* when it had sent all its requests */
+	/* Tables that TiCDC has put back since the first move. A lower bound: a table that comes
+	 * back while another leaves is not seen. */
+	uint32_t returned;
+	int64_t returned_ms; /* when the count of tables last rose */
+};
 
 /* Read it freely; only coordinator/ writes to it. "Since when" is INT64_MAX when it is not so. */
 struct td_core {
@@ -158,11 +197,15 @@ struct td_core {
 	int64_t left;		   /* -1: no answer */
 	bool has_slot; /* more than 1 is left, its coordinator has said: it drains my capture, until that has gone */
 
-	int64_t progress_ms;	 /* when that, or what my process holds, last became less */
-	int64_t others_gone_ms;	 /* when another pod that was ending had gone last; INT64_MIN: never */
-	int64_t others_drain_ms; /* when a capture whose pod leaves was last seen being drained; 0: never */
-	int64_t moved_ms;	 /* when it last took an order to move a table; INT64_MIN: never */
-	unsigned resigns;	 /* how often TiCDC's coordinator was asked to resign */
+	int64_t progress_ms;	  /* when that, or what my process holds, last became less */
+	int64_t others_gone_ms;	  /* when another pod that was ending had gone last; INT64_MIN: never */
+	int64_t others_drain_ms;  /* when a capture whose pod leaves was last seen being drained; 0: never */
+	int64_t others_marked_ms; /* the same, or drained and still running */
+	int64_t moved_ms;	  /* when it last took an order to move a table; INT64_MIN: never */
+	unsigned resigns;	  /* how often TiCDC's coordinator was asked to resign */
+
+	struct td_peer_loss peer_loss;
+	struct td_hand_off hand_off;
 
 	/* Since when answers say that */
 	int64_t unregistered_ms; /* TiCDC does not know my capture */
@@ -176,6 +219,7 @@ struct td_core {
 	int64_t empty_ms;	/* since when every read of my process was empty */
 	bool broker_fell;	/* the event broker's gauge has gone down since: it is fresh */
 	uint64_t settled_event; /* and this holds for its entries, too; 0: not yet */
+	int64_t first_zero_ms;	/* since when one coordinator has answered 0, and nothing else */
 	int64_t proof_ms;	/* how old the last proof is; INT64_MIN: there is none */
 };
 
@@ -185,6 +229,8 @@ struct td_memory {
 	int64_t answered_ms; /* 0: never */
 	bool is_marked;	     /* a drain of it has begun; then also */
 	struct td_counts initial;
+	bool has_lost_peers; /* and then: */
+	struct td_peer_loss peer_loss;
 };
 
 void td_core_init(struct td_core *core, const struct td_memory *memory, int64_t now_ms); /* memory: NULL for nothing */

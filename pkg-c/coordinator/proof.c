@@ -10,6 +10,7 @@
 
 #define BROKER_REFRESH_MS 5200
 #define LONG_MS 15000
+#define PLACING_MS 1000 /* from a coordinator's decision to place a table until the metrics show it */
 
 bool td_counts_hold_work(const struct td_counts *counts)
 {
@@ -67,11 +68,23 @@ static bool is_marked(const struct td_core *core)
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
 }
 
+/* True if the last read may be older than tables that TiCDC is placing. A capture that is not
+ * draining can get work at any time, and a new coordinator answers its first 0 at the moment in
+ * which it begins to place everything. */
+static bool may_be_getting_work(const struct td_core *core)
+{
+	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)
+		return false;
+	return core->asks[TD_ASK_COUNTS].fresh_ms - core->first_zero_ms < PLACING_MS;
+}
+
 bool td_proof_is_complete(struct td_core *core)
 {
 	const struct td_ask *drain = &core->asks[TD_ASK_DRAIN];
 	int64_t made_ms = core->asks[TD_ASK_COUNTS].heard_ms;
 
+	if (may_be_getting_work(core))
+		core->settled_event = 0;
 	td_core_ask(core, TD_ASK_COUNTS, core->settled_event ? FOLLOW_MS : BRISK_MS);
 	if (!core->settled_event)
 		return false;

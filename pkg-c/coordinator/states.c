@@ -2,6 +2,7 @@
  * was answered since it began allows it. What all have in common is in td_core_run_state, at the end. */
 #include "coordinator/states.h"
 
+#include "coordinator/peer_loss.h"
 #include "coordinator/polling.h"
 #include "coordinator/proof.h"
 
@@ -42,6 +43,8 @@
 #define NEWCOMER_MS (60 * SECOND)    /* for a capture that is starting, or restarts, to take work */
 #define STANDSTILL_MS (60 * SECOND)  /* for progress, until TiCDC counts as stuck */
 #define HAND_OFF_MS (60 * SECOND)    /* for a whole hand-off */
+
+#define HAND_OFF_ROUNDS 2 /* so often a hand-off requests the move of one table, at most */
 
 static bool wants_drain(const struct td_core *core)
 {
@@ -162,14 +165,20 @@ static void identifying(struct td_core *core)
 	}
 }
 
-/* TiCDC's coordinator leaves last, so that its office moves once and no running drain is lost by it (a new coordinator
- * knows of none). */
-static bool is_last(struct td_core *core)
+/* True if half of the time until the deadline is used up. The rest is for the local drain. */
+static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_goal *goal = &core->goal;
 
-	return !core->others.leave || td_core_lasts(core, TD_ASK_CAPTURES, core->others_drain_ms, SLOT_FREE_MS) ||
-	       (goal->deadline_ms && td_core_passed(core, goal->since_ms, (goal->deadline_ms - goal->since_ms) / 2));
+	return goal->deadline_ms && td_core_passed(core, goal->since_ms, (goal->deadline_ms - goal->since_ms) / 2);
+}
+
+/* True if the local capture may resign. A new coordinator knows of no drain: it would abandon a
+ * running drain, and would refill a drained pod that has not stopped yet. */
+static bool is_last(struct td_core *core)
+{
+	return !core->others.leave || td_core_lasts(core, TD_ASK_CAPTURES, core->others_marked_ms, SLOT_FREE_MS) ||
+	       is_short_of_time(core);
 }
 
 /* Whoever it is resigns. Each time after a longer pause: two captures that must both hand the office over would pass it to and fro. */
@@ -182,18 +191,30 @@ static void moving_ownership(struct td_core *core)
 {
 	td_core_ask(core, TD_ASK_STATUS, BRISK_MS);
 	td_core_ask(core, TD_ASK_CAPTURES, RETRY_MS);
+	/* While the coordinator waits, it gets the work of the pods that stop before it. */
+	td_core_ask(core, TD_ASK_COUNTS, core->others.leave ? FOLLOW_MS : RETRY_MS);
 	if (!must_hand_over_office(core))
 		td_core_become(core, TD_STATE_IDENTIFYING); /* who coordinates TiCDC now may be of another build */
 	else if (has_somewhere_to_go(core) && is_last(core))
 		change_coordinator(core, RETRY_MS);
 }
 
-/* TiCDC keeps its one drain slot for a capture that was drained and stays. A new coordinator has forgotten that, and drains mine. A drain that
- * runs is not broken off for it; but two that leave and are both in its way would wait for each other. */
+/* True if a resignation would harm another terminating pod, and can wait. Two pods that both need
+ * the slot would wait for each other, so the pod whose deadline comes first gives up. */
+static bool spares_terminating_pod(struct td_core *core)
+{
+	const struct td_others *others = &core->others;
+
+	if (!others->before && td_core_passed(core, core->entered_ms, STANDSTILL_MS))
+		return false;
+	return others->draining || (others->stopping && !is_short_of_time(core));
+}
+
+/* TiCDC keeps its one drain slot for a capture that was drained and stays. A new coordinator has
+ * forgotten that, and drains the local capture. */
 static void free_the_slot(struct td_core *core)
 {
-	if (core->goal.pod_leaves && core->others.slot_pod_stays &&
-	    (!core->others.draining || (!core->others.before && td_core_passed(core, core->entered_ms, STANDSTILL_MS))))
+	if (core->goal.pod_leaves && core->others.slot_pod_stays && !spares_terminating_pod(core))
 		change_coordinator(core, RESIGN_MS);
 }
 
@@ -251,6 +272,8 @@ static void asking(struct td_core *core)
 	int64_t zero_lasts_ms = holds_work && !may_begin ? OLDER_BUILD_MS : LISTED_MS;
 
 	td_core_ask(core, TD_ASK_STATUS, td_core_is_blocked(core) ? SCRAPE_MS : FOLLOW_MS);
+	if (core->others.leave) /* their work may come here */
+		td_core_ask(core, TD_ASK_COUNTS, RETRY_MS);
 	if (is_marked(core) || has_begun(core)) {
 		/* Since the last read work may have come and gone, and left entries in the event broker. */
 		td_proof_void(core);
@@ -376,8 +399,48 @@ static void drained(struct td_core *core)
 	}
 }
 
-/* TiCDC brings back within seconds what moves. So the hook must wait by then, the office goes first, and the pod stops at the first 0. Under
- * another coordinator TiCDC may be able to drain. */
+/* True if the last round of a hand-off has had its effect, and tables now come back faster than
+ * they leave. If both began at once, no fall was seen: then the round gets MOVE_MS. */
+static bool is_refilling(const struct td_core *core)
+{
+	const struct td_hand_off *hand_off = &core->hand_off;
+	int64_t effect_ms = hand_off->ended_ms + (core->progress_ms > hand_off->began_ms ? 0 : MOVE_MS);
+
+	return hand_off->rounds && hand_off->returned_ms > effect_ms && hand_off->returned_ms > core->progress_ms;
+}
+
+/* Each maintainer balances on its own timer, so with many changefeeds no read may ever be 0. A
+ * second round moves what has come back; more rounds would only interrupt tables again. */
+static void move_in_rounds(struct td_core *core)
+{
+	const struct td_hand_off *hand_off = &core->hand_off;
+	bool is_in_round = !hand_off->rounds || core->asks[TD_ASK_MOVE].asked_ms > hand_off->ended_ms;
+	int64_t quiet_ms = core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
+
+	/* The pod should stop at the lowest count, which lasts only a moment. */
+	if (hand_off->rounds && !td_core_passed(core, hand_off->ended_ms, MOVE_MS))
+		td_core_ask(core, TD_ASK_COUNTS, EAGER_MS);
+	if (hand_off->rounds >= HAND_OFF_ROUNDS)
+		return;
+	if (is_in_round)
+		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
+	else if (is_refilling(core) || td_core_lasts(core, TD_ASK_COUNTS, quiet_ms, PAUSE_MS))
+		td_core_ask(core, TD_ASK_MOVE, 0);
+}
+
+static bool is_hand_off_over(struct td_core *core, bool must_resign)
+{
+	bool has_no_tables = td_core_is_fresh(core, TD_ASK_COUNTS) && !core->counts.dispatchers;
+	bool is_spent = core->hand_off.rounds >= HAND_OFF_ROUNDS && is_refilling(core);
+
+	if (!core->goal.hook_waits || (!must_resign && (has_no_tables || is_spent)))
+		return true;
+	return td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, GIVE_UP_MS) ||
+	       td_core_passed(core, core->entered_ms, HAND_OFF_MS);
+}
+
+/* TiCDC brings back within seconds what moves. So the hook must wait by then, the local capture
+ * resigns first, and the pod stops at the first 0. Another coordinator may be able to drain. */
 static void handing_off(struct td_core *core)
 {
 	bool is_another = is_family_known(core) && td_core_is_fresh(core, TD_ASK_FAMILY);
@@ -391,15 +454,13 @@ static void handing_off(struct td_core *core)
 	if (office)
 		change_coordinator(core, RESIGN_MS);
 	if (!office || td_core_passed(core, core->entered_ms, RESIGN_MS))
-		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
+		move_in_rounds(core);
 	if (may_drain && is_marked(core))
 		td_core_become(core, TD_STATE_MOVING);
 	else if ((may_drain && is_another) || is_left_to_helper(core))
 		td_core_become(core, TD_STATE_IDENTIFYING);
-	else if (!core->goal.hook_waits || (!office && td_core_is_fresh(core, TD_ASK_COUNTS) && !core->counts.dispatchers) ||
-		 td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, GIVE_UP_MS) ||
-		 td_core_passed(core, core->entered_ms, HAND_OFF_MS))
-		td_core_become(core, TD_STATE_UNDRAINABLE);
+	else if (is_hand_off_over(core, office))
+		td_core_become(core, core->peer_loss.since_ms == INT64_MAX ? TD_STATE_UNDRAINABLE : TD_STATE_NOWHERE_TO_GO);
 }
 
 static const struct {
@@ -438,6 +499,8 @@ bool td_state_is_end(enum td_state state)
  * who it is can be drained only by somebody whom it answers: he has this time to begin. */
 static bool is_unresponsive(struct td_core *core)
 {
+	if (core->goal.is_remote && core->asks[TD_ASK_STATUS].failing_ms != INT64_MAX)
+		td_core_ask(core, TD_ASK_NETWORK, SCRAPE_MS);
 	if (core->goal.helped || !td_core_fails(core, TD_ASK_STATUS, core->status.id[0] ? GIVE_UP_MS : 2 * GIVE_UP_MS))
 		return false;
 	return !core->status.id[0] ||
@@ -467,6 +530,8 @@ static bool may_go_on(struct td_core *core)
 		td_core_become(core, TD_STATE_TIMED_OUT);
 	else if (is_unresponsive(core))
 		td_core_become(core, TD_STATE_UNRESPONSIVE);
+	else if (wants_drain(core) && core->status.id[0] && td_peer_loss_is_confirmed(core))
+		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
 	else
 		return true;
 	return false;

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "drain/peer_probe.h"
 #include "drain/peers.h"
 #include "managed/managed.h"
 #include "moves/executor.h"
@@ -15,7 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STATUS_MS 1000 /* so long other captures have to give their status */
+#define STATUS_MS 1000	/* so long other captures have to give their status */
+#define NETWORK_MS 3000 /* the API server's time to show that the network works */
 
 struct td_driver {
 	const struct td_context *context;
@@ -30,9 +32,14 @@ struct td_driver {
 	struct td_moves *moves;	    /* of tables that TiCDC does not move; NULL: of none */
 	struct td_ticdc_peer way;   /* for their orders */
 	struct td_managed *managed; /* NULL: TiCDC is not of this family, as far as is known */
+	struct td_prober *prober;
+	struct td_kube_call *network_check;
+	struct td_ledger ledger; /* of the hand-off's round */
+	unsigned round;
 
-	struct td_nodes nodes; /* by the last survey */
-	size_t asked_node;     /* the last one that a detour went through */
+	struct td_nodes nodes;	 /* by the last survey */
+	struct td_texts started; /* see td_peers_note_started */
+	size_t asked_node;	 /* the last one that a detour went through */
 	unsigned detours;
 	char detour[TD_ADDRESS_MAX];
 	struct td_texts changefeeds; /* that have tables here, by the last answer */
@@ -71,7 +78,7 @@ static void on_answer(const struct td_answer *answer, const struct td_error *err
 	struct td_driver *driver = userdata;
 	struct td_answer mine = *answer;
 
-	(void)err;
+	mine.no_leader = td_ticdc_is_no_leader(err);
 	judge(driver, mine.status.id, &mine.status);
 	mine.unknown_capture = mine.unknown_capture && !driver->core.asks[TD_ASK_DRAIN].detour;
 	if (mine.family == TD_FAMILY_MANAGED)
@@ -114,6 +121,7 @@ static void on_survey(struct td_seen *seen, size_t count, const struct td_texts 
 	if (!answer.why && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
+		td_peers_note_started(driver->context, seen, count, &driver->started);
 		if (driver->managed)
 			td_managed_see(driver->managed, maintained, others);
 	} else {
@@ -128,6 +136,24 @@ static void on_passed(const struct td_answer *answer, void *userdata)
 
 	take(driver, answer);
 	driver->moves = td_moves_free(driver->moves);
+}
+
+static void on_probed(const struct td_peer_probe *probe, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	driver->prober = NULL;
+	take(driver, &(struct td_answer){.kind = TD_ASK_PEERS, .peers = *probe});
+}
+
+/* Any response of the API server shows that the network works, also an error. */
+static void on_network_checked(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	(void)object;
+	driver->network_check = NULL;
+	take(driver, &(struct td_answer){.kind = TD_ASK_NETWORK, .connected = err->code == TD_OK || err->http_status});
 }
 
 /* ---- questions ---- */
@@ -173,6 +199,10 @@ static void give_up(struct td_driver *driver, enum td_question_kind kind)
 		driver->survey = td_survey_cancel(driver->survey);
 	if (kind == TD_ASK_MOVE)
 		driver->moves = td_moves_free(driver->moves);
+	if (kind == TD_ASK_PEERS)
+		driver->prober = td_prober_cancel(driver->prober);
+	if (kind == TD_ASK_NETWORK)
+		driver->network_check = td_kube_cancel(driver->network_check);
 }
 
 /* One by one. False: nobody is known who could take them, or none is known. */
@@ -183,6 +213,7 @@ static bool start_single_moves(struct td_driver *driver, const struct td_questio
 						 .process = &driver->way,
 						 .capture = question->capture,
 						 .family = question->family,
+						 .ledger = question->round ? &driver->ledger : NULL,
 						 .passed = on_passed,
 						 .userdata = driver};
 	bool is_counted = driver->core.asks[TD_ASK_COUNTS].fresh_ms > 0;
@@ -192,6 +223,9 @@ static bool start_single_moves(struct td_driver *driver, const struct td_questio
 
 	if (!next_other(driver) || !driver->changefeeds.count)
 		return false;
+	if (question->round != driver->round)
+		td_ledger_done(&driver->ledger);
+	driver->round = question->round;
 	driver->way = *through;
 	driver->moves = td_moves_new(&options);
 	td_moves_place(driver->moves, driver->nodes.at, driver->nodes.count);
@@ -210,6 +244,24 @@ static void survey(struct td_driver *driver, const struct td_ticdc_peer *through
 
 	driver->surveys_by_detour = detour;
 	driver->survey = td_survey_start(&options, on_survey, driver);
+}
+
+static void probe_peers(struct td_driver *driver, const struct td_question *question)
+{
+	const struct td_prober_options options = {.context = driver->context,
+						  .capture = question->capture,
+						  .nodes = &driver->nodes,
+						  .started = &driver->started};
+
+	driver->prober = td_prober_start(&options, on_probed, driver);
+}
+
+static void check_network(struct td_driver *driver)
+{
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = &td_pods, .name = driver->context->pod_name, .timeout_ms = NETWORK_MS};
+
+	driver->network_check = td_kube_start(driver->context->kube, &request, on_network_checked, driver);
 }
 
 /* The core's own questions come first, and their answers serve, too. */
@@ -268,6 +320,12 @@ static bool ask(struct td_driver *driver, const struct td_question *question)
 		break;
 	case TD_ASK_MOVE:
 		return start_single_moves(driver, question, &peer);
+	case TD_ASK_PEERS:
+		probe_peers(driver, question);
+		break;
+	case TD_ASK_NETWORK:
+		check_network(driver);
+		break;
 	case TD_ASK_COUNT:
 		break;
 	}
@@ -314,6 +372,8 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 		give_up(driver, (enum td_question_kind)i);
 	td_managed_free(driver->managed);
 	td_texts_done(&driver->changefeeds);
+	td_texts_done(&driver->started);
+	td_ledger_done(&driver->ledger);
 	free(driver->nodes.at);
 	td_timer_free(driver->timer);
 	free(driver);
@@ -322,7 +382,10 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 
 void td_driver_want(struct td_driver *driver, const struct td_goal *goal)
 {
-	td_core_want(&driver->core, goal, td_loop_now_ms(driver->context->loop));
+	struct td_goal wanted = *goal;
+
+	wanted.is_remote = driver->context->helps;
+	td_core_want(&driver->core, &wanted, td_loop_now_ms(driver->context->loop));
 	look_later(driver, 0);
 }
 

@@ -49,6 +49,7 @@ static void count_other(const struct view *view, const struct td_seen *seen, con
 	others->before = others->before || (leaves_first && !is_down);
 	if (node->liveness > TD_ALIVE) { /* TiCDC drains it, or has done so */
 		others->draining = others->draining || (node->leaves && node->liveness == TD_DRAINING);
+		others->stopping = others->stopping || (node->leaves && node->liveness == TD_STOPPING);
 		if (!others->slot_pod_stays) /* one that can give way is named first */
 			(void)td_text_copy(others->slot_pod, sizeof(others->slot_pod), pod ? pod->name : seen->capture.id);
 		others->slot_pod_stays = others->slot_pod_stays || (pod && !node->leaves && node->liveness == TD_STOPPING);
@@ -78,13 +79,6 @@ static void look_at(const struct view *view, const struct td_seen *seen, bool is
 	nodes->count += seen->how != TD_SEEN_DOWN;
 }
 
-/* TiCDC has answered that nobody coordinates it. Etcd's own words for it have no code. */
-static bool says_nobody(const struct td_error *err)
-{
-	return err->code == TD_ERR_HTTP &&
-	       (strstr(err->text, "election: no leader") || strstr(err->text, "CDC:ErrOwnerNotFound"));
-}
-
 bool td_others_see(const struct td_context *context, const char *capture, const struct td_seen *seen, size_t count,
 		   const struct td_error *err, struct td_nodes *ret_nodes, struct td_others *ret)
 {
@@ -96,7 +90,7 @@ bool td_others_see(const struct td_context *context, const char *capture, const 
 			    .count = count};
 	unsigned coordinators = 0;
 
-	*ret = (struct td_others){.registered = says_nobody(err)};
+	*ret = (struct td_others){.registered = td_ticdc_is_no_leader(err)};
 	for (size_t i = 0; i < count; i++) {
 		if (seen[i].capture.is_coordinator && coordinators++ == 0)
 			(void)td_text_copy(ret->coordinator, sizeof(ret->coordinator), seen[i].capture.id);
@@ -110,5 +104,25 @@ bool td_others_see(const struct td_context *context, const char *capture, const 
 	for (size_t i = 0; i < count; i++)
 		look_at(&view, &seen[i], strcmp(seen[i].capture.id, capture) == 0, ret_nodes, ret);
 	ret->starting += count_starting(&view);
-	return err->code == TD_OK || says_nobody(err);
+	return err->code == TD_OK || td_ticdc_is_no_leader(err);
+}
+
+void td_peers_note_started(const struct td_context *context, const struct td_seen *seen, size_t count,
+			   struct td_texts *started)
+{
+	struct td_texts kept = {0};
+	const struct td_kube_object *pod;
+
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
+		const char *uid = pod->uid;
+		bool has_started = td_text_is_among((const char *const *)started->at, started->count, uid);
+
+		for (size_t j = 0; j < count && !has_started; j++)
+			has_started = seen[j].how == TD_SEEN_ALIVE && td_pod_has_address(pod, seen[j].capture.address, "");
+		if (has_started)
+			td_texts_add(&kept, &uid, 1);
+	}
+	td_text_sort(kept.at, kept.count);
+	td_texts_done(started);
+	*started = kept;
 }

@@ -12,4 +12,8 @@
 bool td_others_see(const struct td_context *context, const char *capture, const struct td_seen *seen, size_t count,
 		   const struct td_error *err, struct td_nodes *ret_nodes, struct td_others *ret);
 
+/* Updates started, the sorted uids of the existing pods whose capture has ever responded. */
+void td_peers_note_started(const struct td_context *context, const struct td_seen *seen, size_t count,
+			   struct td_texts *started);
+
 #endif

@@ -49,6 +49,8 @@ static void on_accepted(const struct td_answer *answer, const struct td_error *e
 		td_log(TD_LOG_DEBUG, "move_refused", "changefeed", post->move.changefeed, "error", err->text, NULL);
 	if (!accepted && moves->refusal.code == TD_OK)
 		moves->refusal = *err;
+	if (accepted && moves->options.ledger)
+		td_ledger_add(moves->options.ledger, post->move.changefeed, post->move.table);
 	if (moves->options.passed) {
 		moves->entrusted += accepted;
 		td_planner_forget(&moves->planner, &post->move);
@@ -78,6 +80,20 @@ static void post_move(struct td_moves *moves, const struct td_move *move)
 						      move->table, move->to, on_accepted, post);
 }
 
+/* Gives the planner the listed tables that are not in the ledger. */
+static void plan_tables(struct td_moves *moves, const struct td_table *tables, size_t count)
+{
+	const struct td_ledger *ledger = moves->options.ledger;
+	struct td_table *kept = td_alloc(count * sizeof(*kept));
+	size_t kept_count = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (!ledger || !td_ledger_has(ledger, moves->planner.listing->changefeed, tables[i]))
+			kept[kept_count++] = tables[i];
+	td_planner_listed(&moves->planner, kept, kept_count);
+	free(kept);
+}
+
 static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer, const struct td_error *err,
 		      void *userdata)
 {
@@ -88,7 +104,7 @@ static void on_tables(const struct td_table *tables, size_t count, bool no_maint
 	moves->ownerless += no_maintainer;
 	if (err->code != TD_OK && !no_maintainer && moves->refusal.code == TD_OK)
 		moves->refusal = *err;
-	td_planner_listed(&moves->planner, tables, count);
+	plan_tables(moves, tables, count);
 	carry_out(moves);
 }
 
@@ -133,6 +149,7 @@ static void tell(struct td_moves *moves)
 {
 	struct td_answer answer = {.kind = TD_ASK_MOVE,
 				   .moved = moves->entrusted > 0,
+				   .covers_all = moves->planner.is_over,
 				   .unmovable = moves->listed && moves->ownerless == moves->listed};
 
 	if (moves->refusal.code != TD_OK && !answer.moved && !answer.unmovable)

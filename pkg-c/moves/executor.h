@@ -3,6 +3,7 @@
 #define TD_MOVES_EXECUTOR_H
 
 #include "coordinator/core.h"
+#include "moves/ledger.h"
 #include "moves/planner.h"
 #include "api/context.h"
 
@@ -16,6 +17,8 @@ struct td_moves_options {
 	const char *capture;		     /* the source's; "" */
 	enum td_family family;
 	const uint32_t *keep; /* see td_planner_init */
+	/* NULL, or the tables to skip. Each table whose move TiCDC accepts is added. Borrowed. */
+	struct td_ledger *ledger;
 	/* The source was read. load: what it has; NULL: it gave no answer. May free the moves. */
 	void (*seen)(const struct td_load *load, void *userdata);
 	/* NULL: every move is watched until its work has left, pass after pass. Else TiCDC does that by itself: there is one pass, and the answer

@@ -3,6 +3,7 @@
  * classic kernel has. */
 #include "base/buf.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "ticdc/response.h"
 #include "ticdc/call.h"
 
@@ -15,6 +16,7 @@
 struct running_call {
 	struct td_ticdc_call call;
 	td_ticdc_running_fn done;
+	bool with_failing;
 	struct td_buf text; /* the names */
 	struct td_changefeed *changefeeds;
 	size_t count;
@@ -40,6 +42,15 @@ static int by_name(const void *a, const void *b)
 	return strcmp(((const struct td_changefeed *)a)->name, ((const struct td_changefeed *)b)->name);
 }
 
+static bool is_wanted(const struct running_call *op, const char *state)
+{
+	static const char *const failing[] = {"error", "failed", "pending", "warning"}; /* sorted */
+
+	if (strcmp(state, "normal") == 0)
+		return true;
+	return op->with_failing && td_text_is_among(failing, sizeof(failing) / sizeof(failing[0]), state);
+}
+
 /* Why it is no list of changefeeds; NULL: it is. */
 static const char *fill(struct running_call *op, const json_t *items)
 {
@@ -56,7 +67,7 @@ static const char *fill(struct running_call *op, const json_t *items)
 
 		if (!id || !state)
 			return "a changefeed needs id and state";
-		if (strcmp(state, "normal") != 0)
+		if (!is_wanted(op, state))
 			continue;
 		if (!(tso > 0 && tso < 0x1p64))
 			return "a changefeed needs checkpoint_tso";
@@ -81,16 +92,29 @@ static void read_list(struct td_ticdc_call *call, const struct td_http_response 
 	json_decref(root);
 }
 
-struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
-					   td_ticdc_running_fn done, void *userdata)
+static struct td_ticdc_call *list(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, bool with_failing,
+				  td_ticdc_running_fn done, void *userdata)
 {
 	struct running_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
 
 	op->done = done;
+	op->with_failing = with_failing;
 	td_buf_init(&op->text, (size_t)4 * 1024 * 1024);
 	return td_ticdc_ask(
 		&op->call,
 		&(struct td_ticdc_question){.method = "GET",
 					    .path = "/api/v2/changefeeds?keyspace=" KEYSPACE "&namespace=" KEYSPACE},
 		read_list);
+}
+
+struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					   td_ticdc_running_fn done, void *userdata)
+{
+	return list(client, peer, false, done, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+						td_ticdc_running_fn done, void *userdata)
+{
+	return list(client, peer, true, done, userdata);
 }

@@ -11,6 +11,8 @@
 #include "coordinator/core.h"
 #include "net/http_client.h"
 
+#include <string.h>
+
 struct td_ticdc_client;
 struct td_ticdc_call;
 
@@ -36,6 +38,13 @@ struct td_ticdc_peer {
 /* Each done is called once, later, never from inside a start; by then the handle is gone, and done may start and cancel calls and free
  * the client. err->code TD_OK: the value is whole. Else there is none (NULL, -1, UNKNOWN), and the text says what was asked, of whom, and
  * what came. Starting never fails. */
+
+/* True if TiCDC has responded that it has no coordinator. Etcd's error for that has no code. */
+static inline bool td_ticdc_is_no_leader(const struct td_error *err)
+{
+	return err->code == TD_ERR_HTTP &&
+	       (strstr(err->text, "election: no leader") || strstr(err->text, "CDC:ErrOwnerNotFound"));
+}
 
 /* One value, in the words of the core. It is borrowed. */
 typedef void (*td_ticdc_answer_fn)(const struct td_answer *answer, const struct td_error *err, void *userdata);
@@ -103,6 +112,11 @@ typedef void (*td_ticdc_running_fn)(const struct td_changefeed *changefeeds, siz
 				    void *userdata);
 struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
 					   td_ticdc_running_fn done, void *userdata);
+
+/* The same, with the changefeeds that wait for a retry or have failed: all that the user has not
+ * stopped, and that have not finished. */
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+						td_ticdc_running_fn done, void *userdata);
 
 /* By behaviour, never by version: a status without liveness at /status: classic; a move_maintainer route: managed; a drain
  * of a capture that cannot exist: accepted is undrainable, CDC:ErrCaptureNotExist is native. Any unclear answer is an error, never a

@@ -129,6 +129,19 @@ def scenario_coordinator_and_follower_at_once():
         assert drains == [follower.id, coordinator.id] and judge["resigns"] <= 2, (drains, judge["resigns"])
 
 
+def scenario_coordinator_waits_for_a_drained_pod_that_has_not_stopped():
+    """Its sidecar is down, so its hook holds it for a minute. A new coordinator would know nothing of its drain, and give it tables."""
+    with cluster_of("N1", pods=4, grace=600, changefeeds=4, tables=200) as cluster:
+        coordinator, follower = Stop(cluster, cluster.ticdc_owner_pod()), Stop(cluster)
+        cluster.break_sidecar(follower.pod)
+        follower.delete()
+        wait_for("a helper has drained it", lambda: liveness_of(cluster, follower.id) == 2, 40)
+        coordinator.delete().hold(14)
+        assert cluster.judge()["resigns"] == 0 and not holds(follower.truth()), follower.truth()
+        follower.delete(grace=0)
+        coordinator.drained(60)
+
+
 def all_at_once(family):
     """All but the last have somewhere to go; the last one's successors come back while it waits."""
     with cluster_of(family, grace=180) as cluster:

@@ -3,6 +3,7 @@
 import os
 import signal
 import time
+from collections import Counter
 
 from claims import Stop, cluster_of, daemon_of, followers, is_moving
 from harness import wait_for
@@ -40,6 +41,16 @@ def scenario_deleted_undrainable():
         stop = Stop(cluster).delete()
         stop.undrained("Undrainable", "10 changefeeds")
         assert len(stop.moved()) >= stop.before["dispatchers"], (stop.moved(), stop.before)
+
+
+def scenario_undrainable_moves_a_table_at_most_twice():
+    """A round takes several passes here. Meanwhile each maintainer brings tables back on its own timer."""
+    with cluster_of("N0", early_allowed=True, tables=1500, sim_args=("--move-ms", "100")) as cluster:
+        stop = Stop(cluster).delete()
+        stop.undrained("Undrainable", timeout=40)
+        timeline = cluster.judge()["timeline"]
+        moves = Counter(e["name"] for e in timeline if e["event"] == "move_start" and e["origin"] == stop.id)
+        assert max(moves.values()) <= 2 and len(moves) >= stop.before["dispatchers"], (moves.most_common(3), len(moves))
 
 
 def every_pod(family):

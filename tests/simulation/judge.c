@@ -3,6 +3,7 @@
 
 #define SLACK_MS 2200	  /* a proof lasts two seconds; what arrives after it cannot be known */
 #define OLD_NEWS_MS 16000 /* so long an answer may be on its way */
+#define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
 
 static void note(const struct world *w, int64_t *since_ms, bool is_so)
 {
@@ -15,6 +16,29 @@ static void note(const struct world *w, int64_t *since_ms, bool is_so)
 static bool for_long(const struct world *w, int64_t since_ms, int64_t span_ms)
 {
 	return since_ms != NEVER && w->now_ms - since_ms > span_ms;
+}
+
+/* True if nothing keeps the pod's sidecar from asking its own process. */
+static bool is_well(const struct world *w, const struct pod *pod)
+{
+	static const enum fault_kind faults[] = {FAULT_HANG, FAULT_ERRORS, FAULT_LATE, FAULT_PAUSE};
+
+	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
+		if (world_has_fault(w, faults[i], pod))
+			return false;
+	return pod->capture != NOBODY;
+}
+
+/* True if no other capture can take work, and none is worth waiting for. A draining capture cannot
+ * coordinate TiCDC, so it does not wait for a pod that is starting. */
+static bool is_alone(const struct world *w, const struct pod *pod)
+{
+	for (int c = 0; c < w->ticdc.capture_count; c++)
+		if (c != pod->capture && w->ticdc.captures[c].runs && !w->ticdc.captures[c].liveness)
+			return false;
+	if (world_peers(w, pod).alive)
+		return false; /* there is no other pod: a successor may still appear */
+	return w->ticdc.captures[pod->capture].liveness || !world_peers(w, pod).starting;
 }
 
 static void look(struct world *w, struct pod *pod)
@@ -38,7 +62,9 @@ static void look(struct world *w, struct pod *pod)
 	others = world_others(w, pod);
 	note(w, &pod->listed_ms, others.registered);
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
-	note(w, &pod->placed_ms, others.able && w->ticdc.coordinator != NOBODY);
+	note(w, &pod->placed_ms, others.able && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
+	note(w, &pod->expected_ms, world_peers(w, pod).starting);
+	note(w, &pod->alone_ms, pod->core.goal.hook_waits && is_well(w, pod) && is_alone(w, pod));
 	note(w, &pod->nowhere_ms, !for_long(w, pod->placed_ms, OLD_NEWS_MS)); /* a moment may be missed */
 	note(w, &pod->movable_ms, runs && !ticdc_is_stranded(&w->ticdc, pod->capture));
 	note(w, &pod->stranded_ms, runs && !for_long(w, pod->movable_ms, OLD_NEWS_MS)); /* here, too */
@@ -57,7 +83,8 @@ static const char *object(const struct world *w, const struct pod *pod)
 	if (state == TD_STATE_NOWHERE_TO_GO && for_long(w, pod->placed_ms, OLD_NEWS_MS))
 		return "somebody could take the work";
 	if (state == TD_STATE_NOWHERE_TO_GO && pod->capture != NOBODY && for_long(w, pod->headed_ms, OLD_NEWS_MS) &&
-	    world_others(w, pod).starting && for_long(w, pod->nowhere_ms, 3000) && !for_long(w, pod->nowhere_ms, 55000))
+	    for_long(w, pod->expected_ms, 3000) && !w->ticdc.captures[pod->capture].liveness &&
+	    for_long(w, pod->nowhere_ms, 3000) && !for_long(w, pod->nowhere_ms, 55000))
 		return "somebody may take the work soon";
 	if (state == TD_STATE_UNDRAINABLE && !is_old && !w->has_old_news && !for_long(w, pod->stranded_ms, 25000) &&
 	    pod->core.family != TD_FAMILY_UNKNOWN && !w->ticdc.captures[pod->capture].miscount)
@@ -98,10 +125,9 @@ void judge_resignation(struct world *w, struct pod *pod)
 	if (++pod->resigns > 10)
 		w->complaint = "TiCDC's coordinator changes all the time";
 	if (t->target != NOBODY && other < w->pods + w->pod_count && other != pod && other->leave_ms < w->now_ms - 4000 &&
-	    t->captures[t->target].liveness == 1 && w->now_ms - t->target_ms > 4000 && !w->has_old_news &&
-	    !pod->deadline_ms && pod->core.state == TD_STATE_MOVING_OWNERSHIP &&
-	    pod->core.asks[TD_ASK_CAPTURES].failing_ms == INT64_MAX)
-		w->complaint = "a running drain is broken off";
+	    t->captures[t->target].liveness && w->now_ms - t->target_ms > 4000 && !w->has_old_news && !pod->deadline_ms &&
+	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && pod->core.asks[TD_ASK_CAPTURES].failing_ms == INT64_MAX)
+		w->complaint = "a running drain is broken off, or a drained pod may be refilled";
 }
 
 void judge(struct world *w, struct pod *pod)
@@ -112,6 +138,8 @@ void judge(struct world *w, struct pod *pod)
 	if (for_long(w, pod->died_ms, 10000 + (w->has_old_news ? OLD_NEWS_MS + 90000 : 0)) &&
 	    !td_state_is_end(pod->core.state) && pod->core.state != TD_STATE_DRAINED)
 		w->complaint = "a pod stays in which nothing runs";
+	if (for_long(w, pod->alone_ms, ALONE_MS) && pod->released == TD_STATE_COUNT)
+		w->complaint = "a pod stays although its peers are lost";
 	if (td_core_is_empty(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
 		w->complaint = "a gate opens while work is there";
 	if (pod->core.state == pod->state)

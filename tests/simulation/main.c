@@ -12,6 +12,7 @@
 
 #define BEGIN_MS 15000	   /* by then TiCDC has placed its work */
 #define PATIENCE_MS 400000 /* so long drains may take, one after the other, when nothing goes wrong any more */
+#define LONG_LOSS_MS 35000 /* longer than a pod may wait for peers that are lost */
 #define JOBS 2
 #define FAILURES_MAX 5
 
@@ -44,9 +45,11 @@ static void draw_fault(struct world *w, struct fault *f)
 
 	f->kind = (enum fault_kind)rng_range(rng, 0, FAULT_COUNT - 1);
 	f->pod = (int)rng_range(rng, 0, w->pod_count - 1);
-	f->question = (enum td_question_kind)rng_range(rng, 0, TD_ASK_COUNT - 1);
+	f->question = (enum td_question_kind)rng_range(rng, 0, TD_ASK_MOVE);
 	f->from_ms = rng_range(rng, BEGIN_MS - 5000, BEGIN_MS + 60000) / TICK_MS * TICK_MS;
 	f->until_ms = f->from_ms + rng_range(rng, 1000, rng_chance(rng, 200) ? 90000 : 20000);
+	if (f->kind == FAULT_LOSS && rng_chance(rng, 500))
+		f->until_ms += LONG_LOSS_MS;
 	w->has_old_news = w->has_old_news || f->kind == FAULT_LATE || f->kind == FAULT_SCRAPE || f->kind == FAULT_PAUSE;
 	w->healed_ms = f->until_ms > w->healed_ms ? f->until_ms : w->healed_ms;
 }
@@ -108,7 +111,8 @@ static void draw_case(struct world *w, uint64_t number)
 		f->pod = w->fault_count;
 		f->question = w->fault_count ? TD_ASK_COUNTS : TD_ASK_DRAIN;
 		f->from_ms = BEGIN_MS + moments_ms[take(&number, MOMENTS)];
-		f->until_ms = w->healed_ms = f->from_ms + 20000;
+		f->until_ms = f->from_ms + (f->kind == FAULT_LOSS ? LONG_LOSS_MS : 20000);
+		w->healed_ms = f->until_ms > w->healed_ms ? f->until_ms : w->healed_ms;
 	}
 }
 

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const names[TD_ASK_COUNT] = {"status", "counts", "sharing", "captures",
-						"family", "resign", "drain",   "move"};
+static const char *const names[TD_ASK_COUNT] = {"status", "counts", "sharing", "captures", "family",
+						"resign", "drain",  "move",    "peers",	   "network"};
 
 void trace(const struct world *w, const struct pod *pod, const char *format, ...)
 {
@@ -56,6 +56,8 @@ static void say(const struct td_answer *a, char *into, size_t size)
 			       a->others.slot_pod_stays ? ", a drained one stays" : "");
 	else if (a->kind == TD_ASK_DRAIN)
 		(void)snprintf(into, size, "%lld left", (long long)a->left);
+	else if (a->kind == TD_ASK_PEERS)
+		(void)snprintf(into, size, "%s", a->peers.alive ? "alive" : a->peers.starting ? "one may come" : "lost");
 	else if (a->kind == TD_ASK_SHARING)
 		(void)snprintf(into, size, a->shares_data ? "data is shared" : "no");
 	else

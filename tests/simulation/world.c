@@ -20,6 +20,16 @@ static bool is_on(const struct world *w, enum fault_kind kind, int pod)
 	return false;
 }
 
+bool world_has_fault(const struct world *w, enum fault_kind kind, const struct pod *pod)
+{
+	return is_on(w, kind, index_of(w, pod));
+}
+
+static bool is_on_dead_node(const struct world *w, const struct pod *pod)
+{
+	return pod->exists && pod->lost_ms > w->now_ms;
+}
+
 static const struct pod *pod_of(const struct world *w, int capture)
 {
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
@@ -79,12 +89,13 @@ struct td_others world_others(const struct world *w, const struct pod *mine)
 
 		if (c == mine->capture || !capture->listed)
 			continue;
-		others.ended = others.ended || !capture->runs;
+		others.ended = others.ended || !capture->runs || world_has_fault(w, FAULT_HANG, pod);
+		others.stopping = others.stopping || (capture->runs && capture->liveness == 2 && leaves);
 		others.leave = others.leave || (capture->runs && leaves);
 		others.before = others.before || (capture->runs && before);
 		others.draining = others.draining || (capture->runs && capture->liveness == 1 && leaves);
 		others.slot_pod_stays = others.slot_pod_stays || (capture->runs && capture->liveness == 2 && pod && !leaves);
-		if (capture->runs && !capture->liveness && !before)
+		if (w->is_silent[c] || (capture->runs && !capture->liveness && !before))
 			others.able++;
 		else
 			others.starting++;
@@ -93,6 +104,30 @@ struct td_others world_others(const struct world *w, const struct pod *mine)
 		others.starting += pod != mine && pod->exists && !is_leaving(w, pod) &&
 				   (pod->capture == NOBODY || !t->captures[pod->capture].listed);
 	return others;
+}
+
+struct td_peer_probe world_peers(const struct world *w, const struct pod *mine)
+{
+	struct td_peer_probe probe = {0};
+	bool is_alone = true;
+
+	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
+		if (pod == mine || !pod->exists)
+			continue;
+		is_alone = false;
+		if (is_on_dead_node(w, pod))
+			continue;
+		if (pod->capture == NOBODY)
+			probe.starting |= is_leaving(w, pod) || !pod->has_crashed;
+		else if (world_has_fault(w, FAULT_HANG, pod))
+			continue;
+		else if (w->ticdc.captures[pod->capture].liveness)
+			probe.starting = true;
+		else
+			probe.alive = true;
+	}
+	probe.alive |= is_alone;
+	return probe;
 }
 
 static void start_pod(struct world *w, struct pod *pod, int64_t start_ms)
@@ -104,6 +139,7 @@ static void start_pod(struct world *w, struct pod *pod, int64_t start_ms)
 			    .released = TD_STATE_COUNT};
 
 	fresh.stop_ms = fresh.leave_ms = fresh.hook_ms = fresh.request_ms = fresh.withdraw_ms = fresh.died_ms = NEVER;
+	fresh.alone_ms = fresh.listed_ms = fresh.placed_ms = fresh.expected_ms = NEVER;
 	td_core_init(&fresh.core, NULL, w->now_ms);
 	*pod = fresh;
 }
@@ -113,6 +149,7 @@ static void end_process(struct world *w, struct pod *pod, bool crash)
 	if (pod->capture != NOBODY)
 		ticdc_stop(&w->ticdc, pod->capture, crash);
 	pod->capture = NOBODY;
+	pod->has_crashed = true;
 	trace(w, pod, "* TiCDC's process %s", crash ? "is killed" : "ends");
 }
 
@@ -155,6 +192,12 @@ static void release(struct world *w, struct pod *pod, enum td_state how)
 	trace(w, pod, "* its hook is let go: %s", td_state_name(how));
 }
 
+/* True if a sidecar may try this capture for a detour. It cannot know that a node is dead. */
+static bool is_detour(const struct world *w, int capture)
+{
+	return w->ticdc.captures[capture].runs || (w->is_silent[capture] && w->now_ms < w->healed_ms);
+}
+
 /* Whom does a question of mine reach? NOBODY: an error; else who does not answer it is in *ret_hangs. */
 static const char *reach(struct world *w, const struct pod *pod, const struct td_question *question, bool *ret_hangs)
 {
@@ -162,8 +205,11 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 	int through = pod->capture;
 
 	for (int c = 0; c < t->capture_count && question->detour; c++)
-		if (c != pod->capture && t->captures[c].runs && (through == pod->capture || rng_chance(&w->rng, 500)))
+		if (c != pod->capture && is_detour(w, c) && (through == pod->capture || rng_chance(&w->rng, 500)))
 			through = c;
+	*ret_hangs = through != NOBODY && w->is_silent[through];
+	if (*ret_hangs)
+		return NULL;
 	pod = pod_of(w, through);
 	if (!pod || through == NOBODY)
 		return "connection refused";
@@ -174,8 +220,9 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 		return "dial: i/o timeout";
 	if (t->coordinator == NOBODY)
 		return "election: no leader";
+	*ret_hangs = *ret_hangs || w->is_silent[t->coordinator];
 	if (!t->captures[t->coordinator].runs)
-		return "connection refused";
+		return *ret_hangs ? NULL : "connection refused";
 	*ret_hangs = *ret_hangs || is_on(w, FAULT_HANG, index_of(w, pod_of(w, t->coordinator)));
 	return NULL;
 }
@@ -222,6 +269,13 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 	bool hangs = false;
 
 	call->served = true;
+	if (call->question.kind == TD_ASK_PEERS) {
+		*answer = (struct td_answer){.kind = TD_ASK_PEERS, .peers = world_peers(w, pod)};
+		/* The worst case: if no peer is alive, some peer is silent. */
+		if (!answer->peers.alive || call->due_ms > call->asked_ms + TD_PROBE_MS)
+			call->due_ms = call->asked_ms + TD_PROBE_MS;
+		return;
+	}
 	*answer = (struct td_answer){.kind = call->question.kind, .why = reach(w, pod, &call->question, &hangs)};
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
 		if (f->kind == FAULT_ERRORS && f->question == answer->kind && is_on(w, FAULT_ERRORS, f->pod) &&
@@ -233,6 +287,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 	} else if (answer->kind == TD_ASK_CAPTURES && answer->why && strstr(answer->why, "no leader")) {
 		*answer = (struct td_answer){.kind = TD_ASK_CAPTURES, .others = {.registered = true}};
 	}
+	answer->no_leader = answer->why && strstr(answer->why, "no leader");
 	answer->refused = answer->kind == TD_ASK_STATUS && pod->capture == NOBODY;
 	if (answer->why)
 		return;
@@ -269,7 +324,10 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 	case TD_ASK_MOVE:
 		answer->moved = ticdc_move(&w->ticdc, pod->capture);
 		answer->unmovable = ticdc_is_stranded(&w->ticdc, pod->capture);
+		answer->covers_all = true;
 		break;
+	case TD_ASK_PEERS:
+	case TD_ASK_NETWORK:
 	case TD_ASK_COUNT:
 		break;
 	}
@@ -349,6 +407,44 @@ static void run_sidecar(struct world *w, struct pod *pod)
 
 /* ---- what goes wrong ---- */
 
+/* The pod's sidecar ends with its process, and Kubernetes does not notice. */
+static void kill_node(struct world *w, struct pod *pod, int64_t until_ms)
+{
+	const struct pod before = *pod;
+
+	if (pod->capture != NOBODY)
+		w->is_silent[pod->capture] = true;
+	end_process(w, pod, true);
+	start_pod(w, pod, until_ms);
+	pod->lost_ms = until_ms;
+	pod->is_old = before.is_old;
+	pod->leave_ms = before.leave_ms;
+	pod->hook_ms = before.hook_ms;
+	pod->deadline_ms = before.deadline_ms;
+}
+
+static void crash(struct world *w, struct pod *pod, int64_t until_ms)
+{
+	end_process(w, pod, true);
+	pod->died_ms = is_leaving(w, pod) && pod->released == TD_STATE_COUNT ? w->now_ms : NEVER;
+	pod->start_ms = is_leaving(w, pod) ? NEVER : until_ms;
+}
+
+/* The fault's question chooses what is lost. */
+static void begin_loss(struct world *w, const struct fault *f)
+{
+	enum { OTHER_NODES, OTHER_PROCESSES, OWN_NODE, LOSSES } loss = f->question % LOSSES;
+
+	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
+		if (!pod->exists || (index_of(w, pod) == f->pod) != (loss == OWN_NODE))
+			continue;
+		if (loss != OTHER_PROCESSES)
+			kill_node(w, pod, f->until_ms);
+		else if (pod->capture != NOBODY)
+			crash(w, pod, f->until_ms);
+	}
+}
+
 static void begin_fault(struct world *w, const struct fault *f)
 {
 	struct pod *pod = &w->pods[f->pod];
@@ -363,6 +459,10 @@ static void begin_fault(struct world *w, const struct fault *f)
 		td_core_init(&pod->core, f->question % 2 ? &memory : NULL,
 			     w->now_ms); /* or its whole container was killed */
 		memset(pod->calls, 0, sizeof(pod->calls));
+		if (f->question % 2 == 0 || !memory.has_lost_peers)
+			pod->alone_ms = NEVER; /* what it has not seen or kept, it must find out again */
+	} else if (f->kind == FAULT_LOSS) {
+		begin_loss(w, f);
 	} else if (f->kind == FAULT_PAUSE) {
 		pod->awake_ms = f->until_ms;
 	} else if (f->kind == FAULT_FAILOVER && t->coordinator != NOBODY) {
@@ -379,9 +479,7 @@ static void begin_fault(struct world *w, const struct fault *f)
 		pod->stop_ms = w->now_ms + 3000;
 		pod->start_ms = is_leaving(w, pod) ? NEVER : pod->stop_ms + 2000;
 	} else if (pod->capture != NOBODY && f->kind == FAULT_CRASH) {
-		end_process(w, pod, true);
-		pod->died_ms = is_leaving(w, pod) && pod->released == TD_STATE_COUNT ? w->now_ms : NEVER;
-		pod->start_ms = is_leaving(w, pod) ? NEVER : f->until_ms;
+		crash(w, pod, f->until_ms);
 	}
 }
 
@@ -399,7 +497,8 @@ const char *world_fault_name(enum fault_kind kind)
 						       "a machine stands still",
 						       "a coordinator sleeps",
 						       "Stopping without a drain",
-						       "a maintainer too much is counted"};
+						       "a maintainer too much is counted",
+						       "nodes or processes are lost"};
 
 	return names[kind];
 }
@@ -415,7 +514,7 @@ void world_step(struct world *w)
 	}
 	ticdc_tick(&w->ticdc, w->now_ms);
 	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
-		if (!pod->exists)
+		if (!pod->exists || is_on_dead_node(w, pod))
 			continue;
 		run_kubelet(w, pod);
 		if (pod->exists)

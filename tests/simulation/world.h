@@ -24,6 +24,7 @@ enum fault_kind {
 	FAULT_ASLEEP,	/* classic: the coordinator does nothing */
 	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon */
 	FAULT_MISCOUNT, /* its metrics count a maintainer too much (E) */
+	FAULT_LOSS,	/* nodes die, or processes crash and stay down: see begin_loss */
 	FAULT_COUNT
 };
 
@@ -47,8 +48,10 @@ struct pod {
 	bool is_old;		   /* its build */
 	int64_t start_ms, stop_ms; /* its process starts, ends then */
 	int64_t leave_ms, hook_ms, deadline_ms, request_ms, withdraw_ms;
-	int64_t died_ms; /* when its process was killed, while the pod left: then its sidecar alone keeps the pod */
-	bool returns;	 /* what replaces it is a new pod of the same name */
+	int64_t died_ms;  /* when its process was killed, while the pod left: then its sidecar alone keeps the pod */
+	int64_t lost_ms;  /* its node is dead until then */
+	bool has_crashed; /* its process has run, and waits for a restart */
+	bool returns;	  /* what replaces it is a new pod of the same name */
 
 	struct td_core core;
 	struct call calls[TD_ASK_COUNT];
@@ -62,6 +65,8 @@ struct pod {
 	int64_t headed_ms;   /* somebody coordinates TiCDC */
 	int64_t placed_ms;   /* somebody can take its work */
 	int64_t nowhere_ms;  /* nobody can */
+	int64_t alone_ms;    /* all peers are lost, its hook waits, and its own process and sidecar work */
+	int64_t expected_ms; /* another pod's capture is about to start */
 	int64_t stranded_ms; /* nobody schedules the tables that it has */
 	int64_t movable_ms;  /* somebody does */
 	int64_t answered_ms; /* when its process last did */
@@ -94,8 +99,9 @@ struct world {
 	int pod_count;
 	struct fault faults[FAULTS_MAX];
 	int fault_count;
-	int64_t latency_ms; /* of an answer, at most */
-	bool has_old_news;  /* some take longer */
+	bool is_silent[CAPTURES_MAX]; /* it was on a node that died: packets to it vanish */
+	int64_t latency_ms;	      /* of an answer, at most */
+	bool has_old_news;	      /* some take longer */
 	bool has_old_builds;
 	bool verbose;
 	int shown_pod;	       /* NOBODY: all. What happens in the world is shown of all */
@@ -110,6 +116,11 @@ void world_step(struct world *w);
 
 /* The others as my sidecar would see them, in truth. */
 struct td_others world_others(const struct world *w, const struct pod *mine);
+
+/* What a direct probe of the other pods finds. */
+struct td_peer_probe world_peers(const struct world *w, const struct pod *mine);
+
+bool world_has_fault(const struct world *w, enum fault_kind kind, const struct pod *pod);
 
 const char *world_fault_name(enum fault_kind kind);
 

@@ -24,10 +24,13 @@ struct script {
 	struct td_status status;
 	struct td_counts counts;
 	struct td_others others;
+	struct td_peer_probe peers;
+	bool is_cut_off; /* from the API server */
 	enum td_family family;
 	int64_t left;
 	bool shares_data;
-	bool moved, unmovable, unknown_capture;
+	bool moved, unmovable, unknown_capture, no_leader;
+	bool has_more_tables;		 /* than one pass moves */
 	bool refuses;			 /* nobody listens at my process' port: an error */
 	const char *fails[TD_ASK_COUNT]; /* with this error */
 	bool silent[TD_ASK_COUNT];	 /* never answers: the owner gives up */
@@ -61,6 +64,10 @@ static inline void script_ask(struct script *s, const struct td_question *questi
 							     : s->fails[kind],
 					      .refused = s->refuses && kind == TD_ASK_STATUS,
 					      .unknown_capture = s->unknown_capture,
+					      .no_leader = s->no_leader,
+					      .peers = s->peers,
+					      .connected = !s->is_cut_off,
+					      .covers_all = !s->has_more_tables,
 					      .status = s->status,
 					      .counts = s->counts,
 					      .others = s->others,
@@ -91,6 +98,7 @@ static inline void script_begin(struct script *s, enum td_family family)
 			     .status = {.id = "mine"},
 			     .counts = {.maintainers = 1, .dispatchers = 10, .triggers = 1, .brokers = 11},
 			     .others = {.registered = true, .coordinator = "other", .able = 2},
+			     .peers = {.alive = true},
 			     .family = family,
 			     .left = 10,
 			     .shares_data = true};

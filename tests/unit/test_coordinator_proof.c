@@ -298,6 +298,26 @@ static void classic_process_is_read_twice(void **state)
 	assert_true(s.asked_ms[TD_ASK_DRAIN] >= s.asked_ms[TD_ASK_COUNTS]);
 }
 
+/* A new owner counts changefeeds until it is initialized. Then it says 0, and places all tables. */
+static void tables_that_follow_the_first_zero_are_seen(void **state)
+{
+	(void)state;
+	for (int64_t wait_ms = 1000; wait_ms < 14900; wait_ms += 330) {
+		struct script s;
+
+		script_begin(&s, TD_FAMILY_CLASSIC);
+		s.counts.dispatchers = 0;
+		script_delete(&s);
+		script_pass(&s, wait_ms);
+		s.left = 0;
+		for (int i = 0; i < 300; i++) {
+			s.counts.dispatchers = i < 90 ? 0 : 600;
+			script_pass(&s, 10);
+			assert_false(s.core.left == 0 && script_is_empty(&s));
+		}
+	}
+}
+
 static void classic_zero_without_an_empty_read_proves_nothing(void **state)
 {
 	struct script s;
@@ -419,6 +439,7 @@ int main(void)
 		cmocka_unit_test(work_that_comes_back_after_the_proof_is_seen),
 		cmocka_unit_test(an_old_proof_opens_nothing_for_a_hook_that_comes_later),
 		cmocka_unit_test(metrics_that_take_eleven_seconds_are_read_all_the_same),
+		cmocka_unit_test(tables_that_follow_the_first_zero_are_seen),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -402,6 +402,61 @@ static void who_coordinates_ticdc_leaves_when_half_of_its_time_is_over(void **st
 	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
 }
 
+/* The drained pod's sidecar is down, so its hook holds it for a minute. */
+static void the_coordinator_does_not_resign_beside_a_drained_terminating_pod(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_coordinator(&s, 1);
+	s.others.stopping = true;
+	s.goal.deadline_ms = s.goal.since_ms + 200000;
+	script_want(&s);
+	script_pass(&s, 99000);
+	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	script_pass(&s, 2000);
+	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+}
+
+static void the_slot_is_not_freed_beside_a_drained_terminating_pod(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.left = 1;
+	s.others.slot_pod_stays = s.others.stopping = true;
+	s.goal.others_leave = s.others.leave = s.others.before = 1;
+	s.goal.deadline_ms = s.now_ms + 200000;
+	script_delete(&s);
+	script_pass(&s, 99000);
+	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	script_pass(&s, 2000);
+	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+}
+
+static void a_pod_that_waits_for_others_has_current_counts(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_coordinator(&s, 1);
+	s.others.draining = true;
+	script_pass(&s, 3000);
+	s.counts.dispatchers = 300;
+	script_pass(&s, 1100);
+	assert_int_equal(s.core.state, TD_STATE_MOVING_OWNERSHIP);
+	assert_int_equal(s.core.counts.dispatchers, 300);
+	assert_int_equal(s.core.initial.dispatchers, 300);
+
+	s.status.is_coordinator = false;
+	s.left = 1;
+	script_until(&s, TD_STATE_ASKING, 2000);
+	s.counts.dispatchers = 400;
+	script_pass(&s, 2100);
+	assert_int_equal(s.core.counts.dispatchers, 400);
+}
+
 /* ---- Asking ---- */
 
 static int64_t time_until_asked(unsigned others_leave, bool have_captures)
@@ -1177,6 +1232,67 @@ static void handing_off_takes_a_minute_at_most(void **state)
 	script_until(&s, TD_STATE_UNDRAINABLE, 2000);
 }
 
+static void begin_hand_off(struct script *s)
+{
+	script_begin(s, TD_FAMILY_UNDRAINABLE);
+	s->counts.dispatchers = 100;
+	s->moved = true;
+	script_delete(s);
+	script_until(s, TD_STATE_HANDING_OFF, 1000);
+}
+
+static void hold_tables(struct script *s, uint32_t count, int64_t span_ms)
+{
+	s->counts.dispatchers = count;
+	script_pass(s, span_ms);
+}
+
+static void a_hand_off_ends_after_two_rounds_and_counts_what_came_back(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	hold_tables(&s, 100, 500);
+	hold_tables(&s, 5, 500);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 1);
+	hold_tables(&s, 25, 500);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+	assert_int_equal(s.last[TD_ASK_MOVE].round, 2);
+	hold_tables(&s, 30, 500); /* the second round has had no effect yet */
+	hold_tables(&s, 8, 500);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	hold_tables(&s, 10, 500);
+	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+	assert_int_equal(s.core.hand_off.returned, 27);
+}
+
+static void slow_moves_of_a_hand_off_are_waited_for_without_a_third_request(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	for (uint32_t count = 100; count > 0; count -= 25)
+		hold_tables(&s, count, 10000);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+}
+
+static void a_round_of_a_hand_off_can_take_several_passes(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	s.answers[TD_ASK_MOVE].covers_all = false;
+	s.has_more_tables = true;
+	script_pass(&s, 9000);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 5);
+	assert_int_equal(s.last[TD_ASK_MOVE].round, 1);
+}
+
 static void another_coordinator_may_be_able_to_drain(void **state)
 {
 	struct script s;
@@ -1375,6 +1491,12 @@ int main(void)
 		cmocka_unit_test(a_silent_process_whose_work_does_not_move_is_let_go_after_a_minute),
 		cmocka_unit_test(a_process_that_never_said_who_it_is_is_let_go_after_30_seconds),
 		cmocka_unit_test(the_deadline_ends_it),
+		cmocka_unit_test(the_coordinator_does_not_resign_beside_a_drained_terminating_pod),
+		cmocka_unit_test(the_slot_is_not_freed_beside_a_drained_terminating_pod),
+		cmocka_unit_test(a_pod_that_waits_for_others_has_current_counts),
+		cmocka_unit_test(a_hand_off_ends_after_two_rounds_and_counts_what_came_back),
+		cmocka_unit_test(slow_moves_of_a_hand_off_are_waited_for_without_a_third_request),
+		cmocka_unit_test(a_round_of_a_hand_off_can_take_several_passes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -47,6 +47,23 @@ static void changefeeds_that_should_run_are_listed_whole_or_not_at_all(void **st
 	assert_string_equal(list(peer, 500, FAULT("", "coordinator is not fully initialized, wait a moment")), "ERR");
 }
 
+static void failing_changefeeds_are_listed_on_request(void **state)
+{
+	static const struct rule rules[] = {{"GET *", 200, JSON,
+					     "{'items':[{'id':'a','state':'normal','checkpoint_tso':262144},"
+					     "{'id':'b','state':'warning','checkpoint_tso':524288},"
+					     "{'id':'c','state':'failed','checkpoint_tso':786432},"
+					     "{'id':'d','state':'stopped'},{'id':'e','state':'finished'}]}"},
+					    {0}};
+	struct peer *peer = *state;
+	const struct td_ticdc_peer to = {.name = peer->host, .connect_to = peer->address};
+
+	peer->rules = rules;
+	assert_non_null(td_ticdc_list_changefeeds(peer->client, &to, on_running, peer));
+	peer_run(peer);
+	assert_string_equal(peer->got, " default/a@1 default/b@2 default/c@3");
+}
+
 static void a_maintainer_is_ordered_to_another_capture(void **state)
 {
 	static const struct rule rules[] = {{"POST *", 200, JSON, "{}"}, {0}};
@@ -84,6 +101,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(changefeeds_that_should_run_are_listed_whole_or_not_at_all),
+		peer_test(failing_changefeeds_are_listed_on_request),
 		peer_test(a_maintainer_is_ordered_to_another_capture),
 		cmocka_unit_test(metrics_name_changefeeds_that_have_their_maintainer_here),
 	};

@@ -1,0 +1,127 @@
+/* See peer_loss.h. The worst case is QUIET_MS until the first probe, TD_PROBE_MS for its response,
+ * LOST_MS, and two more probes: the probe that just misses that span, and the next. */
+#include "coordinator/peer_loss.h"
+
+#include "coordinator/polling.h"
+
+#include <string.h>
+
+/* Longer than the pause between two drain calls, and between two lists of the captures. */
+#define QUIET_MS 6000
+/* Time for the kubelet to restart a container, or for a deleted pod's successor to appear. */
+#define LOST_MS 12000
+/* Enough when TiCDC confirms the loss: no capture campaigns for the leadership. */
+#define LEADERLESS_MS 4000
+/* An empty capture gets the time for a proof that needs no coordinator. */
+#define PROVING_MS 14000
+/* Work that left this recently has gone to a peer that may be alive behind a hung HTTP server. */
+#define WORK_LEFT_MS 5000
+
+void td_peer_loss_reset(struct td_core *core)
+{
+	core->peer_loss.seen_ms = core->now_ms;
+	core->peer_loss.since_ms = INT64_MAX;
+}
+
+/* True if the local capture cannot coordinate TiCDC before it restarts. A managed TiCDC does not
+ * know that a capture is draining. */
+static bool needs_restart(const struct td_core *core)
+{
+	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
+}
+
+static uint32_t total(const struct td_counts *counts)
+{
+	return counts->maintainers + counts->dispatchers;
+}
+
+static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
+{
+	struct td_peer_loss *loss = &core->peer_loss;
+	/* A capture that can still coordinate replicates meanwhile, so it can wait for a newcomer. */
+	bool waits_for_newcomer = probe->starting && !needs_restart(core);
+	/* If the local process is silent too, the fault may be in the prober's own network. */
+	bool is_cut_off = core->asks[TD_ASK_STATUS].failing_ms != INT64_MAX;
+	bool has_gap = core->now_ms - loss->probed_ms >= TD_OLD_NEWS_MS;
+
+	if (probe->alive || waits_for_newcomer || is_cut_off) {
+		td_peer_loss_reset(core);
+		return;
+	}
+	if (loss->since_ms == INT64_MAX || has_gap)
+		*loss = (struct td_peer_loss){.since_ms = core->now_ms, .least_work = total(&core->counts)};
+	loss->probed_ms = core->now_ms;
+	loss->newcomer = probe->starting;
+	core->detour = false; /* no peer could forward a request */
+}
+
+/* Tables that are dropped and created again are no progress, so only a new minimum counts. */
+static void observe_counts(struct td_core *core, const struct td_counts *counts)
+{
+	if (total(counts) >= core->peer_loss.least_work)
+		return;
+	core->peer_loss.least_work = total(counts);
+	core->peer_loss.work_left_ms = core->now_ms;
+}
+
+/* True if a peer has served this response. In the managed family the drain call is local. */
+static bool is_sign_of_life(const struct td_core *core, const struct td_answer *answer)
+{
+	const struct td_others *others = &answer->others;
+
+	if (answer->kind == TD_ASK_DRAIN)
+		return core->family != TD_FAMILY_MANAGED && !core->status.is_coordinator;
+	if (answer->kind != TD_ASK_CAPTURES)
+		return false;
+	if (others->coordinator[0] && strcmp(others->coordinator, core->status.id) != 0)
+		return true;
+	return others->able && !others->ended;
+}
+
+void td_peer_loss_observe(struct td_core *core, const struct td_answer *answer)
+{
+	if (answer->kind == TD_ASK_PEERS)
+		observe_probe(core, &answer->peers);
+	else if (answer->kind == TD_ASK_COUNTS)
+		observe_counts(core, &answer->counts);
+	else if (is_sign_of_life(core, answer))
+		td_peer_loss_reset(core);
+}
+
+/* True if a probe that was sent span_ms after since_ms has still found no peer. */
+static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
+{
+	return core->asks[TD_ASK_PEERS].fresh_ms - since_ms >= span_ms;
+}
+
+static bool has_lasted_long_enough(const struct td_core *core)
+{
+	const struct td_peer_loss *loss = &core->peer_loss;
+
+	if (core->state == TD_STATE_EMPTY)
+		return false;
+	if (core->state == TD_STATE_PROVING)
+		return has_lasted(core, loss->since_ms, PROVING_MS);
+	if (has_lasted(core, loss->since_ms, LOST_MS))
+		return true;
+	if (!needs_restart(core) || loss->newcomer)
+		return false;
+	return has_lasted(core, loss->since_ms, LEADERLESS_MS) && has_lasted(core, core->headless_ms, LEADERLESS_MS);
+}
+
+bool td_peer_loss_is_confirmed(struct td_core *core)
+{
+	const struct td_peer_loss *loss = &core->peer_loss;
+	bool ticdc_has_no_peer = core->nowhere_ms != INT64_MAX || core->headless_ms != INT64_MAX;
+
+	if (loss->since_ms == INT64_MAX) {
+		if (ticdc_has_no_peer || td_core_passed(core, loss->seen_ms, QUIET_MS))
+			td_core_ask(core, TD_ASK_PEERS, QUIET_MS);
+		return false;
+	}
+	td_core_ask(core, TD_ASK_PEERS, FOLLOW_MS);
+	/* After a pause of the whole machine the last probe is old. */
+	if (core->now_ms - loss->probed_ms > FOLLOW_MS + TD_PROBE_MS)
+		return false;
+	return has_lasted_long_enough(core) && td_core_passed(core, loss->work_left_ms, WORK_LEFT_MS);
+}

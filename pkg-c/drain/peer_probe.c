@@ -1,0 +1,149 @@
+/* See peer_probe.h. All peers are asked at once, and the first sign of life ends the probe. */
+#include "drain/peer_probe.h"
+
+#include "api/pod.h"
+#include "base/memory.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* With more peers than this, some are not asked, and those count as alive. */
+#define PEERS_MAX 100
+
+struct td_prober {
+	const struct td_context *context;
+	char capture[TD_ID_MAX];
+	struct td_peer_probe result;
+	struct peer {
+		struct td_prober *prober;
+		struct td_ticdc_call *call; /* NULL once it has ended */
+		bool is_expected;	    /* a closed port means that a capture will come */
+	} peers[PEERS_MAX];
+	size_t count, pending;
+	struct td_timer *timer;
+	void (*done)(const struct td_peer_probe *probe, void *userdata);
+	void *userdata;
+};
+
+struct td_prober *td_prober_cancel(struct td_prober *prober)
+{
+	if (!prober)
+		return NULL;
+	for (size_t i = 0; i < prober->count; i++)
+		td_ticdc_cancel(prober->peers[i].call);
+	td_timer_free(prober->timer);
+	free(prober);
+	return NULL;
+}
+
+static void finish(void *userdata)
+{
+	struct td_prober *prober = userdata;
+
+	prober->done(&prober->result, prober->userdata);
+	td_prober_cancel(prober);
+}
+
+static bool is_unreachable(const struct td_error *err)
+{
+	return err->sys_errno == EHOSTUNREACH || err->sys_errno == ENETUNREACH || err->sys_errno == ETIMEDOUT;
+}
+
+static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+{
+	struct peer *peer = userdata;
+	struct td_prober *prober = peer->prober;
+	struct td_peer_probe *result = &prober->result;
+	/* Pods on the host network can share an address. */
+	bool is_local = err->code == TD_OK && strcmp(answer->status.id, prober->capture) == 0;
+
+	peer->call = NULL;
+	prober->pending--;
+	if (err->sys_errno == ECONNREFUSED || is_local)
+		result->starting |= peer->is_expected;
+	else if (err->code == TD_OK && answer->status.liveness > TD_ALIVE)
+		result->starting = true; /* it takes work again after a restart */
+	else if (!is_unreachable(err))
+		result->alive = true;
+	if (result->alive || !prober->pending)
+		finish(prober);
+}
+
+static void send_request(struct td_prober *prober, const struct td_ticdc_peer *endpoint, bool is_expected)
+{
+	struct peer *peer;
+
+	if (prober->count == PEERS_MAX) {
+		prober->result.alive = true;
+		return;
+	}
+	peer = &prober->peers[prober->count++];
+	*peer = (struct peer){.prober = prober, .is_expected = is_expected};
+	peer->call = td_ticdc_get_status(prober->context->ticdc, endpoint, on_status, peer);
+	prober->pending++;
+}
+
+/* True if the pod's TiCDC has not come up yet. A process that has run and crashed is lost: the
+ * kubelet may restart it, but with a backoff of up to five minutes. */
+static bool is_in_first_start(const struct td_kube_object *object, const struct td_texts *started)
+{
+	const struct td_pod *pod = td_pod_of(object);
+	/* A sidecar is Ready only after its TiCDC has responded. */
+	bool has_responded = pod->ready && pod->sidecar == TD_SIDECAR_RUNS;
+
+	if (has_responded || pod->restarts > 0 || pod->ended_wall_ms)
+		return false;
+	return !td_text_is_among((const char *const *)started->at, started->count, object->uid);
+}
+
+/* The pod's IP is dialled, because the DNS name of a lost pod may no longer resolve. */
+static void probe_pod(struct td_prober *prober, const struct td_prober_options *options, const struct td_kube_object *pod,
+		      const char *own)
+{
+	bool is_expected = td_pod_leaves(pod) || is_in_first_start(pod, options->started);
+	const char *advertised = NULL;
+	char address[TD_ADDRESS_MAX];
+
+	if (!td_pod_of(pod)->ip[0]) {
+		prober->result.starting |= is_expected;
+		return;
+	}
+	for (size_t i = 0; i < options->nodes->count && !advertised; i++)
+		if (td_pod_has_address(pod, options->nodes->at[i].address, own))
+			advertised = options->nodes->at[i].address;
+	td_pod_address(td_pod_of(pod)->ip, advertised ? advertised : options->context->process.connect_to, address);
+	send_request(prober, &(struct td_ticdc_peer){.name = advertised ? advertised : address, .connect_to = address},
+		     is_expected);
+}
+
+struct td_prober *td_prober_start(const struct td_prober_options *options,
+				  void (*done)(const struct td_peer_probe *probe, void *userdata), void *userdata)
+{
+	const struct td_context *context = options->context;
+	const struct td_node *local = td_node_find(options->nodes->at, options->nodes->count, options->capture);
+	const char *own = local ? local->address : "";
+	struct td_prober *prober = td_alloc(sizeof(*prober));
+	const struct td_kube_object *pod;
+
+	prober->context = context;
+	prober->done = done;
+	prober->userdata = userdata;
+	(void)td_text_copy(prober->capture, sizeof(prober->capture), options->capture);
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
+		if (strcmp(pod->name, context->pod_name) != 0)
+			probe_pod(prober, options, pod, own);
+	for (size_t i = 0; i < options->nodes->count; i++) {
+		const struct td_node *node = &options->nodes->at[i];
+		const struct td_kube_object *host = td_pod_at(context->pods, node->address, own);
+
+		if (node != local && (!host || strcmp(host->name, context->pod_name) == 0))
+			send_request(prober, &(struct td_ticdc_peer){.name = node->address}, false);
+	}
+	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
+	if (!prober->count && !prober->result.starting)
+		prober->result.alive = true;
+	prober->timer = td_timer_new(context->loop, finish, prober);
+	td_timer_arm(prober->timer, prober->pending ? TD_PROBE_MS : 0);
+	return prober;
+}

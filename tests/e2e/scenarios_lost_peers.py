@@ -1,0 +1,77 @@
+"""The captures that could take a pod's work are gone. The pod must stop within 30 s of their loss."""
+
+import os
+import signal
+import time
+
+from claims import Stop, cluster_of, daemon_of, is_moving
+from harness import wait_for
+
+BOUND_S = 30
+OPTIONS = {"early_allowed": True, "grace": 120, "changefeeds": 6, "tables": 120, "sim_args": ("--move-ms", "6000")}
+
+
+def lose_peers(cluster, stop, how):
+    """Takes the TiCDC and the sidecar of every other pod off the network. Returns the time of the loss."""
+    for pod in cluster.pods:
+        if pod != stop.pod:
+            cluster.fault("lose", capture=cluster.capture_of(pod)["address"], how=how)
+            cluster.break_sidecar(pod)
+    return time.time()
+
+
+def assert_stops_in_time(stop, lost):
+    stop.undrained("NoOtherCapture", timeout=BOUND_S + 5)
+    took_s = wait_for("the judge has its stop", stop.stop, 10)["t"] / 1000 - lost
+    assert took_s < BOUND_S, took_s
+
+
+def lost_during_the_drain(family, how, **options):
+    with cluster_of(family, **OPTIONS, **options) as cluster:
+        stop = Stop(cluster).delete()
+        wait_for("work is moving", stop.moved, 20)
+        assert_stops_in_time(stop, lose_peers(cluster, stop, how))
+
+
+def scenario_peers_vanish_native():
+    lost_during_the_drain("N1", "vanish", pods=2)
+
+
+def scenario_peers_freeze_classic():
+    lost_during_the_drain("C", "freeze", tls=True, names=True)
+
+
+def scenario_peers_refuse_managed():
+    lost_during_the_drain("M", "refuse")
+
+
+def scenario_peers_vanish_undrainable():
+    lost_during_the_drain("N0", "vanish")
+
+
+def scenario_peers_of_the_coordinator_vanish():
+    """They are still listed when the pod is deleted, and their pods stay Ready."""
+    with cluster_of("N1", **OPTIONS) as cluster:
+        stop = Stop(cluster, cluster.ticdc_owner_pod())
+        lost = lose_peers(cluster, stop, "vanish")
+        assert_stops_in_time(stop.delete(), lost)
+
+
+def scenario_peers_vanish_and_the_sidecar_restarts():
+    """The new daemon knows no capture, and TiCDC cannot list any."""
+    with cluster_of("N1", **OPTIONS) as cluster:
+        stop = Stop(cluster).delete()
+        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        lost = lose_peers(cluster, stop, "vanish")
+        stop.hold(4)
+        os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)
+        assert_stops_in_time(stop, lost)
+
+
+def scenario_peers_include_a_survivor():
+    """Only the coordinator's node dies. Calls hang until its lease ends, and then the third capture takes over."""
+    with cluster_of("N1", **{**OPTIONS, "sim_args": ("--move-ms", "1500")}) as cluster:
+        owner, stop = cluster.ticdc_owner_pod(), Stop(cluster).delete()
+        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        cluster.fault("lose", capture=cluster.capture_of(owner)["address"])
+        stop.drained(60)

@@ -1,0 +1,312 @@
+/* When the captures that could take the work count as gone, and when they do not. */
+#include "base_test.h"
+#include "coordinator_script.h"
+
+#define BOUND_MS 25000
+
+/* Requests that TiCDC forwards hang on the dead coordinator. */
+static void lose_peers(struct script *s)
+{
+	s->peers = (struct td_peer_probe){0};
+	s->takes_ms[TD_ASK_PEERS] = TD_PROBE_MS;
+	for (int kind = TD_ASK_CAPTURES; kind <= TD_ASK_MOVE; kind++)
+		s->silent[kind] = true;
+}
+
+/* The lease of the dead coordinator has ended. */
+static void lose_leader(struct script *s)
+{
+	for (int kind = TD_ASK_CAPTURES; kind <= TD_ASK_MOVE; kind++) {
+		s->silent[kind] = false;
+		s->fails[kind] = kind == TD_ASK_CAPTURES ? NULL : "election: no leader";
+	}
+	s->no_leader = true;
+	s->others = (struct td_others){.registered = true};
+}
+
+static void begin_drain(struct script *s, enum td_family family)
+{
+	script_begin(s, family);
+	script_drain(s);
+}
+
+/* The local capture coordinates TiCDC. The other pod has no capture. */
+static void begin_as_last_capture(struct script *s, struct td_peer_probe peers)
+{
+	script_begin(s, TD_FAMILY_NATIVE);
+	s->status.is_coordinator = true;
+	s->others = (struct td_others){.registered = true, .coordinator = "mine", .starting = 1};
+	s->peers = peers;
+	script_delete(s);
+}
+
+static void the_drain_ends_in_every_state_and_family(void **state)
+{
+	static const struct {
+		enum td_family family;
+		enum td_state state;
+		bool is_coordinator;
+		int64_t left;
+	} cases[] = {
+		{TD_FAMILY_NATIVE, TD_STATE_IDENTIFYING, false, 10},
+		{TD_FAMILY_NATIVE, TD_STATE_MOVING_OWNERSHIP, true, 10},
+		{TD_FAMILY_NATIVE, TD_STATE_ASKING, false, 1},
+		{TD_FAMILY_NATIVE, TD_STATE_MOVING, false, 10},
+		{TD_FAMILY_CLASSIC, TD_STATE_MOVING, false, 10},
+		{TD_FAMILY_MANAGED, TD_STATE_ASKING, false, 10},
+		{TD_FAMILY_UNDRAINABLE, TD_STATE_HANDING_OFF, false, 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct script s;
+
+		script_begin(&s, cases[i].family);
+		s.status.is_coordinator = cases[i].is_coordinator;
+		s.left = cases[i].left;
+		script_delete(&s);
+		script_until(&s, cases[i].state, 1000);
+		lose_peers(&s);
+		s.silent[TD_ASK_DRAIN] = cases[i].family != TD_FAMILY_MANAGED;
+		assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS), 12000, BOUND_MS);
+	}
+}
+
+static void it_ends_sooner_when_ticdc_has_no_leader(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	lose_peers(&s);
+	script_pass(&s, 4000);
+	lose_leader(&s);
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS), 4000, 14000);
+	assert_false(s.last[TD_ASK_DRAIN].detour);
+}
+
+static void no_leader_is_no_reason_for_a_detour(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	lose_leader(&s);
+	for (int i = 0; i < 100; i++) {
+		script_pass(&s, 100);
+		assert_false(s.last[TD_ASK_DRAIN].detour);
+	}
+}
+
+static void a_live_peer_keeps_the_gate_shut(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	lose_peers(&s);
+	s.peers.alive = true;
+	script_pass(&s, 100000);
+	lose_leader(&s);
+	script_pass(&s, 18000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+}
+
+static void a_peer_that_comes_back_in_time_keeps_the_gate_shut(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	for (int i = 0; i < 5; i++) {
+		lose_peers(&s);
+		script_pass(&s, 11000);
+		s.peers.alive = true;
+		script_pass(&s, 7000);
+		assert_int_equal(s.core.state, TD_STATE_MOVING);
+	}
+}
+
+static void a_coordinator_that_responds_is_a_live_peer(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	s.peers.alive = false;
+	s.silent[TD_ASK_CAPTURES] = true;
+	script_pass(&s, 50000);
+	s.silent[TD_ASK_CAPTURES] = false;
+	s.fails[TD_ASK_DRAIN] = "401";
+	s.others.ended = true;
+	script_pass(&s, 50000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	assert_in_range(s.asked[TD_ASK_PEERS], 0, 3);
+}
+
+static void peers_that_are_only_listed_are_lost(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_last_capture(&s, (struct td_peer_probe){0});
+	s.others = (struct td_others){.registered = true, .coordinator = "mine", .able = 2};
+	script_pass(&s, 40000);
+	assert_int_equal(s.asked[TD_ASK_PEERS], 0);
+	s.others.ended = true;
+	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS);
+}
+
+static void a_capture_that_replicates_waits_for_a_pod_that_is_starting(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_last_capture(&s, (struct td_peer_probe){.starting = true});
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 60000, 63000);
+	begin_as_last_capture(&s, (struct td_peer_probe){0});
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 12000, 15000);
+}
+
+static void a_draining_capture_waits_for_a_starting_pod_only_within_the_bound(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	lose_peers(&s);
+	lose_leader(&s);
+	s.peers.starting = true;
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS), 12000, 19000);
+}
+
+static void work_that_leaves_shows_a_live_peer(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	s.counts.dispatchers = 100;
+	lose_peers(&s);
+	for (; s.counts.dispatchers > 80; s.counts.dispatchers--)
+		script_pass(&s, 3000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	for (int i = 0; i < 8; i++, s.counts.dispatchers ^= 1) /* a table comes and goes */
+		script_pass(&s, 1000);
+	assert_int_equal(s.core.state, TD_STATE_NOWHERE_TO_GO);
+}
+
+static void an_empty_capture_is_proven_first(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	s.counts = (struct td_counts){0};
+	lose_peers(&s);
+	lose_leader(&s);
+	script_until(&s, TD_STATE_EMPTY, 18000);
+}
+
+static void the_loss_is_remembered_when_the_sidecar_restarts(void **state)
+{
+	struct td_memory memory;
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	lose_peers(&s);
+	script_pass(&s, 18000);
+	td_core_remember(&s.core, &memory);
+	td_core_init(&s.core, &memory, s.now_ms);
+	for (int i = 0; i < TD_ASK_COUNT; i++)
+		s.due_ms[i] = INT64_MAX;
+	script_want(&s);
+	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS - 18000);
+}
+
+static void a_pause_of_the_machine_is_no_time_without_peers(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	lose_peers(&s);
+	script_pass(&s, 10000);
+	s.now_ms += 60000;
+	script_pass(&s, 10000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+}
+
+/* ---- the sidecar itself is cut off ---- */
+
+static void cut_off(struct script *s, bool is_cut_off)
+{
+	s->is_cut_off = is_cut_off;
+	s->peers.alive = !is_cut_off;
+	for (int kind = TD_ASK_STATUS; kind <= TD_ASK_MOVE; kind++)
+		s->silent[kind] = is_cut_off;
+}
+
+static void a_remote_drain_concludes_nothing_while_it_is_cut_off(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	s.goal.is_remote = true;
+	script_want(&s);
+	cut_off(&s, true);
+	script_pass(&s, 200000);
+	cut_off(&s, false);
+	script_leave_nothing(&s);
+	script_until(&s, TD_STATE_EMPTY, 30000);
+}
+
+static void a_remote_drain_with_a_network_gives_up_on_a_silent_process(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	s.goal.is_remote = true;
+	script_want(&s);
+	cut_off(&s, true);
+	s.is_cut_off = false;
+	assert_in_range(script_until(&s, TD_STATE_UNRESPONSIVE, 80000), 60000, 80000);
+}
+
+static void the_gate_needs_no_api_server(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_NATIVE);
+	cut_off(&s, true);
+	script_until(&s, TD_STATE_UNRESPONSIVE, 80000);
+	assert_int_equal(s.asked[TD_ASK_NETWORK], 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_drain_ends_in_every_state_and_family),
+		cmocka_unit_test(it_ends_sooner_when_ticdc_has_no_leader),
+		cmocka_unit_test(no_leader_is_no_reason_for_a_detour),
+		cmocka_unit_test(a_live_peer_keeps_the_gate_shut),
+		cmocka_unit_test(a_peer_that_comes_back_in_time_keeps_the_gate_shut),
+		cmocka_unit_test(a_coordinator_that_responds_is_a_live_peer),
+		cmocka_unit_test(peers_that_are_only_listed_are_lost),
+		cmocka_unit_test(a_capture_that_replicates_waits_for_a_pod_that_is_starting),
+		cmocka_unit_test(a_draining_capture_waits_for_a_starting_pod_only_within_the_bound),
+		cmocka_unit_test(work_that_leaves_shows_a_live_peer),
+		cmocka_unit_test(an_empty_capture_is_proven_first),
+		cmocka_unit_test(the_loss_is_remembered_when_the_sidecar_restarts),
+		cmocka_unit_test(a_pause_of_the_machine_is_no_time_without_peers),
+		cmocka_unit_test(a_remote_drain_concludes_nothing_while_it_is_cut_off),
+		cmocka_unit_test(a_remote_drain_with_a_network_gives_up_on_a_silent_process),
+		cmocka_unit_test(the_gate_needs_no_api_server),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
