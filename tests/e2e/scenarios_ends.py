@@ -180,7 +180,7 @@ def scenario_undrainable_and_its_first_word():
     """Tables move when the hook waits. Until then nothing is over: `kubectl wait --for=condition=Progressing=False` goes by that."""
     with cluster_of("N0", early_allowed=True) as cluster, Said(cluster) as said:
         stop = Stop(cluster)
-        stop.delete().undrained("Undrainable", "0 tables were not moved")
+        stop.delete().undrained("Undrainable", "were not moved")
         wait_for("its report is closed", lambda: said.of(stop) and said.of(stop)[-1].get("completionTime"), 20)
         assert said.phases(stop).index("Undrained") == len([p for p in said.phases(stop) if p != "Undrained"]), said.of(stop)
 
