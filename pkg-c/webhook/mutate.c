@@ -249,8 +249,8 @@ static bool read_former_grace(const json_t *pod, int64_t *ret_s)
 }
 
 /* After a failed probe the kubelet waits for the pod's grace period, unless the probe has its own.
- * So each probe gets the former period. It is read from the annotation, because a later call must do
- * the same for containers that other injectors have added. True if a probe has changed. */
+ * So each probe gets the former period. It is read from the annotation, because a later call must
+ * do the same for containers that other injectors have added. True if a probe has changed. */
 static bool keep_probes_fast(json_t *pod)
 {
 	bool changed = false;
@@ -301,8 +301,8 @@ static void keep_container(json_t *container, const json_t *old)
 			(void)default_probe_grace(td_json_at(container, restarting_probes[i]), grace_s);
 }
 
-/* Containers are paired by position: the API server refuses an update that adds, removes or reorders
- * them. */
+/* Containers are paired by position: the API server refuses an update that adds, removes or
+ * reorders them. */
 enum td_mutation td_mutate_update(json_t *pod, const json_t *old)
 {
 	json_t *spec = td_json_at(pod, "spec");
@@ -315,8 +315,9 @@ enum td_mutation td_mutate_update(json_t *pod, const json_t *old)
 	for (size_t list = 0; list < COUNT(container_lists); list++) {
 		const json_t *old_containers = td_json_at(old, container_lists[list]);
 
-		json_array_foreach (td_json_at(pod, container_lists[list]), i, container)
+		json_array_foreach (td_json_at(pod, container_lists[list]), i, container) {
 			keep_container(container, json_array_get(old_containers, i));
+		}
 	}
 	return TD_MUTATION_KEPT;
 }

@@ -1,9 +1,9 @@
-/* What the two policies of charts/ticdc-drain/cluster/policies.yaml do to a pod, for API servers that
- * have no such policies. That file is the definition: a change there needs the same change here, and
- * tests/cluster/alike.py compares them.
+/* What the two policies of charts/ticdc-drain/cluster/policies.yaml do to a pod, for API servers
+ * that have no such policies. That file is the definition: a change there needs the same change
+ * here, and tests/cluster/alike.py compares them.
  *
- * The result depends only on the pod and on the SidecarTemplates, never on earlier requests. A second
- * call changes nothing more. Any JSON is safe as input. */
+ * The result depends only on the pod and on the SidecarTemplates, never on earlier requests. A
+ * second call changes nothing more. Any JSON is safe as input. */
 #ifndef TD_WEBHOOK_MUTATE_H
 #define TD_WEBHOOK_MUTATE_H
 
@@ -12,8 +12,8 @@
 
 enum td_mutation {
 	TD_MUTATION_NONE,
-	TD_MUTATION_KEPT,     /* the pod already had the sidecar; probes or immutable fields were set */
-	TD_MUTATION_LEFT_OUT, /* the API server refuses the sidecar, so the pod got only an annotation */
+	TD_MUTATION_KEPT,     /* probes or immutable fields of an injected pod were set */
+	TD_MUTATION_LEFT_OUT, /* the sidecar is refused, so the pod got only an annotation */
 	TD_MUTATION_INJECTED,
 };
 

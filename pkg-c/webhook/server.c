@@ -1,5 +1,5 @@
-/* See server.h. A review that fails is answered with an error. The API server counts it, and goes on
- * with the next webhook entry or with the pod as it is (failurePolicy: Ignore).
+/* See server.h. A review that fails is answered with an error. The API server counts it, and goes
+ * on with the next webhook entry or with the pod as it is (failurePolicy: Ignore).
  *
  * Any client can send large reviews on many connections. So reviews wait in a queue, the smallest
  * first, and each turn of the loop parses a limited number of bytes. The reviews of real pods, the
@@ -25,8 +25,8 @@
 
 static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1alpha1", "sidecartemplates"};
 
-/* An API server whose cache is still empty, after a restart or a changed CRD, refuses a list without
- * a limit with 429. It serves a list with a limit from etcd. */
+/* An API server whose cache is still empty, after a restart or a changed CRD, refuses a list
+ * without a limit with 429. It serves a list with a limit from etcd. */
 static const char *const first_page[] = {"limit", "500", NULL};
 
 /* A review without a response yet. It is in the queue, or its call is under way. It keeps no parsed
@@ -41,10 +41,12 @@ struct pending {
 	json_t *templates; /* NULL until they are listed */
 };
 
+TAILQ_HEAD(queue, pending);
+
 struct webhook {
 	struct td_loop *loop;
 	struct td_kube_client *kube;
-	TAILQ_HEAD(, pending) queue;
+	struct queue queue;
 	struct td_timer *worker;
 	struct td_timer *beat;
 	uint64_t *beats;
@@ -178,7 +180,7 @@ static void on_review(struct td_http_exchange *exchange, void *userdata)
 	pending->webhook = userdata;
 	pending->exchange = exchange;
 	pending->body = td_http_body(exchange, &pending->len);
-	/* With a new connection the next call can reach another replica, and a renewed certificate. */
+	/* On a new connection the next call can reach another replica or certificate. */
 	td_http_add_header(exchange, "Connection", "close");
 	td_http_defer(exchange, on_client_gone, pending);
 	enqueue(pending);

@@ -6,8 +6,8 @@
 
 #include "settings/config.h"
 
-/* Runs until SIGTERM or SIGINT, and some seconds more: API servers still send to a pod that ends. *beats grows while the loop turns. Returns the
- * exit status. */
+/* Runs until SIGTERM or SIGINT, and some seconds more, because API servers still send to a
+ * terminating pod. *beats grows while the loop turns. Returns the exit status. */
 int td_webhook_run(const struct td_config *config, uint64_t *beats);
 
 #endif

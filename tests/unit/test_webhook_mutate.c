@@ -1,4 +1,4 @@
-/* What becomes of a pod. tests/cluster/alike.py shows on real API servers that the policies agree. */
+/* What becomes of a pod. tests/cluster/alike.py shows that the policies do the same. */
 #include "webhook/mutate.h"
 
 #include "base/json.h"
