@@ -116,6 +116,7 @@ void td_core_want(struct td_core *core, const struct td_goal *goal, int64_t now_
 	set_clock(core, now_ms);
 	if (goal->others_leave < old->others_leave) {
 		core->others_gone_ms = now_ms;
+		core->others.stopping = false; /* a drained pod is the first to go */
 		if (!core->others.slot_pod_stays)
 			core->others.slot_pod[0] = '\0'; /* it may be the one that has gone */
 	}

@@ -44,6 +44,10 @@
 #define STANDSTILL_MS (60 * SECOND)  /* for progress, until TiCDC counts as stuck */
 #define HAND_OFF_MS (60 * SECOND)    /* for a whole hand-off */
 
+/* A pod whose sidecar is down stays until its hook gives up, after a minute. */
+#define HOOK_RETRIES_MS (75 * SECOND)
+#define OWN_DRAIN_MS (40 * SECOND) /* kept for the local drain while such a pod is waited for */
+
 #define HAND_OFF_ROUNDS 2 /* so often a hand-off requests the move of one table, at most */
 
 static bool wants_drain(const struct td_core *core)
@@ -165,12 +169,16 @@ static void identifying(struct td_core *core)
 	}
 }
 
-/* True if half of the time until the deadline is used up. The rest is for the local drain. */
+/* True if the deadline allows no further wait for other pods. They get half of the time, or more
+ * if that outlasts a hook's retries: work that lands on a pod just before it stops is lost. */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_goal *goal = &core->goal;
+	int64_t all_ms = goal->deadline_ms - goal->since_ms, wait_ms = all_ms / 2;
 
-	return goal->deadline_ms && td_core_passed(core, goal->since_ms, (goal->deadline_ms - goal->since_ms) / 2);
+	if (wait_ms < HOOK_RETRIES_MS && all_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
+		wait_ms = HOOK_RETRIES_MS;
+	return goal->deadline_ms && td_core_passed(core, goal->since_ms, wait_ms);
 }
 
 /* True if the local capture may resign. A new coordinator knows of no drain: it would abandon a
@@ -262,6 +270,13 @@ static bool is_left_to_helper(struct td_core *core)
 	       !td_core_passed(core, core->progress_ms, STANDSTILL_MS);
 }
 
+/* True if the local drain could move tables to a drained terminating pod. TiCDC normally keeps its
+ * drain slot for that pod, but a new coordinator has forgotten it, and would begin this drain. */
+static bool would_refill_another_pod(struct td_core *core)
+{
+	return core->family == TD_FAMILY_NATIVE && core->others.stopping && !is_short_of_time(core);
+}
+
 static void asking(struct td_core *core)
 {
 	int64_t place_ms = core->goal.since_ms + (core->others.before ? PLACE_MS : 0);
@@ -283,7 +298,8 @@ static void asking(struct td_core *core)
 	} else if (is_family_known(core) && core->family == TD_FAMILY_UNDRAINABLE) {
 		td_core_become(core, TD_STATE_HANDING_OFF);
 	} else if (td_core_passed(core, place_ms, 0)) {
-		td_core_ask(core, TD_ASK_DRAIN, pause_for_slot_ms(core));
+		if (!would_refill_another_pod(core))
+			td_core_ask(core, TD_ASK_DRAIN, pause_for_slot_ms(core));
 		/* "0", and it stays Alive: a capture of an older build is among them (docs/ticdc.md). Or it is empty: that is proven below. */
 		if ((holds_work || !is_read) && td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, zero_lasts_ms) &&
 		    td_core_lasts(core, TD_ASK_STATUS, core->zero_ms, zero_lasts_ms - FOLLOW_MS) && !is_left_to_helper(core))

@@ -170,6 +170,12 @@ static const struct td_node *next_other(struct td_driver *driver)
 	return NULL;
 }
 
+/* True if another TiCDC server may be listening in this pod. */
+static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
+{
+	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end && strcmp(pod->uid, driver->context->pod_uid) != 0;
+}
+
 /* One of these, else what listens at TiCDC's port in another pod. */
 static struct td_ticdc_peer make_detour(struct td_driver *driver)
 {
@@ -181,8 +187,7 @@ static struct td_ticdc_peer make_detour(struct td_driver *driver)
 		(void)td_text_copy(driver->detour, sizeof(driver->detour), other->address);
 		return (struct td_ticdc_peer){.name = driver->detour};
 	}
-	while ((pod = td_informer_at(driver->context->pods, driver->detours++)) &&
-	       (!td_pod_of(pod)->ip[0] || strcmp(pod->uid, driver->context->pod_uid) == 0))
+	while ((pod = td_informer_at(driver->context->pods, driver->detours++)) && !can_forward(driver, pod))
 		;
 	if (!pod) {
 		driver->detours = 0;
@@ -384,7 +389,7 @@ void td_driver_want(struct td_driver *driver, const struct td_goal *goal)
 {
 	struct td_goal wanted = *goal;
 
-	wanted.is_remote = driver->context->helps;
+	wanted.is_remote = driver->context->is_remote;
 	td_core_want(&driver->core, &wanted, td_loop_now_ms(driver->context->loop));
 	look_later(driver, 0);
 }

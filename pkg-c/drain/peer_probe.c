@@ -18,9 +18,11 @@ struct td_prober {
 	struct peer {
 		struct td_prober *prober;
 		struct td_ticdc_call *call; /* NULL once it has ended */
-		bool is_expected;	    /* a closed port means that a capture will come */
+		bool is_new;		    /* its TiCDC has not come up yet */
+		bool is_terminating;	    /* its pod will have a successor */
 	} peers[PEERS_MAX];
 	size_t count, pending;
+	bool has_lost_peer, has_drained_peer;
 	struct td_timer *timer;
 	void (*done)(const struct td_peer_probe *probe, void *userdata);
 	void *userdata;
@@ -41,6 +43,10 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
+	/* A drained pod takes work again when its user restarts it. That is not worth waiting for
+	 * once another peer is lost. */
+	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
+		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);
 	td_prober_cancel(prober);
 }
@@ -57,20 +63,24 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 	struct td_peer_probe *result = &prober->result;
 	/* Pods on the host network can share an address. */
 	bool is_local = err->code == TD_OK && strcmp(answer->status.id, prober->capture) == 0;
+	bool is_absent = is_local || err->sys_errno == ECONNREFUSED;
+	bool is_drained = !is_local && err->code == TD_OK && answer->status.liveness > TD_ALIVE;
 
 	peer->call = NULL;
 	prober->pending--;
-	if (err->sys_errno == ECONNREFUSED || is_local)
-		result->starting |= peer->is_expected;
-	else if (err->code == TD_OK && answer->status.liveness > TD_ALIVE)
-		result->starting = true; /* it takes work again after a restart */
-	else if (!is_unreachable(err))
+	if ((is_absent && peer->is_new) || (peer->is_terminating && (is_absent || is_drained)))
+		result->starting = true;
+	else if (is_drained)
+		prober->has_drained_peer = true;
+	else if (is_absent || is_unreachable(err))
+		prober->has_lost_peer = true;
+	else
 		result->alive = true;
 	if (result->alive || !prober->pending)
 		finish(prober);
 }
 
-static void send_request(struct td_prober *prober, const struct td_ticdc_peer *endpoint, bool is_expected)
+static void send_request(struct td_prober *prober, const struct td_ticdc_peer *endpoint, struct peer facts)
 {
 	struct peer *peer;
 
@@ -79,7 +89,8 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_peer *e
 		return;
 	}
 	peer = &prober->peers[prober->count++];
-	*peer = (struct peer){.prober = prober, .is_expected = is_expected};
+	*peer = facts;
+	peer->prober = prober;
 	peer->call = td_ticdc_get_status(prober->context->ticdc, endpoint, on_status, peer);
 	prober->pending++;
 }
@@ -101,12 +112,12 @@ static bool is_in_first_start(const struct td_kube_object *object, const struct 
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options, const struct td_kube_object *pod,
 		      const char *own)
 {
-	bool is_expected = td_pod_leaves(pod) || is_in_first_start(pod, options->started);
+	const struct peer facts = {.is_new = is_in_first_start(pod, options->started), .is_terminating = td_pod_leaves(pod)};
 	const char *advertised = NULL;
 	char address[TD_ADDRESS_MAX];
 
 	if (!td_pod_of(pod)->ip[0]) {
-		prober->result.starting |= is_expected;
+		prober->result.starting |= facts.is_new || facts.is_terminating;
 		return;
 	}
 	for (size_t i = 0; i < options->nodes->count && !advertised; i++)
@@ -114,7 +125,7 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 			advertised = options->nodes->at[i].address;
 	td_pod_address(td_pod_of(pod)->ip, advertised ? advertised : options->context->process.connect_to, address);
 	send_request(prober, &(struct td_ticdc_peer){.name = advertised ? advertised : address, .connect_to = address},
-		     is_expected);
+		     facts);
 }
 
 struct td_prober *td_prober_start(const struct td_prober_options *options,
@@ -131,14 +142,14 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 	prober->userdata = userdata;
 	(void)td_text_copy(prober->capture, sizeof(prober->capture), options->capture);
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
-		if (strcmp(pod->name, context->pod_name) != 0)
+		if (strcmp(pod->name, context->pod_name) != 0 && !td_pod_of(pod)->is_meant_to_end)
 			probe_pod(prober, options, pod, own);
 	for (size_t i = 0; i < options->nodes->count; i++) {
 		const struct td_node *node = &options->nodes->at[i];
 		const struct td_kube_object *host = td_pod_at(context->pods, node->address, own);
 
 		if (node != local && (!host || strcmp(host->name, context->pod_name) == 0))
-			send_request(prober, &(struct td_ticdc_peer){.name = node->address}, false);
+			send_request(prober, &(struct td_ticdc_peer){.name = node->address}, (struct peer){0});
 	}
 	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
 	if (!prober->count && !prober->result.starting)

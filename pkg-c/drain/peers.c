@@ -32,7 +32,8 @@ static unsigned count_starting(const struct view *view)
 	unsigned count = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(view->pods, i)); i++)
-		count += pod != view->mine && !td_pod_leaves(pod) && !has_capture(view, pod);
+		if (!td_pod_of(pod)->is_meant_to_end)
+			count += pod != view->mine && !td_pod_leaves(pod) && !has_capture(view, pod);
 	return count;
 }
 

@@ -109,23 +109,22 @@ struct td_others world_others(const struct world *w, const struct pod *mine)
 struct td_peer_probe world_peers(const struct world *w, const struct pod *mine)
 {
 	struct td_peer_probe probe = {0};
-	bool is_alone = true;
+	bool is_alone = true, has_drained = false, has_lost = false;
 
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
 		if (pod == mine || !pod->exists)
 			continue;
 		is_alone = false;
-		if (is_on_dead_node(w, pod))
-			continue;
-		if (pod->capture == NOBODY)
-			probe.starting |= is_leaving(w, pod) || !pod->has_crashed;
-		else if (world_has_fault(w, FAULT_HANG, pod))
-			continue;
-		else if (w->ticdc.captures[pod->capture].liveness)
+		if (is_on_dead_node(w, pod) || (pod->capture != NOBODY && world_has_fault(w, FAULT_HANG, pod)))
+			has_lost = true;
+		else if (pod->capture != NOBODY && !w->ticdc.captures[pod->capture].liveness)
+			probe.alive = true;
+		else if (is_leaving(w, pod) || (pod->capture == NOBODY && !pod->has_crashed))
 			probe.starting = true;
 		else
-			probe.alive = true;
+			*(pod->capture == NOBODY ? &has_lost : &has_drained) = true;
 	}
+	probe.starting |= has_drained && !has_lost;
 	probe.alive |= is_alone;
 	return probe;
 }

@@ -402,20 +402,39 @@ static void who_coordinates_ticdc_leaves_when_half_of_its_time_is_over(void **st
 	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
 }
 
-/* The drained pod's sidecar is down, so its hook holds it for a minute. */
-static void the_coordinator_does_not_resign_beside_a_drained_terminating_pod(void **state)
+static void the_coordinator_waits_for_a_drained_terminating_pod_as_its_deadline_allows(void **state)
+{
+	static const int64_t deadline_and_wait_s[][2] = {{100, 50}, {115, 75}, {140, 75}, {600, 300}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(deadline_and_wait_s) / sizeof(deadline_and_wait_s[0]); i++) {
+		struct script s;
+
+		begin_as_coordinator(&s, 1);
+		s.others.stopping = true;
+		s.goal.deadline_ms = s.goal.since_ms + deadline_and_wait_s[i][0] * 1000;
+		script_want(&s);
+		script_pass(&s, deadline_and_wait_s[i][1] * 1000 - 1000);
+		assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+		script_pass(&s, 2000);
+		assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	}
+}
+
+/* After a failover TiCDC would begin that drain, and move tables to the drained pod. */
+static void no_drain_is_requested_beside_a_drained_terminating_pod(void **state)
 {
 	struct script s;
 
 	(void)state;
-	begin_as_coordinator(&s, 1);
-	s.others.stopping = true;
-	s.goal.deadline_ms = s.goal.since_ms + 200000;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.goal.others_leave = s.others.leave = s.others.stopping = 1;
+	script_delete(&s);
+	script_pass(&s, 50000);
+	assert_int_equal(s.asked[TD_ASK_DRAIN], 0);
+	s.goal.others_leave = 0;
 	script_want(&s);
-	script_pass(&s, 99000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
-	script_pass(&s, 2000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_ASK_DRAIN], 1);
 }
 
 static void the_slot_is_not_freed_beside_a_drained_terminating_pod(void **state)
@@ -1491,7 +1510,8 @@ int main(void)
 		cmocka_unit_test(a_silent_process_whose_work_does_not_move_is_let_go_after_a_minute),
 		cmocka_unit_test(a_process_that_never_said_who_it_is_is_let_go_after_30_seconds),
 		cmocka_unit_test(the_deadline_ends_it),
-		cmocka_unit_test(the_coordinator_does_not_resign_beside_a_drained_terminating_pod),
+		cmocka_unit_test(the_coordinator_waits_for_a_drained_terminating_pod_as_its_deadline_allows),
+		cmocka_unit_test(no_drain_is_requested_beside_a_drained_terminating_pod),
 		cmocka_unit_test(the_slot_is_not_freed_beside_a_drained_terminating_pod),
 		cmocka_unit_test(a_pod_that_waits_for_others_has_current_counts),
 		cmocka_unit_test(a_hand_off_ends_after_two_rounds_and_counts_what_came_back),

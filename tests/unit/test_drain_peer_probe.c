@@ -1,0 +1,151 @@
+/* What a probe concludes from the other pods, and from how their ports behave. */
+#include "base_test.h"
+#include "informers.h"
+#include "kube_peer.h"
+
+#include "drain/peer_probe.h"
+
+/* The scripted server listens at 127.0.0.1 alone, so its port is closed at the second address. */
+#define LISTENS "'podIP':'127.0.0.1'"
+#define REFUSES "'podIP':'127.0.0.2'"
+#define TICDC(status) ",'containerStatuses':[{'name':'ticdc'," status "},{'name':'ticdc-drain','state':{'running':{}}}]"
+#define READY ",'conditions':[{'type':'Ready','status':'True'}]"
+#define DELETED ",'deletionTimestamp':'2026-01-01T00:00:00Z'"
+#define POD(name, metadata, status)                                                                                         \
+	"{'metadata':{'name':'" name "','uid':'" name "'" metadata "},'status':{" status "},"                               \
+	"'spec':{'containers':[{'name':'ticdc'},{'name':'ticdc-drain'}]}}"
+#define CRASHED POD("c", "", REFUSES TICDC("'restartCount':1"))
+#define STATUS(id, liveness) "{'id':'" id "','is_owner':false,'liveness':" liveness "}"
+
+enum verdict { LOST, STARTING, ALIVE };
+
+static const struct row {
+	const char *name, *pods;
+	const char *status; /* the response at LISTENS; NULL: none comes */
+	enum verdict verdict;
+	bool lists_foreign_capture;
+} rows[] = {
+	{"responds", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "0"), ALIVE, false},
+	{"responds with garbage", POD("a", "", LISTENS), "<html>", ALIVE, false},
+	{"is silent", POD("a", "", LISTENS), NULL, LOST, false},
+	{"is silent and terminating", POD("a", DELETED, LISTENS), NULL, LOST, false},
+	{"is the local process", POD("a", "", LISTENS TICDC("'restartCount':1")), STATUS("mine", "0"), LOST, false},
+	{"was drained", POD("a", "", LISTENS), STATUS("x", "2"), STARTING, false},
+	{"was drained, and the third pod is lost", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "2"), LOST, false},
+	{"was drained and is being replaced", POD("a", DELETED, LISTENS) "," CRASHED, STATUS("x", "2"), STARTING, false},
+	{"has no IP yet", POD("a", "", "") "," CRASHED, NULL, STARTING, false},
+	{"does not listen yet", POD("a", "", REFUSES TICDC("'restartCount':0")), NULL, STARTING, false},
+	{"has stopped and is terminating", POD("a", DELETED, REFUSES TICDC("'restartCount':1")), NULL, STARTING, false},
+	{"crashes", CRASHED, NULL, LOST, false},
+	{"has ended", POD("a", "", REFUSES TICDC("'state':{'terminated':{'finishedAt':'2026-01-01T00:00:00Z'}}")), NULL,
+	 LOST, false},
+	{"refuses and is still Ready", POD("a", "", REFUSES READY TICDC("'restartCount':0")), NULL, LOST, false},
+	{"refuses and has responded before", POD("started", "", REFUSES), NULL, LOST, false},
+	{"runs in another namespace", CRASHED, STATUS("x", "0"), ALIVE, true},
+	{"does not exist", POD("local", "", REFUSES), NULL, ALIVE, false},
+};
+
+struct test {
+	struct peer peer;
+	const struct row *row;
+	struct td_peer_probe probe;
+};
+
+static char *with_double_quotes(const char *text)
+{
+	char *copy = strdup(text);
+
+	for (char *at = copy; (at = strchr(at, '\''));)
+		*at = '"';
+	return copy;
+}
+
+static void on_request(struct peer *peer, const struct peer_request *request)
+{
+	const struct row *row = ((struct test *)peer->test)->row;
+	char *pods = with_double_quotes(row->pods);
+	char *status = row->status ? with_double_quotes(row->status) : NULL;
+
+	peer_set_header(request, "Content-Type", "application/json");
+	if (!strstr(request->uri, "/api/v1/status"))
+		peer_reply_list(peer, request, strstr(request->uri, "/pods?") ? pods : "");
+	else if (status)
+		peer_reply(request, 200, status);
+	else
+		peer_stream_begin(peer, request);
+	free(status);
+	free(pods);
+}
+
+static void on_changed(void *userdata)
+{
+	(void)userdata;
+}
+
+static void on_failed(const struct td_error *err, void *userdata)
+{
+	(void)userdata;
+	fail_msg("%s", err->text);
+}
+
+static void on_probed(const struct td_peer_probe *probe, void *userdata)
+{
+	struct test *test = userdata;
+
+	test->probe = *probe;
+	td_loop_stop(test->peer.loop);
+}
+
+static enum verdict probe(const struct row *row)
+{
+	struct test test = {.row = row};
+	char uid[] = "started", *uids[] = {uid, NULL};
+	struct td_node foreign = {.id = "x"};
+	const struct td_nodes nodes = {.at = &foreign, .count = row->lists_foreign_capture};
+	const struct td_texts started = {.at = uids, .count = 1};
+	struct td_context context = {.namespace_ = "ns", .pod_name = "local", .pod_uid = "local"};
+	const struct td_prober_options options = {
+		.context = &context, .capture = "mine", .nodes = &nodes, .started = &started};
+	struct td_informer *pods, *drains;
+	int64_t began_ms;
+
+	peer_start(&test.peer, on_request, &test);
+	context.loop = test.peer.loop;
+	context.kube = test.peer.client;
+	context.process.name = context.process.connect_to = test.peer.server + strlen("http://");
+	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
+	(void)td_text_copy(foreign.address, sizeof(foreign.address), context.process.name);
+	follow(&context, (struct td_informer_options){.changed = on_changed, .failed = on_failed}, &pods, &drains);
+	peer_run_for(&test.peer, 1000);
+
+	began_ms = td_loop_now_ms(context.loop);
+	td_prober_start(&options, on_probed, &test);
+	peer_run(&test.peer);
+	assert_in_range(td_loop_now_ms(context.loop) - began_ms, 0, TD_PROBE_MS + 10);
+
+	td_informer_free(drains);
+	td_informer_free(pods);
+	td_ticdc_client_free(context.ticdc);
+	peer_stop(&test.peer);
+	if (test.probe.alive)
+		return ALIVE;
+	return test.probe.starting ? STARTING : LOST;
+}
+
+static void each_peer_is_alive_starting_or_lost(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < COUNT(rows); i++) {
+		enum verdict verdict = probe(&rows[i]);
+
+		if (verdict != rows[i].verdict)
+			fail_msg("the peer %s: verdict %d, not %d", rows[i].name, verdict, rows[i].verdict);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(each_peer_is_alive_starting_or_lost)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
