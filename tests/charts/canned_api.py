@@ -15,9 +15,11 @@ RESOURCES = {
     "statefulsets": ("apps/v1", "StatefulSet", ["sts"]), "sidecartemplates": ("drain.ticdc.dev/v1alpha1", "SidecarTemplate", []),
     "ticdcgroups": ("core.pingcap.com/v1alpha1", "TiCDCGroup", []), "clusters": ("core.pingcap.com/v1alpha1", "Cluster", []),
     "poddisruptionbudgets": ("policy/v1", "PodDisruptionBudget", ["pdb"]), "leases": ("coordination.k8s.io/v1", "Lease", []),
-    "drainrequests": ("drain.ticdc.dev/v1alpha1", "DrainRequest", ["drain", "drains"])}
+    "drainrequests": ("drain.ticdc.dev/v1alpha1", "DrainRequest", ["drain", "drains"]), "nodes": ("v1", "Node", []),
+    "clusterroles": ("rbac.authorization.k8s.io/v1", "ClusterRole", [])}
+CLUSTER_SCOPED = ("nodes", "clusterroles")
 GROUPS = sorted({version for version, _, _ in RESOURCES.values() if "/" in version})
-_PATH = re.compile(r"/(?:api|apis)/(?P<version>v1|[^/]+/[^/]+)/namespaces/[^/]+/(?P<plural>[^/]+)(?:/(?P<name>[^/]+))?(?:/proxy/(?P<proxy>.*)|/(?P<log>log))?")
+_PATH = re.compile(r"/(?:api|apis)/(?P<version>v1|[^/]+/v[^/]+)(?:/namespaces/[^/]+)?/(?P<plural>[^/]+)(?:/(?P<name>[^/]+))?(?:/proxy/(?P<proxy>.*)|/(?P<log>log))?")
 
 
 class CannedApi(http.server.ThreadingHTTPServer):
@@ -25,16 +27,17 @@ class CannedApi(http.server.ThreadingHTTPServer):
     "pod:port". merge: what a patch makes of a StatefulSet; None: patches are refused. policies: whether the cluster-wide part is there. adds: whether
     it works. webhook: it is a webhook's, before Kubernetes 1.36. broken: a path that answers an error. forbidden: plurals that may not be read. refuse: what it
     says against a new pod, if anything. made: the pods that have been made anew. drained: how a drain ends otherwise. logs: by pod. asked: the paths of all requests. controller: is called before
-    SidecarTemplates are read, and may change them. mirror: what a policy writes before each image that is patched into a pod."""
+    SidecarTemplates are read, and may change them. mirror: what a policy writes before each image that is patched into a pod.
+    prefix: the path of the server's address, as behind Rancher. written: the path of each request that is no GET."""
 
     def __init__(self, namespace):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.namespace, self.objects, self.answers, self.rules = namespace, {plural: [] for plural in RESOURCES}, set(), None
         self.patches, self.merge = [], None
-        self.webhook, self.mirror = False, ""
+        self.webhook, self.mirror, self.prefix, self.written = False, "", "", []
         self.policies, self.adds, self.refuse, self.made, self.broken = False, True, lambda pod: None, [], None
         self.forbidden, self.drained, self.logs, self.asked, self.controller = set(), {}, {}, [], lambda: None
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()  # shutdown waits for that poll
 
     def add(self, plural, name, **parts):
         version, kind, _ = RESOURCES[plural]
@@ -113,11 +116,16 @@ def _merge(item, patch):
 
 class _Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True  # or each response waits 40 ms between its head and its body
 
     def do_GET(self):
-        url, body = urlsplit(self.path), self._body()
+        url, body = urlsplit(self.path.removeprefix(self.server.prefix)), self._body()
         self.server.asked.append(url.path)
-        if self.command == "PATCH" and "/sidecartemplates/" in url.path:
+        if self.command != "GET":
+            self.server.written.append(url.path)
+        if not self.path.startswith(self.server.prefix):
+            code, answer = 404, {"reason": "NotFound", "message": "another cluster"}
+        elif self.command == "PATCH" and "/sidecartemplates/" in url.path:
             [item] = [item for item in self.server.objects["sidecartemplates"] if item["metadata"]["name"] == url.path.rpartition("/")[2]]
             before = copy.deepcopy(item["spec"])
             code, answer = 200, _merge(item, json.loads(body))
@@ -218,7 +226,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             return 200, {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups}
         version = re.fullmatch(r"/(?:api|apis)/(v1|[^/]+/[^/]+)", path)
         return version and (200, {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": version[1], "resources": [
-            {"name": plural, "singularName": kind.lower(), "kind": kind, "namespaced": True, "shortNames": short, "verbs": ["get", "list", "patch"]}
+            {"name": plural, "singularName": kind.lower(), "kind": kind, "namespaced": plural not in CLUSTER_SCOPED, "shortNames": short, "verbs": ["get", "list", "patch"]}
             for plural, (of, kind, short) in RESOURCES.items() if of == version[1] and (self.server.policies or plural != "sidecartemplates")]})
 
     def _review(self, path):

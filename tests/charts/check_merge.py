@@ -10,6 +10,7 @@ import unittest
 
 import rendering
 from check_plugin import LABELS, SLOW_ROWS, Lines, Plugin
+from check_untrusted import Commands, Seeded, Templates  # noqa: F401
 from processes import in_processes
 from rendering import NAMESPACE, bare, fragment, merged, read, values
 
@@ -50,7 +51,8 @@ class Check(Plugin):
         self.install(merged=False)
         self.api.objects["configmaps"].clear()
         done = self.run_plugin("check")
-        self.assertEqual((done.returncode, "helm install" in done.stderr), (1, True), done)
+        self.assertEqual(done.returncode, 1, done)
+        self.assertRegex(done.stderr, "helm install .* --set sidecarTemplate.rollout=Look")
 
     def says(self, *cures):
         """check finds as much wrong as there are cures, each with its own."""
@@ -300,10 +302,8 @@ class Rollout(Plugin):
         self.assertEqual(self.api.objects["sidecartemplates"], [])
 
     def test_only_what_is_old(self):
-        """A sidecar of an older text is; and pods that belong to nobody are as good as others."""
+        """A sidecar of an older text is."""
         self.install()
-        for pod in self.api.objects["pods"]:
-            del pod["metadata"]["ownerReferences"]
         self.roll()
         self.api.objects["pods"][0]["metadata"]["annotations"]["drain.ticdc.dev/made-with"] = "ticdc-drain/older"
         name = self.api.objects["pods"][0]["metadata"]["name"]
@@ -316,6 +316,40 @@ class Rollout(Plugin):
         self.roll()
         self.assertEqual(self.api.made, [name])
         self.assertIn("All 2 pods are as they should be", self.roll())
+
+    def test_a_pod_without_an_owner_stays(self):
+        """Nothing would create it again."""
+        self.install()
+        del self.api.objects["pods"][1]["metadata"]["ownerReferences"]
+        self.assertIn("ticdc-1 has no owner", self.roll(code=1))
+        self.untouched()
+        self.roll("--force")
+        self.api.made.clear()
+        self.assertIn("ticdc-1 stays, since it has no owner", self.roll("--remove", code=1))
+        self.assertEqual(self.api.made, [])
+
+    def test_pods_that_get_no_sidecar(self):
+        self.install()
+        self.api.objects["pods"][0]["metadata"]["annotations"] = {"drain.ticdc.dev/inject": "false"}
+        self.add_pod("backup", sidecar=False, ready=False, owner="job")["spec"]["restartPolicy"] = "OnFailure"
+        self.assertIn("ticdc-0 opts out", self.roll())
+        self.assertEqual(self.api.made, ["ticdc-1"])
+        self.assertRegex(self.run_plugin("check").stdout, "ticdc-0 opts out(.|\n)*NEXT   there is nothing to do")
+
+    def test_behind_an_address_with_a_path(self):
+        """With --raw the old kubectl drops that path, and the current one keeps it."""
+        self.install()
+        self.api.prefix = "/k8s/clusters/c-1"
+        with open(self.path("config"), "r+", encoding="utf-8") as file:
+            config = json.load(file)
+            config["clusters"][0]["cluster"]["server"] += self.api.prefix
+            file.seek(0)
+            json.dump(config, file)
+        for way, args in enumerate(((), ("--remove",))):
+            self.assertEqual(self.run_plugin("check", way=way).returncode, 0)
+            self.api.made.clear()
+            self.roll(*args, way=way)
+            self.assertEqual(self.api.made, ["ticdc-1", "ticdc-0"])
 
     def test_a_name_that_is_nobodys(self):
         """Neither a typing error nor a part of the pods takes the sidecars from all of them."""
@@ -355,11 +389,21 @@ class Rollout(Plugin):
             done = self.run_plugin("upgrade", way=1)
             self.assertEqual((done.returncode, self.images()), (0, ["mirror/ticdc-drain:next"] * 2), done)
 
+    def test_upgrade_leaves_no_mark_of_the_former_image(self):
+        """After a rollback the pods get another image, but not the release's whole text. The controller must not take them for current later."""
+        self.next_image()
+        former = self.api.objects["sidecartemplates"][0]["spec"]["madeWith"]
+        self.api.objects["sidecartemplates"][0]["spec"]["rollout"] = "NewPods"
+        done = self.run_plugin("upgrade", way=1)
+        self.assertEqual((done.returncode, self.images()), (0, ["ticdc-drain:next"] * 2), done)
+        marks = {pod["metadata"]["annotations"]["drain.ticdc.dev/made-with"] for pod in self.api.objects["pods"]}
+        self.assertEqual(marks, {former.rpartition(".")[0] + ".unknown"})
+
     def test_upgrade_waits_for_the_preflight_pod(self):
         """Right after `helm upgrade` the pod of the old image still runs, and proves nothing about the new one."""
         self.next_image()
         before = self.images()
-        self.api.objects["deployments"][0].update(spec={"replicas": 1}, status={"readyReplicas": 1, "updatedReplicas": 0})
+        self.api.objects["deployments"][0].update(spec={"replicas": 1}, status={"replicas": 2, "readyReplicas": 1, "updatedReplicas": 1})
         done = self.run_plugin("upgrade", way=1)
         self.assertEqual((done.returncode, "has not started with the new image" in done.stderr, self.images()), (1, True, before), done)
 
@@ -465,6 +509,16 @@ class Removal(Plugin):
 class CommandLines(Lines):
     def test_older_releases(self):
         self.check_rows([row for row in SLOW_ROWS if "merged" not in row[1] and "no Side" not in row[1]])
+
+    def test_probes_keep_their_grace_period(self):
+        self.prepare("older, no SidecarTemplates")
+        probe = {"tcpSocket": {"port": 8300}}
+        self.set["spec"]["template"]["spec"]["containers"][0].update(
+            livenessProbe=probe, readinessProbe=probe, startupProbe={**probe, "terminationGracePeriodSeconds": 5})
+        done = self.run_plugin("rollout", way=1)
+        self.assertEqual(done.returncode, 0, done)
+        [ticdc] = self.set["spec"]["template"]["spec"]["containers"]
+        self.assertEqual([ticdc[kind + "Probe"].get("terminationGracePeriodSeconds") for kind in ("liveness", "readiness", "startup")], [30, None, 5])
 
     def test_merged_text(self):
         self.check_rows([row for row in SLOW_ROWS if "merged" in row[1] or "no Side" in row[1]])

@@ -1,5 +1,6 @@
 """cmd/kubectl-ticdc_drain, with real kubectls and two shells, on canned objects, where the release's own pod brings the sidecars. What older releases and
 merged text need: check_merge.py. On a cluster: tests/cluster/scenarios_plugin.py."""
+import datetime
 import functools
 import json
 import os
@@ -28,6 +29,16 @@ def merged_pod():
     return json.dumps(fragment()["spec"]["template"]["spec"])
 
 
+def ago(seconds):
+    return (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+def lose_node(pod, node="node-2"):
+    """As the node controller leaves a pod: not Ready, without a reason, and with the containers as the kubelet last saw them."""
+    pod["spec"]["nodeName"] = node
+    pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": "True"}]
+
+
 class Plugin(unittest.TestCase):
     """shell and kubectl: the oldest kubectl with dash, and a current one with busybox."""
     ways = (("dash", "kubectl"), ("busybox sh", "kubectl-current"))
@@ -52,6 +63,10 @@ class Plugin(unittest.TestCase):
 
     def path(self, name):
         return os.path.join(self.folder.name, name)
+
+    def use_real_clock(self):
+        for shell, _ in self.ways:
+            os.remove(os.path.join(self.path(shell), "date"))
 
     def run_plugin(self, *args, way=0, config="config", **env):
         shell = self.ways[way][0]
@@ -297,6 +312,16 @@ class Rollout(Lines):
         self.assertEqual([drain["spec"]["podName"] for drain in self.api.objects["drainrequests"]], self.api.made)
         self.assertEqual(self.api.objects["sidecartemplates"][0]["spec"].get("rollout"), "AllPods")
 
+    def test_shows_no_drain_of_an_earlier_pod(self):
+        self.install()
+        self.bring_template(rollout="AllPods")
+        self.api.add("drainrequests", "old", spec={"podName": "ticdc-1", "podUID": "earlier"}, status={
+            "podName": "ticdc-1", "podUID": "earlier", "phase": "Undrained", "reason": "TimedOut", "tables": "0/120"})
+        self.api.controller = lambda: self.step() if os.path.exists(self.path("looks")) else None
+        said = self.run_plugin("upgrade", way=1).stdout
+        self.assertIn("ticdc-1 is Draining", said)
+        self.assertNotIn("TimedOut", said)
+
     def test_removal_where_the_image_is_broken(self):
         """The preflight pod ends after its first word, and no pod is Ready: the lowest number goes first."""
         self.prepare("done")
@@ -320,7 +345,7 @@ class Rollout(Lines):
         self.api.controller = lambda: None
         for command in "rollout", "check":
             done = self.run_plugin(command, way=1)
-            self.assertRegex(done.stdout, "preflight pod does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
+            self.assertRegex(done.stdout, "the controller does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
             self.assertEqual(done.returncode, 1)
 
     def test_a_broken_own_pod_that_stops_does_not_count(self):
@@ -357,6 +382,8 @@ class Rollout(Lines):
         """Nothing changes about the rollout, and that is said."""
         self.install()
         self.stuck["uid-of-ticdc-1"] = "Draining"
+        # A background job inherits an ignored SIGINT, which no shell can trap. A handler is not inherited.
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
         with subprocess.Popen(["dash", PLUGIN, "rollout", "-n", NAMESPACE, "--kubeconfig", self.path("config")], text=True, start_new_session=True, env={
                 "PATH": f"{self.path('dash')}:/usr/bin:/bin", "HOME": self.folder.name}, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as running:
             running.stdout.readline()  # of the first look
@@ -473,6 +500,91 @@ class Check(Managed):
         self.assertEqual((done.returncode, "WRONG  the SidecarTemplate was deleted" in done.stdout), (1, True), done)
         self.assertRegex(self.run_plugin("upgrade").stderr, "To create it again: helm upgrade .* --reset-then-reuse-values$")
 
+    def test_an_upgrade_has_dropped_the_values(self):
+        """Helm has deleted the SidecarTemplate, and the release no longer says that it brings one. Then the release is uninstalled."""
+        self.install()
+        self.bring_template(rollout="AllPods")
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
+        self.api.objects["sidecartemplates"].clear()
+        self.api.objects["configmaps"][0]["data"] = json.loads(release())["ConfigMap"]["data"]
+        done = self.run_plugin("check", way=1)
+        self.assertEqual(done.returncode, 1, done)
+        self.assertRegex(done.stdout, "WRONG  the SidecarTemplate is gone: pods have sidecars, but new pods get none.*helm rollback ticdc-drain")
+        self.api.objects["configmaps"].clear()
+        for line in "check", "status", "rollout --remove":
+            done = self.run_plugin(*line.split())
+            self.assertEqual(done.returncode, 1, done)
+            self.assertRegex(done.stdout + done.stderr, "still have theirs: ticdc-0 ticdc-1.*helm install ticdc-drain .*rollout=Remove")
+
+    def test_a_fall_back_to_look(self):
+        """It is reported once, whether or not the controller knows the condition."""
+        self.install()
+        self.tell(reason="Looking", rollout="Look")
+        self.assertEqual(self.run_plugin("check").returncode, 0)
+        self.add_pod("ticdc-2", annotations={"drain.ticdc.dev/made-with": self.text["spec"]["madeWith"]})
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the mode is Look, so new pods get no sidecar.*: ticdc-2. .* rollout\n")
+        self.api.objects["sidecartemplates"][0]["status"]["conditions"] = [{"type": "NewPodsProtected", "status": "False", "message": "lost"}]
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  lost\nNEXT")
+
+    def test_wrong_labels_come_with_a_command(self):
+        self.install()
+        self.tell(("PodsFound", "False", "no pod has the labels a=b"))
+        self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b: helm upgrade .* --set podSelector=")
+
+    def test_a_terminating_pod_is_not_nothing(self):
+        self.install()
+        self.use_real_clock()
+        self.tell()
+        self.add_pod("ticdc-2", deletionTimestamp=ago(-400))
+        status = {"podName": "ticdc-2", "podUID": "uid-of-ticdc-2", "phase": "Draining", "reason": "MovingTables", "tables": "24/40", "startTime": ago(200)}
+        self.api.add("drainrequests", "report", spec={"podName": "ticdc-2", "podUID": "uid-of-ticdc-2"}, status=status)
+        self.assertRegex(self.run_plugin("check").stdout, "^NOTE   ticdc-2 is terminating .*24/40.* explain ticdc-2\nNEXT   wait for")
+        status["tables"] = "0/40"
+        self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  ticdc-2 is terminating, and nothing has moved since .* explain ticdc-2\n")
+        self.assertRegex(self.run_plugin("explain", "ticdc-2").stdout, "Nothing has moved since the drain began at .*\nTiCDC's log: .* logs ticdc-2 -c ticdc\n")
+
+    def test_needs_a_controller_that_is_ready_and_stays(self):
+        self.install()
+        self.tell()
+        lose_node(self.own_pod)
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the controller has lost its node node-2")
+        self.own_pod["metadata"]["deletionTimestamp"] = "2030-01-01T00:10:00Z"
+        self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  the controller is not there")
+        self.add_pod("ticdc-drain-preflight-starts", sidecar=False, ready=False, labels={})
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the controller is not Ready")
+        self.add_pod("ticdc-drain-preflight-runs", sidecar=False, labels={})
+        self.assertEqual(self.run_plugin("check").returncode, 0)
+
+    def test_a_release_without_ticdc_pods(self):
+        """That is healthy only while nothing in the namespace looks like TiCDC."""
+        self.install()
+        self.api.objects["pods"] = [self.own_pod]
+        self.api.objects["statefulsets"].clear()
+        done = self.run_plugin("check")
+        self.assertEqual((done.returncode, "NOTE   there are no TiCDC pods yet" in done.stdout), (0, True), done)
+        self.api.forbidden = {"pods"}
+        self.assertRegex(self.run_plugin("check").stderr, "pods is forbidden")
+
+    def test_a_cluster_without_pods_has_its_release(self):
+        """TiDB Operator has suspended one of two clusters."""
+        self.install()
+        self.tell()
+        data = self.api.objects["configmaps"][0]["data"]
+        data = {key: text.replace('app.kubernetes.io/component: "ticdc"', 'app.kubernetes.io/instance: "other"') for key, text in data.items()}
+        self.api.add("configmaps", "second", data=data, metadata={"labels": {"drain.ticdc.dev/release": "second"}})
+        self.assertIn("--release second check", self.run_plugin("status", "tidbcluster/other").stdout)
+
+    def test_pods_that_get_no_sidecar(self):
+        self.install()
+        self.tell()
+        self.add_pod("ticdc-2", sidecar=False, annotations={"drain.ticdc.dev/inject": "false"})
+        self.add_pod("backup", sidecar=False, ready=False)["spec"]["restartPolicy"] = "Never"
+        self.assertRegex(self.run_plugin("check").stdout, "^NOTE   ticdc-2 opts out .*\nNEXT   there is nothing to do")
+        self.assertRegex(self.run_plugin("status", way=1).stdout, r"ticdc-1 .*\nticdc-2 +True +opted-out .*\n$")
+        self.assertIn("it is meant to end", self.run_plugin("explain", "backup").stdout)
+
     def test_no_pod_is_replaced_without_a_token(self):
         """With sidecarTemplate.enabled alone the plugin replaces the pods, and the preflight pod has tried the token."""
         self.install()
@@ -558,6 +670,38 @@ class Explain(Managed):
             said = self.explain()
             self.assertRegex(said, f"{words}: kubectl .* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$")
             self.assertRegex(said, "Pending, WaitingForSlot: a message. The sidecar of another pod drains it")
+
+    def test_a_lost_node(self):
+        """Whether or not the caller may read nodes. Nothing is asked of that node's kubelet, and nothing is offered that needs it."""
+        self.install()
+        self.pod(ready=True, deletionTimestamp="2030-01-01T00:10:00Z")
+        self.drain("MovingTables", phase="Draining", tables="24/40")
+        lose_node(self.api.objects["pods"][0])
+        node = self.api.add("nodes", "node-2", status={"conditions": [{"type": "Ready", "status": "Unknown"}]})
+        for self.api.forbidden in set(), {"nodes"}:
+            said = self.explain()
+            self.assertRegex(said, r"(?s)on the node node-2.*24/40.* taint node node-2 node\.kubernetes\.io/out-of-service=")
+            self.assertNotRegex(said, "grace-period| logs | exec |kubelet kills")
+        self.assertFalse([path for path in self.api.asked if path.endswith("/log")])
+
+        self.api.objects["pods"][0]["status"]["conditions"][0]["reason"] = "ContainersNotReady"  # before the node died
+        self.assertNotIn("taint", self.explain())
+        lose_node(self.add_pod("neighbor"))
+        self.assertIn("taint", self.explain())
+        self.api.forbidden, node["status"]["conditions"][0]["status"] = set(), "True"
+        self.assertNotIn("taint", self.explain())
+
+    def test_ticdc_does_not_end_after_its_drain(self):
+        self.install()
+        self.use_real_clock()
+        for former, drained, is_over in ({}, 5, False), ({}, 60, True), ({"drain.ticdc.dev/former-grace-period-seconds": "120"}, 60, False):
+            self.pod(ready=True, deletionTimestamp=ago(-400), deletionGracePeriodSeconds=600, annotations=former)
+            self.drain("ProvenEmpty", phase="Drained", completionTime=ago(drained))
+            said = self.explain()
+            self.assertEqual(bool(re.search("(?s)SIGTERM does not reach TiCDC.*start TiCDC with exec", said)), is_over, said)
+            self.assertNotRegex(said, "undrained|end the hook")
+        self.event("TiCDCStillRunning", "by the node's clock it is over")
+        self.assertIn("former grace period of 120 s", self.explain())
 
     def test_a_refused_password(self):
         """The event has it, while the report of the drain says that TiCDC is looked at."""

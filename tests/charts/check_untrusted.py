@@ -1,0 +1,309 @@
+"""The plugin treats all text from a cluster as data. `make plugin` runs these tests, and SEED=N tries other texts.
+
+The hostile texts can only create a file in the test's own folder, or an object in the canned API server.
+"""
+import json
+import os
+import random
+import re
+import shlex
+import shutil
+
+from check_plugin import Lines, Managed, lose_node
+from rendering import NAMESPACE
+
+SEED = int(os.environ.get("SEED", "1"))
+
+# bash warns of NUL bytes, which is harmless.
+SCRIPT_ERROR = r"(?m)^(sed|awk|grep|sh): |ticdc.drain(-merge.sh)?: (line )?\d+: (?!warning)"
+
+# No line of the plugin may begin with FORGED, and no command may create the file `created`.
+PIECES = [
+    "\nFORGED", "\rFORGED", "\nok     FORGED", "\nNEXT   FORGED", "\\nFORGED", "\\0033[2J",
+    "\n@release|/e touch created #", "\nrelease|FORGED|x|x\n", "\npod|FORGED|x\n", "\nEND\ntouch created\n",
+    "|", "||FORGED|", "\t", " ", "<end>", "<name>",
+    "'", '"', "\\", "; touch created #", "$(touch created)", "`touch created`", "&& touch created", "> created",
+    "' ; touch created ; '", "x[$(touch created)]", "/e touch created #", "/w created\n", "*", "[", "\\(", "&", "%s%n",
+    "\x1b[2J", "\x1b]0;title\x07", "\x00", "\x08", "\x7f", "\x85", "\x9b2J", "\u202e", "\u2066", "\u2028",
+    " --all", " --kubeconfig=created", "}}{{", "{.kind}", " kubectl delete pod x; touch created",
+    " kubectl get pods $(touch created)", " kubectl delete namespace FORGED",
+]
+
+
+class Seeded(Lines):
+    """Each command runs beside objects whose free-text fields are hostile."""
+
+    def text_for(self, prefix=""):
+        pieces = [self.random.choice(PIECES) for _ in range(self.random.randint(2, 8))]
+        return prefix + self.random.choice(["", "", "-", "--"]) + "".join(pieces)
+
+    def texts_for(self, *keys):
+        return {key: self.text_for() for key in keys}
+
+    def all_pieces(self):
+        return "".join(self.random.sample(PIECES, len(PIECES)))
+
+    def poison(self):
+        """Leaves intact what a command needs to get far, and poisons the rest."""
+        self.poison_release()
+        self.poison_pods()
+        self.poison_reports()
+        self.poison_surroundings()
+        step = self.api.controller
+
+        def step_and_forge():
+            step()
+            for template in self.api.objects["sidecartemplates"]:
+                if "status" in template:
+                    self.forge_status(template["status"])
+        self.api.controller = step_and_forge
+
+    def poison_release(self):
+        release = self.api.objects["configmaps"][0]
+        labels = release["metadata"]["labels"]
+        labels.update(self.texts_for(*(key for key in labels if key.endswith(("/name", "/instance", "/release")))))
+        owner = self.random.choice(["drain.ticdc.dev/values", "argocd.argoproj.io/tracking-id", "example.com/none"])
+        release["metadata"]["annotations"] = self.texts_for(owner, "meta.helm.sh/release-name")
+        data = release["data"]
+        data["settings.yaml"] += self.all_pieces()
+        for key in "sidecartemplate.yaml", "pod.yaml":
+            for field in "secretName: ticdc-drain-token", "serviceAccountName: ticdc-drain":
+                data[key] = data[key].replace(field, f"{field.split()[0]} {json.dumps(self.text_for())}")
+        self.api.add("configmaps", "decoy", data={key: self.all_pieces() for key in data}, metadata={
+            "labels": self.texts_for("drain.ticdc.dev/release", "helm.toolkit.fluxcd.io/name")})
+
+    def poison_pods(self):
+        for pod in self.ticdc_pods():
+            pod["metadata"]["ownerReferences"].append(self.texts_for("kind", "name"))
+            pod["metadata"]["labels"].update(self.texts_for("app.kubernetes.io/instance", "pingcap.com/group"))
+            pod["metadata"].setdefault("annotations", {}).update(
+                self.texts_for("drain.ticdc.dev/former-grace-period-seconds", "drain.ticdc.dev/inject"))
+            pod["spec"]["nodeName"] = self.text_for()
+            pod["spec"]["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": [self.all_pieces()]}}}
+            self.api.logs[pod["metadata"]["name"]] = self.all_pieces() + "401 Unauthorized"
+
+    def poison_reports(self):
+        def status():
+            fields = self.texts_for("reason", "family", "tables", "changefeeds", "startTime", "completionTime")
+            return {**fields, "message": self.all_pieces(), "phase": "Drained"}
+        self.api.add("drainrequests", "decoy", spec={"podName": self.all_pieces()}, status=status())
+        for name in "ticdc-0", "ticdc-1":
+            self.api.add("drainrequests", "about-" + name, spec={"podName": name},
+                         status={**status(), "podName": name, "podUID": "uid-of-" + name})
+        self.api.drained = {"message": self.all_pieces(), "tables": self.text_for(), **self.api.drained}
+
+    def poison_surroundings(self):
+        for reason, name in (("FailedCreate", "ticdc"), ("NotReady", "ticdc-1"), ("FailedValidation", self.text_for()),
+                             ("RolloutNotPossible", "ticdc-drain-preflight-x")):
+            self.api.add("events", reason, reason=reason, message=self.all_pieces(), lastTimestamp=self.text_for(),
+                         involvedObject={"name": name, "uid": "uid-of-ticdc-1"})
+        self.set["spec"]["serviceName"] = self.text_for()
+        self.api.add("ticdcgroups", "group", spec={"replicas": self.text_for(), "cluster": self.texts_for("name")})
+        self.api.add("poddisruptionbudgets", "budget", spec={"selector": {"matchLabels": self.texts_for("app")}},
+                     status={"expectedPods": 2, "desiredHealthy": 2})
+
+    def forge_status(self, status):
+        status["message"] = self.all_pieces()
+        status["conditions"].append({
+            "type": self.text_for("A"), "status": "False", "message": self.all_pieces(), "set": self.text_for("a=")})
+
+    def run_hostile(self, line, situation, change=lambda: None, way=None):
+        """Runs a command line, and checks its output and its effects."""
+        self.doCleanups()
+        self.setUp()
+        self.random = random.Random(f"{SEED} {line} {situation}")
+        self.prepare(situation)
+        self.poison()
+        change()
+        if way is None:
+            way = 1 if "merged" in situation else self.random.randrange(2)  # see check_rows
+        done = self.run_plugin(*line.split(), way=way)
+        said = done.stdout + done.stderr
+        with self.subTest(line, situation=situation, seed=SEED):
+            self.assertFalse(os.path.exists(self.path("created")), "the plugin has run a command of the cluster")
+            self.assertTrue(said)
+            self.assertNotRegex(said, "[^\n -~]")
+            self.assertNotRegex(said, "(?m)^(ok +|NEXT +)?FORGED")
+            self.assertNotRegex(done.stderr, SCRIPT_ERROR)
+            self.assertNotIn("Which release?", said)
+            self.check_commands(said)
+        return done
+
+    def check_commands(self, said):
+        """Whatever follows a kubectl or helm on its line can be pasted: it chains nothing, and has no forged option."""
+        for match in re.finditer(r"(?m)\b(?=((?:kubectl|helm) .*$))", said):
+            unquoted = re.sub(r"--set '(?:[^']|'\\'')*'", "--set VALUE", match[1])
+            if match.start() and said[:match.start()].rpartition("\n")[2].count("--set '"):
+                continue  # inside of a quoted value
+            self.assertNotRegex(unquoted, r"(;|&&) *touch|\$\(touch|`touch|> created")
+            self.assertNotRegex(unquoted, r" --all|--kubeconfig=created|^kubectl[^,:\[]* delete namespace")
+
+    def break_pod(self):
+        pod = self.ticdc_pods()[1]
+        pod["status"]["conditions"] = [{"type": "Ready", "status": "False", "reason": self.text_for("A")}]
+        pod["status"]["containerStatuses"][0].update(ready=False, state={"waiting": self.texts_for("reason")})
+
+    def terminate_pod(self):
+        self.ticdc_pods()[1]["metadata"].update(deletionTimestamp="1970-01-01T00:20:00Z", uid="uid-of-ticdc-1")
+
+    def refuse_pods(self):
+        self.api.refuse = lambda pod: self.all_pieces()
+
+    def poison_numbers(self):
+        data = self.api.objects["configmaps"][0]["data"]
+        for key in data:
+            data[key] = re.sub(r"(terminationGracePeriodSeconds): 600", r'\1: "x[$(touch created)]"', data[key])
+            data[key] = data[key].replace("127.0.0.1:8300", "127.0.0.1:8300/../x")
+        self.set["spec"]["replicas"] = "x[$(touch created)]"
+        os.symlink(shutil.which("bash"), self.path("dash/dash"))  # only bash runs commands in arithmetic
+
+    def test_status(self):
+        for situation in "done", "older, merged":
+            lines = self.run_hostile("status", situation).stdout.splitlines()
+            table = [" ".join(line.split()[:3]) for line in lines if re.match(r"\S+ +(READY|True) ", line)]
+            self.assertEqual(table, ["POD READY SIDECAR", "ticdc-0 True true", "ticdc-1 True true"])
+        done = self.run_hostile("status nosuch --release ticdc-drain", "bare")
+        self.assertIn("No TiCDC pod belongs to", done.stderr)
+
+    def test_explain(self):
+        self.assertIn("does not run", self.run_hostile("explain ticdc-1", "done", self.break_pod).stdout)
+        self.assertIn("The last event", self.run_hostile("explain ticdc-1", "older, merged", self.terminate_pod).stdout)
+        self.assertIn("cannot create it", self.run_hostile("explain ticdc-7", "done").stdout)
+        done = self.run_hostile("explain ticdc-0", "bare", lambda: lose_node(self.ticdc_pods()[0], self.text_for()))
+        self.assertIn("taint node INVALID ", done.stdout)
+
+    def test_check(self):
+        changes = {"done": self.break_pod, "bare": self.refuse_pods, "older, merged": self.break_pod}
+        for situation, change in changes.items():
+            lines = self.run_hostile("check", situation, change).stdout.splitlines()
+            self.assertEqual([line for line in lines if not line.startswith(("ok  ", "NOTE  ", "WRONG  "))], lines[-1:])
+            self.assertRegex(lines[-1], "^NEXT   fix what is WRONG")
+
+    def test_rollout(self):
+        situations = {"rollout": "bare", "rollout --force": "cannot be drained", "rollout --remove": "done"}
+        for line, situation in situations.items():
+            done = self.run_hostile(line, situation)
+            self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
+
+    def test_rollout_without_the_controller(self):
+        self.assertIn("would be refused", self.run_hostile("rollout --force", "older", self.refuse_pods).stderr)
+        done = self.run_hostile("rollout --force", "older, cannot be drained", self.poison_numbers, way=0)
+        self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
+        done = self.run_hostile("rollout --unmerge --force", "older, merged, new cluster")
+        self.assertEqual((done.returncode, self.api.made), (0, ["ticdc-1", "ticdc-0"]), done)
+
+    def test_upgrade(self):
+        for situation in "done", "older, done", "older, merged":
+            done = self.run_hostile("upgrade", situation)
+            self.assertEqual(done.returncode, 0, done)
+
+
+class Commands(Managed):
+    """An account with `edit` can write any message into a status."""
+
+    def shown(self, messages, way):
+        """What `check` prints for conditions with these messages, without the options of the command line."""
+        self.api.controller = lambda: None
+        self.api.objects["sidecartemplates"].clear()
+        self.bring_template()["status"] = {"observedGeneration": 1, "conditions": [
+            {"type": f"C{number:02}", "status": "True", "message": message} for number, message in enumerate(messages)]}
+        said = self.run_plugin("check", way=way).stdout
+        said = said.replace(f" -n {NAMESPACE} --kubeconfig {shlex.quote(self.path('config'))}", " OPTIONS")
+        return [line.removeprefix("ok     ") for line in said.splitlines()[:-1]]
+
+    def test_known_commands_stay(self):
+        self.install()
+        commands = [
+            "delete pod ticdc-1 (it is empty)", "get drain d -o wide says why.", "logs p -c ticdc --previous",
+            "get events --field-selector type=Warning says why", "get pods -l app.kubernetes.io/component=preflight",
+            "-n ticdc-drain get pods", "get pods -n ticdc-drain -o wide", "apply -f cluster. Then the chart's",
+            """patch tidbcluster a --type=merge -p '{"spec":{"ticdc":{"replicas":2}}}'""",
+            """patch clusters.core.pingcap.com a --type=merge -p '{"spec":{"suspendAction":null}}'""",
+            """patch service s -p '{"spec":{"publishNotReadyAddresses":true}}'""", "edit poddisruptionbudgets"]
+        for way in 0, 1:
+            self.assertEqual(self.shown([f"a; b: kubectl -n {NAMESPACE} {command}" for command in commands], way),
+                             [f"a; b: kubectl OPTIONS {command}" for command in commands])
+        helm = r"helm get values ticdc-drain-webhook -n ticdc-drain --all. Then --set 'pods[0].a\.b/c=d,pods[1].e=f'"
+        self.assertEqual(self.shown([helm], 0), [helm])
+
+    def test_forged_commands_are_defused(self):
+        self.install()
+        forged = {
+            "kubectl delete pod a; touch x": "kubectl OPTIONS delete pod a, touch x",
+            "kubectl delete pod $(touch x) `id` > y": "kubectl OPTIONS delete pod _(touch x) _id_ _ y",
+            "kubectl -n kube-system delete pod a": "kubectl OPTIONS delete pod a",
+            "kubectl delete pod a -n kube-system --all": "kubectl OPTIONS delete pod a _n kube-system _-all",
+            "kubectl get pods '--server=a' {-s,a}": "kubectl OPTIONS get pods _-server=a' _-s,a_",
+            "kubectl patch clusterrole a -p 'rules: null'": "kubectl OPTIONS patch clusterrole a _p 'rules: null'",
+            "kubectl apply -f cluster -f x": "kubectl OPTIONS apply -f cluster _f x",
+            "kubectl delete namespace a": "[unverified command:] delete namespace a",
+            "kubectl create clusterrolebinding a": "[unverified command:] create clusterrolebinding a",
+            "helm upgrade a --post-renderer=x && id": "helm upgrade a _-post-renderer=x __ id"}
+        for way in 0, 1:
+            self.assertEqual(self.shown(forged, way), list(forged.values()))
+
+    def test_force_deletes_only_ticdc_pods(self):
+        self.install()
+        self.add_pod("database-0", sidecar=False, labels={})
+        template = self.bring_template(rollout="AllPods")
+        self.api.controller = lambda: None
+        template["status"] = {"observedGeneration": 1, "reason": "NotDrained", "pod": "database-0",
+                              "conditions": [{"type": "Stalled", "status": "True"}]}
+        self.assertEqual((self.run_plugin("rollout", "--force").returncode, self.api.made), (1, []))
+
+
+class Templates(Lines):
+    """Of all that the release's ConfigMap may hold, only its own SidecarTemplate is ever applied."""
+
+    ROLE = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "ticdc-drain"}}
+
+    def roll_out(self, situation, make_text, way):
+        self.doCleanups()
+        self.setUp()
+        self.prepare(situation)
+        data = self.api.objects["configmaps"][0]["data"]
+        data["sidecartemplate.yaml"] = make_text(data["sidecartemplate.yaml"], self.text)
+        done = self.run_plugin("rollout", way=way)
+        return done, [path for path in self.api.written if not re.search("/(pods|drainrequests|selfsubject)", path)]
+
+    def test_anything_else_is_refused(self):
+        role = json.dumps(self.ROLE)
+        tricks = {
+            "a document before": lambda text, _: f"---\n{role}\n---\n{text}",
+            "a document after": lambda text, _: f"{text}\n---\n{role}",
+            "a stream of JSON": lambda _, item: json.dumps(item) + role,
+            "twice": lambda text, _: f"{text}\n---\n{text}",
+            "a List": lambda _, item: json.dumps({"apiVersion": "v1", "kind": "List", "items": [item, self.ROLE]}),
+            "items": lambda text, _: f"items: [{role}]\n{text}",
+            "duplicate keys": lambda text, _: f"{text}\napiVersion: {self.ROLE['apiVersion']}\nkind: ClusterRole\n",
+            "a merge key": lambda text, _: f"role: &role {role}\n<<: *role\n" + text.split("\n", 2)[2],
+            "another group": lambda text, _: text.replace("drain.ticdc.dev/v1alpha1", "example.com/v1"),
+            "another name": lambda text, _: text.replace("  name: ticdc-drain\n", "  name: other\n", 1)}
+        for number, (trick, make_text) in enumerate(tricks.items()):
+            for way in 0, 1:
+                with self.subTest(trick, way=way):
+                    situation = "older" if (number, way) in ((0, 0), (9, 1)) else "bare"
+                    done, written = self.roll_out(situation, make_text, way)
+                    self.assertEqual((done.returncode, written), (1, []), done)
+                    self.assertIn("must be exactly one SidecarTemplate", done.stderr)
+
+    def test_the_namespace_is_the_releases(self):
+        """kustomize leaves another namespace in the text."""
+        def in_flow_style(_, item):
+            return json.dumps({**item, "metadata": {**item["metadata"], "namespace": "kube-system"}})
+        for way in 0, 1:
+            done, written = self.roll_out("bare", in_flow_style, way)
+            self.assertEqual(done.returncode, 0, done)
+            namespaces = {re.search("/namespaces/(.*?)/sidecartemplates", path)[1] for path in written}
+            self.assertEqual(namespaces, {NAMESPACE})
+
+    def test_what_is_taken_back(self):
+        """A rollout that cannot begin applies the former SidecarTemplate again, from an annotation of that object."""
+        self.prepare("older")
+        self.api.adds = False
+        role = json.dumps(self.ROLE)
+        self.api.add("sidecartemplates", "ticdc-drain", spec={**self.text["spec"], "madeWith": "ticdc-drain/former"},
+                     metadata={"annotations": {"kubectl.kubernetes.io/last-applied-configuration": role}})
+        self.assertEqual(self.run_plugin("rollout", way=1).returncode, 1)
+        self.assertIn("sidecartemplates/ticdc-drain", str(self.api.written))
+        self.assertEqual(self.api.objects["clusterroles"], [])
