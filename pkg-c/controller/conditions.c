@@ -1,301 +1,598 @@
 /* See conditions.h. */
 #include "controller/conditions.h"
 
+#include "base/buf.h"
 #include "base/json.h"
+#include "base/text.h"
+#include "controller/cure.h"
 #include "controller/quota.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-__attribute__((format(printf, 4, 5))) static void find(struct td_condition *ret, enum td_truth truth, const char *reason,
-						       const char *format, ...)
-{
-	va_list args;
+/* ---- errors ---- */
 
-	*ret = (struct td_condition){.truth = truth, .reason = reason};
-	va_start(args, format);
-	(void)vsnprintf(ret->message, sizeof(ret->message), format, args);
-	va_end(args);
+/* The API server tells these errors apart only in their texts. */
+static bool mentions(const struct td_error *err, const char *text)
+{
+	return strstr(err->text, text) != NULL;
 }
 
-static bool has_container(const json_t *pod, const char *name)
+static bool is_budget_refusal(const struct td_error *err)
 {
-	return td_json_named(td_json_at(pod, "spec.containers"), name) != NULL;
+	return err->http_status == 429 && mentions(err, "disruption budget") && !mentions(err, "still being processed");
 }
 
-/* ---- refusals ---- */
-
-bool td_finding_is_silence(const struct td_error *err)
+static bool has_several_budgets(const struct td_error *err)
 {
-	if (err->code == TD_OK)
-		return false;
+	return mentions(err, "more than one PodDisruptionBudget");
+}
+
+bool td_error_is_transient(const struct td_error *err)
+{
+	int status = err->http_status;
+
 	if (err->code != TD_ERR_HTTP)
-		return true;
-	if (strstr(err->text, "more than one PodDisruptionBudget")) /* the API server calls that an error of its own */
+		return err->code != TD_OK;
+	if (is_budget_refusal(err) || has_several_budgets(err))
 		return false;
-	if (err->http_status == 429) /* a budget says no in this way, too */
-		return !strstr(err->text, "disruption budget") || strstr(err->text, "still being processed");
-	return err->http_status >= 500 || err->http_status == 408 || err->http_status == 409;
+	return status >= 500 || status == 408 || status == 409 || status == 429;
 }
 
-/* The API server's "... cannot create resource ...": that says nothing about the pod. */
-static bool lacks_right(const struct td_error *err)
+/* True for RBAC's 403, which says nothing about the pod. */
+static bool lacks_permission(const struct td_error *err)
 {
-	return err->http_status == 403 && strstr(err->text, " cannot ") && strstr(err->text, " resource ");
+	return err->http_status == 403 && mentions(err, " cannot ") && mentions(err, " resource \"");
 }
 
-static void refuse(struct td_condition *ret, const struct td_error *err)
+static bool is_rejection(const struct td_error *err)
 {
-	if (lacks_right(err))
-		find(ret, TD_TRUTH_FALSE, "NoRight",
-		     "the preflight pod lacks a right. Apply the cluster-wide part, then the release again: %s", err->text);
-	else
-		find(ret, TD_TRUTH_FALSE, "Refused", "%s", err->text);
+	return !td_error_is_transient(err) && !lacks_permission(err);
 }
 
-/* ---- the owner ---- */
-
-void td_find_maker(struct td_condition *ret, const struct td_makers *makers, const json_t *pod)
+static void describe_error(struct td_condition *ret, const struct td_error *err)
 {
-	if (makers->stopped[0])
-		find(ret, TD_TRUTH_FALSE, "Paused", "%s", makers->stopped);
-	else if (pod && json_array_size(td_json_at(pod, "metadata.ownerReferences")) == 0)
-		find(ret, TD_TRUTH_FALSE, "NoOwner", "it has no owner, such as a StatefulSet, that would create a new pod");
-	else if (makers->wanted < 0)
-		find(ret, TD_TRUTH_UNKNOWN, "NotKnown",
-		     "the expected number of pods is not known: no StatefulSet, Deployment or "
-		     "TiCDCGroup was found, or the preflight pod may not list them");
-	else
-		find(ret, TD_TRUTH_TRUE, "Owned", "the owner creates a new pod for each that is deleted");
-}
-
-/* ---- the new pod ---- */
-
-/* "minimum memory usage per Container is 128Mi, but request is 32Mi": of a LimitRange. */
-static void suggest_resources(struct td_condition *ret)
-{
-	const char *at = strstr(ret->message, "minimum "), *middle = " usage per Container is ";
-	char resource[32], quantity[32];
-
-	if (!at || sscanf(at, "minimum %31s usage per Container is %31[^ ,.]", resource, quantity) != 2 ||
-	    !strstr(at, middle))
-		return;
-	(void)snprintf(ret->set, sizeof(ret->set), "resources.requests.%s=%s,resources.limits.%s=%s", resource, quantity,
-		       resource, quantity);
-}
-
-static void find_no_sidecar(struct td_condition *ret, const struct td_template *template, const json_t *pod)
-{
-	const json_t *container;
-	char names[256] = "";
-	size_t i, len = 0;
-
-	if (has_container(pod, template->container)) {
-		find(ret, TD_TRUTH_FALSE, "NoSidecar",
-		     "the API server adds no sidecar to a new pod: the cluster-wide part is missing, or its webhook does "
-		     "not answer");
-		return;
+	if (is_rejection(err)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "Refused", "%s", err->text);
+	} else if (lacks_permission(err)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoRight", "the controller lacks a permission (%s).", err->text);
+		td_cure(ret, "Apply the cluster-wide part, then the release again");
+	} else if (mentions(err, "failed calling webhook")) {
+		/* ticdc-drain's own webhook fails open, so this is another webhook. */
+		td_condition_set(ret, TD_STATUS_FALSE, "WebhookFails", "another webhook fails, and blocks the request (%s).",
+				 err->text);
+		td_cure(ret,
+			"Repair it. To find it: kubectl get mutatingwebhookconfigurations,validatingwebhookconfigurations");
+	} else {
+		td_condition_set(ret, TD_STATUS_FALSE, "RequestFails", "the request to the API server keeps failing: %s",
+				 err->text);
 	}
+}
+
+/* ---- PodRecreated ---- */
+
+static void describe_paused(struct td_condition *ret, const json_t *cluster, const char *state, const char *patch)
+{
+	td_condition_set(ret, TD_STATUS_FALSE, "Paused", "TiDB Operator creates no new pods while their Cluster is %s.",
+			 state);
+	td_cure_command(ret, "To resume it: kubectl patch clusters.core.pingcap.com", td_json_text(cluster, "metadata.name"),
+			patch);
+	ret->cause = TD_CAUSE_PAUSED;
+}
+
+void td_condition_pod_recreated(struct td_condition *ret, const struct td_workload_cache *cache,
+				const struct td_workload_filter *filter, const json_t *pod)
+{
+	struct td_workloads workloads;
+
+	td_workloads_summarize(&workloads, cache, filter);
+	if (json_is_true(td_json_at(cache->cluster, "spec.paused")))
+		describe_paused(ret, cache->cluster, "paused", "--type=merge -p '{\"spec\":{\"paused\":false}}'");
+	else if (json_is_true(td_json_at(cache->cluster, "spec.suspendAction.suspendCompute")))
+		describe_paused(ret, cache->cluster, "suspended", "--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
+	else if (pod && !td_pod_owner_reference(pod))
+		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
+				 "it has no owner, such as a StatefulSet, that would create a new pod");
+	else if (workloads.replicas < 0)
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the expected number of pods is not known: no StatefulSet, Deployment or "
+				 "TiCDCGroup was found, or the controller may not list them");
+	else
+		td_condition_set(ret, TD_STATUS_TRUE, "Owned", "the owner creates a new pod for each that is deleted%s",
+				 workloads.needs_operator ? ", as long as TiDB Operator runs" : "");
+}
+
+/* ---- TiCDC's container ---- */
+
+static const json_t *find_container(const json_t *pod, const char *name)
+{
+	return td_json_named(td_json_at(pod, "spec.containers"), name);
+}
+
+static void describe_no_container(struct td_condition *ret, const json_t *pod, const char *wanted)
+{
+	const char *first = NULL;
+	const json_t *container;
+	struct td_buf names;
+	size_t i;
+
+	td_buf_init(&names, sizeof(ret->message));
 	json_array_foreach (td_json_at(pod, "spec.containers"), i, container) {
 		const char *name = td_json_text(container, "name");
 
-		if (name && strcmp(name, TD_SIDECAR_NAME) != 0 && len + strlen(name) + 2 < sizeof(names))
-			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%s", len ? " " : "", name);
+		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0)
+			continue;
+		(void)td_buf_append_format(&names, " %s", name);
+		if (!first)
+			first = name;
 	}
-	find(ret, TD_TRUTH_FALSE, "NoContainer", "the pods have no container %s. Their containers are: %s",
-	     template->container, names);
-	(void)snprintf(ret->set, sizeof(ret->set), "ticdc.containerName=%.*s", (int)strcspn(names, " "), names);
+	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer", "the pods have no container %s. Their containers are:%s",
+			 wanted, td_buf_text(&names));
+	if (first)
+		td_cure_values(ret, "ticdc.containerName=%s", td_name_for_command(first));
+	td_buf_done(&names);
 }
 
-void td_find_admission(struct td_condition *ret, const struct td_template *template, const json_t *pod, const json_t *answer,
-		       const struct td_error *err)
+/* ---- PodAdmitted: the dry run has failed ---- */
+
+static bool wants_sidecar(const struct td_dry_run *dry_run)
 {
-	const char *mark = td_json_text_of(answer, "metadata.annotations", TD_MADE_WITH);
-	const char *heard = td_json_text_of(answer, "metadata.annotations", "drain.ticdc.dev/rollout");
-	bool has_sidecar = td_pod_find_sidecar(answer);
-	bool is_wanted = template->goal != TD_ROLLOUT_REMOVE;
-
-	if (!answer) {
-		refuse(ret, err);
-		suggest_resources(ret);
-		if (td_quota_fits_in_place(err->text, pod))
-			find(ret, TD_TRUTH_UNKNOWN, "QuotaFull",
-			     "a quota has room for a new pod only when the old one is gone. Until then the API server "
-			     "does not show whether a new pod gets the sidecar");
-	} else if (has_sidecar && mark && !heard) {
-		find(ret, TD_TRUTH_FALSE, "TooOld",
-		     "the cluster-wide part is of an older version and does not know spec.rollout. In the chart's folder, "
-		     "run kubectl apply -f cluster. Before Kubernetes 1.36, upgrade the webhook's release");
-	} else if (!has_sidecar && is_wanted) {
-		find_no_sidecar(ret, template, pod);
-	} else if (mark && has_sidecar && /* without a mark, the text that the pod is made from has it */
-		   (!is_wanted || strcmp(mark, template->made_with) != 0 ||
-		    strcmp(heard, td_rollout_goal_name(template->goal)) != 0)) {
-		find(ret, TD_TRUTH_FALSE, "OtherSidecar", "the API server %s",
-		     is_wanted ? "adds a sidecar to new pods that does not match the SidecarTemplate. Does another one "
-				 "select the same pods? kubectl get sidecartemplates"
-			       : "still adds a sidecar to new pods");
-	} else {
-		const json_t *ticdc = td_json_named(td_json_at(pod, "spec.containers"), template->container);
-		bool loses_hook = is_wanted && !td_pod_find_sidecar(pod) && td_json_at(ticdc, "lifecycle.preStop");
-
-		find(ret, TD_TRUTH_TRUE, "Admitted", "the API server would accept a new pod%s",
-		     loses_hook ? ". In it, the sidecar's preStop hook replaces the hook that TiCDC's container has now"
-				: "");
-	}
+	return dry_run->template->mode != TD_ROLLOUT_REMOVE;
 }
 
-void td_find_quotas(struct td_condition *admission, const json_t *quotas, const json_t *old_pod, const json_t *new_pod)
+static bool declines_sidecar(const json_t *pod)
+{
+	return td_pod_opts_out(pod) || td_pod_is_meant_to_end(pod);
+}
+
+/* The first quota that has no room for new_pod once the old pod is gone. NULL: all have room. */
+static const json_t *find_exceeded_quota(const struct td_dry_run *dry_run, const json_t *new_pod)
 {
 	const json_t *quota;
 	size_t i;
 
-	json_array_foreach (td_json_at(quotas, "items"), i, quota) {
-		const char *resource = td_quota_lacks(quota, old_pod, new_pod);
-		const char *name = td_json_text_or(quota, "metadata.name", "");
-
-		if (resource)
-			find(admission, TD_TRUTH_FALSE, "Refused",
-			     "the new pod would exceed the quota %s, even without the old pod. Raise its %s: kubectl edit "
-			     "resourcequota %s",
-			     name, resource, name);
-	}
+	json_array_foreach (td_json_at(dry_run->quotas, "items"), i, quota)
+		if (td_quota_exceeded_resource(quota, dry_run->old_pod, new_pod))
+			return quota;
+	return NULL;
 }
 
-void td_find_eviction(struct td_condition *ret, const struct td_error *err)
+/* The request with the sidecar that admission would add. */
+static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 {
-	if (err->code == TD_OK)
-		find(ret, TD_TRUTH_TRUE, "Allowed", "no PodDisruptionBudget forbids it");
-	else if (err->http_status == 429)
-		find(ret, TD_TRUTH_FALSE, "Refused",
-		     "%.500s To let the budget allow one disruption: kubectl edit poddisruptionbudgets", err->text);
-	else
-		refuse(ret, err);
+	json_t *pod = json_deep_copy(dry_run->request);
+
+	if (wants_sidecar(dry_run) && !declines_sidecar(pod) && !td_pod_find_sidecar(pod))
+		(void)json_array_append_new(td_json_at(pod, "spec.containers"), json_deep_copy(dry_run->sidecar));
+	return pod;
 }
 
-/* ---- the surroundings ---- */
-
-void td_find_peers(struct td_condition *ret, const json_t *service, const struct td_error *err)
+/* The quota in the error has room after the eviction, so the other quotas decide. */
+static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
-	const char *name = td_json_text(service, "metadata.name");
+	json_t *pod = injected_pod_new(dry_run);
+	const json_t *quota = find_exceeded_quota(dry_run, pod);
+	const char *name = td_json_text_or(quota, "metadata.name", "");
 
-	if (!service)
-		find(ret, TD_TRUTH_UNKNOWN, "NotKnown", "%s", err->text);
-	else if (json_is_true(td_json_at(service, "spec.publishNotReadyAddresses")))
-		find(ret, TD_TRUTH_TRUE, "Published", "the Service publishes pods that are not Ready yet");
-	else
-		find(ret, TD_TRUTH_FALSE, "Hidden",
-		     "the Service %s hides a new TiCDC from the others until it is Ready: kubectl patch service %s -p "
-		     "'{\"spec\":{\"publishNotReadyAddresses\":true}}'",
-		     name, name);
-}
-
-void td_find_token(struct td_condition *ret, const char *secret, const struct td_error *err)
-{
-	if (!err)
-		find(ret, TD_TRUTH_FALSE, "NoToken",
-		     "the sidecars have no token. Apply the release again: it creates the Secret %s", secret);
-	else if (err->code == TD_OK)
-		find(ret, TD_TRUTH_TRUE, "Authorized", "the sidecars' token works");
-	else if (err->http_status == 403)
-		find(ret, TD_TRUTH_FALSE, "NoRight", "the sidecars' account lacks a right. Apply the release again: %s",
-		     err->text);
-	else if (err->http_status == 401)
-		find(ret, TD_TRUTH_FALSE, "NotValid",
-		     "the sidecars' token is no longer valid. To renew it: kubectl delete secret %s, then apply the "
-		     "release again",
-		     secret);
-	else
-		find(ret, TD_TRUTH_UNKNOWN, "NotKnown", "%s", err->text);
-}
-
-/* "podSelector=a=b\\,c=d": in --set a bare comma would begin the next value. */
-static void write_selector(struct td_condition *ret, json_t *labels)
-{
-	const char *label, *separator = "podSelector=";
-	json_t *value;
-	size_t len = 0;
-
-	json_object_foreach (labels, label, value) {
-		if (len < sizeof(ret->set) && json_is_string(value))
-			len += (size_t)snprintf(ret->set + len, sizeof(ret->set) - len, "%s%s=%s", separator, label,
-						json_string_value(value));
-		separator = "\\,";
-	}
-	if (len >= sizeof(ret->set))
-		ret->set[0] = '\0';
-}
-
-/* The labels by which an owner of pods with TiCDC's container knows them. */
-static void suggest_selector(struct td_condition *ret, const struct td_pods_seen *seen)
-{
-	const json_t *maker;
-	size_t i;
-
-	for (int kind = TD_MAKER_STATEFULSETS; kind <= TD_MAKER_DEPLOYMENTS; kind++) {
-		json_array_foreach (td_json_at(seen->makers[kind], "items"), i, maker) {
-			int64_t replicas = 1;
-
-			(void)td_json_int(maker, "spec.replicas", &replicas);
-			if (!replicas || !has_container(td_json_at(maker, "spec.template"), seen->template->container))
-				continue;
-			write_selector(ret, td_json_at(maker, "spec.selector.matchLabels"));
-			return;
-		}
-	}
-}
-
-/* The first port that TiCDC's container names. 0: it names none, or the setting is one of them. */
-static int64_t find_other_port(const struct td_pods_seen *seen, const char *setting)
-{
-	const json_t *container = td_json_named(td_json_at(seen->pod, "spec.containers"), seen->template->container), *port;
-	int64_t first = 0, number = 0;
-	size_t i;
-
-	json_array_foreach (td_json_at(container, "ports"), i, port) {
-		if (td_json_int(port, "containerPort", &number) && number == strtoll(setting, NULL, 10))
-			return 0;
-		first = first ? first : number;
-	}
-	return first;
-}
-
-static void suggest_port(struct td_condition *ret, int64_t port)
-{
-	if (port)
-		(void)snprintf(ret->set, sizeof(ret->set), "ticdc.port=%lld", (long long)port);
-}
-
-void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen)
-{
-	const char *colon = strrchr(seen->ticdc_address, ':'), *port = colon ? colon + 1 : "";
-	int64_t other_port = find_other_port(seen, port);
-
-	if (seen->count == 0) {
-		find(ret, TD_TRUTH_FALSE, "NoPods", "no pod has the labels %s (podSelector)", seen->selector);
-		if (!seen->has_neighbours) /* the only pods with TiCDC may be theirs */
-			suggest_selector(ret, seen);
-	} else if (seen->pod && !has_container(seen->pod, seen->template->container)) {
-		find_no_sidecar(ret, seen->template, seen->pod);
-	} else if (seen->is_silent && seen->pod) {
-		find(ret, TD_TRUTH_FALSE, "NoAnswer",
-		     "no TiCDC answers at port %s of the pods. Does it use another port (ticdc.port), or require TLS "
-		     "(ticdc.tls.secretName)?",
-		     port);
-		suggest_port(ret, other_port);
-	} else if (seen->count == 1) {
-		find(ret, TD_TRUTH_FALSE, "OnlyOnePod", "there is only one TiCDC pod, and its work has nowhere to go: %s",
-		     seen->scale[0] ? seen->scale : "run two");
-	} else if (other_port && td_pod_find_sidecar(seen->pod)) {
-		/* A running sidecar keeps a port that answers, so only the next pod would show a wrong one. */
-		find(ret, TD_TRUTH_UNKNOWN, "OtherPort",
-		     "TiCDC's container does not name port %s. If TiCDC does not listen there, new pods do not become Ready",
-		     port);
-		suggest_port(ret, other_port);
+	if (quota) {
+		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+				 "the new pod would exceed the quota %s, even without the old pod. Raise its %s:", name,
+				 td_quota_exceeded_resource(quota, dry_run->old_pod, pod));
+		td_cure_command(ret, "kubectl edit resourcequota", name, "");
+		if (!find_exceeded_quota(dry_run, dry_run->request))
+			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		find(ret, TD_TRUTH_TRUE, "Found", "there are %lld of %lld TiCDC pods", (long long)seen->there,
-		     (long long)seen->count);
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
+				 "a quota has room for a new pod only when the old one is gone. Until then the API server "
+				 "does not show whether a new pod gets the sidecar");
+	}
+	json_decref(pod);
+}
+
+/* A LimitRange says "minimum memory usage per Container is 128Mi, but request is 32Mi". */
+static void suggest_resources(struct td_condition *condition, const struct td_error *err)
+{
+	const char *text = strstr(err->text, "minimum ");
+	char resource[32];
+	char quantity[32];
+
+	if (text && sscanf(text, "minimum %31[a-z-] usage per Container is %31[0-9A-Za-z]", resource, quantity) == 2)
+		td_cure_values(condition, "resources.requests.%s=%s,resources.limits.%s=%s", resource, quantity, resource,
+			       quantity);
+}
+
+static bool is_control_admitted(const struct td_dry_run *dry_run)
+{
+	if (dry_run->control_response)
+		return true;
+	return dry_run->control_err && td_quota_fits_after_delete(dry_run->control_err->text, dry_run->old_pod);
+}
+
+static void judge_failure(struct td_condition *ret, const struct td_dry_run *dry_run)
+{
+	if (td_quota_fits_after_delete(dry_run->err->text, dry_run->old_pod)) {
+		judge_full_quota(ret, dry_run);
+		return;
+	}
+	if (td_dry_run_control(dry_run) == TD_CONTROL_OPTED_OUT && is_control_admitted(dry_run)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+				 "the API server accepts a new pod only without the sidecar (%s).", dry_run->err->text);
+		td_cure(ret, "Change that rule, or the sidecar's values");
+		ret->cause = TD_CAUSE_SIDECAR_REFUSED;
+	} else {
+		describe_error(ret, dry_run->err);
+	}
+	suggest_resources(ret, dry_run->err);
+}
+
+/* ---- PodAdmitted: the dry run has succeeded ---- */
+
+static bool has_default_label(const json_t *pod)
+{
+	const char *value = td_json_text_of(pod, "metadata.labels", TD_DEFAULT_LABEL_KEY);
+
+	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
+}
+
+/* False if the podSelector has another value for the default label: with the label overwritten, the
+ * SidecarTemplate would not select the control pod. */
+static bool can_try_default_label(const struct td_dry_run *dry_run)
+{
+	return !has_default_label(dry_run->request) && !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
+}
+
+#define ADD_TO_PODS                                                                                                         \
+	"Add an entry to the value pods of the webhook's chart, and keep the entries that it has: for the label app=cdc, "  \
+	"--set 'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. The current entries: "                      \
+	"helm get values ticdc-drain-webhook -n ticdc-drain --all"
+
+static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run)
+{
+	if (!find_container(dry_run->request, dry_run->template->container)) {
+		describe_no_container(ret, dry_run->request, dry_run->template->container);
+	} else if (td_pod_find_sidecar(dry_run->control_response)) {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecar",
+			"the webhook works, but does not cover pods with the labels %s, so a new pod gets no sidecar.",
+			dry_run->selector);
+		td_cure(ret, ADD_TO_PODS);
+	} else if (has_default_label(dry_run->request) || dry_run->control_response) {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecar",
+			"the API server adds no sidecar to a new pod: the webhook is not installed or does not answer. "
+			"From Kubernetes 1.36 on, apply the chart's folder cluster instead.");
+		td_cure(ret, "If the webhook's pods are Ready, check its value pods. To see them: kubectl -n ticdc-drain "
+			     "get pods");
+	} else {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecar",
+			"the API server adds no sidecar to a new pod. If the webhook is installed and its pods are Ready, "
+			"it does not cover pods with the labels %s.",
+			dry_run->selector);
+		td_cure(ret, ADD_TO_PODS);
+	}
+	ret->cause = TD_CAUSE_NO_SIDECAR;
+}
+
+/* It is False if the old pod has not opted out, because replacing that pod would be in vain. */
+static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
+{
+	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
+
+	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
+			 "a new pod gets no sidecar, because its owner gives it %s",
+			 td_pod_opts_out(dry_run->request) ? "the annotation " TD_INJECT ": \"false\""
+							   : "a restartPolicy other than Always");
+	ret->cause = TD_CAUSE_OPTED_OUT;
+}
+
+/* True if the sidecar's preStop hook would take the place of a hook of the user's. */
+static bool replaces_hook(const struct td_dry_run *dry_run)
+{
+	const json_t *ticdc = find_container(dry_run->old_pod, dry_run->template->container);
+
+	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->old_pod) && td_json_at(ticdc, "lifecycle.preStop");
+}
+
+static void describe_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
+{
+	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
+			 replaces_hook(dry_run)
+				 ? ". In it, the sidecar's preStop hook replaces the hook that TiCDC's container has now"
+				 : "");
+}
+
+/* In a dry run, injection also writes the spec.rollout that it has seen into an annotation. */
+static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run, const char *made_with)
+{
+	const struct td_sidecartemplate *template = dry_run->template;
+	const char *mode = td_json_text_of(dry_run->response, "metadata.annotations", "drain.ticdc.dev/rollout");
+
+	if (!mode) {
+		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
+				 "the cluster-wide part is of an older version and does not know spec.rollout. In the "
+				 "chart's folder, "
+				 "run kubectl apply -f cluster. Before Kubernetes 1.36, upgrade the webhook's release");
+		ret->cause = TD_CAUSE_TOO_OLD;
+	} else if (!wants_sidecar(dry_run)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar", "the API server still adds a sidecar to new pods");
+	} else if (strcmp(made_with, template->made_with) != 0 || strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
+		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
+				 "the API server adds a sidecar to new pods that does not match the SidecarTemplate. Does "
+				 "another one "
+				 "select the same pods? kubectl get sidecartemplates");
+	} else {
+		describe_admitted(ret, dry_run);
+	}
+}
+
+static bool lacks_wanted_sidecar(const struct td_dry_run *dry_run)
+{
+	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->response);
+}
+
+void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
+{
+	/* A sidecar without this annotation comes from the owner's pod template. */
+	const char *made_with = td_json_text_of(dry_run->response, "metadata.annotations", TD_MADE_WITH);
+
+	if (!dry_run->response)
+		judge_failure(ret, dry_run);
+	else if (made_with && td_pod_find_sidecar(dry_run->response))
+		judge_injected_sidecar(ret, dry_run, made_with);
+	else if (!lacks_wanted_sidecar(dry_run))
+		describe_admitted(ret, dry_run);
+	else if (declines_sidecar(dry_run->request))
+		describe_opted_out(ret, dry_run);
+	else
+		describe_no_sidecar(ret, dry_run);
+}
+
+enum td_control td_dry_run_control(const struct td_dry_run *dry_run)
+{
+	const json_t *request = dry_run->request;
+
+	if (!wants_sidecar(dry_run) || declines_sidecar(request) || td_pod_find_sidecar(request))
+		return TD_CONTROL_NONE;
+	if (dry_run->response)
+		return lacks_wanted_sidecar(dry_run) && can_try_default_label(dry_run) ? TD_CONTROL_DEFAULT_LABEL
+										       : TD_CONTROL_NONE;
+	if (td_quota_fits_after_delete(dry_run->err->text, dry_run->old_pod))
+		return TD_CONTROL_NONE;
+	return is_rejection(dry_run->err) ? TD_CONTROL_OPTED_OUT : TD_CONTROL_NONE;
+}
+
+/* ---- side effects of a replacement ---- */
+
+/* True if the pod is of an earlier revision of its StatefulSet, as with updateStrategy OnDelete. */
+static bool is_outdated(const json_t *pod, const json_t *owner)
+{
+	const char *revision = td_json_text_of(pod, "metadata.labels", "controller-revision-hash");
+	const char *update_revision = td_json_text(owner, "status.updateRevision");
+
+	return revision && update_revision && strcmp(revision, update_revision) != 0;
+}
+
+static const char *ticdc_image(const struct td_dry_run *dry_run, const json_t *pod)
+{
+	return td_json_text_or(find_container(pod, dry_run->template->container), "image", "");
+}
+
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run, const json_t *owner)
+{
+	bool outdated = is_outdated(dry_run->old_pod, owner);
+	const char *name = td_json_text_or(dry_run->old_pod, "metadata.name", "");
+	const char *old_image = ticdc_image(dry_run, dry_run->old_pod);
+	const char *requested_image = ticdc_image(dry_run, dry_run->request);
+	const char *new_image = dry_run->response ? ticdc_image(dry_run, dry_run->response) : requested_image;
+
+	/* Admission may rewrite images, so a request's image differs from a pod's without any change. */
+	if (!dry_run->old_pod || !owner || (!dry_run->response && !outdated))
+		*ret = (struct td_condition){0};
+	else if (strcmp(old_image, new_image) != 0)
+		td_condition_set(ret, TD_STATUS_FALSE, "NewImage", "replacing %s also changes TiCDC's image from %s to %s",
+				 name, old_image, new_image);
+	else if (outdated)
+		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
+				 "replacing %s also applies a pending change of its owner's pod template", name);
+	else
+		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged", "a new pod runs the same TiCDC as the old pod");
+}
+
+void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run)
+{
+	long long wanted_s = dry_run->template->grace_s;
+	bool is_injected = td_json_text_of(dry_run->response, "metadata.annotations", TD_MADE_WITH) != NULL;
+	int64_t granted_s;
+
+	if (!is_injected || !td_json_int(dry_run->response, "spec.terminationGracePeriodSeconds", &granted_s))
+		*ret = (struct td_condition){0};
+	else if (granted_s >= wanted_s)
+		td_condition_set(ret, TD_STATUS_TRUE, "Kept", "a new pod has a grace period of %lld s",
+				 (long long)granted_s);
+	else
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Shortened",
+			"a policy or a webhook cuts the grace period of a new pod from %lld s to %lld s, and a drain "
+			"that takes longer is cut short. Exempt TiCDC's pods from it, or lower the value "
+			"terminationGracePeriodSeconds",
+			wanted_s, (long long)granted_s);
+}
+
+/* ---- EvictionAllowed, PeersFound, SidecarsAuthorized ---- */
+
+void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err)
+{
+	if (err->code == TD_OK) {
+		td_condition_set(ret, TD_STATUS_TRUE, "Allowed", "no PodDisruptionBudget forbids it");
+		return;
+	}
+	describe_error(ret, err);
+	if (is_budget_refusal(err))
+		td_cure(ret, "To let the budget allow one disruption: kubectl edit poddisruptionbudgets");
+	else if (has_several_budgets(err))
+		td_cure(ret, "Let only one of them select the pod: kubectl get poddisruptionbudgets");
+}
+
+void td_condition_peers_found(struct td_condition *ret, const json_t *service, const struct td_error *err)
+{
+	const char *name = td_json_text_or(service, "metadata.name", "");
+
+	if (!service) {
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
+	} else if (json_is_true(td_json_at(service, "spec.publishNotReadyAddresses"))) {
+		td_condition_set(ret, TD_STATUS_TRUE, "Published", "the Service publishes pods that are not Ready yet");
+	} else {
+		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
+				 "the Service %s hides a new TiCDC from the others until it is Ready:", name);
+		td_cure_command(ret, "kubectl patch service", name, "-p '{\"spec\":{\"publishNotReadyAddresses\":true}}'");
+	}
+}
+
+void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret, const struct td_error *err)
+{
+	if (!err) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoToken",
+				 "the sidecars have no token. Apply the release again: it creates the Secret %s", secret);
+	} else if (err->code == TD_OK) {
+		td_condition_set(ret, TD_STATUS_TRUE, "Authorized", "the sidecars' token works");
+	} else if (err->http_status == 403) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
+				 "the sidecars' account lacks a right. Apply the release again: %s", err->text);
+	} else if (err->http_status == 401) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NotValid", "the sidecars' token is no longer valid.");
+		td_cure_command(ret, "To renew it, delete its Secret, then apply the release again: kubectl delete secret",
+				secret, "");
+	} else {
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
+	}
+}
+
+/* ---- PodsFound ---- */
+
+static void suggest_selector(struct td_condition *condition, json_t *labels)
+{
+	struct td_buf selector;
+	const char *key;
+	json_t *value;
+	bool is_complete = true;
+
+	td_buf_init(&selector, sizeof(condition->set));
+	json_object_foreach (labels, key, value) {
+		/* In helm's --set, an unescaped comma would begin the next value. */
+		const char *separator = selector.len ? "\\," : "";
+
+		if (!json_is_string(value) ||
+		    !td_buf_append_format(&selector, "%s%s=%s", separator, key, json_string_value(value)))
+			is_complete = false;
+	}
+	if (is_complete && selector.len)
+		td_cure_values(condition, "podSelector=%s", td_buf_text(&selector));
+	td_buf_done(&selector);
+}
+
+static void describe_no_pods(struct td_condition *ret, const struct td_pods_found_input *input)
+{
+	td_condition_set(ret, TD_STATUS_FALSE, "NoPods", "no pod has the labels %s (podSelector)", input->filter->selector);
+	/* The only TiCDC pods of the namespace may belong to another release. */
+	if (!input->has_other_templates)
+		suggest_selector(ret, td_workloads_suggest_labels(input->cache, input->filter->container));
+}
+
+static const char *configured_port(const struct td_pods_found_input *input)
+{
+	const char *colon = strrchr(input->ticdc_address, ':');
+
+	return colon ? colon + 1 : "";
+}
+
+/* The first port that TiCDC's container declares. 0: it declares none, or the configured port. */
+static int64_t find_other_port(const struct td_pods_found_input *input)
+{
+	const json_t *ports = td_json_at(find_container(input->pod, input->filter->container), "ports");
+	int64_t configured = strtoll(configured_port(input), NULL, 10);
+	int64_t number = 0;
+
+	/* Backwards, so that number ends up as the first port. */
+	for (size_t i = json_array_size(ports); i-- > 0;)
+		if (td_json_int(json_array_get(ports, i), "containerPort", &number) && number == configured)
+			return 0;
+	return number;
+}
+
+static void suggest_port(struct td_condition *condition, const struct td_pods_found_input *input)
+{
+	int64_t port = find_other_port(input);
+
+	if (port)
+		td_cure_values(condition, "ticdc.port=%lld", (long long)port);
+}
+
+/* The error has come through a DrainRequest's message, so only libcurl's words tell its kind. */
+static void describe_no_answer(struct td_condition *ret, const struct td_pods_found_input *input)
+{
+	const char *error = input->no_answer;
+
+	td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer", "no TiCDC answers at port %s of the pods (%s).",
+			 configured_port(input), error[0] ? error : "no error is known");
+	if (strstr(error, "subject name")) {
+		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
+	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
+		td_cure(ret, "The Secret ticdc.tls.secretName needs the ca.crt that signed TiCDC's certificate, and a "
+			     "tls.crt and tls.key that TiCDC accepts");
+	} else {
+		td_cure(ret, "Does it use another port (ticdc.port), or require TLS (ticdc.tls.secretName)?");
+		suggest_port(ret, input);
+	}
+}
+
+static void suggest_second_replica(struct td_condition *condition, const struct td_workloads *workloads)
+{
+	const json_t *references = td_json_at(workloads->first, "metadata.ownerReferences");
+	const json_t *tidb_cluster = td_json_find(references, "kind", "TidbCluster");
+	char command[64];
+
+	td_text_format(command, sizeof(command), "kubectl patch %s", td_workload_resources[workloads->first_kind].plural);
+	/* TiDB Operator v1 would undo a change of its StatefulSet. */
+	if (tidb_cluster)
+		td_cure_command(condition, "kubectl patch tidbcluster", td_json_text(tidb_cluster, "name"),
+				"--type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'");
+	else if (workloads->first)
+		td_cure_command(condition, command, td_json_text(workloads->first, "metadata.name"),
+				"--type=merge -p '{\"spec\":{\"replicas\":2}}'");
+	else
+		td_cure(condition, "run two");
+}
+
+static void describe_only_one_pod(struct td_condition *ret, const struct td_pods_found_input *input)
+{
+	struct td_workloads workloads;
+
+	td_workloads_summarize(&workloads, input->cache, input->filter);
+	td_condition_set(ret, TD_STATUS_FALSE, "OnlyOnePod", "there is only one TiCDC pod, and its work has nowhere to go:");
+	suggest_second_replica(ret, &workloads);
+}
+
+void td_condition_pods_found(struct td_condition *ret, const struct td_pods_found_input *input)
+{
+	if (input->wanted == 0) {
+		describe_no_pods(ret, input);
+	} else if (input->pod && !find_container(input->pod, input->filter->container)) {
+		describe_no_container(ret, input->pod, input->filter->container);
+	} else if (input->pod && input->no_answer) {
+		describe_no_answer(ret, input);
+	} else if (input->wanted == 1 && input->has_one_capture) {
+		describe_only_one_pod(ret, input);
+	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
+		/* A running sidecar keeps a port that works, so only a new pod would reveal a wrong port. */
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
+				 "TiCDC's container does not name port %s. If TiCDC does not listen there, new pods do not "
+				 "become Ready",
+				 configured_port(input));
+		suggest_port(ret, input);
+	} else {
+		td_condition_set(ret, TD_STATUS_TRUE, "Found", "there are %lld of %lld TiCDC pods",
+				 (long long)input->present, (long long)input->wanted);
 	}
 }

@@ -1,45 +1,80 @@
-/* What answers of the API server mean for the conditions of a SidecarTemplate: in words, with the way out. Pure. */
+/* Turns responses of the API server into the conditions of a SidecarTemplate, each with its cause
+ * and its cure. Pure. Every function overwrites *ret. */
 #ifndef TD_CONTROLLER_CONDITIONS_H
 #define TD_CONTROLLER_CONDITIONS_H
 
-#include "controller/workloads.h"
-#include "controller/sidecartemplate.h"
+#include "controller/pod_requests.h"
 
-/* No answer: the other side is silent, has too much to do, or has failed. That is neither a yes nor a no. */
-bool td_finding_is_silence(const struct td_error *err);
+/* True if the error is neither a yes nor a no: a timeout, an overload, a conflict, or a failure of
+ * the API server or of a webhook. If it lasts, pass it to the functions below all the same. */
+bool td_error_is_transient(const struct td_error *err);
 
-/* TD_CONDITION_POD_RECREATED. pod: the whole object; NULL: there is none. */
-void td_find_maker(struct td_condition *ret, const struct td_makers *makers, const json_t *pod);
+/* PodRecreated. pod NULL: no pod was read. Causes: PAUSED. */
+void td_condition_pod_recreated(struct td_condition *ret, const struct td_workload_cache *cache,
+				const struct td_workload_filter *filter, const json_t *pod);
 
-/* TD_CONDITION_POD_ADMITTED. answer: what the API server has made of a new pod in a dry run; NULL: err is its refusal. pod: the old one. */
-void td_find_admission(struct td_condition *ret, const struct td_template *template, const json_t *pod, const json_t *answer,
-		       const struct td_error *err);
-
-/* The API server names one full quota, and another one may be too small. quotas: their list; NULL: it may not be read. new_pod: with its sidecar. */
-void td_find_quotas(struct td_condition *admission, const json_t *quotas, const json_t *old_pod, const json_t *new_pod);
-
-/* TD_CONDITION_EVICTION_ALLOWED, by the answer to a dry run. */
-void td_find_eviction(struct td_condition *ret, const struct td_error *err);
-
-/* TD_CONDITION_PEERS_FOUND. service: the one that gives the pods their DNS names. */
-void td_find_peers(struct td_condition *ret, const json_t *service, const struct td_error *err);
-
-/* TD_CONDITION_SIDECARS_AUTHORIZED, by the answer to a request with the sidecars' token. secret: its Secret. err NULL: it has none. */
-void td_find_token(struct td_condition *ret, const char *secret, const struct td_error *err);
-
-struct td_pods_seen {
-	const struct td_template *template;
-	const char *selector;	   /* of the pods */
-	int64_t count, there;	   /* how many there should be, and are */
-	const char *scale;	   /* as in struct td_makers */
-	const json_t *pod;	   /* one of them; NULL: not read yet */
-	json_t *const *makers;	   /* lists, as td_makers_read() takes them */
-	const char *ticdc_address; /* where TiCDC is asked */
-	bool has_neighbours;	   /* the namespace has other SidecarTemplates */
-	bool is_silent;		   /* no TiCDC answers there */
+/* The dry run of a replacement pod. All members are borrowed. */
+struct td_dry_run {
+	const struct td_sidecartemplate *template;
+	/* The pod that would be replaced. NULL: a pod is missing, and none is deleted first. */
+	const json_t *old_pod;
+	/* What td_replacement_pod_new() returned. */
+	const json_t *request;
+	/* The pod after admission. NULL: the request failed with err. */
+	const json_t *response;
+	const struct td_error *err;
+	/* The result of the control that td_dry_run_control() asks for. Both NULL: none was sent. */
+	const json_t *control_response;
+	const struct td_error *control_err;
+	/* The LIST response of ResourceQuotas. NULL: they may not be listed. */
+	const json_t *quotas;
+	/* spec.sidecar of the SidecarTemplate. */
+	const json_t *sidecar;
+	/* The release's podSelector. */
+	const char *selector;
 };
 
-/* TD_CONDITION_PODS_FOUND */
-void td_find_pods(struct td_condition *ret, const struct td_pods_seen *seen);
+/* The second dry run that is needed to explain the first. It ignores the control's result. */
+enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
+
+/* PodAdmitted. Causes: TOO_OLD, NO_SIDECAR, SIDECAR_REFUSED, OPTED_OUT. It is Unknown if a quota
+ * has room only after the eviction. */
+void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run);
+
+/* TiCDCUnchanged and GracePeriodKept warn of side effects, and stop no rollout. They are UNSET if
+ * the dry run cannot tell. owner: from td_workloads_owner(). */
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run, const json_t *owner);
+void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run);
+
+/* EvictionAllowed, from the result of an eviction or of its dry run. */
+void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err);
+
+/* PeersFound. service: the Service that gives the pods their DNS names. NULL: err says why not. */
+void td_condition_peers_found(struct td_condition *ret, const json_t *service, const struct td_error *err);
+
+/* SidecarsAuthorized, from the result of a request with the token in this Secret. err NULL: the
+ * Secret has no token. */
+void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret, const struct td_error *err);
+
+struct td_pods_found_input {
+	const struct td_workload_cache *cache;
+	const struct td_workload_filter *filter;
+	/* How many pods there should be, and how many there are. */
+	int64_t wanted;
+	int64_t present;
+	/* Any of the pods. NULL: none was read. */
+	const json_t *pod;
+	/* The "host:port" at which the sidecars reach TiCDC. */
+	const char *ticdc_address;
+	/* The message of a dry-run DrainRequest that ended with NoAnswer, or "" if that is not known.
+	 * NULL: none ended so. */
+	const char *no_answer;
+	/* True if TiCDC has no second capture, neither in these pods nor elsewhere. */
+	bool has_one_capture;
+	bool has_other_templates;
+};
+
+/* PodsFound. */
+void td_condition_pods_found(struct td_condition *ret, const struct td_pods_found_input *input);
 
 #endif

@@ -6,32 +6,19 @@
 #include "base/text.h"
 #include "api/drainrequest.h"
 
-#include <stdio.h>
 #include <string.h>
 
-/* ---- labels ---- */
+/* The API server names a field manager after the User-Agent, in every release of the controller. */
+#define OWN_MANAGER_PREFIX "ticdc-drain"
 
-uint64_t td_label_hash(const char *name, const char *value)
+static const char *annotation(const json_t *object, const char *key)
 {
-	char text[512]; /* a name has 317 characters at most, a value 63 */
-
-	(void)snprintf(text, sizeof(text), "%s=%s", name, value);
-	return td_drain_hash(text);
+	return td_json_text_of(object, "metadata.annotations", key);
 }
 
-size_t td_labels_read(json_t *labels, uint64_t *into, size_t max)
-{
-	const char *name;
-	json_t *value;
-	size_t count = 0;
+/* ---- sets of hashes ---- */
 
-	json_object_foreach (labels, name, value)
-		if (count < max && json_is_string(value))
-			into[count++] = td_label_hash(name, json_string_value(value));
-	return count;
-}
-
-static bool is_among(const uint64_t *hashes, size_t max, uint64_t wanted)
+static bool contains(const uint64_t *hashes, size_t max, uint64_t wanted)
 {
 	for (size_t i = 0; i < max && hashes[i]; i++)
 		if (hashes[i] == wanted)
@@ -39,107 +26,242 @@ static bool is_among(const uint64_t *hashes, size_t max, uint64_t wanted)
 	return false;
 }
 
-bool td_rollout_pod_has_label(const struct td_rollout_pod *pod, uint64_t label)
+static bool contains_all(const uint64_t *hashes, const uint64_t *wanted, size_t max)
 {
-	return is_among(pod->labels, TD_LABELS_MAX, label);
+	for (size_t i = 0; i < max && wanted[i]; i++)
+		if (!contains(hashes, max, wanted[i]))
+			return false;
+	return true;
 }
 
-/* ---- containers ---- */
-
-static void read_containers(const json_t *object, struct td_rollout_pod *ret)
+static uint64_t hash_label(const char *key, const char *value)
 {
-	const json_t *container;
-	size_t i;
+	char text[512]; /* a key has at most 317 characters, and a value 63 */
 
-	json_array_foreach (td_json_at(object, "spec.containers"), i, container) {
-		const char *name = td_json_text(container, "name");
-
-		if (name && i < TD_CONTAINERS_MAX)
-			ret->containers[i] = td_drain_hash(name);
-	}
+	td_text_format(text, sizeof(text), "%s=%s", key, value);
+	return td_drain_hash(text);
 }
 
-bool td_rollout_pod_has_container(const struct td_rollout_pod *pod, const char *name)
+void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX])
 {
-	return is_among(pod->containers, TD_CONTAINERS_MAX, td_drain_hash(name));
+	const char *key;
+	json_t *value;
+	size_t count = 0;
+
+	json_object_foreach (labels, key, value)
+		if (count < TD_LABELS_MAX && json_is_string(value))
+			into[count++] = hash_label(key, json_string_value(value));
+}
+
+void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_MAX])
+{
+	for (size_t i = 0; i < json_array_size(secrets) && i < TD_PULL_SECRETS_MAX; i++)
+		into[i] = td_drain_hash(td_json_text_or(json_array_get(secrets, i), "name", ""));
+}
+
+bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX])
+{
+	return contains_all(pod->labels, labels, TD_LABELS_MAX);
+}
+
+bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod, const uint64_t secrets[TD_PULL_SECRETS_MAX])
+{
+	return contains_all(pod->pull_secrets, secrets, TD_PULL_SECRETS_MAX);
 }
 
 /* ---- the owner ---- */
 
-/* A ReplicaSet is its Deployment's: NAME-HASH. */
-static uint64_t read_owner(const json_t *object)
+const json_t *td_pod_owner_reference(const json_t *object)
 {
-	const json_t *owner = json_array_get(td_json_at(object, "metadata.ownerReferences"), 0);
-	const char *kind = td_json_text(owner, "kind"), *name = td_json_text(owner, "name");
-	char text[TD_NAME_MAX];
-
-	if (!kind || !name || !td_text_copy(text, sizeof(text), name))
-		return 0;
-	if (strcmp(kind, "ReplicaSet") == 0 && strrchr(text, '-'))
-		*strrchr(text, '-') = '\0';
-	return td_drain_hash(text);
-}
-
-bool td_rollout_pod_is_of(const struct td_rollout_pod *pod, const char *name)
-{
-	return pod->owner == td_drain_hash(name) ||
-	       td_rollout_pod_has_label(pod, td_label_hash("app.kubernetes.io/instance", name)) ||
-	       td_rollout_pod_has_label(pod, td_label_hash("pingcap.com/group", name));
-}
-
-/* ---- why it is not Ready ---- */
-
-static bool read_waiting(const json_t *statuses, struct td_rollout_pod *ret)
-{
-	const json_t *container;
+	const json_t *references = td_json_at(object, "metadata.ownerReferences");
+	const json_t *reference;
 	size_t i;
 
-	json_array_foreach (statuses, i, container) {
-		const char *name = td_json_text(container, "name"),
-			   *reason = td_json_text(container, "state.waiting.reason");
+	json_array_foreach (references, i, reference)
+		if (json_is_true(td_json_at(reference, "controller")))
+			return reference;
+	return json_array_get(references, 0);
+}
 
-		if (!name || !reason || td_pod_is_start(reason))
-			continue;
-		(void)snprintf(ret->trouble, sizeof(ret->trouble), "container %.63s: %.100s", name, reason);
-		return true;
+void td_pod_workload_name(const json_t *object, char into[TD_NAME_MAX])
+{
+	const json_t *owner = td_pod_owner_reference(object);
+	char *dash;
+
+	(void)td_text_copy(into, TD_NAME_MAX, td_json_text(owner, "name"));
+	/* A Deployment names its ReplicaSets NAME-HASH. */
+	dash = strrchr(into, '-');
+	if (dash && td_json_is(owner, "kind", "ReplicaSet"))
+		*dash = '\0';
+}
+
+static bool has_label(const struct td_pod_info *pod, const char *key, const char *value)
+{
+	return contains(pod->labels, TD_LABELS_MAX, hash_label(key, value));
+}
+
+/* Helm charts set the instance label, too, but to the name of their release. */
+static bool is_of_tidb_cluster(const struct td_pod_info *pod, const char *name)
+{
+	return has_label(pod, "app.kubernetes.io/managed-by", "tidb-operator") &&
+	       has_label(pod, "app.kubernetes.io/instance", name);
+}
+
+bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name)
+{
+	return pod->owner == td_drain_hash(name) || is_of_tidb_cluster(pod, name) ||
+	       has_label(pod, "pingcap.com/group", name);
+}
+
+/* ---- containers ---- */
+
+static void read_containers(const json_t *object, struct td_pod_info *ret)
+{
+	const json_t *containers = td_json_at(object, "spec.containers");
+
+	for (size_t i = 0; i < json_array_size(containers) && i < TD_CONTAINERS_MAX; i++) {
+		const char *name = td_json_text_or(json_array_get(containers, i), "name", "");
+		const json_t *status = td_json_named(td_json_at(object, "status.containerStatuses"), name);
+		struct td_container_info *container = &ret->containers[i];
+
+		container->name = td_drain_hash(name);
+		container->restarts = -1;
+		(void)td_json_int(status, "restartCount", &container->restarts);
+		container->is_down = td_json_at(status, "state.waiting") || td_json_at(status, "state.terminated");
+	}
+}
+
+const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod, const char *name)
+{
+	uint64_t wanted = td_drain_hash(name);
+
+	for (size_t i = 0; i < TD_CONTAINERS_MAX; i++)
+		if (pod->containers[i].name == wanted)
+			return &pod->containers[i];
+	return NULL;
+}
+
+/* True if another client was the last to write the sidecar's image. A value that admission has
+ * added or rewritten, such as a mirror's name, has no field manager of its own. */
+static bool has_foreign_image(const json_t *object, bool is_init)
+{
+	const char *containers = is_init ? "fieldsV1.f:spec.f:initContainers" : "fieldsV1.f:spec.f:containers";
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach (td_json_at(object, "metadata.managedFields"), i, entry) {
+		const json_t *fields =
+			json_object_get(td_json_at(entry, containers), "k:{\"name\":\"" TD_SIDECAR_NAME "\"}");
+		const char *manager = td_json_text_or(entry, "manager", "");
+
+		if (json_object_get(fields, "f:image"))
+			return strncmp(manager, OWN_MANAGER_PREFIX, strlen(OWN_MANAGER_PREFIX)) != 0;
 	}
 	return false;
 }
 
-/* No node takes it: "0/3 nodes are available: 3 Insufficient cpu." */
-static void read_scheduling(const json_t *object, struct td_rollout_pod *ret)
+static void read_sidecar(const json_t *object, struct td_pod_info *ret)
 {
-	const json_t *condition = td_json_find(td_json_at(object, "status.conditions"), "type", "PodScheduled");
+	int64_t restarts_at_update;
 
-	if (td_json_is(condition, "status", "False"))
-		(void)td_text_copy(ret->trouble, 200, td_json_text_or(condition, "message", "no node takes it"));
-}
-
-/* ---- the whole ---- */
-
-void td_rollout_pod_project(const json_t *object, void *value)
-{
-	const char *renewed = td_json_text_of(object, "metadata.annotations", TD_RENEWED);
-	struct td_rollout_pod *ret = value;
-	int64_t before;
-
-	td_pod_project(object, &ret->pod);
-	(void)td_text_copy(ret->made_with, sizeof(ret->made_with),
-			   td_json_text_of(object, "metadata.annotations", TD_MADE_WITH));
-	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
-	ret->owner = read_owner(object);
-	read_containers(object, ret);
-	(void)td_labels_read(td_json_at(object, "metadata.labels"), ret->labels, TD_LABELS_MAX);
-	ret->is_over = td_pod_is_over(object);
+	(void)td_text_copy(ret->made_with, sizeof(ret->made_with), annotation(object, TD_MADE_WITH));
 	ret->sidecar_restarts = td_pod_sidecar_restarts(object);
 	ret->is_init = td_json_named(td_json_at(object, "spec.initContainers"), TD_SIDECAR_NAME) != NULL;
-	ret->renews = td_text_to_int64(renewed, 0, INT32_MAX, &before) && before == ret->sidecar_restarts;
-	if (!ret->pod.ready && !read_waiting(td_json_at(object, "status.containerStatuses"), ret) &&
-	    !read_waiting(td_json_at(object, "status.initContainerStatuses"), ret))
-		read_scheduling(object, ret);
+	if (td_text_to_int64(annotation(object, TD_RENEWED), 0, INT32_MAX, &restarts_at_update))
+		ret->image_update_pending = restarts_at_update == ret->sidecar_restarts;
+	if (has_foreign_image(object, ret->is_init))
+		ret->foreign_image = td_drain_hash(td_json_text_or(td_pod_find_sidecar(object), "image", ""));
 }
 
-const struct td_rollout_pod *td_rollout_pod_of(const struct td_kube_object *object)
+/* ---- why a pod is not Ready ---- */
+
+/* The status of the first container that waits because something is wrong. NULL: there is none. */
+static const json_t *find_stuck_container(const json_t *statuses)
+{
+	const json_t *status;
+	size_t i;
+
+	json_array_foreach (statuses, i, status) {
+		const char *reason = td_json_text(status, "state.waiting.reason");
+
+		if (reason && !td_pod_is_start(reason))
+			return status;
+	}
+	return NULL;
+}
+
+static const json_t *find_condition(const json_t *object, const char *type)
+{
+	return td_json_find(td_json_at(object, "status.conditions"), "type", type);
+}
+
+/* For a lost node, Kubernetes sets Ready to False and leaves ContainersReady as it was. A kubelet
+ * lets the two differ only because of a readiness gate. */
+static bool is_node_lost(const json_t *object)
+{
+	const json_t *ready = find_condition(object, "Ready");
+
+	if (!td_json_is(ready, "status", "False") || td_json_is(ready, "reason", "ReadinessGatesNotReady"))
+		return false;
+	return td_json_is(find_condition(object, "ContainersReady"), "status", "True");
+}
+
+static void read_not_ready_reason(const json_t *object, char into[TD_TEXT_MAX])
+{
+	const json_t *scheduled = find_condition(object, "PodScheduled");
+	const json_t *stuck = find_stuck_container(td_json_at(object, "status.containerStatuses"));
+
+	if (!stuck)
+		stuck = find_stuck_container(td_json_at(object, "status.initContainerStatuses"));
+	if (is_node_lost(object))
+		td_text_format(into, TD_TEXT_MAX,
+			       "its node %.128s does not respond. If the node is shut down, the taint "
+			       "node.kubernetes.io/out-of-service releases its pods",
+			       td_json_text_or(object, "spec.nodeName", ""));
+	else if (stuck)
+		td_text_format(into, TD_TEXT_MAX, "container %s: %s", td_json_text_or(stuck, "name", ""),
+			       td_json_text(stuck, "state.waiting.reason"));
+	else if (td_json_is(scheduled, "status", "False"))
+		td_text_format(into, TD_TEXT_MAX, "%s", td_json_text_or(scheduled, "message", "no node takes it"));
+}
+
+/* ---- the whole pod ---- */
+
+bool td_pod_opts_out(const json_t *object)
+{
+	const char *inject = annotation(object, TD_INJECT);
+
+	return inject && strcmp(inject, "false") == 0;
+}
+
+bool td_pod_is_meant_to_end(const json_t *object)
+{
+	return strcmp(td_json_text_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
+}
+
+void td_pod_info_from_json(const json_t *object, void *value)
+{
+	struct td_pod_info *ret = value;
+	char owner[TD_NAME_MAX];
+
+	td_pod_project(object, &ret->pod);
+	if (!ret->pod.ready)
+		read_not_ready_reason(object, ret->not_ready_reason);
+	td_pod_workload_name(object, owner);
+	ret->owner = owner[0] ? td_drain_hash(owner) : 0;
+	td_hash_labels(td_json_at(object, "metadata.labels"), ret->labels);
+	td_hash_pull_secrets(td_json_at(object, "spec.imagePullSecrets"), ret->pull_secrets);
+	read_containers(object, ret);
+	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	ret->is_terminal = td_pod_is_over(object);
+	ret->meant_to_end = td_pod_is_meant_to_end(object);
+	ret->node_lost = is_node_lost(object);
+	ret->opted_out = td_pod_opts_out(object);
+	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
+	read_sidecar(object, ret);
+}
+
+const struct td_pod_info *td_pod_info_of(const struct td_kube_object *object)
 {
 	return object->value;
 }

@@ -1,43 +1,94 @@
-/* A TiCDC pod with what only a rollout needs to know: the release's own pod keeps this of each, where a sidecar keeps a struct td_pod. */
+/* What the controller keeps of each TiCDC pod, in addition to the struct td_pod that a sidecar
+ * keeps. Texts that are only compared are kept as hashes, so every pod takes the same few KiB. */
 #ifndef TD_CONTROLLER_POD_INFO_H
 #define TD_CONTROLLER_POD_INFO_H
 
 #include "api/pod.h"
 
-/* Annotations. The text that the pod's sidecar came with, and how often that had restarted before it got another image. */
+/* The SidecarTemplate's madeWith at the time when the pod got its sidecar. */
 #define TD_MADE_WITH "drain.ticdc.dev/made-with"
+/* The sidecar's restart count at the time when it got a new image. */
 #define TD_RENEWED "drain.ticdc.dev/renewed-after-restarts"
+/* A pod with the value "false" gets no sidecar. */
+#define TD_INJECT "drain.ticdc.dev/inject"
+/* The pod was created without a sidecar because the API server rejects the sidecar. */
+#define TD_LEFT_OUT "drain.ticdc.dev/left-out"
 
-#define TD_MARK_MAX 304
+#define TD_MADE_WITH_MAX 304
+
+/* What a pod has beyond these limits is ignored. */
 #define TD_LABELS_MAX 64
 #define TD_CONTAINERS_MAX 16
+#define TD_PULL_SECRETS_MAX 32
 
-struct td_rollout_pod {
-	struct td_pod pod;	     /* first, so that td_pod_of() reads this, too */
-	char made_with[TD_MARK_MAX]; /* "": it has no such annotation */
-	char trouble[TD_TEXT_MAX];   /* why it does not get Ready: "container ticdc: ErrImagePull"; "": nothing is known */
-	uint64_t owner;		     /* td_drain_hash() of the name of the object that makes it */
-	uint64_t labels[TD_LABELS_MAX];		/* td_label_hash() of each; 0: no more */
-	uint64_t containers[TD_CONTAINERS_MAX]; /* td_drain_hash() of the name of each; 0: no more */
-	int64_t created_wall_ms;		/* by the API server's clock */
-	bool is_over;				/* its containers have ended for good: it is no pod to count */
-	int64_t sidecar_restarts;
-	bool is_init; /* its sidecar is an init container that goes on running */
-	bool renews;  /* its sidecar got another image, and has not restarted since */
+struct td_container_info {
+	uint64_t name;
+	/* -1: the kubelet has not reported on the container. */
+	int64_t restarts;
+	/* True if the kubelet reports the container as waiting or terminated. */
+	bool is_down;
 };
 
-/* For an informer: value is a struct td_rollout_pod of zeros. */
-void td_rollout_pod_project(const json_t *object, void *value);
-const struct td_rollout_pod *td_rollout_pod_of(const struct td_kube_object *object);
+/* Each uint64_t is a td_drain_hash(). An array ends at its first 0. */
+struct td_pod_info {
+	/* The first member, so that td_pod_of() works on this struct, too. */
+	struct td_pod pod;
 
-/* Labels are only compared, so each is kept as a number. Returns how many were read. */
-uint64_t td_label_hash(const char *name, const char *value);
-size_t td_labels_read(json_t *labels, uint64_t *into, size_t max);
-bool td_rollout_pod_has_label(const struct td_rollout_pod *pod, uint64_t label);
+	/* "": the pod has no such annotation. */
+	char made_with[TD_MADE_WITH_MAX];
+	/* For example "container ticdc: ErrImagePull". "": the pod is Ready, or no cause is known. */
+	char not_ready_reason[TD_TEXT_MAX];
+	/* The name of the pod's owner; for a ReplicaSet, the name of its Deployment. */
+	uint64_t owner;
+	uint64_t labels[TD_LABELS_MAX];
+	uint64_t pull_secrets[TD_PULL_SECRETS_MAX];
+	struct td_container_info containers[TD_CONTAINERS_MAX];
+	/* By the API server's clock. */
+	int64_t created_wall_ms;
 
-bool td_rollout_pod_has_container(const struct td_rollout_pod *pod, const char *name);
+	/* True if the pod's phase is Succeeded or Failed. */
+	bool is_terminal;
+	/* True if restartPolicy is not Always, as in a Job's pod. Such a pod is no TiCDC server. */
+	bool meant_to_end;
+	/* True if the pod is not Ready because its kubelet has stopped reporting. */
+	bool node_lost;
+	bool opted_out;
+	bool sidecar_left_out;
 
-/* It belongs to the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name. */
-bool td_rollout_pod_is_of(const struct td_rollout_pod *pod, const char *name);
+	int64_t sidecar_restarts;
+	/* True if the sidecar is a restartable init container. */
+	bool is_init;
+	/* True if the sidecar has got a new image and has not restarted since. */
+	bool image_update_pending;
+	/* The sidecar's image, if a client other than the controller has set it. Otherwise 0. */
+	uint64_t foreign_image;
+};
+
+/* An informer's transform: value is a zeroed struct td_pod_info. */
+void td_pod_info_from_json(const json_t *object, void *value);
+const struct td_pod_info *td_pod_info_of(const struct td_kube_object *object);
+
+/* NULL: the pod has no container of this name. */
+const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod, const char *name);
+
+/* True if the pod belongs to the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name. */
+bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
+
+/* True if the pod has every entry of these arrays, which the functions below fill. */
+bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX]);
+bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod, const uint64_t secrets[TD_PULL_SECRETS_MAX]);
+
+void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX]);
+void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_MAX]);
+
+/* These read a whole pod, or a pod template. */
+bool td_pod_opts_out(const json_t *object);
+bool td_pod_is_meant_to_end(const json_t *object);
+
+/* The ownerReference of the pod's controller, else its first ownerReference. NULL: it has none. */
+const json_t *td_pod_owner_reference(const json_t *object);
+
+/* Writes the name of the owning workload: a ReplicaSet stands for its Deployment. "": no owner. */
+void td_pod_workload_name(const json_t *object, char into[TD_NAME_MAX]);
 
 #endif

@@ -2,114 +2,190 @@
 #include "controller/pod_requests.h"
 
 #include "base/json.h"
+#include "base/text.h"
 
 #include <string.h>
 
-/* ---- the question ---- */
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define FORMER_GRACE_PERIOD "drain.ticdc.dev/former-grace-period-seconds"
 
-static void remove_own(json_t *spec, const char *list)
+/* The member of this name, borrowed. If the object has none, it gets empty. Takes empty. */
+static json_t *ensure_member(json_t *object, const char *name, json_t *empty)
 {
-	json_t *items = json_object_get(spec, list);
+	if (td_json_at(object, name))
+		json_decref(empty);
+	else
+		(void)json_object_set_new(object, name, empty);
+	return td_json_at(object, name);
+}
 
-	for (size_t i = json_array_size(items); i-- > 0;) {
-		const char *name = td_json_text(json_array_get(items, i), "name");
+/* ---- the replacement of a running pod ---- */
 
-		if (name && strncmp(name, TD_SIDECAR_NAME, strlen(TD_SIDECAR_NAME)) == 0)
-			(void)json_array_remove(items, i);
+/* Removes the sidecar from a list of containers, or its volumes (ticdc-drain-*) from the volumes. */
+static void remove_injected(json_t *list)
+{
+	for (size_t i = json_array_size(list); i-- > 0;) {
+		const char *name = td_json_text_or(json_array_get(list, i), "name", "");
+
+		if (strncmp(name, TD_SIDECAR_NAME, strlen(TD_SIDECAR_NAME)) == 0)
+			(void)json_array_remove(list, i);
 	}
 }
 
-/* The old pod without what is this one's alone, and without all that a sidecar brought: its volumes are called ticdc-drain-... */
-static json_t *copy_spec(const json_t *pod, const char *container)
+/* Guesses the pod template of a running pod, by undoing what injection and scheduling have done. */
+static json_t *template_from_pod(const json_t *pod, const char *container)
 {
-	static const char *const own[] = {"nodeName", "ephemeralContainers", "priority", "preemptionPolicy"};
-	json_t *spec = json_deep_copy(td_json_at(pod, "spec"));
+	static const char *const annotations[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT, FORMER_GRACE_PERIOD};
+	static const char *const fields[] = {"nodeName", "ephemeralContainers", "priority", "preemptionPolicy"};
+	json_t *template = json_deep_copy(pod);
+	json_t *spec = td_json_at(template, "spec");
+	json_t *ticdc = td_json_named(td_json_at(spec, "containers"), container);
 
-	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
-		(void)json_object_del(spec, own[i]);
-	remove_own(spec, "containers");
-	remove_own(spec, "initContainers");
-	remove_own(spec, "volumes");
-	(void)json_object_del(json_object_get(td_json_named(json_object_get(spec, "containers"), container), "lifecycle"),
-			      "preStop");
-	return spec;
+	for (size_t i = 0; i < COUNT(annotations); i++)
+		(void)json_object_del(td_json_at(template, "metadata.annotations"), annotations[i]);
+	for (size_t i = 0; i < COUNT(fields); i++)
+		(void)json_object_del(spec, fields[i]);
+	(void)json_object_del(td_json_at(ticdc, "lifecycle"), "preStop");
+	remove_injected(td_json_at(spec, "containers"));
+	remove_injected(td_json_at(spec, "initContainers"));
+	remove_injected(td_json_at(spec, "volumes"));
+	return template;
 }
 
-/* A StatefulSet adds the volumes of its volumeClaimTemplates to each pod. */
-static void add_claims(json_t *spec, const json_t *pod)
+/* A StatefulSet gives each pod a volume for each of its volumeClaimTemplates. */
+static void add_claims(json_t *spec, const json_t *workload, const char *pod_name)
 {
-	json_t *volumes = json_object_get(spec, "volumes"), *volume;
+	const json_t *claim;
 	size_t i;
 
-	if (!json_is_array(volumes)) {
-		volumes = json_array();
-		(void)json_object_set_new(spec, "volumes", volumes);
-	}
-	json_array_foreach (td_json_at(pod, "spec.volumes"), i, volume) {
-		const char *name = td_json_text(volume, "name");
+	json_array_foreach (td_json_at(workload, "spec.volumeClaimTemplates"), i, claim) {
+		const char *name = td_json_text_or(claim, "metadata.name", "");
+		json_t *volumes = ensure_member(spec, "volumes", json_array());
+		json_t *source;
 
-		if (name && td_json_at(volume, "persistentVolumeClaim") && !td_json_named(volumes, name))
-			(void)json_array_append(volumes, volume);
+		if (td_json_named(volumes, name))
+			continue;
+		source = json_pack("{s:o}", "claimName", json_sprintf("%s-%s", name, pod_name));
+		(void)json_array_append_new(volumes, json_pack("{s:s, s:o}", "name", name, "persistentVolumeClaim", source));
 	}
 }
 
-/* Policies may forbid pods without an owner. To block the owner's deletion would need a right of its own. */
-static json_t *copy_owners(const json_t *pod)
+static json_t *template_from_workload(const json_t *workload, const char *pod_name)
 {
-	json_t *owners = json_deep_copy(td_json_at(pod, "metadata.ownerReferences"));
+	json_t *template = json_deep_copy(td_json_at(workload, "spec.template"));
 
+	add_claims(td_json_at(template, "spec"), workload, pod_name);
+	return template;
+}
+
+/* Takes template and owners. Policies may forbid pods without an owner, so the pod has owners. */
+static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
+{
+	json_t *metadata = json_object();
+	json_t *pod = json_pack("{s:s, s:s, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata);
+
+	/* Setting blockOwnerDeletion would need a permission on the owner. */
 	for (size_t i = 0; i < json_array_size(owners); i++)
 		(void)json_object_del(json_array_get(owners, i), "blockOwnerDeletion");
-	return owners;
+	/* The old name is still in use. */
+	(void)json_object_set_new(metadata, "name", json_sprintf("%.200s-new", old_name));
+	(void)json_object_set(metadata, "labels", td_json_at(template, "metadata.labels"));
+	(void)json_object_set(metadata, "annotations", td_json_at(template, "metadata.annotations"));
+	(void)json_object_set_new(metadata, "ownerReferences", owners);
+	(void)json_object_set(pod, "spec", td_json_at(template, "spec"));
+	json_decref(template);
+	return pod;
 }
 
-json_t *td_successor_new(const json_t *pod, const json_t *pod_template, const char *container)
-{
-	const json_t *like = pod_template ? pod_template : pod;
-	json_t *annotations = json_deep_copy(td_json_at(like, "metadata.annotations")), *spec;
+/* ---- the replacement of a missing pod ---- */
 
-	if (pod_template) {
-		spec = json_deep_copy(td_json_at(pod_template, "spec"));
-		add_claims(spec, pod);
-	} else {
-		spec = copy_spec(pod, container);
-		(void)json_object_del(annotations, TD_MADE_WITH);
-		(void)json_object_del(annotations, TD_RENEWED);
-	}
-	/* The old pod still has its name. */
-	return json_pack("{s:s, s:s, s:{s:o, s:O*, s:o*, s:o*}, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", "name",
-			 json_sprintf("%.200s-new", td_json_text(pod, "metadata.name")), "labels",
-			 td_json_at(like, "metadata.labels"), "annotations", annotations, "ownerReferences",
-			 copy_owners(pod), "spec", spec);
+static json_t *owner_references_new(const json_t *workload, enum td_workload_kind kind)
+{
+	const char *kind_name = kind == TD_WORKLOAD_STATEFULSETS ? "StatefulSet" : "Deployment";
+	json_t *reference = json_pack("{s:s, s:s, s:b}", "apiVersion", "apps/v1", "kind", kind_name, "controller", true);
+
+	(void)json_object_set(reference, "name", td_json_at(workload, "metadata.name"));
+	(void)json_object_set(reference, "uid", td_json_at(workload, "metadata.uid"));
+	return json_pack("[o]", reference);
 }
 
-json_t *td_successor_new_eviction(const char *name, const char *uid)
+static json_t *missing_pod_new(const struct td_workload_cache *cache, const struct td_workload_filter *filter)
 {
-	return json_pack("{s:s, s:s, s:{s:s}, s:{s:{s:s}}}", "apiVersion", "policy/v1", "kind", "Eviction", "metadata",
-			 "name", name, "deleteOptions", "preconditions", "uid", uid);
+	struct td_workloads workloads;
+	const char *name;
+
+	td_workloads_summarize(&workloads, cache, filter);
+	name = td_json_text(workloads.first, "metadata.name");
+	if (!name || workloads.first_kind == TD_WORKLOAD_GROUPS)
+		return NULL;
+	return pod_new(name, template_from_workload(workloads.first, name),
+		       owner_references_new(workloads.first, workloads.first_kind));
 }
 
-/* ---- a new image ---- */
-
-/* The pod's own TEXT, with the template's IMAGE. */
-static json_t *new_mark(const struct td_template *template, const char *old, bool is_alike)
+json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
+			       const struct td_workload_filter *filter)
 {
-	const char *hash = strrchr(template->made_with, '/'), *image = hash ? strchr(hash, '.') : NULL;
-	const char *old_hash = strrchr(old, '/');
+	const char *name = td_json_text_or(pod, "metadata.name", "");
+	const json_t *owner = td_workloads_owner(cache, pod);
+	json_t *template;
 
-	if (is_alike || !old_hash || !image)
-		return json_string(template->made_with);
-	return json_sprintf("%.*s%s", (int)(old_hash - old + (ptrdiff_t)strcspn(old_hash, ".")), old, image);
+	if (!pod)
+		return missing_pod_new(cache, filter);
+	template = owner ? template_from_workload(owner, name) : template_from_pod(pod, filter->container);
+	return pod_new(name, template, json_deep_copy(td_json_at(pod, "metadata.ownerReferences")));
 }
 
-json_t *td_successor_new_image(const struct td_template *template, const struct td_kube_object *object, bool is_alike)
+json_t *td_control_pod_new(const json_t *replacement, enum td_control control)
 {
-	const struct td_rollout_pod *pod = td_rollout_pod_of(object);
-	/* A sidecar that does not run starts with the new image and no restart is counted: then nothing is to wait for but its pod. */
-	json_t *renewed =
-		pod->pod.sidecar == TD_SIDECAR_RUNS ? json_sprintf("%lld", (long long)pod->sidecar_restarts) : json_null();
+	json_t *pod = json_deep_copy(replacement);
+	json_t *metadata = td_json_at(pod, "metadata");
 
-	return json_pack("{s:{s:s, s:{s:o, s:o}}, s:{s:[{s:s, s:s}]}}", "metadata", "uid", object->uid, "annotations",
-			 TD_MADE_WITH, new_mark(template, pod->made_with, is_alike), TD_RENEWED, renewed, "spec",
-			 pod->is_init ? "initContainers" : "containers", "name", TD_SIDECAR_NAME, "image", template->image);
+	if (control == TD_CONTROL_OPTED_OUT)
+		(void)json_object_set_new(ensure_member(metadata, "annotations", json_object()), TD_INJECT,
+					  json_string("false"));
+	if (control == TD_CONTROL_DEFAULT_LABEL)
+		(void)json_object_set_new(ensure_member(metadata, "labels", json_object()), TD_DEFAULT_LABEL_KEY,
+					  json_string(TD_DEFAULT_LABEL_VALUE));
+	return pod;
+}
+
+/* ---- changes to a running pod ---- */
+
+json_t *td_eviction_new(const char *name, const char *uid)
+{
+	json_t *eviction = json_pack("{s:s, s:s}", "apiVersion", "policy/v1", "kind", "Eviction");
+
+	(void)json_object_set_new(eviction, "metadata", json_pack("{s:s}", "name", name));
+	(void)json_object_set_new(eviction, "deleteOptions", json_pack("{s:{s:s}}", "preconditions", "uid", uid));
+	return eviction;
+}
+
+/* The pod keeps its NAME/SPEC, and gets the template's IMAGE. */
+static json_t *made_with_new(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+{
+	int spec_len = (int)(td_made_with_image(pod->made_with) - pod->made_with);
+	char text[2 * TD_MADE_WITH_MAX];
+
+	td_text_format(text, sizeof(text), "%.*s%s", spec_len, pod->made_with, td_made_with_image(template->made_with));
+	return td_json_string(text);
+}
+
+/* A sidecar that is not running just starts with the new image: there is no restart to wait for. */
+static json_t *renewed_new(const struct td_pod_info *pod)
+{
+	if (pod->pod.sidecar != TD_SIDECAR_RUNS)
+		return json_null();
+	return json_sprintf("%lld", (long long)pod->sidecar_restarts);
+}
+
+json_t *td_image_patch_new(const struct td_sidecartemplate *template, const struct td_kube_object *pod)
+{
+	const struct td_pod_info *info = td_pod_info_of(pod);
+	json_t *annotations =
+		json_pack("{s:o, s:o}", TD_MADE_WITH, made_with_new(template, info), TD_RENEWED, renewed_new(info));
+	json_t *metadata = json_pack("{s:s, s:o}", "uid", pod->uid, "annotations", annotations);
+	json_t *sidecar = json_pack("{s:s, s:s}", "name", TD_SIDECAR_NAME, "image", template->image);
+	const char *list = info->is_init ? "initContainers" : "containers";
+
+	return json_pack("{s:o, s:{s:[o]}}", "metadata", metadata, "spec", list, sidecar);
 }

@@ -1,18 +1,36 @@
-/* The pod that would follow another one: as a question to the API server. And a new image for a pod that stays. */
+/* The bodies of the controller's requests about pods: the dry run of a replacement, an eviction,
+ * and a new image for a running sidecar. Pure. */
 #ifndef TD_CONTROLLER_POD_REQUESTS_H
 #define TD_CONTROLLER_POD_REQUESTS_H
 
 #include "controller/sidecartemplate.h"
+#include "controller/workloads.h"
 
-/* The new pod as its owner makes it, before the API server adds anything: from the owner's pod template where that is known, else from the old pod
- * (template NULL). container: TiCDC's. */
-json_t *td_successor_new(const json_t *pod, const json_t *pod_template, const char *container);
+/* The label by which the webhook's chart selects pods, unless its value `pods` names others. */
+#define TD_DEFAULT_LABEL_KEY "app.kubernetes.io/component"
+#define TD_DEFAULT_LABEL_VALUE "ticdc"
 
-/* A request to evict the pod of this name, if it still has this uid. */
-json_t *td_successor_new_eviction(const char *name, const char *uid);
+/* The pod that would replace this pod, before admission. It is made from the owner's pod template
+ * where that is known, else from the pod itself. If pod is NULL, it is a pod of the first workload;
+ * the result is NULL if that has no pod template. */
+json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
+			       const struct td_workload_filter *filter);
 
-/* What gives a running sidecar the template's image, as a strategic merge patch for the very pod: that container alone restarts. is_alike: the pod has all
- * of the template's text, though its mark does not say so. */
-json_t *td_successor_new_image(const struct td_template *template, const struct td_kube_object *pod, bool is_alike);
+/* A control is a second dry run that differs from the first in one thing. It isolates a cause. */
+enum td_control {
+	TD_CONTROL_NONE,
+	/* Is it the sidecar that the API server rejects? */
+	TD_CONTROL_OPTED_OUT,
+	/* Is it for its labels that the webhook does not see the pod? */
+	TD_CONTROL_DEFAULT_LABEL,
+};
+json_t *td_control_pod_new(const json_t *replacement, enum td_control control);
+
+/* Evicts the pod of this name only if it still has this uid. */
+json_t *td_eviction_new(const char *name, const char *uid);
+
+/* A strategic merge patch that gives this very pod's sidecar the template's image. Only that
+ * container restarts. */
+json_t *td_image_patch_new(const struct td_sidecartemplate *template, const struct td_kube_object *pod);
 
 #endif

@@ -1,5 +1,5 @@
-/* See quota.h. The text is that of Kubernetes's plugin/pkg/admission/resourcequota, and a pod's share is counted as in
- * pkg/quota/v1/evaluator/core/pods.go. */
+/* See quota.h. The error text is that of Kubernetes's plugin/pkg/admission/resourcequota. A pod's
+ * usage and scopes follow its pkg/quota/v1/evaluator/core/pods.go. */
 #include "controller/quota.h"
 
 #include "base/error.h"
@@ -10,7 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-double td_quantity(const char *text)
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define RESOURCE_MAX 254
+
+/* Parses "2", "0.1", "100m", "1Gi" or "1e3". NAN: the text is NULL or no quantity. */
+static double parse_quantity(const char *text)
 {
 	static const struct {
 		const char *suffix;
@@ -24,136 +28,256 @@ double td_quantity(const char *text)
 	if (!text)
 		return NAN;
 	number = strtod(text, &end);
-	for (size_t i = 0; end != text && i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; end != text && i < COUNT(units); i++)
 		if (strcmp(end, units[i].suffix) == 0)
 			return number * units[i].factor;
 	return NAN;
 }
 
-/* ---- the old pod's share ---- */
-
-/* What is missing or cannot be read counts as nothing: then less becomes free, and no more than that is believed. */
-static double read_amount(const json_t *object, const char *list, const char *resource)
-{
-	double amount = td_quantity(td_json_text_of(object, list, resource));
-
-	return isnan(amount) ? 0 : amount;
-}
-
-/* Kubernetes sets a missing request to the limit in a pod, but not in a pod template. */
-static double read_container(const json_t *container, const char *list, const char *resource)
-{
-	return read_amount(container, td_json_text_of(container, list, resource) ? list : "resources.limits", resource);
-}
-
-/* Init containers run one after the other, and before the others; those that restart run on. */
-static double add_containers(const json_t *pod, const char *list, const char *resource)
-{
-	double sum = 0, running = 0, most = 0;
-	const json_t *container;
-	size_t i;
-
-	json_array_foreach (td_json_at(pod, "spec.containers"), i, container)
-		sum += read_container(container, list, resource);
-	json_array_foreach (td_json_at(pod, "spec.initContainers"), i, container) {
-		double amount = read_container(container, list, resource);
-
-		most = running + amount > most ? running + amount : most;
-		if (td_json_is(container, "restartPolicy", "Always")) {
-			sum += amount;
-			running += amount;
-		}
-	}
-	return sum > most ? sum : most;
-}
-
-static double count_share(const json_t *pod, const char *resource)
-{
-	bool is_limit = strncmp(resource, "limits.", 7) == 0;
-	const char *list = is_limit ? "resources.limits" : "resources.requests";
-	double share;
-
-	if (strcmp(resource, "pods") == 0 || strcmp(resource, "count/pods") == 0)
-		return 1;
-	if (is_limit || strncmp(resource, "requests.", 9) == 0)
-		resource = strchr(resource, '.') + 1;
-	share = read_amount(td_json_at(pod, "spec"), list, resource); /* for all containers together */
-	if (share == 0)
-		share = add_containers(pod, list, resource);
-	return share > 0 || !is_limit ? share + read_amount(pod, "spec.overhead", resource) : 0;
-}
-
-/* ---- the refusal: "exceeded quota: NAME, requested: limits.cpu=1100m,pods=1, used: ..." ---- */
-
-#define RESOURCE_MAX 254
-
-/* Takes one off the list's front. */
-static bool next_item(const char **list, char resource[RESOURCE_MAX], double *ret)
-{
-	char value[40];
-	int len;
-
-	if (sscanf(*list, "%253[^ ,=]=%39[^ ,]%n", resource, value, &len) != 2)
-		return false;
-	*list += len;
-	*list += **list == ',';
-	*ret = td_quantity(value);
-	return true;
-}
-
-/* NAN: the list behind this word does not have it. */
-static double find_amount(const char *text, const char *word, const char *wanted)
-{
-	const char *list = strstr(text, word);
-	char resource[RESOURCE_MAX];
-	double amount;
-
-	for (list += list ? strlen(word) : 0; list && next_item(&list, resource, &amount);)
-		if (strcmp(resource, wanted) == 0)
-			return amount;
-	return NAN;
-}
-
-/* But for what a double cannot tell apart. Never with a NAN. */
+/* Allows for rounding errors. False if either number is NAN. */
 static bool is_within(double amount, double limit)
 {
 	return amount <= limit * (1 + 1e-12);
 }
 
-bool td_quota_fits_in_place(const char *refusal, const json_t *old_pod)
+/* ---- a pod's usage ---- */
+
+/* A missing or malformed quantity counts as 0. */
+static double read_amount(const json_t *object, const char *path, const char *resource)
 {
-	static const char word[] = ", requested: ";
-	const char *text = strstr(refusal, "exceeded quota: "), *requested = text ? strstr(text, word) : NULL;
-	char resource[RESOURCE_MAX];
-	double wants;
+	double amount = parse_quantity(td_json_text_of(object, path, resource));
 
-	if (!requested || strlen(refusal) >= sizeof(((struct td_error *)NULL)->text) - 1)
-		return false;
-	for (requested += strlen(word); next_item(&requested, resource, &wants);) {
-		double uses = find_amount(text, ", used: ", resource), limit = find_amount(text, ", limited: ", resource);
-		double share = count_share(old_pod, resource);
-
-		/* A quota that counts less than this pod does not count this pod (its scopes). */
-		if (!is_within(share, uses) || !is_within(uses - share + wants, limit))
-			return false;
-	}
-	return requested[0] == ' '; /* all of them were read */
+	return isnan(amount) ? 0 : amount;
 }
 
-/* ---- the quotas that the refusal does not name ---- */
-
-const char *td_quota_lacks(const json_t *quota, const json_t *old_pod, const json_t *new_pod)
+/* A missing request defaults to the limit. Kubernetes does that in pods, but not in templates. */
+static double container_amount(const json_t *container, const char *path, const char *resource)
 {
+	bool is_set = td_json_text_of(container, path, resource) != NULL;
+
+	return read_amount(container, is_set ? path : "resources.limits", resource);
+}
+
+/* The most that the containers need at any time. Init containers run one at a time, before the
+ * other containers. Restartable init containers keep running. */
+static double containers_amount(const json_t *pod, const char *path, const char *resource)
+{
+	const json_t *container;
+	double running = 0;
+	double peak = 0;
+	size_t i;
+
+	json_array_foreach (td_json_at(pod, "spec.initContainers"), i, container) {
+		double amount = container_amount(container, path, resource);
+
+		peak = fmax(peak, running + amount);
+		if (td_json_is(container, "restartPolicy", "Always"))
+			running += amount;
+	}
+	json_array_foreach (td_json_at(pod, "spec.containers"), i, container)
+		running += container_amount(container, path, resource);
+	return fmax(peak, running);
+}
+
+/* Pod-level resources stand for all containers together. */
+static double pod_amount(const json_t *pod, const char *path, const char *resource)
+{
+	double amount = read_amount(td_json_at(pod, "spec"), path, resource);
+
+	return amount > 0 ? amount : containers_amount(pod, path, resource);
+}
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* name: as in a quota, such as "pods", "memory" or "limits.cpu". */
+static double pod_usage(const json_t *pod, const char *name)
+{
+	bool is_limit = has_prefix(name, "limits.");
+	const char *resource = is_limit || has_prefix(name, "requests.") ? strchr(name, '.') + 1 : name;
+	double amount;
+
+	if (!pod)
+		return 0;
+	if (strcmp(name, "pods") == 0 || strcmp(name, "count/pods") == 0)
+		return 1;
+	amount = pod_amount(pod, is_limit ? "resources.limits" : "resources.requests", resource);
+	if (is_limit && amount == 0)
+		return 0;
+	return amount + read_amount(pod, "spec.overhead", resource);
+}
+
+/* ---- the error "exceeded quota: NAME, requested: cpu=1,pods=1, used: ..., limited: ..." ---- */
+
+/* Parses "RESOURCE=QUANTITY," and advances *list. False at the end of the list. */
+static bool next_item(const char **list, char resource[RESOURCE_MAX], double *ret_amount)
+{
+	char quantity[40];
+	int len;
+
+	if (sscanf(*list, "%253[^ ,=]=%39[^ ,]%n", resource, quantity, &len) != 2)
+		return false;
+	*list += len;
+	if (**list == ',')
+		++*list;
+	*ret_amount = parse_quantity(quantity);
+	return true;
+}
+
+/* The text after the first occurrence of the heading. "": there is none. */
+static const char *after(const char *text, const char *heading)
+{
+	const char *found = strstr(text, heading);
+
+	return found ? found + strlen(heading) : "";
+}
+
+/* NAN: the list does not have the resource. */
+static double find_amount(const char *list, const char *wanted)
+{
+	char resource[RESOURCE_MAX];
+	double amount;
+
+	while (next_item(&list, resource, &amount))
+		if (strcmp(resource, wanted) == 0)
+			return amount;
+	return NAN;
+}
+
+bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
+{
+	bool is_truncated = strlen(error_text) >= sizeof(((struct td_error *)NULL)->text) - 1;
+	const char *text = after(error_text, "exceeded quota: ");
+	const char *list = after(text, ", requested: ");
+	char resource[RESOURCE_MAX];
+	double requested;
+
+	if (is_truncated || !old_pod)
+		return false;
+	while (next_item(&list, resource, &requested)) {
+		double used = find_amount(after(text, ", used: "), resource);
+		double limit = find_amount(after(text, ", limited: "), resource);
+		double freed = pod_usage(old_pod, resource);
+
+		/* If less is used than the old pod has, the quota's scope excludes that pod. */
+		if (!is_within(freed, used) || !is_within(used - freed + requested, limit))
+			return false;
+	}
+	return has_prefix(list, " used: ");
+}
+
+/* ---- scopes ---- */
+
+static bool is_best_effort(const json_t *pod)
+{
+	static const char *const names[] = {"requests.cpu", "requests.memory", "limits.cpu", "limits.memory"};
+
+	for (size_t i = 0; i < COUNT(names); i++)
+		if (pod_usage(pod, names[i]) > 0)
+			return false;
+	return true;
+}
+
+static bool has_cross_namespace_term(const json_t *affinity)
+{
+	static const char *const lists[] = {"requiredDuringSchedulingIgnoredDuringExecution",
+					    "preferredDuringSchedulingIgnoredDuringExecution"};
+
+	for (size_t list = 0; list < COUNT(lists); list++) {
+		const json_t *item;
+		size_t i;
+
+		json_array_foreach (td_json_at(affinity, lists[list]), i, item) {
+			const json_t *weighted = td_json_at(item, "podAffinityTerm");
+			const json_t *term = weighted ? weighted : item;
+
+			if (json_array_size(td_json_at(term, "namespaces")) || td_json_at(term, "namespaceSelector"))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool has_string(const json_t *array, const char *wanted)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach (array, i, item)
+		if (json_is_string(item) && strcmp(json_string_value(item), wanted) == 0)
+			return true;
+	return false;
+}
+
+/* expression: of a scopeSelector. NULL stands for the operator Exists. */
+static bool matches_priority_class(const json_t *expression, const char *priority_class)
+{
+	bool is_listed = has_string(td_json_at(expression, "values"), priority_class);
+
+	if (td_json_is(expression, "operator", "In"))
+		return is_listed;
+	if (td_json_is(expression, "operator", "NotIn"))
+		return !is_listed;
+	if (td_json_is(expression, "operator", "DoesNotExist"))
+		return priority_class[0] == '\0';
+	return priority_class[0] != '\0';
+}
+
+/* Scopes that are not known here match, so that their quotas are checked. */
+static bool matches_scope(const char *scope, const json_t *expression, const json_t *pod, const char *priority_class)
+{
+	bool has_deadline = td_json_at(pod, "spec.activeDeadlineSeconds") != NULL;
+
+	if (strcmp(scope, "Terminating") == 0)
+		return has_deadline;
+	if (strcmp(scope, "NotTerminating") == 0)
+		return !has_deadline;
+	if (strcmp(scope, "BestEffort") == 0)
+		return is_best_effort(pod);
+	if (strcmp(scope, "NotBestEffort") == 0)
+		return !is_best_effort(pod);
+	if (strcmp(scope, "PriorityClass") == 0)
+		return matches_priority_class(expression, priority_class);
+	if (strcmp(scope, "CrossNamespacePodAffinity") == 0)
+		return has_cross_namespace_term(td_json_at(pod, "spec.affinity.podAffinity")) ||
+		       has_cross_namespace_term(td_json_at(pod, "spec.affinity.podAntiAffinity"));
+	return true;
+}
+
+/* True if the pod is in all scopes of the quota. */
+static bool counts_pod(const json_t *quota, const json_t *pod, const char *priority_class)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach (td_json_at(quota, "spec.scopes"), i, item)
+		if (json_is_string(item) && !matches_scope(json_string_value(item), NULL, pod, priority_class))
+			return false;
+	json_array_foreach (td_json_at(quota, "spec.scopeSelector.matchExpressions"), i, item)
+		if (!matches_scope(td_json_text_or(item, "scopeName", ""), item, pod, priority_class))
+			return false;
+	return true;
+}
+
+const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod, const json_t *new_pod)
+{
+	const char *old_class = td_json_text_or(old_pod, "spec.priorityClassName", "");
+	/* The new pod has not been admitted yet, so it lacks the cluster's default PriorityClass. */
+	const char *new_class = td_json_text_or(new_pod, "spec.priorityClassName", old_class);
+	bool counts_old_pod = counts_pod(quota, old_pod, old_class);
 	const char *resource;
 	json_t *limit;
 
-	if (json_array_size(td_json_at(quota, "spec.scopes")) || td_json_at(quota, "spec.scopeSelector"))
+	if (!counts_pod(quota, new_pod, new_class))
 		return NULL;
 	json_object_foreach (td_json_at(quota, "status.hard"), resource, limit) {
-		double wants = count_share(new_pod, resource);
-		double others = read_amount(quota, "status.used", resource) - count_share(old_pod, resource);
+		double requested = pod_usage(new_pod, resource);
+		double used = read_amount(quota, "status.used", resource);
+		double freed = counts_old_pod ? pod_usage(old_pod, resource) : 0;
 
-		if (wants > 0 && !is_within(others + wants, td_quantity(json_string_value(limit))))
+		if (requested > 0 && !is_within(used - freed + requested, parse_quantity(json_string_value(limit))))
 			return resource;
 	}
 	return NULL;

@@ -1,21 +1,18 @@
-/* A ResourceQuota counts the pod that is to be replaced, too. So the API server refuses the new one to a dry run, although it would take it once
- * the old one is gone. Pure. */
+/* Whether ResourceQuotas have room for a replacement pod. A quota still counts the old pod during
+ * the dry run, so the API server may reject a pod that it will accept after the eviction. Pure.
+ * old_pod is NULL if no pod is deleted first. */
 #ifndef TD_CONTROLLER_QUOTA_H
 #define TD_CONTROLLER_QUOTA_H
 
 #include <jansson.h>
 #include <stdbool.h>
 
-/* Kubernetes's "2", "0.1", "100m", "1Gi", "1e3". NAN: it is none, or text is NULL. */
-double td_quantity(const char *text);
+/* True if the error text is about an exceeded quota, and all that it names fits once the old pod
+ * is gone. A text that is malformed or truncated does not fit. */
+bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod);
 
-/* refusal: the API server's words about the new pod ("... exceeded quota: NAME, requested: limits.cpu=1100m, used: limits.cpu=2, limited:
- * limits.cpu=2"), alone or inside an error's text. True when they are about a quota, and all that they name fits without the old pod. What cannot
- * be read does not fit, nor does a text that was cut. Several quotas: the API server names one at a time. */
-bool td_quota_fits_in_place(const char *refusal, const json_t *old_pod);
-
-/* The first resource of a ResourceQuota that has no room for the new pod, even without the old one. NULL: there is room, or the quota has scopes, and
- * may not count these pods. */
-const char *td_quota_lacks(const json_t *quota, const json_t *old_pod, const json_t *new_pod);
+/* The API server's error names only one quota, so the others are checked with this. Returns the
+ * first resource that has no room for the new pod once the old pod is gone. NULL: all have room. */
+const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod, const json_t *new_pod);
 
 #endif

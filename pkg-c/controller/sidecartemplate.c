@@ -4,21 +4,22 @@
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "api/drainrequest.h"
 #include "api/message.h"
 
 #include <string.h>
 
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
 const struct td_kube_resource td_sidecartemplates = {"drain.ticdc.dev", "v1alpha1", "sidecartemplates"};
 
-static const char *const goals[TD_ROLLOUT_GOAL_COUNT] = {
+static const char *const mode_names[TD_ROLLOUT_MODE_COUNT] = {
 	[TD_ROLLOUT_NEW_PODS] = "NewPods",
 	[TD_ROLLOUT_LOOK] = "Look",
 	[TD_ROLLOUT_ALL_PODS] = "AllPods",
 	[TD_ROLLOUT_REMOVE] = "Remove",
 };
 
-static const char *const types[TD_CONDITION_COUNT] = {
+static const char *const type_names[TD_CONDITION_COUNT] = {
 	[TD_CONDITION_READY] = "Ready",
 	[TD_CONDITION_STALLED] = "Stalled",
 	[TD_CONDITION_PODS_FOUND] = "PodsFound",
@@ -27,157 +28,226 @@ static const char *const types[TD_CONDITION_COUNT] = {
 	[TD_CONDITION_POD_RECREATED] = "PodRecreated",
 	[TD_CONDITION_SIDECARS_AUTHORIZED] = "SidecarsAuthorized",
 	[TD_CONDITION_PEERS_FOUND] = "PeersFound",
+	[TD_CONDITION_TICDC_UNCHANGED] = "TiCDCUnchanged",
+	[TD_CONDITION_GRACE_PERIOD_KEPT] = "GracePeriodKept",
+	[TD_CONDITION_NEW_PODS_PROTECTED] = "NewPodsProtected",
+	[TD_CONDITION_REPLACEMENT_MATCHES] = "ReplacementMatches",
 };
 
-static const char *const truths[] = {
-	[TD_TRUTH_OPEN] = "", [TD_TRUTH_TRUE] = "True", [TD_TRUTH_FALSE] = "False", [TD_TRUTH_UNKNOWN] = "Unknown"};
+static const char *const status_names[] = {
+	[TD_STATUS_UNSET] = "",
+	[TD_STATUS_TRUE] = "True",
+	[TD_STATUS_FALSE] = "False",
+	[TD_STATUS_UNKNOWN] = "Unknown",
+};
 
-static size_t find_text(const char *const *texts, size_t count, const char *text, size_t otherwise)
+const char *td_rollout_mode_name(enum td_rollout_mode mode)
 {
-	for (size_t i = 0; text && i < count; i++)
-		if (strcmp(texts[i], text) == 0)
-			return i;
-	return otherwise;
-}
-
-const char *td_rollout_goal_name(enum td_rollout_goal goal)
-{
-	return goals[goal];
+	return mode_names[mode];
 }
 
 /* ---- reading ---- */
 
-static void read_conditions(const json_t *object, struct td_template *ret)
+/* The enum value that has this name. A missing or unknown name gives the enum's first value. */
+static size_t parse_enum(const char *const *names, size_t count, const char *name)
 {
-	const json_t *condition;
-	size_t i;
-
-	json_array_foreach (td_json_at(object, "status.conditions"), i, condition) {
-		size_t type = find_text(types, TD_CONDITION_COUNT, td_json_text(condition, "type"), TD_CONDITION_COUNT);
-
-		if (type == TD_CONDITION_COUNT ||
-		    !td_time_parse(td_json_text(condition, "lastTransitionTime"), &ret->since[type].wall_ms))
-			continue;
-		ret->since[type].truth = (enum td_truth)find_text(truths, sizeof(truths) / sizeof(truths[0]),
-								  td_json_text(condition, "status"), TD_TRUTH_OPEN);
-	}
+	for (size_t i = 0; name && i < count; i++)
+		if (strcmp(names[i], name) == 0)
+			return i;
+	return 0;
 }
 
-void td_template_project(const json_t *object, void *value)
+static void read_spec(const json_t *spec, struct td_sidecartemplate *ret)
+{
+	const json_t *token = td_json_named(td_json_at(spec, "volumes"), "ticdc-drain-token");
+
+	ret->mode = (enum td_rollout_mode)parse_enum(mode_names, COUNT(mode_names), td_json_text(spec, "rollout"));
+	(void)td_text_copy(ret->only, sizeof(ret->only), td_json_text(spec, "rolloutOnly"));
+	(void)td_text_copy(ret->made_with, sizeof(ret->made_with), td_json_text(spec, "madeWith"));
+	(void)td_text_copy(ret->image, sizeof(ret->image), td_json_text(spec, "sidecar.image"));
+	(void)td_text_copy(ret->container, sizeof(ret->container), td_json_text(spec, "containerName"));
+	(void)td_text_copy(ret->token, sizeof(ret->token), td_json_text(token, "secret.secretName"));
+	td_hash_labels(td_json_at(spec, "podLabels"), ret->labels);
+	td_hash_pull_secrets(td_json_at(spec, "imagePullSecrets"), ret->pull_secrets);
+	(void)td_json_int(spec, "terminationGracePeriodSeconds", &ret->grace_s);
+}
+
+static void read_last_transition(const json_t *condition, struct td_last_transition *ret)
+{
+	const char *status = td_json_text(condition, "status");
+
+	if (td_time_parse(td_json_text(condition, "lastTransitionTime"), &ret->wall_ms))
+		ret->status = (enum td_condition_status)parse_enum(status_names, COUNT(status_names), status);
+}
+
+static bool names_generation(const json_t *status, const char *field, int64_t generation)
+{
+	int64_t value;
+
+	return td_json_int(status, field, &value) && value == generation;
+}
+
+static void read_status(const json_t *status, struct td_sidecartemplate *ret)
+{
+	const json_t *conditions = td_json_at(status, "conditions");
+
+	for (size_t type = 0; type < TD_CONDITION_COUNT; type++)
+		read_last_transition(td_json_find(conditions, "type", type_names[type]), &ret->last_transition[type]);
+	ret->sidecar_refused = names_generation(status, "sidecarRefusedGeneration", ret->generation);
+	if (!names_generation(status, "observedGeneration", ret->generation))
+		return;
+	(void)td_json_int(status, "pods", &ret->pods);
+	(void)td_json_int(status, "replaced", &ret->replaced);
+	(void)td_text_copy(ret->reason, sizeof(ret->reason), td_json_text(status, "reason"));
+	(void)td_text_copy(ret->pod, sizeof(ret->pod), td_json_text(status, "pod"));
+	(void)td_text_copy(ret->pod_uid, sizeof(ret->pod_uid), td_json_text(status, "podUID"));
+}
+
+void td_sidecartemplate_from_json(const json_t *object, void *value)
 {
 	const char *from = td_json_text_of(object, "metadata.labels", "drain.ticdc.dev/from");
-	const json_t *token = td_json_named(td_json_at(object, "spec.volumes"), "ticdc-drain-token");
-	struct td_template *ret = value;
-	int64_t observed = 0;
+	struct td_sidecartemplate *ret = value;
 
-	ret->goal = (enum td_rollout_goal)find_text(goals, TD_ROLLOUT_GOAL_COUNT, td_json_text(object, "spec.rollout"),
-						    TD_ROLLOUT_NEW_PODS);
-	(void)td_text_copy(ret->only, sizeof(ret->only), td_json_text(object, "spec.rolloutOnly"));
-	(void)td_text_copy(ret->made_with, sizeof(ret->made_with), td_json_text(object, "spec.madeWith"));
-	(void)td_text_copy(ret->image, sizeof(ret->image), td_json_text(object, "spec.sidecar.image"));
-	(void)td_text_copy(ret->container, sizeof(ret->container), td_json_text(object, "spec.containerName"));
-	(void)td_text_copy(ret->token, sizeof(ret->token), td_json_text(token, "secret.secretName"));
-	(void)td_labels_read(td_json_at(object, "spec.podLabels"), ret->labels, TD_LABELS_MAX);
-	(void)td_json_int(object, "spec.terminationGracePeriodSeconds", &ret->grace_s);
 	(void)td_json_int(object, "metadata.generation", &ret->generation);
 	ret->is_from_release = from && strcmp(from, "release") == 0;
-	read_conditions(object, ret);
-	if (!td_json_int(object, "status.observedGeneration", &observed) || observed != ret->generation)
-		return;
-	(void)td_json_int(object, "status.pods", &ret->pods);
-	(void)td_json_int(object, "status.replaced", &ret->replaced);
-	(void)td_text_copy(ret->reason, sizeof(ret->reason), td_json_text(object, "status.reason"));
-	(void)td_text_copy(ret->pod, sizeof(ret->pod), td_json_text(object, "status.pod"));
-	(void)td_text_copy(ret->pod_uid, sizeof(ret->pod_uid), td_json_text(object, "status.podUID"));
+	read_spec(td_json_at(object, "spec"), ret);
+	read_status(td_json_at(object, "status"), ret);
 }
 
-const struct td_template *td_template_of(const struct td_kube_object *object)
+const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_object *object)
 {
 	return object->value;
 }
 
-bool td_template_adds(const struct td_template *template)
+bool td_sidecartemplate_injects(const struct td_sidecartemplate *template)
 {
-	return template->goal == TD_ROLLOUT_NEW_PODS || template->goal == TD_ROLLOUT_ALL_PODS;
+	return template->mode == TD_ROLLOUT_NEW_PODS || template->mode == TD_ROLLOUT_ALL_PODS;
 }
 
-/* ---- comparing ---- */
+/* ---- comparing with pods ---- */
 
-bool td_template_selects(const struct td_template *template, const struct td_rollout_pod *pod)
+bool td_sidecartemplate_selects(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
 {
-	for (size_t i = 0; i < TD_LABELS_MAX && template->labels[i]; i++)
-		if (!td_rollout_pod_has_label(pod, template->labels[i]))
-			return false;
-	return template->labels[0] != 0;
+	return template->labels[0] != 0 && td_pod_info_has_labels(pod, template->labels);
 }
 
-bool td_template_has_selector(const struct td_template *template, const char *selector)
+/* Compares the sums of the labels' hashes, so that their order does not matter. */
+bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template, const char *selector)
 {
-	uint64_t sum = 0; /* of the hashes, so that their order does not matter */
-	char label[512];
+	uint64_t labels_sum = 0;
+	uint64_t selector_sum = 0;
 
 	for (size_t i = 0; i < TD_LABELS_MAX; i++)
-		sum += template->labels[i];
-	for (const char *term = selector; *term; term += strcspn(term, ","), term += *term == ',') {
-		td_text_format(label, sizeof(label), "%.*s", (int)strcspn(term, ","), term);
-		sum -= td_drain_hash(label);
+		labels_sum += template->labels[i];
+	while (*selector) {
+		size_t len = strcspn(selector, ",");
+		char term[512];
+
+		td_text_format(term, sizeof(term), "%.*s", (int)len, selector);
+		selector_sum += td_drain_hash(term);
+		selector += len + strspn(selector + len, ",");
 	}
-	return sum == 0;
+	return labels_sum == selector_sum;
 }
 
-/* Where IMAGE begins in NAME/TEXT.IMAGE; NAME may have dots, too. NULL: there is none. */
-static const char *find_image(const char *mark)
+const char *td_made_with_image(const char *made_with)
 {
-	const char *text = strrchr(mark, '/');
+	/* NAME may contain dots, too. */
+	const char *slash = strrchr(made_with, '/');
 
-	return text ? strchr(text, '.') : NULL;
+	return slash ? strchrnul(slash, '.') : strchr(made_with, '\0');
 }
 
-unsigned td_template_lacks(const struct td_template *template, const struct td_rollout_pod *pod)
+static bool has_other_spec(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
 {
-	const char *its_image = find_image(pod->made_with), *image = find_image(template->made_with);
+	size_t len = (size_t)(td_made_with_image(template->made_with) - template->made_with);
+	size_t pod_len = (size_t)(td_made_with_image(pod->made_with) - pod->made_with);
 
-	if (pod->pod.sidecar == TD_SIDECAR_NONE)
-		return template->goal == TD_ROLLOUT_REMOVE ? TD_LACKS_NOTHING : TD_LACKS_TEXT;
-	if (!pod->made_with[0] || (template->goal != TD_ROLLOUT_REMOVE && strcmp(pod->made_with, template->made_with) == 0))
-		return TD_LACKS_NOTHING;
-	if (template->goal == TD_ROLLOUT_REMOVE || !image)
-		return TD_LACKS_TEXT;
-	if (!its_image)
-		return TD_LACKS_COMPARISON;
-	return (strcmp(its_image, image) != 0 ? TD_LACKS_IMAGE : 0u) |
-	       (strncmp(pod->made_with, template->made_with, (size_t)(its_image - pod->made_with) + 1) ? TD_LACKS_TEXT : 0u);
+	return len != pod_len || memcmp(template->made_with, pod->made_with, len) != 0;
 }
 
-/* ---- the status ---- */
+/* Mirrors and digests change an image's name, so the annotation is compared instead. It is wrong
+ * only after another client has set the image, as `kubectl set image` does. */
+static bool has_other_image(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+{
+	const char *image_hash = td_made_with_image(template->made_with);
 
-static json_t *new_condition(const struct td_template_status *status, size_t type, struct td_since *since, int64_t wall_ms)
+	if (!image_hash[0])
+		return false;
+	if (pod->foreign_image && pod->foreign_image != td_drain_hash(template->image))
+		return true;
+	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;
+}
+
+unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+{
+	bool has_sidecar = pod->pod.sidecar != TD_SIDECAR_NONE;
+	bool is_injected = has_sidecar && pod->made_with[0];
+	unsigned drift = TD_DRIFT_NONE;
+
+	if (pod->opted_out)
+		return TD_DRIFT_NONE;
+	if (template->mode == TD_ROLLOUT_REMOVE)
+		return is_injected ? TD_DRIFT_SPEC : TD_DRIFT_NONE;
+	if (!is_injected)
+		return has_sidecar ? TD_DRIFT_NONE : TD_DRIFT_SPEC;
+	if (has_other_spec(template, pod))
+		drift |= TD_DRIFT_SPEC;
+	/* A running pod cannot get a pull Secret, and the kubelet stops the old container before it
+	 * pulls the new image. Without the Secret, the update would leave the pod with no sidecar. */
+	if (has_other_image(template, pod))
+		drift |= td_pod_info_has_pull_secrets(pod, template->pull_secrets) ? TD_DRIFT_IMAGE : TD_DRIFT_SPEC;
+	return drift;
+}
+
+/* ---- writing the status ---- */
+
+static json_t *condition_new(const struct td_sidecartemplate_status *status, size_t type, int64_t transition_wall_ms)
 {
 	const struct td_condition *condition = &status->conditions[type];
-	bool is_own = type == TD_CONDITION_READY || type == TD_CONDITION_STALLED;
+	bool is_summary = type == TD_CONDITION_READY || type == TD_CONDITION_STALLED;
+	const char *reason = is_summary ? status->reason : condition->reason;
+	const char *message = is_summary ? status->message : condition->message;
+	json_t *object = json_object();
 	char time[TD_TIME_TEXT_MAX];
 
-	if (since->truth != condition->truth)
-		*since = (struct td_since){condition->truth, wall_ms};
-	td_time_format(since->wall_ms, time);
-	return json_pack("{s:s, s:s, s:s, s:o, s:o*, s:s, s:I}", "type", types[type], "status", truths[condition->truth],
-			 "reason", is_own ? status->reason : condition->reason, "message",
-			 td_message_new(is_own ? status->message : condition->message, status->namespace_), "set",
-			 condition->set[0] ? td_json_string(condition->set) : NULL, "lastTransitionTime", time,
-			 "observedGeneration", (json_int_t)status->generation);
+	td_time_format(transition_wall_ms, time);
+	(void)json_object_set_new(object, "type", json_string(type_names[type]));
+	(void)json_object_set_new(object, "status", json_string(status_names[condition->status]));
+	(void)json_object_set_new(object, "reason", json_string(reason));
+	(void)json_object_set_new(object, "message", td_message_new(message, status->namespace_));
+	if (condition->set[0])
+		(void)json_object_set_new(object, "set", td_json_string(condition->set));
+	(void)json_object_set_new(object, "lastTransitionTime", json_string(time));
+	(void)json_object_set_new(object, "observedGeneration", json_integer(status->generation));
+	return object;
 }
 
-json_t *td_template_new_status(const struct td_template_status *status, struct td_since since[TD_CONDITION_COUNT],
-			       int64_t wall_ms)
+json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
+					struct td_last_transition last_transition[TD_CONDITION_COUNT], int64_t wall_ms)
 {
+	json_t *refusal_mark = status->sidecar_refused ? json_integer(status->generation) : json_null();
 	json_t *conditions = json_array();
+	json_t *object = json_object();
 
-	for (size_t i = 0; i < TD_CONDITION_COUNT; i++)
-		if (status->conditions[i].truth != TD_TRUTH_OPEN)
-			(void)json_array_append_new(conditions, new_condition(status, i, &since[i], wall_ms));
-	return json_pack("{s:{s:I, s:I, s:I, s:I, s:s, s:s, s:s, s:o, s:o}}", "status", "observedGeneration",
-			 (json_int_t)status->generation, "pods", (json_int_t)status->pods, "updated",
-			 (json_int_t)status->updated, "replaced", (json_int_t)status->replaced, "pod", status->pod, "podUID",
-			 status->pod_uid, "reason", status->reason, "message",
-			 td_message_new(status->message, status->namespace_), "conditions", conditions);
+	for (size_t type = 0; type < TD_CONDITION_COUNT; type++) {
+		enum td_condition_status now = status->conditions[type].status;
+
+		if (now == TD_STATUS_UNSET)
+			continue;
+		if (now != last_transition[type].status)
+			last_transition[type] = (struct td_last_transition){now, wall_ms};
+		(void)json_array_append_new(conditions, condition_new(status, type, last_transition[type].wall_ms));
+	}
+	(void)json_object_set_new(object, "observedGeneration", json_integer(status->generation));
+	(void)json_object_set_new(object, "sidecarRefusedGeneration", refusal_mark);
+	(void)json_object_set_new(object, "pods", json_integer(status->pods));
+	(void)json_object_set_new(object, "updated", json_integer(status->updated));
+	(void)json_object_set_new(object, "replaced", json_integer(status->replaced));
+	(void)json_object_set_new(object, "pod", json_string(status->pod));
+	(void)json_object_set_new(object, "podUID", json_string(status->pod_uid));
+	(void)json_object_set_new(object, "reason", json_string(status->reason));
+	(void)json_object_set_new(object, "message", td_message_new(status->message, status->namespace_));
+	(void)json_object_set_new(object, "conditions", conditions);
+	return json_pack("{s:o}", "status", object);
 }

@@ -1,5 +1,5 @@
-/* The SidecarTemplate object (drain.ticdc.dev/v1alpha1) as C values and as JSON: which TiCDC pods shall have the sidecar, and how far that is. The field
- * names of the object stand in this file's .c, pod_requests.c and legacy_compare.c alone. */
+/* The SidecarTemplate object (drain.ticdc.dev/v1alpha1) as C values and as JSON. Its spec says
+ * which TiCDC pods shall have the sidecar, and its status how far the rollout has come. Pure. */
 #ifndef TD_CONTROLLER_SIDECARTEMPLATE_H
 #define TD_CONTROLLER_SIDECARTEMPLATE_H
 
@@ -8,17 +8,9 @@
 
 extern const struct td_kube_resource td_sidecartemplates;
 
-/* spec.rollout */
-enum td_rollout_goal {
-	TD_ROLLOUT_NEW_PODS, /* also when it is missing */
-	TD_ROLLOUT_LOOK,
-	TD_ROLLOUT_ALL_PODS,
-	TD_ROLLOUT_REMOVE,
-	TD_ROLLOUT_GOAL_COUNT
-};
-const char *td_rollout_goal_name(enum td_rollout_goal goal);
-
-enum td_truth { TD_TRUTH_OPEN /* not asked yet, or not known any more */, TD_TRUTH_TRUE, TD_TRUTH_FALSE, TD_TRUTH_UNKNOWN };
+/* spec.rollout. NewPods is the default. */
+enum td_rollout_mode { TD_ROLLOUT_NEW_PODS, TD_ROLLOUT_LOOK, TD_ROLLOUT_ALL_PODS, TD_ROLLOUT_REMOVE, TD_ROLLOUT_MODE_COUNT };
+const char *td_rollout_mode_name(enum td_rollout_mode mode);
 
 enum td_condition_type {
 	TD_CONDITION_READY,
@@ -29,71 +21,125 @@ enum td_condition_type {
 	TD_CONDITION_POD_RECREATED,
 	TD_CONDITION_SIDECARS_AUTHORIZED,
 	TD_CONDITION_PEERS_FOUND,
+	TD_CONDITION_TICDC_UNCHANGED,
+	TD_CONDITION_GRACE_PERIOD_KEPT,
+	TD_CONDITION_NEW_PODS_PROTECTED,
+	TD_CONDITION_REPLACEMENT_MATCHES,
 	TD_CONDITION_COUNT
 };
 
-/* One entry of status.conditions. An open one is not written. */
-struct td_condition {
-	enum td_truth truth;
-	const char *reason; /* one word */
-	char message[640];
-	char set[320]; /* the value of the release that fixes it, "VALUE=..."; "": there is none */
+/* A condition that is UNSET is left out of the status. */
+enum td_condition_status { TD_STATUS_UNSET, TD_STATUS_TRUE, TD_STATUS_FALSE, TD_STATUS_UNKNOWN };
+
+/* Why a condition is not True, for the causes that the controller tells apart. */
+enum td_cause {
+	TD_CAUSE_OTHER,
+	/* TiDB Operator creates no pods while their Cluster is paused or suspended. */
+	TD_CAUSE_PAUSED,
+	/* The policies or the webhook do not know spec.rollout. */
+	TD_CAUSE_TOO_OLD,
+	/* The API server would accept the new pod, and add no sidecar. */
+	TD_CAUSE_NO_SIDECAR,
+	/* The API server rejects the new pod with its sidecar, and accepts it without. */
+	TD_CAUSE_SIDECAR_REFUSED,
+	/* The new pod would opt out of the sidecar. */
+	TD_CAUSE_OPTED_OUT,
 };
 
-/* Since when one is as it is. */
-struct td_since {
-	enum td_truth truth;
+struct td_condition {
+	enum td_condition_status status;
+	enum td_cause cause;
+	/* One word, a string constant. */
+	const char *reason;
+	char message[1024];
+	/* The chart values that fix it, as the argument of helm's --set. "": there are none. */
+	char set[320];
+};
+
+/* A condition's status, and since when the condition has had it. */
+struct td_last_transition {
+	enum td_condition_status status;
 	int64_t wall_ms;
 };
 
-/* What is kept of a SidecarTemplate. */
-struct td_template {
-	enum td_rollout_goal goal;
-	char only[TD_NAME_MAX]; /* spec.rolloutOnly; "": all pods */
-	char made_with[TD_MARK_MAX], image[512], container[64];
-	char token[TD_NAME_MAX];	/* the Secret with the sidecars' token; "": none is mounted */
-	uint64_t labels[TD_LABELS_MAX]; /* td_label_hash() of each of podLabels */
-	int64_t generation, grace_s;
-	bool is_from_release; /* the release brings it, and not the kubectl plugin */
+struct td_sidecartemplate {
+	enum td_rollout_mode mode;
+	/* spec.rolloutOnly. "": all pods. */
+	char only[TD_NAME_MAX];
+	/* NAME/SPEC.IMAGE: the object's name, a hash of what only a new pod can get, and a hash of
+	 * the image. Release 0.2 wrote NAME/HASH. */
+	char made_with[TD_MADE_WITH_MAX];
+	char image[512];
+	/* The name of TiCDC's container. */
+	char container[64];
+	/* The Secret with the sidecars' token. "": none is mounted. */
+	char token[TD_NAME_MAX];
+	uint64_t labels[TD_LABELS_MAX];
+	uint64_t pull_secrets[TD_PULL_SECRETS_MAX];
+	int64_t generation;
+	int64_t grace_s;
+	/* True if the Helm release contains the object, false if the kubectl plugin created it. */
+	bool is_from_release;
 
-	/* The status, as far as it is about this generation: else zeros. */
-	int64_t pods, replaced;
-	char reason[24], pod[TD_NAME_MAX], pod_uid[TD_UID_MAX];
-	struct td_since since[TD_CONDITION_COUNT]; /* of any generation */
+	/* The stored status. These members are zero if it describes another generation. */
+	int64_t pods;
+	int64_t replaced;
+	char reason[24];
+	char pod[TD_NAME_MAX];
+	char pod_uid[TD_UID_MAX];
+	/* True if the refusal mark is set: real pods are created without a sidecar. */
+	bool sidecar_refused;
+
+	/* Of the stored conditions, whatever generation they describe. */
+	struct td_last_transition last_transition[TD_CONDITION_COUNT];
 };
 
-/* For an informer: value is a struct td_template of zeros. */
-void td_template_project(const json_t *object, void *value);
-const struct td_template *td_template_of(const struct td_kube_object *object);
+/* An informer's transform: value is a zeroed struct td_sidecartemplate. */
+void td_sidecartemplate_from_json(const json_t *object, void *value);
+const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_object *object);
 
-/* New pods get its sidecar. */
-bool td_template_adds(const struct td_template *template);
+/* True if the mode gives new pods the sidecar. */
+bool td_sidecartemplate_injects(const struct td_sidecartemplate *template);
 
-/* The pod has all of its podLabels. */
-bool td_template_selects(const struct td_template *template, const struct td_rollout_pod *pod);
+/* True if the pod has all of the podLabels. */
+bool td_sidecartemplate_selects(const struct td_sidecartemplate *template, const struct td_pod_info *pod);
 
-/* Its podLabels are those of "a=b,c=d". */
-bool td_template_has_selector(const struct td_template *template, const char *selector);
+/* True if the podLabels are exactly those of the selector "a=b,c=d". */
+bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template, const char *selector);
 
-/* What a pod lacks to be as the template says. A sidecar without a mark came with the text that the pod is made from, and would come back: such a
- * pod lacks nothing. */
-enum td_lack {
-	TD_LACKS_NOTHING,
-	TD_LACKS_IMAGE = 1,	 /* a running sidecar can get it */
-	TD_LACKS_TEXT = 2,	 /* only a new pod can get it, or can be without it */
-	TD_LACKS_COMPARISON = 4, /* its mark is of 0.2.0, and does not tell: td_template_is_alike() does */
-};
-unsigned td_template_lacks(const struct td_template *template, const struct td_rollout_pod *pod);
-
-struct td_template_status {
-	int64_t generation, pods, updated, replaced;
-	const char *namespace_; /* of the object: each kubectl command in a message gets it */
-	const char *pod, *pod_uid, *reason, *message;
-	struct td_condition conditions[TD_CONDITION_COUNT]; /* Ready and Stalled are said in the status' own words */
+enum td_drift {
+	TD_DRIFT_NONE = 0,
+	/* The running sidecar can get the template's image. */
+	TD_DRIFT_IMAGE = 1,
+	/* Only a new pod can match the template. */
+	TD_DRIFT_SPEC = 2,
 };
 
-/* A new merge patch for the status. since: of the conditions so far; those that change get the new time. */
-json_t *td_template_new_status(const struct td_template_status *status, struct td_since since[TD_CONDITION_COUNT],
-			       int64_t wall_ms);
+/* How the pod differs from the template, as flags of enum td_drift. A pod has no drift if its
+ * replacement would be the same: it opts out, or its owner's pod template contains the sidecar. */
+unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, const struct td_pod_info *pod);
+
+/* The ".IMAGE" of a madeWith. If it has none, the empty string at its end. */
+const char *td_made_with_image(const char *made_with);
+
+struct td_sidecartemplate_status {
+	int64_t generation;
+	int64_t pods;
+	int64_t updated;
+	int64_t replaced;
+	bool sidecar_refused;
+	/* The object's namespace, which is added to each kubectl command in a message. */
+	const char *namespace_;
+	const char *pod;
+	const char *pod_uid;
+	/* These are also the reason and the message of the conditions Ready and Stalled. */
+	const char *reason;
+	const char *message;
+	struct td_condition conditions[TD_CONDITION_COUNT];
+};
+
+/* A new merge patch for the status. Updates last_transition for each condition that changes. */
+json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
+					struct td_last_transition last_transition[TD_CONDITION_COUNT], int64_t wall_ms);
 
 #endif

@@ -1,5 +1,5 @@
-/* See workloads.h. The labels that TiDB Operator v2 gives its pods are read from its source: PodLabels in pkg/apiutil/core/v1alpha1/instance.go, newPod in
- * pkg/controllers/ticdc/tasks/pod.go. */
+/* See workloads.h. The labels that TiDB Operator v2 gives its pods are those of PodLabels in its
+ * pkg/apiutil/core/v1alpha1/instance.go, and of newPod in pkg/controllers/ticdc/tasks/pod.go. */
 #include "controller/workloads.h"
 
 #include "base/json.h"
@@ -8,179 +8,253 @@
 #include <stdio.h>
 #include <string.h>
 
-const struct td_kube_resource td_maker_resources[TD_MAKER_KIND_COUNT] = {
-	[TD_MAKER_STATEFULSETS] = {"apps", "v1", "statefulsets"},
-	[TD_MAKER_DEPLOYMENTS] = {"apps", "v1", "deployments"},
-	[TD_MAKER_GROUPS] = {"core.pingcap.com", "v1alpha1", "ticdcgroups"},
-	[TD_MAKER_CLUSTERS] = {"core.pingcap.com", "v1alpha1", "clusters"},
+const struct td_kube_resource td_workload_resources[TD_WORKLOAD_KIND_COUNT] = {
+	[TD_WORKLOAD_STATEFULSETS] = {"apps", "v1", "statefulsets"},
+	[TD_WORKLOAD_DEPLOYMENTS] = {"apps", "v1", "deployments"},
+	[TD_WORKLOAD_GROUPS] = {"core.pingcap.com", "v1alpha1", "ticdcgroups"},
 };
 
-static const json_t *find_item(const json_t *list, const char *name)
-{
-	return td_json_find(td_json_at(list, "items"), "metadata.name", name);
-}
+const struct td_kube_resource td_operator_clusters = {"core.pingcap.com", "v1alpha1", "clusters"};
 
-/* ---- would a maker's pods be selected? ---- */
+/* ---- whether a workload is TiCDC's ---- */
 
-/* The value of a label that its pods are known to get; NULL: none. The own labels of a group's template do not reach the pods. Those of its overlay do, above
- * all others. */
-static const char *find_label(const json_t *maker, bool is_group, const char *key)
+/* In ascending order of certainty. */
+enum match {
+	MATCH_NO,
+	/* The selector has a label that TiDB Operator may add, such as the cluster's ID. */
+	MATCH_MAYBE,
+	MATCH_YES,
+};
+
+/* The value that the pods of a TiCDCGroup are known to get for this label. NULL: not known. The
+ * labels of the group's template do not reach its pods. Those of its overlay override all others. */
+static const char *group_pod_label(const json_t *group, const char *key)
 {
+	const char *cluster = td_json_text(group, "spec.cluster.name");
+	const char *overlay = td_json_text_of(group, "spec.template.spec.overlay.pod.metadata.labels", key);
 	const struct {
-		const char *key, *value;
+		const char *key;
+		const char *value;
 	} labels[] = {
 		{"pingcap.com/managed-by", "tidb-operator"},
 		{"pingcap.com/component", "ticdc"},
-		{"pingcap.com/cluster", td_json_text(maker, "spec.cluster.name")},
-		{"pingcap.com/group", td_json_text(maker, "metadata.name")},
+		{"pingcap.com/cluster", cluster},
+		{"pingcap.com/group", td_json_text(group, "metadata.name")},
 		{"app.kubernetes.io/name", "tidb-cluster"},
 		{"app.kubernetes.io/managed-by", "tidb-operator"},
 		{"app.kubernetes.io/component", "ticdc"},
-		{"app.kubernetes.io/instance", td_json_text(maker, "spec.cluster.name")},
+		{"app.kubernetes.io/instance", cluster},
 	};
-	const char *value = td_json_text_of(
-		maker, is_group ? "spec.template.spec.overlay.pod.metadata.labels" : "spec.template.metadata.labels", key);
 
-	for (size_t i = 0; is_group && !value && i < sizeof(labels) / sizeof(labels[0]); i++)
+	for (size_t i = 0; !overlay && i < sizeof(labels) / sizeof(labels[0]); i++)
 		if (strcmp(labels[i].key, key) == 0)
-			value = labels[i].value;
-	return value;
+			return labels[i].value;
+	return overlay;
 }
 
-/* guesses: a label that is not known here may be among those that TiDB Operator gives the pods of a group. */
-static bool is_selected(const char *selector, const json_t *maker, bool is_group, bool guesses)
+/* term: a selector from this term on. */
+static enum match match_term(const json_t *workload, enum td_workload_kind kind, const char *term)
 {
-	for (const char *term = selector; *term; term += strcspn(term, ","), term += *term == ',') {
-		const char *label, *value;
-		char key[318];
-		int len = 0;
+	char key[318];
+	char wanted[64] = "";
+	const char *value;
+	int len = 0;
 
-		if (sscanf(term, "%317[^=!, ]=%n", key, &len) != 1 || !len)
-			continue;
-		value = term + len + (term[len] == '=');
-		label = find_label(maker, is_group, key);
-		if (label ? strlen(label) != strcspn(value, ",") || strncmp(label, value, strlen(label)) != 0
-			  : !(is_group && guesses))
-			return false;
-	}
-	return true;
-}
-
-/* ---- how many, and does it make any? ---- */
-
-/* False: it does not say. */
-static bool add_replicas(struct td_makers *makers, const json_t *maker)
-{
-	int64_t replicas = 1; /* the default */
-
-	if (td_json_at(maker, "spec.replicas") && !td_json_int(maker, "spec.replicas", &replicas))
-		return false;
-	if (replicas < 0 || replicas > INT32_MAX)
-		return false;
-	makers->wanted = replicas + (makers->wanted > 0 ? makers->wanted : 0);
-	return true;
-}
-
-static void look_at_cluster(struct td_makers *makers, const json_t *cluster)
-{
-	const char *name = td_json_text(cluster, "metadata.name");
-	bool is_paused = json_is_true(td_json_at(cluster, "spec.paused"));
-
-	if (is_paused || json_is_true(td_json_at(cluster, "spec.suspendAction.suspendCompute")))
-		(void)snprintf(makers->stopped, sizeof(makers->stopped),
-			       "TiDB Operator creates no new pods while the Cluster %s is %s. To resume it: kubectl patch "
-			       "clusters.core.pingcap.com %s --type=merge -p '{\"spec\":{%s}}'",
-			       name, is_paused ? "paused" : "suspended", name,
-			       is_paused ? "\"paused\":false" : "\"suspendAction\":null");
-}
-
-/* An operator would take back what is changed below it. */
-static void say_how_to_scale(struct td_makers *makers, int kind, const json_t *maker)
-{
-	const json_t *cluster = td_json_find(td_json_at(maker, "metadata.ownerReferences"), "kind", "TidbCluster");
-
-	if (cluster)
-		td_text_format(makers->scale, sizeof(makers->scale),
-			       "kubectl patch tidbcluster %s --type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'",
-			       td_json_text_or(cluster, "name", "NAME"));
+	if (sscanf(term, "%317[^=!, ]=%n", key, &len) != 1 || len == 0)
+		return MATCH_YES;
+	(void)sscanf(term + len + strspn(term + len, "="), "%63[^,]", wanted);
+	if (kind == TD_WORKLOAD_GROUPS)
+		value = group_pod_label(workload, key);
 	else
-		td_text_format(makers->scale, sizeof(makers->scale),
-			       "kubectl patch %s %s --type=merge -p '{\"spec\":{\"replicas\":2}}'",
-			       td_maker_resources[kind].plural, td_json_text_or(maker, "metadata.name", "NAME"));
+		value = td_json_text_of(workload, "spec.template.metadata.labels", key);
+	if (!value)
+		return kind == TD_WORKLOAD_GROUPS ? MATCH_MAYBE : MATCH_NO;
+	return strcmp(value, wanted) == 0 ? MATCH_YES : MATCH_NO;
 }
 
-static void read_selected(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COUNT], const char *pod_selector,
-			  const char *container, bool guesses)
+static bool has_container(const json_t *workload, const char *container)
 {
-	bool is_known = true;
+	return td_json_named(td_json_at(workload, "spec.template.spec.containers"), container) != NULL;
+}
 
-	*ret = (struct td_makers){.wanted = -1};
-	for (int kind = TD_MAKER_STATEFULSETS; kind <= TD_MAKER_GROUPS; kind++) {
-		bool is_group = kind == TD_MAKER_GROUPS;
-		const json_t *maker, *cluster;
+static enum match match(const json_t *workload, enum td_workload_kind kind, const struct td_workload_filter *filter)
+{
+	enum match weakest = MATCH_YES;
+	const char *term = filter->selector;
+
+	/* Other workloads may have TiCDC's labels, too: an exporter, for example. */
+	if (kind != TD_WORKLOAD_GROUPS && !has_container(workload, filter->container))
+		return MATCH_NO;
+	while (*term) {
+		enum match result = match_term(workload, kind, term);
+
+		if (result < weakest)
+			weakest = result;
+		term += strcspn(term, ",");
+		term += strspn(term, ",");
+	}
+	return weakest;
+}
+
+/* ---- the cache ---- */
+
+/* -1: the workload has no valid number. */
+static int64_t read_replicas(const json_t *workload)
+{
+	int64_t replicas = 1;
+
+	if (td_json_at(workload, "spec.replicas") && !td_json_int(workload, "spec.replicas", &replicas))
+		return -1;
+	return replicas >= 0 && replicas <= INT32_MAX ? replicas : -1;
+}
+
+static bool runs_container(const json_t *workload, const char *container)
+{
+	return has_container(workload, container) && read_replicas(workload) != 0;
+}
+
+static json_t *find_running_container(const json_t *workloads, const char *container)
+{
+	json_t *workload;
+	size_t i;
+
+	json_array_foreach (workloads, i, workload)
+		if (runs_container(workload, container))
+			return workload;
+	return NULL;
+}
+
+void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page, const struct td_workload_filter *filter)
+{
+	json_t *workload;
+	size_t i;
+
+	json_array_foreach (td_json_at(page, "items"), i, workload) {
+		bool is_first_with_container =
+			runs_container(workload, filter->container) && !find_running_container(kept, filter->container);
+
+		if (is_first_with_container || match(workload, kind, filter) != MATCH_NO)
+			(void)json_array_append(kept, workload);
+	}
+}
+
+void td_workload_cache_done(struct td_workload_cache *cache)
+{
+	for (size_t kind = 0; kind < TD_WORKLOAD_KIND_COUNT; kind++)
+		json_decref(cache->lists[kind]);
+	json_decref(cache->cluster);
+	*cache = (struct td_workload_cache){0};
+}
+
+json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container)
+{
+	const json_t *workload = find_running_container(cache->lists[TD_WORKLOAD_STATEFULSETS], container);
+
+	if (!workload)
+		workload = find_running_container(cache->lists[TD_WORKLOAD_DEPLOYMENTS], container);
+	return td_json_at(workload, "spec.selector.matchLabels");
+}
+
+/* ---- the summary ---- */
+
+static void add_workload(struct td_workloads *summary, const json_t *workload, enum td_workload_kind kind)
+{
+	int64_t replicas = read_replicas(workload);
+	int64_t min_ready_s = 0;
+
+	if (replicas < 0 || summary->replicas < 0)
+		summary->replicas = -1;
+	else
+		summary->replicas += replicas;
+	if (replicas == 0)
+		return;
+	(void)td_json_int(workload, "spec.minReadySeconds", &min_ready_s);
+	if (min_ready_s > summary->min_ready_s && min_ready_s <= INT32_MAX)
+		summary->min_ready_s = min_ready_s;
+	if (kind == TD_WORKLOAD_GROUPS)
+		summary->needs_operator = true;
+	if (!summary->first) {
+		summary->first = workload;
+		summary->first_kind = kind;
+	}
+}
+
+/* Adds the workloads that match to exactly this degree. False: there are none. */
+static bool add_matching(struct td_workloads *summary, const struct td_workload_cache *cache,
+			 const struct td_workload_filter *filter, enum match degree)
+{
+	bool found = false;
+
+	for (enum td_workload_kind kind = 0; kind < TD_WORKLOAD_KIND_COUNT; kind++) {
+		const json_t *workload;
 		size_t i;
 
-		json_array_foreach (td_json_at(lists[kind], "items"), i, maker) {
-			const char *name = is_group ? td_json_text(maker, "spec.cluster.name") : NULL;
-
-			/* Others may have the labels, too: an exporter beside TiCDC, for example. */
-			if (!is_selected(pod_selector, maker, is_group, guesses) ||
-			    (!is_group && !td_json_named(td_json_at(maker, "spec.template.spec.containers"), container)))
+		json_array_foreach (cache->lists[kind], i, workload) {
+			if (match(workload, kind, filter) != degree)
 				continue;
-			is_known = add_replicas(ret, maker) && is_known;
-			if (ret->wanted == 1 && !ret->scale[0])
-				say_how_to_scale(ret, kind, maker);
-			cluster = find_item(lists[TD_MAKER_CLUSTERS], name);
-			if (cluster && !ret->stopped[0])
-				look_at_cluster(ret, cluster);
+			add_workload(summary, workload, kind);
+			found = true;
 		}
 	}
-	if (!is_known)
-		ret->wanted = -1;
+	return found;
 }
 
-void td_makers_read(struct td_makers *ret, json_t *const lists[TD_MAKER_KIND_COUNT], const char *pod_selector,
-		    const char *container)
+void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_cache *cache,
+			    const struct td_workload_filter *filter)
 {
-	read_selected(ret, lists, pod_selector, container, false);
-	if (ret->wanted < 0)
-		read_selected(ret, lists, pod_selector, container, true);
+	*ret = (struct td_workloads){0};
+	if (!add_matching(ret, cache, filter, MATCH_YES) && !add_matching(ret, cache, filter, MATCH_MAYBE))
+		ret->replicas = -1;
 }
 
-/* ---- the template ---- */
+const char *td_workloads_cluster_name(const struct td_workload_cache *cache, const struct td_workload_filter *filter,
+				      const json_t *pod)
+{
+	struct td_workloads workloads;
 
-/* While an update is held back (partition), pods with lower numbers come back as they were. */
+	if (pod)
+		return td_json_text_of(pod, "metadata.labels", "pingcap.com/cluster");
+	td_workloads_summarize(&workloads, cache, filter);
+	return td_json_text(workloads.first, "spec.cluster.name");
+}
+
+/* ---- a pod's owner ---- */
+
+/* True if the StatefulSet would recreate this pod from its previous revision. */
 static bool is_below_partition(const json_t *statefulset, const char *pod_name)
 {
-	const char *current = td_json_text(statefulset, "status.currentRevision"), *dash = strrchr(pod_name, '-');
-	const char *update = td_json_text(statefulset, "status.updateRevision");
-	int64_t number, start = 0, partition = 0;
+	const char *update_revision = td_json_text(statefulset, "status.updateRevision");
+	const char *dash = strrchr(pod_name, '-');
+	int64_t start = 0;
+	int64_t partition = 0;
+	int64_t ordinal;
 
+	if (!update_revision || td_json_is(statefulset, "status.currentRevision", update_revision))
+		return false;
+	if (!dash || !td_text_to_int64(dash + 1, 0, INT32_MAX, &ordinal))
+		return false;
 	(void)td_json_int(statefulset, "spec.ordinals.start", &start);
 	(void)td_json_int(statefulset, "spec.updateStrategy.rollingUpdate.partition", &partition);
-	return current && update && strcmp(current, update) != 0 && dash &&
-	       td_text_to_int64(dash + 1, 0, INT32_MAX, &number) && number - start < partition;
+	return start >= 0 && ordinal - start < partition;
 }
 
-const json_t *td_makers_template(json_t *const lists[TD_MAKER_KIND_COUNT], const json_t *pod)
+const json_t *td_workloads_owner(const struct td_workload_cache *cache, const json_t *pod)
 {
-	const json_t *owner = json_array_get(td_json_at(pod, "metadata.ownerReferences"), 0), *maker;
-	const char *pod_name = td_json_text(pod, "metadata.name"), *api = td_json_text(owner, "apiVersion");
-	const char *kind = td_json_text(owner, "kind"), *name = td_json_text(owner, "name");
+	const json_t *reference = td_pod_owner_reference(pod);
+	const json_t *workload;
+	char name[TD_NAME_MAX];
 
-	/* Others have a StatefulSet of their own: apps.pingcap.com, apps.kruise.io. */
-	if (!pod_name || !api || !kind || !name || strncmp(api, "apps/", 5) != 0)
+	/* apps.pingcap.com and apps.kruise.io have a kind StatefulSet, too. */
+	if (!td_json_is(reference, "apiVersion", "apps/v1"))
 		return NULL;
-	if (strcmp(kind, "StatefulSet") == 0) {
-		maker = find_item(lists[TD_MAKER_STATEFULSETS], name);
-		return is_below_partition(maker, pod_name) ? NULL : td_json_at(maker, "spec.template");
+	td_pod_workload_name(pod, name);
+	if (td_json_is(reference, "kind", "StatefulSet")) {
+		workload = td_json_find(cache->lists[TD_WORKLOAD_STATEFULSETS], "metadata.name", name);
+		return is_below_partition(workload, td_json_text_or(pod, "metadata.name", "")) ? NULL : workload;
 	}
-	if (strcmp(kind, "ReplicaSet") == 0 && strrchr(name, '-')) { /* its name is the Deployment's and a hash */
-		char deployment[254];
-
-		td_text_format(deployment, sizeof(deployment), "%.*s", (int)(strrchr(name, '-') - name), name);
-		maker = find_item(lists[TD_MAKER_DEPLOYMENTS], deployment);
-		return json_is_true(td_json_at(maker, "spec.paused")) ? NULL : td_json_at(maker, "spec.template");
+	if (td_json_is(reference, "kind", "ReplicaSet")) {
+		workload = td_json_find(cache->lists[TD_WORKLOAD_DEPLOYMENTS], "metadata.name", name);
+		return json_is_true(td_json_at(workload, "spec.paused")) ? NULL : workload;
 	}
 	return NULL;
 }
