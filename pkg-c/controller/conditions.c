@@ -381,23 +381,24 @@ static const char *ticdc_image(const struct td_dry_run *dry_run, const json_t *p
 
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run, const json_t *owner)
 {
-	bool outdated = is_outdated(dry_run->old_pod, owner);
 	const char *name = td_json_text_or(dry_run->old_pod, "metadata.name", "");
 	const char *old_image = ticdc_image(dry_run, dry_run->old_pod);
-	const char *requested_image = ticdc_image(dry_run, dry_run->request);
-	const char *new_image = dry_run->response ? ticdc_image(dry_run, dry_run->response) : requested_image;
+	const char *new_image = ticdc_image(dry_run, dry_run->response);
+	/* Admission may rewrite images, so only a response can be compared with the old pod. */
+	bool is_comparable = owner && dry_run->old_pod && dry_run->response;
 
-	/* Admission may rewrite images, so a request's image differs from a pod's without any change. */
-	if (!dry_run->old_pod || !owner || (!dry_run->response && !outdated))
-		*ret = (struct td_condition){0};
-	else if (strcmp(old_image, new_image) != 0)
+	if (is_comparable && strcmp(old_image, new_image) != 0)
 		td_condition_set(ret, TD_STATUS_FALSE, "NewImage", "replacing %s also changes TiCDC's image from %s to %s",
 				 name, old_image, new_image);
-	else if (outdated)
-		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
-				 "replacing %s also applies a pending change of its owner's pod template", name);
-	else
+	else if (is_outdated(dry_run->old_pod, owner))
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NewRevision",
+			"replacing %s also applies a pending change of its owner's pod template. TiCDC's image in it is %s",
+			name, ticdc_image(dry_run, dry_run->request));
+	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged", "a new pod runs the same TiCDC as the old pod");
+	else
+		*ret = (struct td_condition){0};
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run)

@@ -185,10 +185,10 @@ unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, con
 	bool is_injected = has_sidecar && pod->made_with[0];
 	unsigned drift = TD_DRIFT_NONE;
 
-	if (pod->opted_out)
-		return TD_DRIFT_NONE;
 	if (template->mode == TD_ROLLOUT_REMOVE)
 		return is_injected ? TD_DRIFT_SPEC : TD_DRIFT_NONE;
+	if (pod->opted_out)
+		return TD_DRIFT_NONE;
 	if (!is_injected)
 		return has_sidecar ? TD_DRIFT_NONE : TD_DRIFT_SPEC;
 	if (has_other_spec(template, pod))

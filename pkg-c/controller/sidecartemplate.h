@@ -115,8 +115,8 @@ enum td_drift {
 	TD_DRIFT_SPEC = 2,
 };
 
-/* How the pod differs from the template, as flags of enum td_drift. A pod has no drift if its
- * replacement would be the same: it opts out, or its owner's pod template contains the sidecar. */
+/* How the pod differs from the template, as flags of enum td_drift. A pod that opts out needs no
+ * sidecar. A sidecar from the owner's pod template is no drift, because it would come back. */
 unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, const struct td_pod_info *pod);
 
 /* The ".IMAGE" of a madeWith. If it has none, the empty string at its end. */

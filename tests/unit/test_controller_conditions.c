@@ -1,316 +1,521 @@
-/* What answers of the API server mean, and the value of the release that helps. */
+/* Each condition names the cause and the cure of what the API server has responded. */
 #include "json_text.h"
 
 #include "controller/conditions.h"
 
-static void assert_found(const struct td_condition *found, enum td_truth truth, const char *reason, const char *says,
-			 const char *set)
+/* message is a part of the condition's message. NULL stands for "". */
+struct expected {
+	enum td_condition_status status;
+	const char *reason, *message, *set;
+	enum td_cause cause;
+};
+#define IS(status_, reason_, ...)                                                                                           \
+	{                                                                                                                   \
+		.status = TD_STATUS_##status_, .reason = reason_, .message = __VA_ARGS__                                    \
+	}
+
+static const char *or_empty(const char *text)
 {
-	if (found->truth != truth || strcmp(found->reason, reason) != 0 || !strstr(found->message, says) ||
-	    strcmp(found->set, set) != 0)
-		fail_msg("%d %s (%s): %s", (int)found->truth, found->reason, found->set, found->message);
+	return text ? text : "";
 }
 
-static struct td_error refusal(int status, const char *text)
+static void assert_condition(size_t row, const struct td_condition *got, const struct expected *want)
 {
-	struct td_error err = {.code = status ? TD_ERR_HTTP : TD_ERR_TIMEOUT, .http_status = status};
+	if (got->status != want->status || got->cause != want->cause ||
+	    strcmp(or_empty(got->reason), or_empty(want->reason)) != 0 || !strstr(got->message, or_empty(want->message)) ||
+	    strcmp(got->set, or_empty(want->set)) != 0)
+		fail_msg("row %zu: status %d, cause %d, %s (%s): %s", row, got->status, got->cause, got->reason, got->set,
+			 got->message);
+}
 
+/* The text begins with the HTTP status. Without one it is a timeout, and NULL is success. */
+static struct td_error error_from(const char *text)
+{
+	struct td_error err = {.code = TD_OK};
+
+	if (!text)
+		return err;
+	err.http_status = atoi(text);
+	err.code = err.http_status ? TD_ERR_HTTP : TD_ERR_TIMEOUT;
 	(void)snprintf(err.text, sizeof(err.text), "%s", text);
 	return err;
 }
 
+static json_t *parse_or_null(const char *text)
+{
+	return text ? parse(text) : NULL;
+}
+
 #define BUDGET "429 TooManyRequests: Cannot evict pod as it would violate the pod's disruption budget."
+#define TWO_BUDGETS "500 This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
+#define WEBHOOK_FAILS "500 InternalError: failed calling webhook \"check.example.com\": no endpoints available"
+#define NO_RIGHT "403 Forbidden: pods is forbidden: User \"u\" cannot create resource \"pods\" in API group \"\""
 
-static void silence_is_no_answer(void **state)
+static void transient_errors_are_neither_yes_nor_no(void **state)
 {
 	static const struct {
-		int status;
-		const char *text;
-		bool is_silence;
+		const char *error;
+		bool is_transient;
 	} cases[] = {
-		{0, "nothing came", true},
-		{500, "failed calling webhook", true},
-		{503, "", true},
-		{409, "", true},
-		{429, "Too many requests, please try again later.", true},
-		{429, BUDGET, false},
-		{429, BUDGET " The disruption budget b is still being processed by the server.", true},
-		{500, "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
-		 false},
-		{403, "", false},
-		{422, "", false},
+		{NULL, false},	       {"timeout", true},
+		{WEBHOOK_FAILS, true}, {"503", true},
+		{"409", true},	       {"429 Too many requests, please try again later.", true},
+		{BUDGET, false},       {BUDGET " The disruption budget b is still being processed by the server.", true},
+		{TWO_BUDGETS, false},  {"403", false},
+		{"422", false},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_error err = refusal(cases[i].status, cases[i].text);
+		struct td_error err = error_from(cases[i].error);
 
-		if (td_finding_is_silence(&err) != cases[i].is_silence)
-			fail_msg("%d %s", cases[i].status, cases[i].text);
+		if (td_error_is_transient(&err) != cases[i].is_transient)
+			fail_msg("row %zu", i);
 	}
-	assert_false(td_finding_is_silence(&(struct td_error){.code = TD_OK}));
 }
 
-static const struct td_template template = {.goal = TD_ROLLOUT_ALL_PODS, .made_with = "a/b.c", .container = "ticdc"};
+/* ---- dry runs of a replacement ---- */
 
-static void refusals_of_a_new_pod(void **state)
+#define POD(metadata, containers) "{'metadata': {'name': 'p'" metadata "}, 'spec': {'containers': [" containers "]}}"
+#define TICDC "{'name': 'ticdc', 'resources': {'requests': {'memory': '1Gi'}}}"
+#define SIDECAR "{'name': 'ticdc-drain', 'resources': {'requests': {'memory': '64Mi'}}}"
+#define BARE POD("", TICDC)
+#define MERGED POD("", TICDC ", " SIDECAR)
+#define OPTS_OUT POD(", 'annotations': {'drain.ticdc.dev/inject': 'false'}", TICDC)
+#define LABELLED(component) POD(", 'labels': {'app.kubernetes.io/component': '" component "'}", TICDC)
+#define INJECTED(made_with, more)                                                                                           \
+	POD(", 'annotations': {'drain.ticdc.dev/made-with': '" made_with "'" more "}", TICDC ", " SIDECAR)
+#define MODE(mode) ", 'drain.ticdc.dev/rollout': '" mode "'"
+#define MATCHING INJECTED("a/b.c", MODE("AllPods"))
+#define POD_QUOTA(used) "403 Forbidden: exceeded quota: q, requested: pods=1, used: pods=" used ", limited: pods=3"
+#define MEMORY_QUOTA(name, hard)                                                                                            \
+	"{'items': [{'metadata': {'name': '" name "'}, 'status': {'hard': {'memory': '" hard                                \
+	"'}, 'used': {'memory': '3Gi'}}}]}"
+
+/* The request and the old pod are BARE, unless the row names others. */
+struct dry_run_case {
+	bool removes, pod_is_missing;
+	const char *selector, *old_pod, *request, *response, *error, *quotas;
+	enum td_control control;
+	const char *control_response, *control_error;
+	struct expected admitted;
+};
+
+static void check_dry_run(size_t row, const struct dry_run_case *c)
 {
-	static const struct {
-		const char *text;
-		enum td_truth truth;
-		const char *reason, *set;
-	} cases[] = {
-		{"403 Forbidden: pods \"x\" is forbidden: violates PodSecurity", TD_TRUTH_FALSE, "Refused", ""},
-		{"403 Forbidden: pods is forbidden: User \"u\" cannot create resource \"pods\" in API group \"\"",
-		 TD_TRUTH_FALSE, "NoRight", ""},
-		{"403 Forbidden: minimum memory usage per Container is 128Mi, but request is 32Mi.", TD_TRUTH_FALSE,
-		 "Refused", "resources.requests.memory=128Mi,resources.limits.memory=128Mi"},
-		{"403 Forbidden: exceeded quota: q, requested: pods=1, used: pods=3, limited: pods=3", TD_TRUTH_UNKNOWN,
-		 "QuotaFull", ""},
-		{"403 Forbidden: exceeded quota: q, requested: pods=1, used: pods=5, limited: pods=3", TD_TRUTH_FALSE,
-		 "Refused", ""},
+	const struct td_sidecartemplate template = {
+		.mode = c->removes ? TD_ROLLOUT_REMOVE : TD_ROLLOUT_ALL_PODS, .made_with = "a/b.c", .container = "ticdc"};
+	const struct td_error err = error_from(c->error), control_err = error_from(c->control_error);
+	json_t *old_pod = parse(c->old_pod ? c->old_pod : BARE), *request = parse(c->request ? c->request : BARE);
+	json_t *response = parse_or_null(c->response), *control_response = parse_or_null(c->control_response);
+	json_t *quotas = parse_or_null(c->quotas), *sidecar = parse(SIDECAR);
+	const struct td_dry_run dry_run = {
+		.template = &template,
+		.old_pod = c->pod_is_missing ? NULL : old_pod,
+		.request = request,
+		.response = response,
+		.err = &err,
+		.control_response = control_response,
+		.control_err = c->control ? &control_err : NULL,
+		.quotas = quotas,
+		.sidecar = sidecar,
+		.selector = c->selector ? c->selector : "app=cdc",
 	};
-	json_t *pod = parse("{'spec': {'containers': [{'name': 'ticdc'}]}}");
+	struct td_condition condition;
 
-	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_error err = refusal(403, cases[i].text);
-		struct td_condition found;
-
-		td_find_admission(&found, &template, pod, NULL, &err);
-		assert_found(&found, cases[i].truth, cases[i].reason, "", cases[i].set);
-	}
-	json_decref(pod);
+	if (td_dry_run_control(&dry_run) != c->control)
+		fail_msg("row %zu: control %d", row, td_dry_run_control(&dry_run));
+	td_condition_pod_admitted(&condition, &dry_run);
+	assert_condition(row, &condition, &c->admitted);
+	json_decref(old_pod);
+	json_decref(request);
+	json_decref(response);
+	json_decref(control_response);
+	json_decref(quotas);
+	json_decref(sidecar);
 }
 
-static void quotas_that_the_refusal_does_not_name(void **state)
+static void a_dry_run_that_fails(void **state)
 {
-	static const struct {
-		const char *quota;
-		bool has_room;
-	} cases[] = {
-		{"'status': {'hard': {'pods': '3', 'services': '0'}, 'used': {'pods': '3', 'services': '1'}}", true},
-		{"'status': {'hard': {'requests.memory': '3136Mi'}, 'used': {'requests.memory': '3Gi'}}", true},
-		{"'status': {'hard': {'requests.memory': '3135Mi'}, 'used': {'requests.memory': '3Gi'}}", false},
-		{"'status': {'hard': {'memory': '3Gi'}, 'used': {'memory': '3Gi'}}", false},
-		{"'status': {'hard': {'memory': '3Gi'}, 'used': {'memory': '3Gi'}}, 'spec': {'scopes': ['Terminating']}",
-		 true},
-	};
-	json_t *old = parse("{'spec': {'containers': [{'resources': {'requests': {'memory': '1Gi'}}}]}}");
-	json_t *new = parse("{'spec': {'containers': [{'resources': {'limits': {'memory': '1Gi'}}}, {'resources': "
-			    "{'requests': {'memory': '64Mi'}}}]}}");
-
-	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_condition found = {.truth = TD_TRUTH_UNKNOWN, .reason = "QuotaFull"};
-		char text[256];
-		json_t *quotas;
-
-		(void)snprintf(text, sizeof(text), "{'items': [{'metadata': {'name': 'q'}, %s}]}", cases[i].quota);
-		quotas = parse(text);
-		td_find_quotas(&found, quotas, old, new);
-		if (cases[i].has_room)
-			assert_found(&found, TD_TRUTH_UNKNOWN, "QuotaFull", "", "");
-		else
-			assert_found(&found, TD_TRUTH_FALSE, "Refused", "memory: kubectl edit resourcequota q", "");
-		json_decref(quotas);
-	}
-	json_decref(old);
-	json_decref(new);
-}
-
-#define ANSWER(annotations, containers)                                                                                     \
-	"{'metadata': {'annotations': {" annotations "}}, 'spec': {'containers': [{'name': 'ticdc'}" containers "]}}"
-#define MARK(mark) "'drain.ticdc.dev/made-with': '" mark "'"
-#define GOAL(goal) ", 'drain.ticdc.dev/rollout': '" goal "'"
-#define SIDECAR ", {'name': 'ticdc-drain'}"
-
-static void the_answer_is_judged(void **state)
-{
-	static const struct {
-		enum td_rollout_goal goal;
-		const char *answer;
-		const char *reason;
-	} cases[] = {
-		{TD_ROLLOUT_ALL_PODS, ANSWER(MARK("a/b.c") GOAL("AllPods"), SIDECAR), "Admitted"},
-		{TD_ROLLOUT_LOOK, ANSWER(MARK("a/b.c") GOAL("Look"), SIDECAR), "Admitted"},
-		{TD_ROLLOUT_ALL_PODS, ANSWER(MARK("a/b.c") GOAL("Look"), SIDECAR), "OtherSidecar"}, /* not heard yet */
-		{TD_ROLLOUT_ALL_PODS, ANSWER(MARK("a/x.c") GOAL("AllPods"), SIDECAR), "OtherSidecar"},
-		{TD_ROLLOUT_ALL_PODS, ANSWER(MARK("a/b.c"), SIDECAR), "TooOld"},
-		{TD_ROLLOUT_ALL_PODS, ANSWER("", ""), "NoSidecar"},
-		{TD_ROLLOUT_ALL_PODS, ANSWER("", SIDECAR), "Admitted"}, /* the owner's template has it */
-		{TD_ROLLOUT_REMOVE, ANSWER("", ""), "Admitted"},
-		{TD_ROLLOUT_REMOVE, ANSWER(MARK("a/b.c"), SIDECAR), "TooOld"},
-		{TD_ROLLOUT_REMOVE, ANSWER(MARK("a/b.c") GOAL("AllPods"), SIDECAR), "OtherSidecar"},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct td_template its = {.goal = cases[i].goal, .made_with = "a/b.c", .container = "ticdc"};
-		json_t *answer = parse(cases[i].answer);
-		struct td_condition found;
-
-		td_find_admission(&found, &its, answer, answer, NULL);
-		if (strcmp(found.reason, cases[i].reason) != 0)
-			fail_msg("%s: %s", cases[i].answer, found.reason);
-		json_decref(answer);
-	}
-}
-
-static void a_hook_that_is_replaced_is_named(void **state)
-{
-	json_t *pod = parse("{'spec': {'containers': [{'name': 'ticdc', 'lifecycle': {'preStop': {}}}]}}");
-	json_t *answer = parse(ANSWER(MARK("a/b.c") GOAL("AllPods"), SIDECAR));
-	struct td_condition found;
-
-	(void)state;
-	td_find_admission(&found, &template, pod, answer, NULL);
-	assert_found(&found, TD_TRUTH_TRUE, "Admitted", "replaces the hook", "");
-	td_find_admission(&found, &template, answer, answer, NULL);
-	assert_null(strstr(found.message, "hook"));
-	json_decref(pod);
-	json_decref(answer);
-}
-
-static void a_container_of_another_name(void **state)
-{
-	json_t *pod = parse("{'spec': {'containers': [{'name': 'capture'}, {'name': 'log'}]}}");
-	struct td_condition found;
-
-	(void)state;
-	td_find_admission(&found, &template, pod, pod, NULL);
-	assert_found(&found, TD_TRUTH_FALSE, "NoContainer", "are: capture log", "ticdc.containerName=capture");
-	json_decref(pod);
-}
-
-static void what_makes_the_pods(void **state)
-{
-	json_t *owned = parse("{'metadata': {'ownerReferences': [{'name': 'x'}]}}"), *bare = parse("{'metadata': {}}");
-	struct td_condition found;
-
-	(void)state;
-	td_find_maker(&found, &(struct td_makers){.wanted = 3}, owned);
-	assert_found(&found, TD_TRUTH_TRUE, "Owned", "", "");
-	td_find_maker(&found, &(struct td_makers){.wanted = 3}, bare);
-	assert_found(&found, TD_TRUTH_FALSE, "NoOwner", "", "");
-	td_find_maker(&found, &(struct td_makers){.wanted = -1}, owned);
-	assert_found(&found, TD_TRUTH_UNKNOWN, "NotKnown", "", "");
-	td_find_maker(&found, &(struct td_makers){.wanted = 3, .stopped = "db is paused"}, owned);
-	assert_found(&found, TD_TRUTH_FALSE, "Paused", "db is paused", "");
-	json_decref(owned);
-	json_decref(bare);
-}
-
-static void the_sidecars_token(void **state)
-{
-	static const struct {
-		int status;
-		enum td_truth truth;
-		const char *reason, *says;
-	} cases[] = {{200, TD_TRUTH_TRUE, "Authorized", ""},
-		     {401, TD_TRUTH_FALSE, "NotValid", "kubectl delete secret s"},
-		     {403, TD_TRUTH_FALSE, "NoRight", "release"},
-		     {503, TD_TRUTH_UNKNOWN, "NotKnown", ""},
-		     {0, TD_TRUTH_FALSE, "NoToken", "the Secret s"}}; /* there is none */
-
-	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_error err = refusal(cases[i].status, "");
-		struct td_condition found;
-
-		err.code = cases[i].status == 200 ? TD_OK : err.code;
-		td_find_token(&found, "s", cases[i].status ? &err : NULL);
-		assert_found(&found, cases[i].truth, cases[i].reason, cases[i].says, "");
-	}
-}
-
-static void a_service_that_hides_new_pods(void **state)
-{
-	json_t *open = parse("{'metadata': {'name': 's'}, 'spec': {'publishNotReadyAddresses': true}}");
-	json_t *hides = parse("{'metadata': {'name': 's'}, 'spec': {}}");
-	struct td_error none = refusal(403, "no right"), ok = {.code = TD_OK};
-	struct td_condition found;
-
-	(void)state;
-	td_find_peers(&found, open, &ok);
-	assert_found(&found, TD_TRUTH_TRUE, "Published", "", "");
-	td_find_peers(&found, hides, &ok);
-	assert_found(&found, TD_TRUTH_FALSE, "Hidden", "kubectl patch service s", "");
-	td_find_peers(&found, NULL, &none);
-	assert_found(&found, TD_TRUTH_UNKNOWN, "NotKnown", "no right", "");
-	json_decref(open);
-	json_decref(hides);
-}
-
-static void the_pods(void **state)
-{
-	json_t *pod = parse("{'spec': {'containers': [{'name': 'ticdc', 'ports': [{'containerPort': 8301}]}]}}");
-	json_t *other = parse("{'spec': {'containers': [{'name': 'capture'}]}}");
-	json_t *done = parse("{'spec': {'containers': [{'name': 'ticdc', 'ports': [{'containerPort': 8301}, "
-			     "{'containerPort': 9}]}" SIDECAR "]}}");
-	json_t *sets = parse(
-		"{'items': [{'spec': {'selector': {'matchLabels': {'x': 'y'}}, 'template': {'spec': {'containers': "
-		"[{'name': 'tikv'}]}}}}, {'spec': {'selector': {'matchLabels': {'app': 'cdc', 'db': 'a'}}, 'template': "
-		"{'spec': {'containers': [{'name': 'ticdc'}]}}}}]}");
-	json_t *makers[TD_MAKER_KIND_COUNT] = {sets}, *no_makers[TD_MAKER_KIND_COUNT] = {NULL};
-	const struct {
-		int64_t count;
-		const json_t *pod;
-		json_t **makers;
-		const char *address;
-		bool is_silent;
-		enum td_truth truth;
-		const char *reason, *set;
-	} cases[] = {
-		{3, pod, makers, "127.0.0.1:8300", false, TD_TRUTH_TRUE, "Found", ""},
-		{3, done, makers, "127.0.0.1:8300", false, TD_TRUTH_UNKNOWN, "OtherPort", "ticdc.port=8301"},
-		{3, done, makers, "127.0.0.1:9", false, TD_TRUTH_TRUE, "Found", ""},
-		{1, pod, makers, "127.0.0.1:8300", false, TD_TRUTH_FALSE, "OnlyOnePod", ""},
-		{3, other, makers, "127.0.0.1:8300", false, TD_TRUTH_FALSE, "NoContainer", "ticdc.containerName=capture"},
-		{3, pod, makers, "127.0.0.1:8300", true, TD_TRUTH_FALSE, "NoAnswer", "ticdc.port=8301"},
-		{3, pod, makers, "127.0.0.1:8301", true, TD_TRUTH_FALSE, "NoAnswer", ""},
-		{0, NULL, makers, "127.0.0.1:8300", false, TD_TRUTH_FALSE, "NoPods", "podSelector=app=cdc\\,db=a"},
-		{0, NULL, no_makers, "127.0.0.1:8300", false, TD_TRUTH_FALSE, "NoPods", ""},
+	static const struct dry_run_case cases[] = {
+		{.error = NO_RIGHT, .admitted = IS(FALSE, "NoRight", "Apply the cluster-wide part")},
+		{.error = WEBHOOK_FAILS, .admitted = IS(FALSE, "WebhookFails", "check.example.com")},
+		{.error = "timeout", .admitted = IS(FALSE, "RequestFails", "timeout")},
+		/* Only the control shows whether the sidecar is the cause. */
+		{.error = "403 violates PodSecurity",
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_error = "403 violates PodSecurity",
+		 .admitted = IS(FALSE, "Refused", "violates PodSecurity")},
+		{.error = "403 violates PodSecurity",
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_error = "timeout",
+		 .admitted = IS(FALSE, "Refused", "violates PodSecurity")},
+		{.error = "400 unsigned image",
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_response = OPTS_OUT,
+		 .admitted =
+			 IS(FALSE, "Refused", "only without the sidecar (400 unsigned", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+		{.error = "400 unsigned image",
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_error = POD_QUOTA("3"),
+		 .admitted = IS(FALSE, "Refused", "only without the sidecar", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+		{.error = "400 unsigned image", .request = MERGED, .admitted = IS(FALSE, "Refused", "unsigned")},
+		{.error = "400 unsigned image", .removes = true, .admitted = IS(FALSE, "Refused", "unsigned")},
+		{.error = "403 minimum memory usage per Container is 128Mi, but request is 32Mi.",
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_error = "timeout",
+		 .admitted = IS(FALSE, "Refused", "", "resources.requests.memory=128Mi,resources.limits.memory=128Mi")},
+		{.error = "403 minimum $(id) usage per Container is 1,",
+		 .removes = true,
+		 .admitted = IS(FALSE, "Refused", "")},
+		/* A quota still counts the old pod. */
+		{.error = POD_QUOTA("3"), .admitted = IS(UNKNOWN, "QuotaFull", "")},
+		{.error = POD_QUOTA("3"),
+		 .pod_is_missing = true,
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_error = POD_QUOTA("3"),
+		 .admitted = IS(FALSE, "Refused", "exceeded quota")},
+		{.error = POD_QUOTA("5"),
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_error = POD_QUOTA("5"),
+		 .admitted = IS(FALSE, "Refused", "exceeded quota")},
+		/* The error names only the first quota. */
+		{.error = POD_QUOTA("3"), .quotas = MEMORY_QUOTA("m", "3136Mi"), .admitted = IS(UNKNOWN, "QuotaFull", "")},
+		{.error = POD_QUOTA("3"),
+		 .quotas = MEMORY_QUOTA("m", "3135Mi"),
+		 .admitted =
+			 IS(FALSE, "Refused", "memory: kubectl edit resourcequota m", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+		{.error = POD_QUOTA("3"),
+		 .quotas = MEMORY_QUOTA("m", "3135Mi"),
+		 .removes = true,
+		 .admitted = IS(UNKNOWN, "QuotaFull", "")},
+		{.error = POD_QUOTA("3"),
+		 .quotas = MEMORY_QUOTA("m; id", "2Gi"),
+		 .admitted = IS(FALSE, "Refused", "resourcequota NAME")},
 	};
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_condition found;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		check_dry_run(i, &cases[i]);
+}
 
-		td_find_pods(&found, &(struct td_pods_seen){.template = &template,
-							    .selector = "app=ticdc",
-							    .count = cases[i].count,
-							    .there = 2,
-							    .scale = "kubectl patch it",
-							    .pod = cases[i].pod,
-							    .makers = cases[i].makers,
-							    .ticdc_address = cases[i].address,
-							    .is_silent = cases[i].is_silent});
-		assert_found(&found, cases[i].truth, cases[i].reason,
-			     cases[i].truth == TD_TRUTH_TRUE ? "2 of 3"
-			     : cases[i].count == 1	     ? "kubectl patch it"
-							     : "",
-			     cases[i].set);
+static void a_dry_run_that_succeeds(void **state)
+{
+	static const struct dry_run_case cases[] = {
+		{.response = MATCHING, .admitted = IS(TRUE, "Admitted", "")},
+		{.response = MATCHING, .pod_is_missing = true, .admitted = IS(TRUE, "Admitted", "")},
+		{.response = MATCHING,
+		 .old_pod = POD("", "{'name': 'ticdc', 'lifecycle': {'preStop': {}}}"),
+		 .admitted = IS(TRUE, "Admitted", "replaces the hook")},
+		{.response = MERGED, .request = MERGED, .admitted = IS(TRUE, "Admitted", "")},
+		{.response = INJECTED("a/b.c", MODE("Look")), .admitted = IS(FALSE, "OtherSidecar", "")},
+		{.response = INJECTED("a/x.c", MODE("AllPods")), .admitted = IS(FALSE, "OtherSidecar", "")},
+		{.response = INJECTED("a/b.c", ""), .admitted = IS(FALSE, "TooOld", "", .cause = TD_CAUSE_TOO_OLD)},
+		{.response = BARE, .removes = true, .admitted = IS(TRUE, "Admitted", "")},
+		{.response = MATCHING, .removes = true, .admitted = IS(FALSE, "OtherSidecar", "still adds")},
+		{.response = OPTS_OUT,
+		 .request = OPTS_OUT,
+		 .old_pod = OPTS_OUT,
+		 .admitted = IS(TRUE, "OptedOut", "inject", .cause = TD_CAUSE_OPTED_OUT)},
+		{.response = OPTS_OUT,
+		 .request = OPTS_OUT,
+		 .admitted = IS(FALSE, "OptedOut", "inject", .cause = TD_CAUSE_OPTED_OUT)},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		check_dry_run(i, &cases[i]);
+}
+
+#define NO_SIDECAR(message) IS(FALSE, "NoSidecar", message, .cause = TD_CAUSE_NO_SIDECAR)
+#define OTHER_CONTAINERS POD("", "{'name': 'capture'}, {'name': 'log'}")
+
+static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
+{
+	static const struct dry_run_case cases[] = {
+		{.response = BARE,
+		 .control = TD_CONTROL_DEFAULT_LABEL,
+		 .control_response = MATCHING,
+		 .admitted = NO_SIDECAR("the webhook works, but does not cover pods with the labels app=cdc")},
+		{.response = BARE,
+		 .control = TD_CONTROL_DEFAULT_LABEL,
+		 .control_response = BARE,
+		 .admitted = NO_SIDECAR("kubectl -n ticdc-drain get pods")},
+		{.response = BARE, .request = LABELLED("ticdc"), .admitted = NO_SIDECAR("not installed or does not answer")},
+		/* No control is possible, so both causes are named. */
+		{.response = BARE,
+		 .request = LABELLED("cdc"),
+		 .selector = "app.kubernetes.io/component=cdc",
+		 .admitted = NO_SIDECAR("If the webhook is installed")},
+		{.response = OTHER_CONTAINERS,
+		 .request = OTHER_CONTAINERS,
+		 .control = TD_CONTROL_DEFAULT_LABEL,
+		 .control_response = OTHER_CONTAINERS,
+		 .admitted =
+			 IS(FALSE, "NoContainer", "are: capture log", "ticdc.containerName=capture", TD_CAUSE_NO_SIDECAR)},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		check_dry_run(i, &cases[i]);
+}
+
+#define RUNS(image) POD(", 'labels': {'controller-revision-hash': 'r1'}", "{'name': 'ticdc', 'image': '" image "'}")
+#define REVISION(revision) "{'status': {'updateRevision': '" revision "'}}"
+
+static void a_replacement_that_also_changes_ticdc(void **state)
+{
+	static const struct {
+		const char *request, *response, *owner;
+		struct expected unchanged;
+	} cases[] = {
+		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r1"), IS(TRUE, "Unchanged", "")},
+		{RUNS("v2"), RUNS("mirror/v2"), REVISION("r2"), IS(FALSE, "NewImage", "from mirror/v1 to mirror/v2")},
+		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
+		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
+		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "TiCDC's image in it is v1")},
+		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
+		{RUNS("mirror/v1"), RUNS("mirror/v1"), NULL, IS(UNSET, NULL, "")},
+	};
+	const struct td_sidecartemplate template = {.container = "ticdc"};
+	json_t *old_pod = parse(RUNS("mirror/v1"));
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *request = parse(cases[i].request), *response = parse_or_null(cases[i].response),
+		       *owner = parse_or_null(cases[i].owner);
+		const struct td_dry_run dry_run = {
+			.template = &template, .old_pod = old_pod, .request = request, .response = response};
+		struct td_condition condition;
+
+		td_condition_ticdc_unchanged(&condition, &dry_run, owner);
+		assert_condition(i, &condition, &cases[i].unchanged);
+		json_decref(request);
+		json_decref(response);
+		json_decref(owner);
 	}
-	json_decref(pod);
-	json_decref(other);
-	json_decref(done);
-	json_decref(sets);
+	json_decref(old_pod);
+}
+
+#define GRACE(seconds)                                                                                                      \
+	"{'metadata': {'annotations': {'drain.ticdc.dev/made-with': 'a'}}, 'spec': "                                        \
+	"{'terminationGracePeriodSeconds': " seconds "}}"
+
+static void a_grace_period_that_a_policy_cuts(void **state)
+{
+	static const struct {
+		const char *response;
+		struct expected kept;
+	} cases[] = {
+		{GRACE("600"), IS(TRUE, "Kept", "600 s")},
+		{GRACE("900"), IS(TRUE, "Kept", "900 s")},
+		{GRACE("50"), IS(FALSE, "Shortened", "from 600 s to 50 s")},
+		{"{'spec': {'terminationGracePeriodSeconds': 30}}", IS(UNSET, NULL, "")},
+		{NULL, IS(UNSET, NULL, "")},
+	};
+	const struct td_sidecartemplate template = {.grace_s = 600};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *response = parse_or_null(cases[i].response);
+		struct td_condition condition;
+
+		td_condition_grace_period_kept(&condition,
+					       &(struct td_dry_run){.template = &template, .response = response});
+		assert_condition(i, &condition, &cases[i].kept);
+		json_decref(response);
+	}
+}
+
+/* ---- the other conditions ---- */
+
+#define STATEFULSET(metadata, label)                                                                                        \
+	"[{'metadata': {'name': 'a'" metadata "}, 'spec': {'selector': {'matchLabels': {'app': '" label                     \
+	"', 'db': 'a'}}, 'template': {'metadata': {'labels': {'app': '" label                                               \
+	"'}}, 'spec': {'containers': [{'name': 'ticdc'}]}}}}]"
+#define OWNED POD(", 'ownerReferences': [{'name': 'a'}]", TICDC)
+#define CLUSTER(spec) "{'metadata': {'name': 'basic'}, 'spec': {" spec "}}"
+#define PAUSED(patch)                                                                                                       \
+	IS(FALSE, "Paused", "kubectl patch clusters.core.pingcap.com basic --type=merge -p '{\"spec\":{" patch "}}'",       \
+	   .cause = TD_CAUSE_PAUSED)
+
+static const struct td_workload_filter filter = {"app=ticdc", "ticdc"};
+
+static void whether_the_owner_creates_a_new_pod(void **state)
+{
+	static const struct {
+		const char *statefulsets, *cluster, *pod;
+		struct expected recreated;
+	} cases[] = {
+		{STATEFULSET("", "ticdc"), NULL, OWNED, IS(TRUE, "Owned", "")},
+		{STATEFULSET("", "ticdc"), CLUSTER("'paused': false"), NULL, IS(TRUE, "Owned", "")},
+		{STATEFULSET("", "ticdc"), NULL, BARE, IS(FALSE, "NoOwner", "")},
+		{NULL, NULL, OWNED, IS(UNKNOWN, "NotKnown", "")},
+		{NULL, CLUSTER("'paused': true"), NULL, PAUSED("\"paused\":false")},
+		{NULL, CLUSTER("'suspendAction': {'suspendCompute': true}"), OWNED, PAUSED("\"suspendAction\":null")},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_workload_cache cache = {{parse_or_null(cases[i].statefulsets)}, parse_or_null(cases[i].cluster)};
+		json_t *pod = parse_or_null(cases[i].pod);
+		struct td_condition condition;
+
+		td_condition_pod_recreated(&condition, &cache, &filter, pod);
+		assert_condition(i, &condition, &cases[i].recreated);
+		td_workload_cache_done(&cache);
+		json_decref(pod);
+	}
+}
+
+static void whether_a_pod_may_be_evicted(void **state)
+{
+	static const struct {
+		const char *error;
+		struct expected allowed;
+	} cases[] = {
+		{NULL, IS(TRUE, "Allowed", "")},
+		{BUDGET, IS(FALSE, "Refused", "kubectl edit poddisruptionbudgets")},
+		{TWO_BUDGETS, IS(FALSE, "Refused", "kubectl get poddisruptionbudgets")},
+		{WEBHOOK_FAILS, IS(FALSE, "WebhookFails", "validatingwebhookconfigurations")},
+		{NO_RIGHT, IS(FALSE, "NoRight", "")},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_error err = error_from(cases[i].error);
+		struct td_condition condition;
+
+		td_condition_eviction_allowed(&condition, &err);
+		assert_condition(i, &condition, &cases[i].allowed);
+	}
+}
+
+static void whether_the_sidecars_token_works(void **state)
+{
+	static const struct {
+		const char *secret, *error;
+		struct expected authorized;
+	} cases[] = {
+		{"s", NULL, IS(TRUE, "Authorized", "")},
+		{"s", "401", IS(FALSE, "NotValid", "kubectl delete secret s")},
+		{"--all", "401", IS(FALSE, "NotValid", "kubectl delete secret NAME")},
+		{"s", "403", IS(FALSE, "NoRight", "release")},
+		{"s", "503", IS(UNKNOWN, "NotKnown", "")},
+	};
+	struct td_condition condition;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_error err = error_from(cases[i].error);
+
+		td_condition_sidecars_authorized(&condition, cases[i].secret, &err);
+		assert_condition(i, &condition, &cases[i].authorized);
+	}
+	td_condition_sidecars_authorized(&condition, "s", NULL);
+	assert_condition(0, &condition, &(struct expected)IS(FALSE, "NoToken", "the Secret s"));
+}
+
+static void whether_the_service_publishes_new_pods(void **state)
+{
+	static const struct {
+		const char *service;
+		struct expected found;
+	} cases[] = {
+		{"{'spec': {'publishNotReadyAddresses': true}}", IS(TRUE, "Published", "")},
+		{"{'metadata': {'name': 's'}}", IS(FALSE, "Hidden", "kubectl patch service s -p")},
+		{NULL, IS(UNKNOWN, "NotKnown", "403")},
+	};
+	const struct td_error err = error_from("403");
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *service = parse_or_null(cases[i].service);
+		struct td_condition condition;
+
+		td_condition_peers_found(&condition, service, &err);
+		assert_condition(i, &condition, &cases[i].found);
+		json_decref(service);
+	}
+}
+
+#define PORTS(first, more) POD("", "{'name': 'ticdc', 'ports': [{'containerPort': " first "}, {'containerPort': 9}]}" more)
+#define OF_TIDB_CLUSTER(name) STATEFULSET(", 'ownerReferences': [{'kind': 'TidbCluster', 'name': '" name "'}]", "ticdc")
+
+static void whether_the_pods_are_found(void **state)
+{
+	static const struct {
+		int64_t wanted;
+		const char *pod, *statefulsets, *no_answer;
+		bool has_one_capture, has_other_templates;
+		struct expected found;
+	} cases[] = {
+		{3, PORTS("8301", ""), .found = IS(TRUE, "Found", "2 of 3")},
+		{3, PORTS("8300", ", " SIDECAR), .found = IS(TRUE, "Found", "")},
+		{3, PORTS("8301", ", " SIDECAR), .found = IS(UNKNOWN, "OtherPort", "", "ticdc.port=8301")},
+		{3, OTHER_CONTAINERS, .found = IS(FALSE, "NoContainer", "", "ticdc.containerName=capture")},
+		{3, PORTS("8301", ""), .no_answer = "connection refused",
+		 .found = IS(FALSE, "NoAnswer", "(connection refused)", "ticdc.port=8301")},
+		{3, PORTS("8300", ""), .no_answer = "", .found = IS(FALSE, "NoAnswer", "require TLS")},
+		{3, PORTS("8301", ""), .no_answer = "SSL: no alternative certificate subject name matches",
+		 .found = IS(FALSE, "NoAnswer", "ticdc.tls.serverName")},
+		{3, BARE, .no_answer = "SSL certificate problem: unable to get local issuer certificate",
+		 .found = IS(FALSE, "NoAnswer", "needs the ca.crt")},
+		{0, .found = IS(FALSE, "NoPods", "app=ticdc")},
+		{0, NULL, STATEFULSET("", "cdc"), .found = IS(FALSE, "NoPods", "", "podSelector=app=cdc\\,db=a")},
+		{0, NULL, STATEFULSET("", "cdc"), .has_other_templates = true, .found = IS(FALSE, "NoPods", "")},
+		{0, NULL, STATEFULSET("", "$(id)"), .found = IS(FALSE, "NoPods", "")},
+		/* TiCDC may have captures in other namespaces. */
+		{1, BARE, .found = IS(TRUE, "Found", "")},
+		{1, BARE, .has_one_capture = true, .found = IS(FALSE, "OnlyOnePod", "run two")},
+		{1, BARE, STATEFULSET("", "ticdc"), .has_one_capture = true,
+		 .found = IS(FALSE, "OnlyOnePod",
+			     "kubectl patch statefulsets a --type=merge -p '{\"spec\":{\"replicas\":2}}'")},
+		{1, BARE, OF_TIDB_CLUSTER("basic"), .has_one_capture = true,
+		 .found = IS(FALSE, "OnlyOnePod",
+			     "kubectl patch tidbcluster basic --type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'")},
+		{1, BARE, OF_TIDB_CLUSTER("a; echo other command #"), .has_one_capture = true,
+		 .found = IS(FALSE, "OnlyOnePod", "kubectl patch tidbcluster NAME --type")},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_workload_cache cache = {.lists = {parse_or_null(cases[i].statefulsets)}};
+		json_t *pod = parse_or_null(cases[i].pod);
+		const struct td_pods_found_input input = {
+			.cache = &cache,
+			.filter = &filter,
+			.wanted = cases[i].wanted,
+			.present = 2,
+			.pod = pod,
+			.ticdc_address = "127.0.0.1:8300",
+			.no_answer = cases[i].no_answer,
+			.has_one_capture = cases[i].has_one_capture,
+			.has_other_templates = cases[i].has_other_templates,
+		};
+		struct td_condition condition;
+
+		td_condition_pods_found(&condition, &input);
+		assert_condition(i, &condition, &cases[i].found);
+		td_workload_cache_done(&cache);
+		json_decref(pod);
+	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(silence_is_no_answer),
-		cmocka_unit_test(refusals_of_a_new_pod),
-		cmocka_unit_test(the_answer_is_judged),
-		cmocka_unit_test(a_container_of_another_name),
-		cmocka_unit_test(what_makes_the_pods),
-		cmocka_unit_test(the_sidecars_token),
-		cmocka_unit_test(a_service_that_hides_new_pods),
-		cmocka_unit_test(the_pods),
-		cmocka_unit_test(quotas_that_the_refusal_does_not_name),
-		cmocka_unit_test(a_hook_that_is_replaced_is_named),
+		cmocka_unit_test(transient_errors_are_neither_yes_nor_no),
+		cmocka_unit_test(a_dry_run_that_fails),
+		cmocka_unit_test(a_dry_run_that_succeeds),
+		cmocka_unit_test(a_new_pod_without_a_sidecar_has_one_cause),
+		cmocka_unit_test(a_replacement_that_also_changes_ticdc),
+		cmocka_unit_test(a_grace_period_that_a_policy_cuts),
+		cmocka_unit_test(whether_the_owner_creates_a_new_pod),
+		cmocka_unit_test(whether_a_pod_may_be_evicted),
+		cmocka_unit_test(whether_the_sidecars_token_works),
+		cmocka_unit_test(whether_the_service_publishes_new_pods),
+		cmocka_unit_test(whether_the_pods_are_found),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,15 +1,25 @@
-/* The pod that would follow another one, and a new image for a running sidecar. */
+/* The replacement of a pod, and a new image for a running sidecar. */
 #include "json_text.h"
 
-#include "base/json.h"
 #include "controller/pod_requests.h"
 
-#define OLD_POD                                                                                                             \
-	"{'metadata': {'name': 'ticdc-1', 'uid': 'u', 'labels': {'app': 'ticdc'}, 'annotations': {'mine': 'x', "            \
-	"'drain.ticdc.dev/made-with': 'a/b.c', 'drain.ticdc.dev/renewed-after-restarts': '0'}}, 'spec': {'nodeName': 'n', " \
-	"'priority': 0, 'containers': [{'name': 'ticdc', 'lifecycle': {'preStop': {}, 'postStart': {}}}, {'name': "         \
-	"'ticdc-drain', 'image': 'old'}], 'volumes': [{'name': 'data', 'persistentVolumeClaim': {}}, {'name': "             \
-	"'ticdc-drain-token'}]}}"
+#define OWNER "'apiVersion': 'apps/v1', 'kind': 'StatefulSet', 'name': 'ticdc', 'uid': 'o', 'controller': true"
+
+static const char old_pod[] =
+	"{'metadata': {'name': 'ticdc-1', 'uid': 'u', 'labels': {'app': 'ticdc'}, "
+	"'ownerReferences': [{" OWNER ", 'blockOwnerDeletion': true}], "
+	"'annotations': {'other': 'x', 'drain.ticdc.dev/made-with': 'a/b.c', 'drain.ticdc.dev/left-out': 'x', "
+	"'drain.ticdc.dev/renewed-after-restarts': '0', 'drain.ticdc.dev/former-grace-period-seconds': '30'}}, "
+	"'spec': {'nodeName': 'n', 'priority': 0, "
+	"'containers': [{'name': 'ticdc', 'lifecycle': {'preStop': {}, 'postStart': {}}}, {'name': 'ticdc-drain'}], "
+	"'volumes': [{'name': 'data', 'persistentVolumeClaim': {}}, {'name': 'ticdc-drain-token'}]}}";
+
+static const char statefulsets[] =
+	"[{'metadata': {'name': 'ticdc', 'uid': 'o'}, 'spec': {'volumeClaimTemplates': [{'metadata': {'name': 'data'}}], "
+	"'template': {'metadata': {'labels': {'app': 'ticdc'}}, 'spec': {'containers': [{'name': 'ticdc', 'image': "
+	"'2'}]}}}}]";
+
+static const struct td_workload_filter filter = {"app=ticdc", "ticdc"};
 
 static void assert_json(json_t *got, const char *wanted)
 {
@@ -23,34 +33,50 @@ static void assert_json(json_t *got, const char *wanted)
 	json_decref(got);
 }
 
-static void a_new_pod_is_as_the_old_one_was_without_its_sidecar(void **state)
+#define NEW_POD(name)                                                                                                       \
+	"{'apiVersion': 'v1', 'kind': 'Pod', 'metadata': {'name': '" name                                                   \
+	"-new', 'labels': {'app': 'ticdc'}, 'ownerReferences': [{" OWNER "}]"
+#define FROM_TEMPLATE(name)                                                                                                 \
+	NEW_POD(name)                                                                                                       \
+	"}, 'spec': {'containers': [{'name': 'ticdc', 'image': '2'}], 'volumes': [{'name': 'data', "                        \
+	"'persistentVolumeClaim': {'claimName': 'data-" name "'}}]}}"
+
+static void a_replacement_is_the_pod_that_the_owner_would_create(void **state)
 {
-	json_t *old = parse(OLD_POD);
+	struct td_workload_cache cache = {0};
+	json_t *old = parse(old_pod);
 
 	(void)state;
-	assert_json(
-		td_successor_new(old, NULL, "ticdc"),
-		"{'apiVersion': 'v1', 'kind': 'Pod', 'metadata': {'name': 'ticdc-1-new', 'labels': {'app': 'ticdc'}, "
-		"'annotations': {'mine': 'x'}}, 'spec': {'containers': [{'name': 'ticdc', 'lifecycle': {'postStart': {}}}], "
-		"'volumes': [{'name': 'data', 'persistentVolumeClaim': {}}]}}");
+	assert_null(td_replacement_pod_new(NULL, &cache, &filter));
+	assert_json(td_replacement_pod_new(old, &cache, &filter),
+		    NEW_POD("ticdc-1") ", 'annotations': {'other': 'x'}}, "
+				       "'spec': {'containers': [{'name': 'ticdc', 'lifecycle': {'postStart': {}}}], "
+				       "'volumes': [{'name': 'data', 'persistentVolumeClaim': {}}]}}");
+	cache.lists[TD_WORKLOAD_STATEFULSETS] = parse(statefulsets);
+	assert_json(td_replacement_pod_new(old, &cache, &filter), FROM_TEMPLATE("ticdc-1"));
+	assert_json(td_replacement_pod_new(NULL, &cache, &filter), FROM_TEMPLATE("ticdc"));
+	td_workload_cache_done(&cache);
 	json_decref(old);
 }
 
-/* It may have changed since the old pod was made. A StatefulSet adds the volumes for its claims. */
-static void where_it_is_known_the_owners_template_counts(void **state)
+static void a_control_differs_in_one_thing(void **state)
 {
-	json_t *old = parse(OLD_POD);
-	json_t *template =
-		parse("{'metadata': {'labels': {'app': 'new'}}, 'spec': {'containers': [{'name': 'ticdc', 'image': '2'}]}}");
+	json_t *pod = parse("{'metadata': {'labels': {'app': 'cdc'}}}");
 
 	(void)state;
-	assert_json(
-		td_successor_new(old, template, "ticdc"),
-		"{'apiVersion': 'v1', 'kind': 'Pod', 'metadata': {'name': 'ticdc-1-new', 'labels': {'app': 'new'}}, 'spec': "
-		"{'containers': [{'name': 'ticdc', 'image': '2'}], 'volumes': [{'name': 'data', 'persistentVolumeClaim': "
-		"{}}]}}");
-	json_decref(template);
-	json_decref(old);
+	assert_json(td_control_pod_new(pod, TD_CONTROL_OPTED_OUT),
+		    "{'metadata': {'labels': {'app': 'cdc'}, 'annotations': {'drain.ticdc.dev/inject': 'false'}}}");
+	assert_json(td_control_pod_new(pod, TD_CONTROL_DEFAULT_LABEL),
+		    "{'metadata': {'labels': {'app': 'cdc', 'app.kubernetes.io/component': 'ticdc'}}}");
+	json_decref(pod);
+}
+
+static void an_eviction_is_for_one_uid(void **state)
+{
+	(void)state;
+	assert_json(td_eviction_new("ticdc-1", "u"),
+		    "{'apiVersion': 'policy/v1', 'kind': 'Eviction', 'metadata': {'name': 'ticdc-1'}, "
+		    "'deleteOptions': {'preconditions': {'uid': 'u'}}}");
 }
 
 #define POD(made_with, list, state)                                                                                         \
@@ -66,50 +92,35 @@ static void a_running_sidecar_gets_a_new_image(void **state)
 {
 	static const struct {
 		const char *pod;
-		bool is_alike;
 		const char *patch;
 	} cases[] = {
-		{POD("a.b/t.i", "containers", "running"), true, PATCH("a.b/t.j", "'4'", "containers")},
-		{POD("a.b/old.i", "containers", "running"), false, PATCH("a.b/old.j", "'4'", "containers")},
-		{POD("a.b/hash", "containers", "running"), true, PATCH("a.b/t.j", "'4'", "containers")},
-		{POD("a.b/hash", "containers", "running"), false, PATCH("a.b/hash.j", "'4'", "containers")},
-		{POD("a.b/t.i", "initContainers", "running"), true, PATCH("a.b/t.j", "'4'", "initContainers")},
-		/* One that does not run just starts: no restart is to wait for. */
-		{POD("a.b/t.i", "containers", "waiting"), true, PATCH("a.b/t.j", "null", "containers")},
+		{POD("a.b/t.i", "containers", "running"), PATCH("a.b/t.j", "'4'", "containers")},
+		{POD("a.b/old.i", "containers", "running"), PATCH("a.b/old.j", "'4'", "containers")},
+		{POD("a.b/hash", "containers", "running"), PATCH("a.b/hash.j", "'4'", "containers")},
+		{POD("a.b/t.i", "initContainers", "running"), PATCH("a.b/t.j", "'4'", "initContainers")},
+		/* A sidecar that is not running just starts: there is no restart to wait for. */
+		{POD("a.b/t.i", "containers", "waiting"), PATCH("a.b/t.j", "null", "containers")},
 	};
-	const struct td_template template = {.made_with = "a.b/t.j", .image = "new"};
+	const struct td_sidecartemplate template = {.made_with = "a.b/t.j", .image = "new"};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		json_t *json = parse(cases[i].pod);
-		struct td_rollout_pod pod = {0};
+		struct td_pod_info pod = {0};
 		struct td_kube_object object = {.uid = "u", .value = &pod};
 
-		td_rollout_pod_project(json, &pod);
-		assert_json(td_successor_new_image(&template, &object, cases[i].is_alike), cases[i].patch);
+		td_pod_info_from_json(json, &pod);
+		assert_json(td_image_patch_new(&template, &object), cases[i].patch);
 		json_decref(json);
 	}
-}
-
-static void it_has_the_owner_of_the_old_pod(void **state)
-{
-	json_t *pod = json_pack("{s:{s:s, s:[{s:s, s:b}]}, s:{}}", "metadata", "name", "ticdc-0", "ownerReferences", "name",
-				"ticdc", "blockOwnerDeletion", true, "spec");
-	json_t *successor = td_successor_new(pod, NULL, "ticdc");
-	const json_t *owner = td_json_named(td_json_at(successor, "metadata.ownerReferences"), "ticdc");
-
-	(void)state;
-	assert_int_equal(json_object_size(owner), 1);
-	json_decref(successor);
-	json_decref(pod);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(it_has_the_owner_of_the_old_pod),
-		cmocka_unit_test(a_new_pod_is_as_the_old_one_was_without_its_sidecar),
-		cmocka_unit_test(where_it_is_known_the_owners_template_counts),
+		cmocka_unit_test(a_replacement_is_the_pod_that_the_owner_would_create),
+		cmocka_unit_test(a_control_differs_in_one_thing),
+		cmocka_unit_test(an_eviction_is_for_one_uid),
 		cmocka_unit_test(a_running_sidecar_gets_a_new_image),
 	};
 

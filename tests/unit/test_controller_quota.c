@@ -2,7 +2,7 @@
 #include "controller/quota.h"
 
 #include "base/error.h"
-#include "base_test.h"
+#include "json_format.h"
 
 static bool fits(const char *refusal, const char *pod)
 {
@@ -10,7 +10,7 @@ static bool fits(const char *refusal, const char *pod)
 	bool does_fit;
 
 	assert_non_null(object);
-	does_fit = td_quota_fits_in_place(refusal, object);
+	does_fit = td_quota_fits_after_delete(refusal, object);
 	json_decref(object);
 	return does_fit;
 }
@@ -153,6 +153,94 @@ static void a_text_that_was_cut_does_not_fit(void **state)
 	assert_false(fits(err.text, POD("1")));
 }
 
+static void nothing_becomes_free_if_no_pod_is_deleted(void **state)
+{
+	(void)state;
+	assert_false(td_quota_fits_after_delete(QUOTA("pods=1", "pods=3", "pods=3"), NULL));
+}
+
+#define SCOPES(list) "'scopes': [" list "]"
+#define SELECTOR(expression) "'scopeSelector': {'matchExpressions': [{'scopeName': " expression "}]}"
+#define CLASS(operator) SELECTOR("'PriorityClass', 'operator': '" operator"', 'values': ['high']")
+#define HIGH ", 'priorityClassName': 'high'"
+#define AFFINITY(kind, when, term)                                                                                          \
+	", 'affinity': {'" kind "': {'" when "DuringSchedulingIgnoredDuringExecution': [" term "]}}"
+
+/* The quota is full, and the new pod needs 64Mi more than the old pod. */
+static void a_quota_counts_the_pods_in_its_scopes(void **state)
+{
+	static const struct {
+		const char *scopes, *pod;
+		bool counts;
+	} cases[] = {
+		{"", "", true},
+		{SCOPES("'NotTerminating'"), "", true},
+		{SCOPES("'Terminating'"), "", false},
+		{SCOPES("'Terminating'"), ", 'activeDeadlineSeconds': 0", true},
+		{SCOPES("'BestEffort'"), "", false},
+		{SCOPES("'NotBestEffort'"), "", true},
+		{SCOPES("'NotBestEffort', 'Terminating'"), "", false},
+		{SCOPES("'PriorityClass'"), "", false},
+		{SCOPES("'PriorityClass'"), HIGH, true},
+		{SCOPES("'OfALaterKubernetes'"), "", true},
+		{CLASS("In"), HIGH, true},
+		{CLASS("In"), ", 'priorityClassName': 'low'", false},
+		{CLASS("NotIn"), HIGH, false},
+		{CLASS("NotIn"), "", true},
+		{CLASS("DoesNotExist"), HIGH, false},
+		{CLASS("DoesNotExist"), "", true},
+		{SCOPES("'Terminating'") ", " CLASS("In"), HIGH, false},
+		{SELECTOR("'NotTerminating', 'operator': 'Exists'"), "", true},
+		{SCOPES("'CrossNamespacePodAffinity'"), AFFINITY("podAffinity", "required", "{}"), false},
+		{SCOPES("'CrossNamespacePodAffinity'"), AFFINITY("podAffinity", "required", "{'namespaces': ['a']}"), true},
+		{SCOPES("'CrossNamespacePodAffinity'"),
+		 AFFINITY("podAntiAffinity", "preferred", "{'podAffinityTerm': {'namespaceSelector': {}}}"), true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *quota = parse_format(
+			"{'spec': {%s}, 'status': {'hard': {'memory': '3Gi'}, 'used': {'memory': '3Gi'}}}", cases[i].scopes);
+		json_t *old = parse_format("{'spec': {'containers': [{'resources': {'requests': {'memory': '1Gi'}}}]%s}}",
+					   cases[i].pod);
+		json_t *new = parse_format("{'spec': {'containers': [{'resources': {'limits': {'memory': '1088Mi'}}}]%s}}",
+					   cases[i].pod);
+
+		if ((td_quota_exceeded_resource(quota, old, new) != NULL) != cases[i].counts)
+			fail_msg("case %zu", i);
+		assert_null(td_quota_exceeded_resource(quota, old, old));
+		json_decref(quota);
+		json_decref(old);
+		json_decref(new);
+	}
+}
+
+static void the_new_pod_may_be_in_other_scopes_than_its_template_shows(void **state)
+{
+	static const struct {
+		const char *scopes, *old_pod;
+	} cases[] = {
+		/* The sidecar's requests end BestEffort, so the old pod frees nothing in this quota. */
+		{SCOPES("'NotBestEffort'"), "'containers': [{}]"},
+		/* The old pod got the cluster's default PriorityClass, and the new pod will get it, too. */
+		{CLASS("In"), "'containers': [{}]" HIGH},
+	};
+	json_t *new = parse("{'spec': {'containers': [{}, {'resources': {'requests': {'memory': '64Mi'}}}]}}");
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *quota = parse_format(
+			"{'spec': {%s}, 'status': {'hard': {'pods': '1', 'memory': '1Mi'}, 'used': {'pods': '1'}}}",
+			cases[i].scopes);
+		json_t *old = parse_format("{'spec': {%s}}", cases[i].old_pod);
+
+		assert_string_equal(td_quota_exceeded_resource(quota, old, new), i == 0 ? "pods" : "memory");
+		json_decref(quota);
+		json_decref(old);
+	}
+	json_decref(new);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -162,6 +250,9 @@ int main(void)
 		cmocka_unit_test(a_pods_share_is_counted_as_kubernetes_does),
 		cmocka_unit_test(other_refusals_and_broken_ones_do_not_fit),
 		cmocka_unit_test(a_text_that_was_cut_does_not_fit),
+		cmocka_unit_test(nothing_becomes_free_if_no_pod_is_deleted),
+		cmocka_unit_test(a_quota_counts_the_pods_in_its_scopes),
+		cmocka_unit_test(the_new_pod_may_be_in_other_scopes_than_its_template_shows),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

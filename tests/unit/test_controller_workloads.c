@@ -1,9 +1,10 @@
 /* How many TiCDC pods there should be, and whether a new one would come. */
 #include "controller/workloads.h"
 
-#include "base_test.h"
+#include "base/json.h"
+#include "json_format.h"
 
-#define MAKER(name, replicas, labels, more)                                                                                 \
+#define WORKLOAD(name, replicas, labels, more)                                                                              \
 	"{\"metadata\": {\"name\": \"" name "\"}, \"spec\": {\"replicas\": " replicas                                       \
 	", \"template\": {\"metadata\": {\"labels\": {" labels                                                              \
 	"}}, \"spec\": {\"containers\": [{\"name\": \"ticdc\"}]}}" more "}}"
@@ -12,70 +13,71 @@
 	", \"cluster\": {\"name\": \"" cluster "\"}, \"template\": {\"metadata\": {\"labels\": {\"a\": \"template\"}}, "    \
 	"\"spec\": {\"overlay\": {\"pod\": {\"metadata\": "                                                                 \
 	"{\"labels\": {" labels "}}}}}}}}"
-#define CLUSTER(name, spec) "{\"metadata\": {\"name\": \"" name "\"}, \"spec\": {" spec "}}"
 
-/* Items for each kind, NULL: could not be read. */
-static void load(json_t *lists[TD_MAKER_KIND_COUNT], const char *const items[TD_MAKER_KIND_COUNT])
+static json_t *new_list(enum td_workload_kind kind, const char *items, const struct td_workload_filter *filter)
 {
-	for (int kind = 0; kind < TD_MAKER_KIND_COUNT; kind++) {
-		char text[2000];
+	json_t *page = parse_format("{'items': [%s]}", items ? items : "");
+	json_t *kept = items ? json_array() : NULL;
 
-		(void)snprintf(text, sizeof(text), "{\"items\": [%s]}", items[kind] ? items[kind] : "");
-		lists[kind] = items[kind] ? json_loads(text, 0, NULL) : NULL;
-		assert_int_equal(lists[kind] != NULL, items[kind] != NULL);
-	}
+	td_workloads_keep(kept, kind, page, filter);
+	json_decref(page);
+	return kept;
 }
 
-static void done(json_t *lists[TD_MAKER_KIND_COUNT])
+/* The items of each kind. NULL: it could not be listed. */
+static struct td_workload_cache load(const struct td_workload_filter *filter, const char *statefulsets,
+				     const char *deployments, const char *groups)
 {
-	for (int kind = 0; kind < TD_MAKER_KIND_COUNT; kind++)
-		json_decref(lists[kind]);
+	return (struct td_workload_cache){.lists = {new_list(TD_WORKLOAD_STATEFULSETS, statefulsets, filter),
+						    new_list(TD_WORKLOAD_DEPLOYMENTS, deployments, filter),
+						    new_list(TD_WORKLOAD_GROUPS, groups, filter)}};
 }
 
-static struct td_makers read_makers(const char *selector, const char *statefulsets, const char *deployments,
-				    const char *groups, const char *clusters)
+static struct td_workloads summarize(const char *selector, const char *statefulsets, const char *deployments,
+				     const char *groups)
 {
-	json_t *lists[TD_MAKER_KIND_COUNT];
-	struct td_makers makers;
+	const struct td_workload_filter filter = {selector, "ticdc"};
+	struct td_workload_cache cache = load(&filter, statefulsets, deployments, groups);
+	struct td_workloads workloads;
 
-	load(lists, (const char *const[]){statefulsets, deployments, groups, clusters});
-	td_makers_read(&makers, lists, selector, "ticdc");
-	done(lists);
-	return makers;
+	td_workloads_summarize(&workloads, &cache, &filter);
+	td_workload_cache_done(&cache);
+	workloads.first = NULL;
+	return workloads;
 }
 
 #define TICDC "\"app\": \"ticdc\""
 
-static void the_wanted_pods_are_those_of_all_makers_that_fit(void **state)
+static void the_wanted_pods_are_those_of_all_matching_workloads(void **state)
 {
 	static const struct {
 		const char *selector, *statefulsets, *deployments, *groups;
 		int64_t wanted;
 	} cases[] = {
-		{"app=ticdc", MAKER("a", "3", TICDC, ""), "", "", 3},
-		{"app==ticdc", MAKER("a", "3", TICDC, "") ", " MAKER("b", "2", TICDC, ""), MAKER("c", "1", TICDC, ""), NULL,
-		 6},
-		{"app=ticdc", MAKER("a", "3", "\"app\": \"tikv\"", "") ", " MAKER("b", "2", "", ""), "", "", -1},
-		{"app=ticdc,x=y", MAKER("a", "3", TICDC, "") ", " MAKER("b", "2", TICDC ", \"x\": \"y\"", ""), "", "", 2},
+		{"app=ticdc", WORKLOAD("a", "3", TICDC, ""), "", "", 3},
+		{"app==ticdc", WORKLOAD("a", "3", TICDC, "") ", " WORKLOAD("b", "2", TICDC, ""),
+		 WORKLOAD("c", "1", TICDC, ""), NULL, 6},
+		{"app=ticdc", WORKLOAD("a", "3", "\"app\": \"tikv\"", "") ", " WORKLOAD("b", "2", "", ""), "", "", -1},
+		{"app=ticdc,x=y", WORKLOAD("a", "3", TICDC, "") ", " WORKLOAD("b", "2", TICDC ", \"x\": \"y\"", ""), "", "",
+		 2},
 		{"app=ticdc",
-		 MAKER("a", "3", TICDC,
-		       "") ", {\"metadata\": {\"name\": \"exporter\"}, \"spec\": {\"template\": {\"metadata\": "
-			   "{\"labels\": {" TICDC "}}}}}",
-		 "", "", 3},					      /* TiCDC does not run in all that have the labels */
-		{"app=ticdc", MAKER("a", "0", TICDC, ""), "", "", 0}, /* scaled to none, which is known */
-		{"app=ticdc", MAKER("a", "null", TICDC, ""), "", "", 1},
-		{"app=ticdc", MAKER("a", "\"3\"", TICDC, "") ", " MAKER("b", "2", TICDC, ""), "", "", -1},
-		{"app=ticdc", MAKER("a", "-1", TICDC, ""), "", "", -1},
+		 WORKLOAD("a", "3", TICDC,
+			  "") ", {\"metadata\": {\"name\": \"exporter\"}, \"spec\": {\"template\": {\"metadata\": "
+			      "{\"labels\": {" TICDC "}}}}}",
+		 "", "", 3},						 /* TiCDC does not run in all that have the labels */
+		{"app=ticdc", WORKLOAD("a", "0", TICDC, ""), "", "", 0}, /* scaled to none, which is known */
+		{"app=ticdc", WORKLOAD("a", "null", TICDC, ""), "", "", 1},
+		{"app=ticdc", WORKLOAD("a", "\"3\"", TICDC, "") ", " WORKLOAD("b", "2", TICDC, ""), "", "", -1},
+		{"app=ticdc", WORKLOAD("a", "-1", TICDC, ""), "", "", -1},
 		{"app=ticdc", NULL, NULL, NULL, -1},
-		{"app=ticdc", NULL, MAKER("a", "2", TICDC, ""), NULL, 2},
+		{"app=ticdc", NULL, WORKLOAD("a", "2", TICDC, ""), NULL, 2},
 		{"app=ticdc", "", "", "", -1}, /* something makes them that is not known here */
 	};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int64_t wanted =
-			read_makers(cases[i].selector, cases[i].statefulsets, cases[i].deployments, cases[i].groups, NULL)
-				.wanted;
+			summarize(cases[i].selector, cases[i].statefulsets, cases[i].deployments, cases[i].groups).replicas;
 
 		if (wanted != cases[i].wanted)
 			fail_msg("case %zu: %lld", i, (long long)wanted);
@@ -106,60 +108,57 @@ static void the_pods_of_a_group_have_the_operators_labels(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int64_t wanted =
-			read_makers(cases[i].selector, "", "", GROUP("cdc", "3", "basic", "\"b\": \"overlay\""), "").wanted;
+			summarize(cases[i].selector, "", "", GROUP("cdc", "3", "basic", "\"b\": \"overlay\"")).replicas;
 
 		if (wanted != cases[i].wanted)
 			fail_msg("%s: %lld", cases[i].selector, (long long)wanted);
 	}
 }
 
-static void a_paused_cluster_makes_no_pods(void **state)
+static void the_longest_min_ready_seconds_counts(void **state)
 {
-	static const char *const makes[] = {
-		"",
-		CLUSTER("basic", ""),
-		CLUSTER("basic", "\"paused\": false, \"suspendAction\": {\"suspendCompute\": false}"),
-		CLUSTER("other", "\"paused\": true"),
-	};
-	static const struct {
-		const char *clusters, *says;
-	} stopped[] = {
-		{CLUSTER("other", "") ", " CLUSTER("basic", "\"paused\": true"),
-		 "kubectl patch clusters.core.pingcap.com basic --type=merge -p '{\"spec\":{\"paused\":false}}'"},
-		{CLUSTER("basic", "\"suspendAction\": {\"suspendCompute\": true}"),
-		 "kubectl patch clusters.core.pingcap.com basic --type=merge -p '{\"spec\":{\"suspendAction\":null}}'"},
-	};
-	const char *selector = "pingcap.com/component=ticdc", *group = GROUP("cdc", "3", "basic", "");
-
 	(void)state;
-	for (size_t i = 0; i < COUNT(makes); i++)
-		assert_string_equal(read_makers(selector, "", "", group, makes[i]).stopped, "");
-	assert_string_equal(read_makers(selector, "", "", group, NULL).stopped, "");
-	for (size_t i = 0; i < COUNT(stopped); i++) {
-		struct td_makers makers = read_makers(selector, "", "", group, stopped[i].clusters);
-
-		assert_non_null(strstr(makers.stopped, stopped[i].says));
-		assert_int_equal(makers.wanted, 3);
-	}
-	/* Another cluster's group is none of ours. */
-	assert_string_equal(read_makers("pingcap.com/cluster=mine", "", "", group, stopped[0].clusters).stopped, "");
+	assert_int_equal(summarize("app=ticdc",
+				   WORKLOAD("a", "3", TICDC, ", 'minReadySeconds': 120") ", " WORKLOAD(
+					   "other", "3", "", ", 'minReadySeconds': 900"),
+				   WORKLOAD("b", "1", TICDC, ", 'minReadySeconds': 30"), "")
+				 .min_ready_s,
+			 120);
 }
 
-/* The operator allows 37 characters. */
-static void the_command_is_whole_for_the_longest_name(void **state)
+static void other_workloads_are_not_kept(void **state)
 {
-#define LONGEST "c123456789012345678901234567890123456"
+	const struct td_workload_filter filter = {"app=ticdc", "ticdc"};
+	json_t *others = parse("{'items': [{'spec': {}}, " WORKLOAD("other", "1", "'app': 'cdc'",
+								    ", 'selector': {'matchLabels': {'app': 'cdc'}}") "]}");
+	json_t *own = parse("{'items': [" WORKLOAD("own", "2", TICDC, "") "]}");
+	struct td_workload_cache cache = {.lists = {json_array()}};
+
 	(void)state;
-	assert_non_null(
-		strstr(read_makers("", "", "", GROUP("cdc", "3", LONGEST, ""), CLUSTER(LONGEST, "\"paused\": true")).stopped,
-		       "false}}'"));
-	assert_non_null(strstr(read_makers("", "", "", GROUP("cdc", "3", LONGEST, ""),
-					   CLUSTER(LONGEST, "\"suspendAction\": {\"suspendCompute\": true}"))
-				       .stopped,
-			       "null}}'"));
+	for (int page = 0; page < 100; page++)
+		td_workloads_keep(cache.lists[0], TD_WORKLOAD_STATEFULSETS, page == 50 ? own : others, &filter);
+	assert_int_equal(json_array_size(cache.lists[0]), 2);
+	assert_string_equal(td_json_text(td_workloads_suggest_labels(&cache, "ticdc"), "app"), "cdc");
+	td_workload_cache_done(&cache);
+	json_decref(others);
+	json_decref(own);
 }
 
-static void a_successor_is_made_from_the_owners_template_of_today(void **state)
+static void the_cluster_is_known_while_the_pods_are_missing(void **state)
+{
+	const struct td_workload_filter filter = {"pingcap.com/group=b", "ticdc"};
+	struct td_workload_cache cache =
+		load(&filter, "", "", GROUP("a", "3", "other", "") ", " GROUP("b", "2", "basic", ""));
+	json_t *pod = parse("{'metadata': {'labels': {'pingcap.com/cluster': 'of-the-pod'}}}");
+
+	(void)state;
+	assert_string_equal(td_workloads_cluster_name(&cache, &filter, NULL), "basic");
+	assert_string_equal(td_workloads_cluster_name(&cache, &filter, pod), "of-the-pod");
+	td_workload_cache_done(&cache);
+	json_decref(pod);
+}
+
+static void a_replacement_is_made_from_the_owners_current_template(void **state)
 {
 #define UPDATES                                                                                                             \
 	", \"updateStrategy\": {\"rollingUpdate\": {\"partition\": 2}}}, \"status\": {\"currentRevision\": \"a\", "         \
@@ -181,68 +180,50 @@ static void a_successor_is_made_from_the_owners_template_of_today(void **state)
 		{OWNED("core.pingcap.com/v1alpha1", "TiCDC", "cdc-x1"), NULL},
 		{"{\"metadata\": {\"name\": \"bare\"}}", NULL},
 	};
-	json_t *lists[TD_MAKER_KIND_COUNT], *unread[TD_MAKER_KIND_COUNT] = {NULL};
+	const struct td_workload_filter filter = {"", "ticdc"};
+	const struct td_workload_cache unread = {0};
+	struct td_workload_cache cache;
 
 	(void)state;
-	load(lists, (const char *const[]){MAKER("basic-ticdc", "3", "\"is\": \"statefulset\"", "") ", " //
-					  MAKER("held-back", "3", "", UPDATES "\"b\"") ", "		//
-					  MAKER("up-to-date", "3", "\"is\": \"up-to-date\"", UPDATES "\"a\""),
-					  MAKER("basic-ticdc", "3", "\"is\": \"deployment\"", "") ", " //
-					  MAKER("paused", "3", "", ", \"paused\": true"),
-					  "", ""});
+	cache = load(&filter,
+		     WORKLOAD("basic-ticdc", "3", "\"is\": \"statefulset\"", "") ", " //
+		     WORKLOAD("held-back", "3", "", UPDATES "\"b\"") ", "	      //
+		     WORKLOAD("up-to-date", "3", "\"is\": \"up-to-date\"", UPDATES "\"a\""),
+		     WORKLOAD("basic-ticdc", "3", "\"is\": \"deployment\"", "") ", " //
+		     WORKLOAD("paused", "3", "", ", \"paused\": true"),
+		     "");
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		json_t *pod = json_loads(cases[i].pod, 0, NULL);
-		const json_t *found = td_makers_template(lists, pod);
-		const char *label = json_string_value(
-			json_object_get(json_object_get(json_object_get(found, "metadata"), "labels"), "is"));
+		const json_t *found = td_json_at(td_workloads_owner(&cache, pod), "spec.template");
+		const char *label = td_json_text(found, "metadata.labels.is");
 
 		if (!cases[i].label ? found != NULL : !label || strcmp(label, cases[i].label) != 0)
 			fail_msg("%s", cases[i].pod);
-		assert_null(td_makers_template(unread, pod));
+		assert_null(td_workloads_owner(&unread, pod));
 		json_decref(pod);
 	}
-	done(lists);
+	td_workload_cache_done(&cache);
 }
 
 static void a_group_is_guessed_to_have_a_label_only_where_none_is_known_to(void **state)
 {
 	static const char groups[] = GROUP("a", "3", "one", "\"team\": \"a\"") ", " GROUP("b", "2", "other", "");
-	struct td_makers makers = read_makers("team=a", "", "", groups, CLUSTER("other", "\"paused\": true"));
 
 	(void)state;
-	assert_int_equal(makers.wanted, 3);
-	assert_string_equal(makers.stopped, "");
-	assert_int_equal(read_makers("added=later", "", "", groups, "").wanted, 5);
-}
-
-static void a_single_pod_gets_a_second_one_from_what_really_makes_it(void **state)
-{
-	static const char of_operator[] = "{\"metadata\": {\"name\": \"basic-ticdc\", \"ownerReferences\": [{\"kind\": "
-					  "\"TidbCluster\", \"name\": \"basic\"}]}, "
-					  "\"spec\": {\"template\": {\"metadata\": {\"labels\": {" TICDC
-					  "}}, \"spec\": {\"containers\": [{\"name\": \"ticdc\"}]}}}}";
-	struct td_makers makers =
-		read_makers("app=ticdc", MAKER("off", "0", TICDC, "") ", " MAKER("a", "1", TICDC, ""), "", "", "");
-
-	(void)state;
-	assert_string_equal(makers.scale, "kubectl patch statefulsets a --type=merge -p '{\"spec\":{\"replicas\":2}}'");
-	makers = read_makers("app=ticdc", of_operator, "", "", "");
-	assert_string_equal(makers.scale,
-			    "kubectl patch tidbcluster basic --type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'");
-	makers = read_makers("pingcap.com/group=cdc", "", "", GROUP("cdc", "1", "basic", ""), "");
-	assert_string_equal(makers.scale, "kubectl patch ticdcgroups cdc --type=merge -p '{\"spec\":{\"replicas\":2}}'");
+	assert_int_equal(summarize("team=a", "", "", groups).replicas, 3);
+	assert_int_equal(summarize("added=later", "", "", groups).replicas, 5);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_group_is_guessed_to_have_a_label_only_where_none_is_known_to),
-		cmocka_unit_test(a_single_pod_gets_a_second_one_from_what_really_makes_it),
-		cmocka_unit_test(the_wanted_pods_are_those_of_all_makers_that_fit),
+		cmocka_unit_test(the_wanted_pods_are_those_of_all_matching_workloads),
 		cmocka_unit_test(the_pods_of_a_group_have_the_operators_labels),
-		cmocka_unit_test(a_paused_cluster_makes_no_pods),
-		cmocka_unit_test(the_command_is_whole_for_the_longest_name),
-		cmocka_unit_test(a_successor_is_made_from_the_owners_template_of_today),
+		cmocka_unit_test(the_longest_min_ready_seconds_counts),
+		cmocka_unit_test(other_workloads_are_not_kept),
+		cmocka_unit_test(the_cluster_is_known_while_the_pods_are_missing),
+		cmocka_unit_test(a_replacement_is_made_from_the_owners_current_template),
+		cmocka_unit_test(a_group_is_guessed_to_have_a_label_only_where_none_is_known_to),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
