@@ -585,6 +585,10 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		describe_no_answer(ret, input);
 	} else if (input->wanted == 1 && input->has_one_capture) {
 		describe_only_one_pod(ret, input);
+	} else if (input->has_one_capture) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
+				 "TiCDC has no other capture that takes work. A drained pod takes none until it restarts: "
+				 "kubectl get drains");
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* A running sidecar keeps a port that works, so only a new pod would reveal a wrong port. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",

@@ -1,274 +1,296 @@
-/* See controller.h. Whatever happens leads to the same look: gather the facts (observe.c), decide (plan.c), tell it (status.c), and only then ask or do something
- * (prechecks.c). So the status never lags behind what is done, and where it cannot be written nothing is done. */
+/* Every event leads to the same reconcile:
+ *
+ *   observe.c    makes a snapshot, from the watches, the results of earlier requests, and the clock
+ *   plan.c       decides, with the rules of rules.c
+ *   status.c     reports the decision
+ *   actions.c    carries it out, but only after the status says so
+ *   prechecks.c, ticdc_probe.c    ask what the next reconcile needs to know
+ *
+ * No response does anything but store its result and queue the next reconcile. */
 #include "controller/controller.h"
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "controller/pod_requests.h"
-#include "controller/observe.h"
-#include "controller/conditions.h"
-#include "controller/status.h"
+#include "controller/actions.h"
+#include "controller/dry_runs.h"
+#include "controller/protection.h"
+#include "controller/templates.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define FRESH_MS 60000 /* so old may answers be: a webhook may go away, and no object tells */
-#define HEARD_MS 1000
-#define BLIND_MS 180000 /* an informer that has heard nothing for so long knows too little */
+/* An API server that is starting denies everything for less time than this. */
+#define DENIED_MS 20000
+/* A SidecarTemplate that is deleted and created again is back within this time. */
+#define TEMPLATE_ABSENT_MS 30000
 
-struct td_rollout {
-	struct td_errand errand;
-	const char *made_with;
-	char name[TD_NAME_MAX]; /* of the template */
+struct td_controller {
+	struct td_queue queue;
+	struct td_event_recorder events;
+	struct td_dry_runs dry_runs;
+
+	char template_name[TD_MADE_WITH_MAX];
+	/* NULL: the release cannot have a SidecarTemplate. */
 	struct td_informer *templates;
-	struct td_facts facts;
-	struct td_questions questions;
-	struct td_notice notice;
+	struct td_prechecks *prechecks;
+	struct td_ticdc_probe *probe;
+	struct td_observer observer;
+	struct td_status_writer status;
+	struct td_actions actions;
 
-	/* Of the template that all this is about. */
-	char uid[TD_UID_MAX];
-	int64_t generation, replaced; /* replaced: pods, for this spec */
+	/* The API server has denied each list and watch of the SidecarTemplates, the last at denied_ms. */
+	struct td_streak denials;
+	int64_t denied_ms;
+	struct td_error denial;
+	bool denial_is_reported;
 
-	enum td_step step;	    /* the last one */
-	int64_t step_not_before_ms; /* the next one: after a failure, and until the informers have heard of the last one */
+	struct td_streak template_absent;
+	/* The mode of the SidecarTemplate, also after it was deleted. */
+	enum td_rollout_mode last_mode;
+	/* The condition NewPodsProtected, and the reason that its last Event had. */
+	struct td_condition protection;
+	const char *reported_loss;
 };
 
-/* True: it is another spec than before. */
-static bool turn_to(struct td_rollout *rollout, const struct td_kube_object *object)
+static bool is_synced(const struct td_informer *informer)
 {
-	const struct td_template *template = td_template_of(object);
-
-	if (strcmp(rollout->uid, object->uid) == 0 && rollout->generation == template->generation)
-		return false;
-	(void)td_text_copy(rollout->uid, sizeof(rollout->uid), object->uid);
-	rollout->generation = template->generation;
-	rollout->replaced = template->replaced;
-	rollout->facts.last = rollout->facts.replaced = (struct td_touched){0};
-	td_questions_forget(&rollout->questions);
-	return true;
+	return td_informer_staleness_ms(informer) >= 0;
 }
 
-/* ---- the status ---- */
+/* ---- access to the SidecarTemplate ---- */
 
-/* A look that is being repeated says nothing new. */
-static void find_pods(struct td_rollout *rollout, const struct td_template *template, int64_t count)
+static void on_templates_changed(void *userdata)
 {
-	struct td_condition *found = &rollout->questions.conditions[TD_CONDITION_PODS_FOUND];
-	const struct td_config *config = rollout->errand.context->config;
-
-	if (count == 0 || (rollout->questions.pod && (!rollout->facts.is_looking || found->truth != TD_TRUTH_FALSE)))
-		td_find_pods(found, &(struct td_pods_seen){.template = template,
-							   .selector = config->pod_selector,
-							   .count = count,
-							   .there = (int64_t)rollout->facts.plan.count,
-							   .scale = rollout->questions.makers.scale,
-							   .pod = rollout->questions.pod,
-							   .makers = rollout->questions.lists,
-							   .ticdc_address = config->ticdc_address,
-							   .has_neighbours = td_informer_at(rollout->templates, 1),
-							   .is_silent = rollout->facts.is_silent});
+	td_controller_enqueue(userdata);
 }
 
-static bool tell(struct td_rollout *rollout, const struct td_kube_object *template, const struct td_plan *plan)
+static void on_templates_failed(const struct td_error *err, void *userdata)
 {
-	struct td_template_status status = {
-		.generation = rollout->generation,
-		.namespace_ = rollout->errand.context->namespace_,
-		.pods = plan->pods,
-		.updated = plan->updated,
-		.replaced = rollout->replaced,
-		.pod = "",
-		.pod_uid = "",
-		.reason = plan->reason,
-		.message = plan->message,
-	};
+	struct td_controller *controller = userdata;
+	int64_t now_ms = td_loop_now_ms(controller->queue.context->loop);
+	int64_t confirmed_ms = now_ms - td_informer_staleness_ms(controller->templates);
 
-	if (plan->pod != SIZE_MAX && !plan->is_ready) {
-		status.pod = rollout->facts.pods[plan->pod].name;
-		status.pod_uid = rollout->facts.seen[plan->pod].uid;
-	} else if (plan->pod == SIZE_MAX && rollout->facts.missing_since_ms) {
-		status.pod = rollout->facts.replaced.pod;
-		status.pod_uid = rollout->facts.replaced.uid;
+	if (is_synced(controller->templates) && confirmed_ms > controller->denied_ms)
+		controller->denials.is_running = false;
+	td_streak_update(&controller->denials, err->http_status == 403 || err->http_status == 404, now_ms);
+	controller->denied_ms = now_ms;
+	controller->denial = *err;
+	td_controller_enqueue(controller);
+}
+
+/* The error with which the API server has long kept the controller from its template. NULL: none. */
+static const struct td_error *find_lasting_denial(const struct td_controller *controller, int64_t now_ms)
+{
+	const struct td_status_writer *status = &controller->status;
+	bool watch_has_recovered = is_synced(controller->templates) &&
+				   now_ms - td_informer_staleness_ms(controller->templates) > controller->denied_ms;
+
+	if (controller->denials.is_running && !watch_has_recovered &&
+	    controller->denied_ms - controller->denials.since_ms >= DENIED_MS)
+		return &controller->denial;
+	if (status->rejections.is_running && status->rejected_ms - status->rejections.since_ms >= DENIED_MS)
+		return &status->rejection;
+	return NULL;
+}
+
+static void report_denial(struct td_controller *controller, const struct td_error *denial)
+{
+	char message[TD_PLAN_MESSAGE_MAX];
+
+	if (denial && !controller->denial_is_reported) {
+		td_text_format(message, sizeof(message),
+			       "no pod is replaced: the controller cannot read or write the SidecarTemplate. Apply the "
+			       "cluster-wide part (the chart's folder cluster), then the release again: %s",
+			       denial->text);
+		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, NULL);
+		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible", message);
 	}
-	find_pods(rollout, td_template_of(template), plan->pods);
-	memcpy(status.conditions, rollout->questions.conditions, sizeof(status.conditions));
-	status.conditions[TD_CONDITION_READY].truth = plan->is_ready ? TD_TRUTH_TRUE : TD_TRUTH_FALSE;
-	status.conditions[TD_CONDITION_STALLED].truth = plan->is_stalled ? TD_TRUTH_TRUE : TD_TRUTH_FALSE;
-	return td_notice_tell(&rollout->notice, template, &status);
+	controller->denial_is_reported = denial != NULL;
 }
 
-/* ---- the step ---- */
+/* ---- the protection of new pods ---- */
 
-static void on_step(json_t *object, const struct td_error *err, void *userdata)
+/* As in struct td_protection_input. template NULL: there is none. */
+static size_t count_exposed_pods(const struct td_controller *controller, const struct td_kube_object *template)
 {
-	static const char *const names[] = {[TD_STEP_NEW_IMAGE] = "new_image",
-					    [TD_STEP_DRAIN] = "drain_asked_for",
-					    [TD_STEP_FORGET_DRAIN] = "drained_again",
-					    [TD_STEP_EVICT] = "evicted"};
-	struct td_rollout *rollout = userdata;
-	struct td_facts *facts = &rollout->facts;
-	bool is_done = err->code == TD_OK;
-	/* Silence is no refusal, nor is a pod that is gone. */
-	bool is_refused = !is_done && !td_finding_is_silence(err) && err->http_status != 404;
+	const struct td_kube_object *object;
+	size_t count = 0;
 
-	(void)object;
-	(void)td_text_copy(facts->refusal, sizeof(facts->refusal), is_refused ? err->text : "");
-	rollout->step_not_before_ms =
-		td_loop_now_ms(rollout->errand.context->loop) + (is_done ? HEARD_MS : TD_ERRAND_RETRY_MS);
-	td_log(is_done ? TD_LOG_INFO : TD_LOG_WARN, is_done ? "rollout_step" : "rollout_step_failed", "pod", facts->last.pod,
-	       "step", names[rollout->step], is_done ? NULL : "error", err->text, NULL);
-	for (size_t i = 0; is_done && rollout->step == TD_STEP_FORGET_DRAIN && i < facts->plan.count; i++)
-		if (strcmp(facts->seen[i].uid, facts->last.uid) == 0)
-			facts->seen[i].has_begun = true;
-	if (!is_done || rollout->step != TD_STEP_EVICT)
-		return;
-	rollout->replaced++;
-	facts->replaced = facts->last;
-}
+	for (size_t i = 0; (object = td_informer_at(controller->queue.context->pods, i)); i++) {
+		const struct td_pod_info *pod = td_pod_info_of(object);
+		const struct td_kube_object *source = td_template_of_sidecar(controller->templates, pod);
 
-static void start(struct td_rollout *rollout, enum td_step step, const struct td_template *template,
-		  const struct td_kube_object *object, const struct td_plan_pod *pod)
-{
-	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_pods, .name = object->name};
-
-	rollout->step = step;
-	(void)td_text_copy(rollout->facts.last.pod, TD_NAME_MAX, object->name);
-	(void)td_text_copy(rollout->facts.last.uid, TD_UID_MAX, object->uid);
-	if (step == TD_STEP_NEW_IMAGE) {
-		request.verb = TD_KUBE_MERGE;
-		request.body = td_successor_new_image(template, object, !(pod->lacks & TD_LACKS_TEXT));
-	} else if (step == TD_STEP_DRAIN) {
-		request.resource = &td_drainrequests;
-		request.name = NULL;
-		request.body = td_drain_new_rollout(pod->request, pod->name, template->grace_s, TD_DRAIN_KEPT_S);
-	} else if (step == TD_STEP_FORGET_DRAIN) {
-		request.verb = TD_KUBE_DELETE;
-		request.resource = &td_drainrequests;
-		request.name = pod->request;
-	} else {
-		request.subresource = "eviction";
-		request.body = td_successor_new_eviction(object->name, object->uid);
+		if (!pod->made_with[0] || pod->pod.sidecar == TD_SIDECAR_NONE || pod->is_terminal || pod->opted_out)
+			continue;
+		if ((!source || source == template) && !td_template_injecting(controller->templates, pod, template))
+			count++;
 	}
-	td_errand_send(&rollout->errand, &request, on_step, rollout);
+	return count;
 }
 
-static void perform(struct td_rollout *rollout, const struct td_kube_object *template, const struct td_plan *plan)
+/* template, snapshot: both NULL if there is no SidecarTemplate. */
+static void assess_protection(struct td_controller *controller, const struct td_kube_object *template,
+			      const struct td_snapshot *snapshot)
 {
-	const struct td_context *o = rollout->errand.context;
-	const struct td_kube_object *pod = plan->pod == SIZE_MAX ? NULL : rollout->facts.seen[plan->pod].object;
+	struct td_condition *protection = &controller->protection;
+	struct td_protection_input input = {.snapshot = snapshot};
+	struct td_event_subject subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", controller->template_name, ""};
+	bool has_stopped_injecting =
+		snapshot ? snapshot->mode == TD_ROLLOUT_LOOK : controller->last_mode != TD_ROLLOUT_REMOVE;
+	const char *loss;
 
-	if (plan->step == TD_STEP_ASK)
-		(void)td_questions_ask(&rollout->questions, template, pod,
-				       plan->is_ready && !rollout->facts.missing_since_ms ? FRESH_MS : TD_ERRAND_RETRY_MS);
-	if (!pod || plan->step == TD_STEP_NONE || plan->step == TD_STEP_ASK ||
-	    !td_errand_is_past(&rollout->errand, rollout->step_not_before_ms))
+	if (has_stopped_injecting)
+		input.exposed_pods = count_exposed_pods(controller, td_informer_get(controller->templates, subject.name));
+	if (!td_protection_assess(&input, protection))
 		return;
-	if (td_informer_staleness_ms(o->pods) > BLIND_MS || td_informer_staleness_ms(o->drains) > BLIND_MS ||
-	    td_informer_staleness_ms(rollout->templates) > BLIND_MS) {
-		/* Nothing else leads here again where no object has changed meanwhile. */
-		td_errand_look_at(&rollout->errand, td_loop_now_ms(o->loop) + TD_ERRAND_RETRY_MS);
-		return;
+	loss = protection->status == TD_STATUS_FALSE ? protection->reason : "";
+	if (loss[0] && strcmp(loss, controller->reported_loss) != 0) {
+		subject.uid = template ? template->uid : "";
+		td_log(TD_LOG_WARN, "protection_lost", "reason", loss, "message", protection->message, NULL);
+		td_events_record(&controller->events, template ? &subject : NULL, "Warning", "ProtectionLost",
+				 protection->message);
 	}
-	if (plan->step != TD_STEP_NEW_IMAGE && !td_questions_ask(&rollout->questions, template, pod, FRESH_MS))
-		return;
-	rollout->facts.plan.was_done = false;
-	start(rollout, plan->step, td_template_of(template), pod, &rollout->facts.pods[plan->pod]);
+	controller->reported_loss = loss;
 }
 
-/* madeWith does not cover the labels, and `helm upgrade` does not update a SidecarTemplate that the plugin has created. */
-static bool is_current(const struct td_rollout *rollout, const struct td_template *template)
+bool td_controller_protection_lost(const struct td_controller *controller)
 {
-	return strcmp(template->made_with, rollout->made_with) == 0 &&
-	       (template->is_from_release ||
-		td_template_has_selector(template, rollout->errand.context->config->pod_selector));
+	return controller->reported_loss[0] != '\0';
 }
 
-static void look(void *userdata)
+/* ---- the reconcile ---- */
+
+static void reconcile_template(struct td_controller *controller, const struct td_kube_object *template,
+			       struct td_clock *clock)
 {
-	struct td_rollout *rollout = userdata;
-	const struct td_context *o = rollout->errand.context;
-	const struct td_kube_object *template = td_informer_get(rollout->templates, rollout->name);
+	struct td_observer *observer = &controller->observer;
+	struct td_snapshot *snapshot = &observer->snapshot;
+	uint64_t previous_spec = observer->spec_key;
+	struct td_status_report report;
+	enum td_status_sync sync;
 	struct td_plan plan;
 
-	rollout->errand.look_ms = INT64_MAX;
-	if (!template || td_informer_staleness_ms(o->pods) < 0 || td_informer_staleness_ms(o->drains) < 0 ||
-	    rollout->errand.call)
+	td_observe(observer, template, td_status_stored(&controller->status, template), clock);
+	snapshot->may_act = td_actions_ready_or_wake(&controller->actions, clock);
+	if (observer->spec_key != previous_spec)
+		controller->protection = (struct td_condition){.status = TD_STATUS_UNSET};
+	controller->last_mode = snapshot->mode;
+	assess_protection(controller, template, snapshot);
+	snapshot->checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED] = &controller->protection;
+
+	plan = td_plan_next_action(snapshot);
+	report = (struct td_status_report){
+		.snapshot = snapshot,
+		.plan = &plan,
+		.checks = td_prechecks_conditions(controller->prechecks),
+		.protection = &controller->protection,
+		.replaced = observer->ledger.replaced,
+	};
+	sync = td_status_sync(&controller->status, template, &report, clock);
+	if (sync == TD_STATUS_WRITTEN && plan.action != TD_ACTION_NONE) {
+		td_actions_start(&controller->actions, td_sidecartemplate_of(template), &plan);
 		return;
-	td_facts_gather(&rollout->facts, template, turn_to(rollout, template));
-	rollout->facts.plan.is_current = is_current(rollout, td_template_of(template));
-	td_plan_make(&rollout->facts.plan, &plan);
-	if (plan.is_ready) { /* pods that come later on are not the rollout's successors */
-		rollout->facts.plan.was_done = true;
-		rollout->facts.last = rollout->facts.replaced = (struct td_touched){0};
 	}
-	if (tell(rollout, template, &plan))
-		perform(rollout, template, &plan);
+	td_prechecks_run(controller->prechecks, plan.pace, sync == TD_STATUS_NEEDS_VIEW, clock);
+	td_ticdc_probe_run(controller->probe, &observer->probe_scope, plan.pace, clock);
 }
 
-/* ---- the whole ---- */
-
-void td_rollout_changed(struct td_rollout *rollout)
+/* Returns true if new pods should get a sidecar. */
+static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
 {
-	td_errand_look_at(&rollout->errand, 0);
+	const struct td_error *denial = find_lasting_denial(controller, clock->now_ms);
+	const struct td_kube_object *template = td_informer_get(controller->templates, controller->template_name);
+	bool crd_is_gone = denial == &controller->denial && denial->http_status == 404;
+	bool is_absent = crd_is_gone || (!template && is_synced(controller->templates));
+
+	report_denial(controller, denial);
+	td_streak_update(&controller->template_absent, is_absent, clock->now_ms);
+	if (td_streak_lasts_or_wake(&controller->template_absent, TEMPLATE_ABSENT_MS, clock))
+		assess_protection(controller, NULL, NULL);
+	if (is_absent || !template)
+		return is_absent;
+	reconcile_template(controller, template, clock);
+	return td_sidecartemplate_injects(td_sidecartemplate_of(template));
 }
 
-static void on_template(void *userdata)
+static void reconcile(struct td_clock *clock, void *userdata)
 {
-	td_rollout_changed(userdata);
+	struct td_controller *controller = userdata;
+	const struct td_context *context = controller->queue.context;
+	bool injection_enabled = true;
+
+	if (!is_synced(context->pods) || !is_synced(context->drains))
+		return;
+	if (controller->templates)
+		injection_enabled = reconcile_rollout(controller, clock);
+	td_dry_runs_reconcile(&controller->dry_runs, injection_enabled, clock);
+	td_events_flush(&controller->events, clock);
 }
 
-/* Without the kind or the right there is no rollout. All else passes by itself. */
-static void on_failed(const struct td_error *err, void *userdata)
+void td_controller_enqueue(struct td_controller *controller)
 {
-	struct td_rollout *rollout = userdata;
-
-	if (err->http_status == 403 || err->http_status == 404)
-		td_notice_complain(&rollout->notice, err);
+	td_queue_add(&controller->queue);
 }
 
-bool td_rollout_wants_sidecars(const struct td_rollout *rollout)
-{
-	const struct td_kube_object *template = td_informer_get(rollout->templates, rollout->name);
+/* ---- putting it together ---- */
 
-	if (td_informer_staleness_ms(rollout->templates) < 0)
-		return false;
-	return !template || td_template_adds(td_template_of(template));
+static struct td_informer *watch_templates(struct td_controller *controller, const struct td_context *context)
+{
+	const struct td_informer_options options = {
+		.resource = &td_sidecartemplates,
+		.namespace_ = context->namespace_,
+		.value_size = sizeof(struct td_stored_status),
+		.project = td_stored_status_from_json,
+		.changed = on_templates_changed,
+		.failed = on_templates_failed,
+		.userdata = controller,
+	};
+
+	return td_informer_new(context->loop, context->kube, &options);
 }
 
-struct td_rollout *td_rollout_new(const struct td_context *context, const char *made_with, const char *token_file)
+struct td_controller *td_controller_new(const struct td_context *context, const char *made_with, const char *token_file)
 {
-	struct td_rollout *rollout = td_alloc(sizeof(*rollout));
+	struct td_controller *controller = td_alloc(sizeof(*controller));
+	struct td_queue *queue = &controller->queue;
 
-	rollout->made_with = made_with;
-	(void)td_text_copy(rollout->name, sizeof(rollout->name), made_with);
-	rollout->name[strcspn(rollout->name, "/")] = '\0';
-	rollout->errand = (struct td_errand){
-		.context = context, .timer = td_timer_new(context->loop, look, rollout), .look_ms = INT64_MAX};
-	rollout->questions =
-		(struct td_questions){.errand = &rollout->errand, .token_file = token_file, .makers = {.wanted = -1}};
-	rollout->notice.errand = &rollout->errand;
-	rollout->templates = td_informer_new(context->loop, context->kube,
-					     &(struct td_informer_options){.resource = &td_sidecartemplates,
-									   .namespace_ = context->namespace_,
-									   .value_size = sizeof(struct td_template),
-									   .project = td_template_project,
-									   .changed = on_template,
-									   .failed = on_failed,
-									   .userdata = rollout});
-	rollout->facts = (struct td_facts){
-		.errand = &rollout->errand, .templates = rollout->templates, .questions = &rollout->questions};
-	return rollout;
+	td_queue_init(queue, context, reconcile, controller);
+	controller->events.queue = queue;
+	controller->dry_runs = (struct td_dry_runs){.queue = queue, .events = &controller->events};
+
+	(void)td_text_copy(controller->template_name, sizeof(controller->template_name), made_with);
+	controller->template_name[strcspn(controller->template_name, "/")] = '\0';
+	if (made_with[0])
+		controller->templates = watch_templates(controller, context);
+	controller->prechecks = td_prechecks_new(queue, token_file);
+	controller->probe = td_ticdc_probe_new(queue);
+	controller->observer = (struct td_observer){
+		.context = context,
+		.templates = controller->templates,
+		.prechecks = controller->prechecks,
+		.probe = controller->probe,
+		.dry_runs = &controller->dry_runs,
+		.made_with = made_with,
+	};
+	controller->status = (struct td_status_writer){.queue = queue, .events = &controller->events};
+	controller->actions = (struct td_actions){.queue = queue, .observer = &controller->observer};
+	controller->reported_loss = "";
+	return controller;
 }
 
-struct td_rollout *td_rollout_free(struct td_rollout *rollout)
+struct td_controller *td_controller_free(struct td_controller *controller)
 {
-	td_kube_cancel(rollout->errand.call);
-	td_informer_free(rollout->templates);
-	td_notice_done(&rollout->notice);
-	td_questions_done(&rollout->questions);
-	td_facts_done(&rollout->facts);
-	td_timer_free(rollout->errand.timer);
-	free(rollout);
+	td_queue_cancel(&controller->actions.call);
+	td_queue_cancel(&controller->status.call);
+	td_queue_cancel(&controller->dry_runs.call);
+	td_events_done(&controller->events);
+	td_observer_done(&controller->observer);
+	td_ticdc_probe_free(controller->probe);
+	td_prechecks_free(controller->prechecks);
+	if (controller->templates)
+		td_informer_free(controller->templates);
+	td_queue_done(&controller->queue);
+	free(controller);
 	return NULL;
 }

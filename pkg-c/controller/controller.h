@@ -1,25 +1,30 @@
-/* Brings the TiCDC pods to what spec.rollout of the release's SidecarTemplate says, and tells in its status how far that is and what is in the way. The
- * release's own pod (--preflight) does it.
+/* The controller (--preflight) brings the TiCDC pods to what the release's SidecarTemplate says, and
+ * reports in its status how far that is and what is in the way.
  *
- * plan.c decides. A pod is drained by a DrainRequest and then evicted, so that budgets are respected; its owner makes a new one, and the API server adds the
- * sidecar, or does not. Where only the image is new, the running sidecar gets it.
+ * A pod is drained by a DrainRequest and then evicted, so that budgets are respected. Its owner creates
+ * a new pod, and the API server adds the sidecar. If only the image differs, the running sidecar gets it.
  *
- * All that matters stands in the objects: this process may end at any moment, and the next one goes on. */
+ * The process may end at any moment, and two may run side by side: all that must last is in the objects. */
 #ifndef TD_CONTROLLER_CONTROLLER_H
 #define TD_CONTROLLER_CONTROLLER_H
 
 #include "api/context.h"
 
-struct td_rollout;
+struct td_controller;
 
-/* context: its informer of pods keeps a struct td_rollout_pod of each. made_with: NAME/TEXT.IMAGE of the template that is of this process' own version: with an
- * image or options that are wrong such a process does not run, and no pod is touched. token_file: the sidecars' own token; "": not mounted. */
-struct td_rollout *td_rollout_new(const struct td_context *context, const char *made_with, const char *token_file);
-struct td_rollout *td_rollout_free(struct td_rollout *rollout); /* returns NULL */
+/* All arguments are borrowed.
+ * context: its informer of pods keeps a struct td_pod_info of each.
+ * made_with: the madeWith of the SidecarTemplate of this process' own version. The controller is the
+ *   canary: with a wrong image or option it does not run, and no pod is touched. "": the release cannot
+ *   have a SidecarTemplate, and the controller only keeps the dry runs.
+ * token_file: the sidecars' own token. "": it is not mounted. */
+struct td_controller *td_controller_new(const struct td_context *context, const char *made_with, const char *token_file);
+struct td_controller *td_controller_free(struct td_controller *controller);
 
-void td_rollout_changed(struct td_rollout *rollout); /* a pod or a DrainRequest has */
+/* A pod or a DrainRequest has changed. */
+void td_controller_enqueue(struct td_controller *controller);
 
-/* New pods shall have a sidecar: one without is news. True also where there is no template yet. */
-bool td_rollout_wants_sidecars(const struct td_rollout *rollout);
+/* True if a new TiCDC pod should get a sidecar, and would get none. */
+bool td_controller_protection_lost(const struct td_controller *controller);
 
 #endif

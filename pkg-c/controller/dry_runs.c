@@ -1,167 +1,177 @@
-/* See dry_runs.h. One request at a time. */
+/* Finds the first dry-run DrainRequest that is missing or outdated, and creates or deletes it. */
 #include "controller/dry_runs.h"
 
 #include "base/log.h"
-#include "base/memory.h"
 #include "base/text.h"
-#include "api/drainrequest.h"
-#include "api/pod.h"
+#include "controller/pod_info.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define RETRY_MS 5000
+#define PREFIX "preflight-"
 #define KEPT_S 600
-#define FAILED_MS 30000 /* so long one stays that TiCDC has not answered */
+#define FAILED_KEPT_MS 30000
+/* Before a request is repeated, the watch has this long to show its effect. */
+#define REPEAT_FIRST_MS 2000
+#define REPEAT_MAX_MS 60000
 
-struct td_preflight {
-	const struct td_context *context;
-	const struct td_rollout *rollout;
-	struct td_timer *timer;
-	struct td_kube_call *call;
-	char told[TD_UID_MAX]; /* of which pod that it was forgotten */
-	/* The pods up to this one were looked at since this process began. An answer from before may come from other settings. */
-	char seen[TD_NAME_MAX];
-};
-
-static void on_done(json_t *object, const struct td_error *err, void *userdata)
+static void name_request(char into[TD_NAME_MAX], const char *pod)
 {
-	struct td_preflight *preflight = userdata;
+	(void)snprintf(into, TD_NAME_MAX, PREFIX "%.200s", pod);
+}
 
+static bool is_renewed(const struct td_dry_runs *dry_runs, const char *pod)
+{
+	return strcmp(pod, dry_runs->renewed_through) <= 0;
+}
+
+const struct td_drain *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod)
+{
+	const struct td_kube_object *request;
+	char name[TD_NAME_MAX];
+
+	if (!is_renewed(dry_runs, pod))
+		return NULL;
+	name_request(name, pod);
+	request = td_informer_get(dry_runs->queue->context->drains, name);
+	return request ? td_drain_of(request) : NULL;
+}
+
+static bool needs_dry_run(const struct td_kube_object *object)
+{
+	const struct td_pod_info *pod = td_pod_info_of(object);
+	bool is_left_alone = pod->opted_out || pod->meant_to_end || pod->is_terminal;
+
+	return pod->pod.sidecar == TD_SIDECAR_NONE && !is_left_alone;
+}
+
+/* ---- requests ---- */
+
+static void on_response(json_t *object, const struct td_error *err, void *userdata)
+{
 	(void)object;
-	preflight->call = NULL;
+	(void)userdata;
 	if (err->code != TD_OK && err->http_status != 409 && err->http_status != 404)
 		td_log(TD_LOG_WARN, "preflight", "error", err->text, NULL);
-	/* The informer will tell of it. Until then the pod still looks as it did. */
-	td_timer_arm(preflight->timer, err->code == TD_OK ? 100 : RETRY_MS);
 }
 
-static void ask_about(struct td_preflight *preflight, const char *name, const struct td_kube_object *pod)
+/* True if the request of this key may be sent now, which is then recorded. */
+static bool take_turn_or_wake(struct td_dry_runs *dry_runs, uint64_t key, struct td_clock *clock)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
-						.resource = &td_drainrequests,
-						.body = td_drain_new_dry_run(name, pod->name, KEPT_S)};
+	bool is_repeat = key == dry_runs->request_key;
 
-	preflight->call = td_kube_start(preflight->context->kube, &request, on_done, preflight);
+	if (is_repeat && !td_clock_reached_or_wake(clock, dry_runs->repeat_ms))
+		return false;
+	if (!td_queue_has_spare_or_wake(dry_runs->queue, clock))
+		return false;
+	dry_runs->request_key = key;
+	dry_runs->repeats = is_repeat ? dry_runs->repeats + 1 : 1;
+	dry_runs->repeat_ms = clock->now_ms + td_backoff_ms(dry_runs->repeats, REPEAT_FIRST_MS, REPEAT_MAX_MS);
+	return true;
 }
 
-static void forget(struct td_preflight *preflight, const char *name)
+static void delete_request(struct td_dry_runs *dry_runs, const struct td_kube_object *object, struct td_clock *clock)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = name};
+	const struct td_kube_request request = {.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = object->name};
 
-	preflight->call = td_kube_start(preflight->context->kube, &request, on_done, preflight);
+	if (take_turn_or_wake(dry_runs, td_key_add_text(TD_KUBE_DELETE, object->uid), clock))
+		td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
 }
 
-/* How long an answer stays, before housekeeping deletes it. */
-static int64_t left_ms(const struct td_preflight *preflight, const struct td_kube_object *pod, const struct td_drain *answer)
+static void warn_of_missing_sidecar(struct td_dry_runs *dry_runs, const struct td_kube_object *pod)
 {
-	if (!answer->is_over)
-		return INT64_MAX;
-	if (strcmp(pod->name, preflight->seen) > 0)
-		return 0;
-	return answer->is_dry_run ? INT64_MAX : answer->over_wall_ms + FAILED_MS - td_loop_wall_ms(preflight->context->loop);
-}
-
-/* Before the first rollout no pod has one, and that is no news. */
-static void tell_if_forgotten(struct td_preflight *preflight, const struct td_kube_object *pod)
-{
-	const struct td_context *o = preflight->context;
-	struct td_context about = *o;
+	const struct td_event_subject subject = {"v1", "Pod", pod->name, pod->uid};
 	const struct td_kube_object *other;
 
-	if (preflight->rollout && !td_rollout_wants_sidecars(preflight->rollout))
+	if (strcmp(dry_runs->warned_uid, pod->uid) == 0)
 		return;
-	about.pod_name = pod->name;
-	about.pod_uid = pod->uid;
-	for (size_t i = 0; (other = td_informer_at(o->pods, i)); i++)
-		if (td_pod_of(other)->sidecar != TD_SIDECAR_NONE && strcmp(preflight->told, pod->uid) != 0) {
-			(void)td_text_copy(preflight->told, sizeof(preflight->told), pod->uid);
-			td_context_record(
-				&about, "Warning", "NoSidecar",
-				"Other TiCDC pods have a drain sidecar and this one has none, so it would stop undrained: "
-				"kubectl ticdc-drain rollout");
-			return;
-		}
+	for (size_t i = 0; (other = td_informer_at(dry_runs->queue->context->pods, i)); i++) {
+		if (td_pod_of(other)->sidecar == TD_SIDECAR_NONE)
+			continue;
+		(void)td_text_copy(dry_runs->warned_uid, sizeof(dry_runs->warned_uid), pod->uid);
+		td_events_record(dry_runs->events, &subject, "Warning", "NoSidecar",
+				 "Other TiCDC pods have a drain sidecar and this one has none, so it would stop undrained: "
+				 "kubectl ticdc-drain rollout");
+		return;
+	}
 }
 
-/* An answer about a pod of ours that has its sidecar by now, or is gone; NULL: there is none. */
-static const struct td_kube_object *find_outdated(const struct td_context *o)
+static void create_request(struct td_dry_runs *dry_runs, const char *name, const struct td_kube_object *pod,
+			   bool injection_enabled, struct td_clock *clock)
+{
+	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests};
+
+	if (!take_turn_or_wake(dry_runs, td_key_add_text(TD_KUBE_CREATE, pod->uid), clock))
+		return;
+	if (injection_enabled)
+		warn_of_missing_sidecar(dry_runs, pod);
+	request.body = td_drain_new_dry_run(name, pod->name, KEPT_S);
+	td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
+}
+
+/* ---- what is outdated ---- */
+
+/* A finished request of this release whose pod is gone or has a sidecar now. NULL: there is none. */
+static const struct td_kube_object *find_orphan(const struct td_context *context)
 {
 	const struct td_kube_object *object;
 
-	for (size_t i = 0; (object = td_informer_at(o->drains, i)); i++) {
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
 		const struct td_drain *drain = td_drain_of(object);
-		const struct td_kube_object *pod = td_informer_get(o->pods, drain->pod);
+		const struct td_kube_object *pod;
 
-		if (strncmp(object->name, "preflight-", 10) == 0 && strcmp(object->name + 10, drain->pod) == 0 &&
-		    drain->is_over && drain->dry_run && drain->selector == td_drain_hash(o->config->pod_selector) &&
-		    (!pod || td_pod_of(pod)->sidecar != TD_SIDECAR_NONE))
+		if (!drain->dry_run || !drain->is_over || strncmp(object->name, PREFIX, strlen(PREFIX)) != 0)
+			continue;
+		if (strcmp(object->name + strlen(PREFIX), drain->pod) != 0 ||
+		    drain->selector != td_drain_hash(context->config->pod_selector))
+			continue;
+		pod = td_informer_get(context->pods, drain->pod);
+		if (!pod || !needs_dry_run(pod))
 			return object;
 	}
 	return NULL;
 }
 
-static void look(void *userdata)
+static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs, const struct td_kube_object *pod,
+				const struct td_drain *drain, struct td_clock *clock)
 {
-	struct td_preflight *preflight = userdata;
-	const struct td_context *o = preflight->context;
-	const struct td_kube_object *pod, *answer;
-	int64_t next_ms = INT64_MAX;
+	int64_t over_ms = drain->over_wall_ms - clock->wall_ms + clock->now_ms;
+
+	if (!drain->is_over)
+		return false;
+	if (!is_renewed(dry_runs, pod->name))
+		return true;
+	return !drain->is_dry_run && td_clock_reached_or_wake(clock, over_ms + FAILED_KEPT_MS);
+}
+
+void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled, struct td_clock *clock)
+{
+	const struct td_context *context = dry_runs->queue->context;
+	const struct td_kube_object *pod, *request;
 	char name[TD_NAME_MAX];
 
-	if (preflight->call || td_informer_staleness_ms(o->pods) < 0 || td_informer_staleness_ms(o->drains) < 0)
+	if (td_queue_is_busy(&dry_runs->call))
 		return;
-	answer = find_outdated(o);
-	if (answer) {
-		forget(preflight, answer->name);
+	request = find_orphan(context);
+	if (request) {
+		delete_request(dry_runs, request, clock);
 		return;
 	}
-	for (size_t i = 0; (pod = td_informer_at(o->pods, i)); i++) {
-		int64_t stays_ms;
-
-		if (td_pod_of(pod)->sidecar != TD_SIDECAR_NONE || td_pod_leaves(pod))
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
+		if (!needs_dry_run(pod) || td_pod_leaves(pod))
 			continue;
-		(void)snprintf(name, sizeof(name), "preflight-%.200s", pod->name);
-		answer = td_informer_get(o->drains, name);
-		stays_ms = answer ? left_ms(preflight, pod, td_drain_of(answer)) : 0;
-		if (stays_ms <= 0 && answer) {
-			forget(preflight, name);
+		name_request(name, pod->name);
+		request = td_informer_get(context->drains, name);
+		if (request && is_outdated_or_wake(dry_runs, pod, td_drain_of(request), clock)) {
+			delete_request(dry_runs, request, clock);
 			return;
 		}
-		if (strcmp(pod->name, preflight->seen) > 0)
-			(void)td_text_copy(preflight->seen, sizeof(preflight->seen), pod->name);
-		if (!answer) {
-			tell_if_forgotten(preflight, pod);
-			ask_about(preflight, name, pod);
+		if (!is_renewed(dry_runs, pod->name))
+			(void)td_text_copy(dry_runs->renewed_through, sizeof(dry_runs->renewed_through), pod->name);
+		if (!request) {
+			create_request(dry_runs, name, pod, injection_enabled, clock);
 			return;
 		}
-		next_ms = stays_ms < next_ms ? stays_ms : next_ms;
 	}
-	if (next_ms != INT64_MAX)
-		td_timer_arm(preflight->timer, next_ms);
-}
-
-struct td_preflight *td_preflight_new(const struct td_context *context, const struct td_rollout *rollout)
-{
-	struct td_preflight *preflight = td_alloc(sizeof(*preflight));
-
-	preflight->context = context;
-	preflight->rollout = rollout;
-	preflight->timer = td_timer_new(context->loop, look, preflight);
-	return preflight;
-}
-
-struct td_preflight *td_preflight_free(struct td_preflight *preflight)
-{
-	td_kube_cancel(preflight->call);
-	td_timer_free(preflight->timer);
-	free(preflight);
-	return NULL;
-}
-
-void td_preflight_changed(struct td_preflight *preflight)
-{
-	if (!preflight->call)
-		td_timer_arm(preflight->timer, 0);
+	dry_runs->request_key = 0;
 }

@@ -1,19 +1,34 @@
-/* Before any TiCDC pod is touched: what can this TiCDC do, and what would a drain of each pod move? A pod of the release's own, with nothing but
- * this program in it (--preflight), asks for a dry run of each pod that has no sidecar, and answers as its substitute. The answers are made
- * anew every ten minutes, after half a minute where TiCDC gave none, and at once when somebody deletes one or changes a setting. Later it
- * tells of a pod that came without a sidecar beside others that have one. */
+/* What would a drain of each pod move, before any pod is touched? The controller keeps one dry-run
+ * DrainRequest for each pod without a sidecar, and its remote drain serves them.
+ *
+ * A request is created again when it was deleted, which happens ten minutes after its end; after half a
+ * minute if it has failed; and at the controller's start, because the settings may have changed. */
 #ifndef TD_CONTROLLER_DRY_RUNS_H
 #define TD_CONTROLLER_DRY_RUNS_H
 
-#include "api/context.h"
-#include "controller/controller.h"
+#include "api/drainrequest.h"
+#include "controller/events.h"
 
-struct td_preflight;
+/* Starts with its first two members. */
+struct td_dry_runs {
+	struct td_queue *queue;
+	struct td_event_recorder *events;
+	struct td_queue_call call;
+	/* Identifies the last request, how often it was sent in a row, and when it may be sent again. */
+	uint64_t request_key;
+	unsigned repeats;
+	int64_t repeat_ms;
+	/* The pods up to this name have no request from before this process any more. */
+	char renewed_through[TD_NAME_MAX];
+	/* The last pod that has got the Event NoSidecar. */
+	char warned_uid[TD_UID_MAX];
+};
 
-/* rollout: knows whether new pods shall have a sidecar; NULL: they shall. */
-struct td_preflight *td_preflight_new(const struct td_context *context, const struct td_rollout *rollout);
-struct td_preflight *td_preflight_free(struct td_preflight *preflight); /* returns NULL */
+/* Sends one request at most. injection_enabled: new pods should have a sidecar, so a pod without a
+ * sidecar beside pods with one gets the Event NoSidecar. */
+void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled, struct td_clock *clock);
 
-void td_preflight_changed(struct td_preflight *preflight); /* a pod or a DrainRequest has */
+/* The pod's dry-run DrainRequest. NULL: there is none, or it is from before this process. */
+const struct td_drain *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod);
 
 #endif

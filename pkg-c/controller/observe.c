@@ -1,316 +1,385 @@
-/* See observe.h. */
+/* First the pods, then the pod that the checks are about, then what is known about that pod. */
 #include "controller/observe.h"
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "controller/rules.h"
+#include "controller/templates.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define STEADY_MS 10000
-#define FLAPS 6 /* three times Ready, each time for less than that */
-#define RENEWAL_MS                                                                                                          \
-	60000 /* a kubelet that has not restarted a sidecar by then had no reason to: the image is the one that runs */
-#define EMPTY_MS 60000	 /* so long a drained pod counts as empty: a new coordinator of TiCDC may not know of the drain */
-#define STUCK_MS 420000	 /* a new pod waits a minute for TiCDC to join, and five for replication */
-#define MISSING_MS 60000 /* a new pod comes within that, where nothing is wrong */
+/* A healthy informer is confirmed more often than this. */
+#define BLIND_MS 180000
+#define CONFIRMATION_MS 12000
+#define DRY_DRAIN_MS 180000
+/* Changefeeds have this long to move after the last pod became Ready. */
+#define PROGRESS_MS 30000
 
-/* ---- what only time tells ---- */
+#define REQUEST_PREFIX "rollout-"
 
-static void watch(struct td_facts *facts, size_t at, const struct td_kube_object *pod, const struct td_facts_pod *before,
-		  size_t count)
+/* ---- which pods count ---- */
+
+static bool is_selected(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
 {
-	struct td_facts_pod *ret = &facts->seen[at];
-	int64_t now_ms = td_loop_now_ms(facts->errand->context->loop);
-	bool ready = td_pod_of(pod)->ready;
+	return !pod->is_terminal && !pod->meant_to_end && td_sidecartemplate_selects(template, pod);
+}
 
-	*ret = (struct td_facts_pod){.since_ms = now_ms,
-				     .was_ready = ready,
-				     .is_successor = facts->replaced.pod[0] != '\0',
-				     .was_drained = true,
-				     .drained_ms = INT64_MIN / 2};
-	/* Mostly it stands where it stood, so the search begins there. */
-	for (size_t i = 0; i < count; i++) {
-		const struct td_facts_pod *its = &before[(at + i) % count];
+static void reserve(struct td_observer *observer, size_t count)
+{
+	if (count <= observer->capacity)
+		return;
+	observer->capacity = count;
+	observer->objects = td_resize(observer->objects, count * sizeof(const struct td_kube_object *));
+	observer->pods = td_resize(observer->pods, count * sizeof(*observer->pods));
+}
 
-		if (strcmp(its->uid, pod->uid) == 0) {
-			*ret = *its;
-			break;
-		}
+/* Other pods may have the labels, too. But if no pod has TiCDC's container, its name is wrong, and all
+ * pods count, so that a check can say so. */
+static size_t select_pods(struct td_observer *observer, const struct td_sidecartemplate *template)
+{
+	const struct td_informer *pods = observer->context->pods;
+	const struct td_kube_object *object;
+	bool any_has_container = false;
+	size_t count = 0;
+
+	for (; (object = td_informer_at(pods, count)); count++) {
+		const struct td_pod_info *pod = td_pod_info_of(object);
+
+		if (is_selected(template, pod) && td_pod_info_container(pod, template->container))
+			any_has_container = true;
 	}
-	(void)td_text_copy(ret->uid, sizeof(ret->uid), pod->uid);
-	ret->object = pod;
-	if (ret->was_ready && now_ms - ret->since_ms >= STEADY_MS)
-		ret->changes = 0;
-	if (ret->was_ready != ready) {
-		ret->since_ms = now_ms;
-		ret->changes++;
+	reserve(observer, count);
+	count = 0;
+	for (size_t i = 0; (object = td_informer_at(pods, i)); i++) {
+		const struct td_pod_info *pod = td_pod_info_of(object);
+
+		if (is_selected(template, pod) && (!any_has_container || td_pod_info_container(pod, template->container)))
+			observer->objects[count++] = object;
 	}
-	ret->was_ready = ready;
-	if (!td_rollout_pod_of(pod)->renews)
-		ret->renews_since_ms = 0;
-	else if (!ret->renews_since_ms)
-		ret->renews_since_ms = now_ms;
+	return count;
+}
+
+static uint64_t membership_key(const struct td_observer *observer)
+{
+	uint64_t key = 0;
+
+	for (size_t i = 0; i < observer->snapshot.count; i++)
+		key = td_key_add_text(key + td_pod_leaves(observer->objects[i]), observer->objects[i]->uid);
+	return key;
 }
 
 /* ---- one pod ---- */
 
-/* By the pod's uid: a request about a former pod of this name is another one. */
+/* The name has the pod's uid, so a request about an earlier pod of the same name is not found. */
 static void name_request(char into[TD_NAME_MAX], const char *pod, const char *uid)
 {
-	(void)snprintf(into, TD_NAME_MAX, "rollout-%.200s-%.8s", pod, uid);
+	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
 }
 
-static enum td_plan_drain read_state(const struct td_kube_object *drain)
+static enum td_drain_phase phase_of(const struct td_drain *drain)
 {
-	if (!drain)
-		return TD_PLAN_NO_DRAIN;
-	if (td_drain_of(drain)->is_drained)
-		return TD_PLAN_DRAINED;
-	return td_drain_of(drain)->is_over ? TD_PLAN_NOT_DRAINED : TD_PLAN_DRAINS;
+	if (drain->is_drained)
+		return TD_DRAIN_DONE;
+	return drain->is_over ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
-/* The rollout's own request counts, unless it drains nothing and people have made one: TiCDC would take no second one. */
-static void read_drain(struct td_plan_pod *ret, const struct td_informer *drains, const struct td_kube_object *pod)
+/* The controller's own request counts, unless it has ended and a user's request is open: a sidecar
+ * serves only one request at a time. */
+static void read_request(const struct td_informer *drains, const struct td_kube_object *pod, struct td_drain_snapshot *ret)
 {
-	const struct td_kube_object *other, *theirs = td_drain_choose(drains, pod->name, pod->uid, "", &other);
+	const struct td_kube_object *request, *second;
+	const struct td_drain *drain;
 
-	name_request(ret->request, pod->name, pod->uid);
-	ret->drain = read_state(td_informer_get(drains, ret->request));
-	if (!theirs || td_drain_of(theirs)->dry_run || ret->drain == TD_PLAN_DRAINS || ret->drain == TD_PLAN_DRAINED)
-		return;
-	ret->drain = read_state(theirs);
-	ret->is_others = true;
-	(void)td_text_copy(ret->request, sizeof(ret->request), theirs->name);
-}
+	*ret = (struct td_drain_snapshot){.uid = "", .capture = ""};
+	name_request(ret->name, pod->name, pod->uid);
+	request = td_informer_get(drains, ret->name);
+	if (!request || td_drain_of(request)->is_over) {
+		const struct td_kube_object *open = td_drain_choose(drains, pod->name, pod->uid, "", &second);
 
-/* Another release has added the pod's sidecar, and still has its SidecarTemplate. */
-static bool is_of_another(const struct td_facts *facts, const struct td_template *template, const struct td_rollout_pod *pod)
-{
-	size_t len = strcspn(pod->made_with, "/");
-	char name[TD_NAME_MAX];
-
-	td_text_format(name, sizeof(name), "%.*s", (int)len, pod->made_with);
-	return strncmp(pod->made_with, template->made_with, len + 1) != 0 && td_informer_get(facts->templates, name);
-}
-
-static unsigned find_lacks(const struct td_facts *facts, const struct td_template *template,
-			   const struct td_kube_object *pod)
-{
-	unsigned lacks = td_template_lacks(template, td_rollout_pod_of(pod));
-	bool is_compared = strcmp(facts->questions->uid, pod->uid) == 0 && facts->questions->is_alike != TD_TRUTH_OPEN;
-
-	if (template->goal == TD_ROLLOUT_REMOVE && is_of_another(facts, template, td_rollout_pod_of(pod)))
-		return TD_LACKS_NOTHING;
-	if (!(lacks & TD_LACKS_COMPARISON) || !is_compared)
-		return lacks;
-	return facts->questions->is_alike == TD_TRUTH_TRUE ? TD_LACKS_IMAGE : TD_LACKS_IMAGE | TD_LACKS_TEXT;
-}
-
-static void read_pod(struct td_plan_pod *ret, struct td_facts *facts, const struct td_template *template,
-		     const struct td_facts_pod *seen)
-{
-	const struct td_rollout_pod *pod = td_rollout_pod_of(seen->object);
-	bool flaps = seen->changes >= FLAPS, is_steady = td_errand_is_past(facts->errand, seen->since_ms + STEADY_MS);
-	bool is_stuck = !pod->pod.ready && td_errand_is_past(facts->errand, seen->since_ms + STUCK_MS);
-
-	*ret = (struct td_plan_pod){
-		.name = seen->object->name,
-		.trouble = pod->trouble[0] ? pod->trouble
-			   : flaps	   ? "its containers start again and again"
-			   : is_stuck	   ? "it has been waiting for 7 minutes"
-					   : "",
-		.refusal = strcmp(facts->last.uid, seen->uid) == 0 ? facts->refusal : "",
-		.lacks = find_lacks(facts, template, seen->object),
-		.is_outside = template->only[0] && !td_rollout_pod_is_of(pod, template->only),
-		.leaves = td_pod_leaves(seen->object) || strcmp(facts->replaced.uid, seen->uid) == 0,
-		.is_ready = pod->pod.ready && !flaps,
-		.is_steady = is_steady || flaps,
-		.renews = seen->renews_since_ms && !td_errand_is_past(facts->errand, seen->renews_since_ms + RENEWAL_MS),
-		.is_empty = !pod->pod.ip[0] || (pod->pod.is_down && !pod->pod.ready),
-		.is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0],
-		.is_successor = seen->is_successor,
-	};
-	read_drain(ret, facts->errand->context->drains, seen->object);
-}
-
-/* A drained pod has no work only while TiCDC drains no other one: that one's work may go to it. With a sidecar it is drained once more when it stops; one
- * without has to be evicted while it is empty for certain. The moment in which it became so has to be seen, so another process begins anew. */
-static void judge_drains(struct td_facts *facts)
-{
-	int64_t now_ms = td_loop_now_ms(facts->errand->context->loop);
-	bool is_busy = false;
-
-	for (size_t i = 0; i < facts->plan.count; i++)
-		is_busy = is_busy || facts->pods[i].leaves || facts->pods[i].drain == TD_PLAN_DRAINS;
-	for (size_t i = 0; i < facts->plan.count; i++) {
-		struct td_plan_pod *pod = &facts->pods[i];
-		struct td_facts_pod *seen = &facts->seen[i];
-
-		seen->was_open = seen->was_open || pod->drain != TD_PLAN_NOT_DRAINED;
-		pod->has_failed_before = !seen->was_open;
-		if (pod->drain == TD_PLAN_DRAINED && !seen->was_drained)
-			seen->drained_ms = now_ms;
-		seen->was_drained = pod->drain == TD_PLAN_DRAINED;
-		if (is_busy || now_ms - seen->drained_ms >= EMPTY_MS)
-			seen->drained_ms = INT64_MIN / 2;
-		if (seen->was_drained && seen->drained_ms < 0 && td_pod_of(seen->object)->sidecar != TD_SIDECAR_RUNS)
-			pod->drain = TD_PLAN_WAS_DRAINED;
-		pod->has_begun = seen->has_begun =
-			(pod->drain == TD_PLAN_WAS_DRAINED && !pod->is_others) ||
-			(seen->has_begun && (pod->drain == TD_PLAN_WAS_DRAINED || pod->drain == TD_PLAN_NO_DRAIN));
+		ret->is_external = open && !td_drain_of(open)->dry_run;
+		request = ret->is_external ? open : request;
 	}
+	if (!request)
+		return;
+	drain = td_drain_of(request);
+	(void)td_text_copy(ret->name, sizeof(ret->name), request->name);
+	ret->uid = request->uid;
+	ret->phase = phase_of(drain);
+	ret->created_wall_ms = drain->created_wall_ms;
+	ret->capture = ret->phase == TD_DRAIN_DONE ? drain->process : "";
+	ret->is_open = !drain->is_over;
+	ret->is_served_locally = drain->help == TD_HELP_NONE;
 }
 
-/* What the preflight pod's dry run has found out about a pod without a sidecar. It is repeated soon where no TiCDC has answered. */
-static void read_look(struct td_facts *facts, const struct td_kube_object *pod)
+/* A proof is new each time that the request becomes Drained. */
+static uint64_t proof_key(const struct td_pod_history *history)
 {
-	const struct td_kube_object *look;
+	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
+}
+
+/* Compares the request's proof with what TiCDC has said since. */
+static void verify_proof(const struct td_observer *observer, struct td_pod_history *history,
+			 const struct td_process *process, struct td_clock *clock, struct td_drain_snapshot *ret)
+{
+	bool is_done = ret->phase == TD_DRAIN_DONE;
+	bool has_other_id = process->id[0] && strcmp(process->id, ret->capture) != 0;
+
+	if (is_done && has_other_id && process->asked_ms >= history->drain_since_ms)
+		ret->process_changed = true;
+	if (is_done)
+		td_ticdc_probe_load(observer->probe, proof_key(history), clock->now_ms, ret);
+	td_streak_update(&history->drain_unconfirmed, is_done && ret->load != TD_LOAD_EMPTY, clock->now_ms);
+	ret->confirmation_overdue = td_streak_lasts_or_wake(&history->drain_unconfirmed, CONFIRMATION_MS, clock);
+}
+
+/* True if another release has added the pod's sidecar, and still has its SidecarTemplate. */
+static bool belongs_to_other_release(const struct td_observer *observer, const struct td_kube_object *template,
+				     const struct td_pod_info *pod)
+{
+	const struct td_kube_object *source = td_template_of_sidecar(observer->templates, pod);
+
+	return source && source != template;
+}
+
+static void observe_pod(struct td_observer *observer, const struct td_kube_object *template_object, size_t index,
+			int64_t min_ready_ms, struct td_clock *clock)
+{
+	const struct td_sidecartemplate *template = td_sidecartemplate_of(template_object);
+	const struct td_kube_object *object = observer->objects[index];
+	const struct td_pod_info *pod = td_pod_info_of(object);
+	const struct td_container_info *ticdc = td_pod_info_container(pod, template->container);
+	const struct td_process process = td_ticdc_probe_process(observer->probe, object->uid);
+	struct td_pod_history *history = &observer->history.pods[index];
+	struct td_pod_snapshot *ret = &observer->pods[index];
+	bool is_reported_down = ticdc && ticdc->is_down && !pod->pod.ready && !pod->node_lost;
+
+	*ret = (struct td_pod_snapshot){
+		.name = object->name,
+		.uid = object->uid,
+		.created_wall_ms = pod->created_wall_ms,
+		.drift = td_sidecartemplate_drift(template, pod),
+		.excluded = template->only[0] && !td_pod_info_has_owner(pod, template->only),
+		.opted_out = pod->opted_out,
+		.sidecar = pod->pod.sidecar,
+		.is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0],
+		.node_lost = pod->node_lost,
+		.ticdc_down = !pod->pod.ip[0] || is_reported_down,
+		.process = process.state,
+		.is_target = strcmp(object->uid, observer->ledger.target.uid) == 0,
+	};
+	if (template->mode == TD_ROLLOUT_REMOVE && belongs_to_other_release(observer, template_object, pod))
+		ret->drift = TD_DRIFT_NONE;
+	td_history_follow_pod(history, pod, min_ready_ms, clock, ret);
+	read_request(observer->context->drains, object, &ret->drain);
+	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1, clock, &ret->drain);
+	verify_proof(observer, history, &process, clock, &ret->drain);
+	td_history_follow_dry_drain(history, td_dry_runs_find(observer->dry_runs, object->name), clock->now_ms, ret);
+	if (td_streak_lasts_or_wake(&history->dry_drain_pending, DRY_DRAIN_MS, clock))
+		observer->snapshot.dry_drain_overdue = true;
+}
+
+/* ---- a new generation, or a new process ---- */
+
+/* When the newest of the controller's requests was created whose pod is gone. 0: there is none. */
+static int64_t find_last_drain_wall_ms(const struct td_context *context)
+{
+	const struct td_kube_object *request;
+	int64_t last_ms = 0;
+
+	for (size_t i = 0; (request = td_informer_at(context->drains, i)); i++) {
+		const struct td_drain *drain = td_drain_of(request);
+		bool is_own = strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
+
+		if (is_own && drain->created_wall_ms > last_ms && !td_pod_find(context->pods, drain->pod, drain->taken_by))
+			last_ms = drain->created_wall_ms;
+	}
+	return last_ms;
+}
+
+static void open_ledger(struct td_observer *observer, const struct td_stored_status *stored, int64_t now_ms)
+{
+	const struct td_sidecartemplate *status = &stored->template;
+	const struct td_kube_object *request;
+	struct td_ledger_record record = {
+		.pods = status->pods,
+		.replaced = status->replaced,
+		.futile = stored->futile_replacements,
+		.target_name = "",
+		.target_uid = "",
+		.drain_wall_ms = find_last_drain_wall_ms(observer->context),
+	};
 	char name[TD_NAME_MAX];
 
-	if (td_pod_of(pod)->sidecar != TD_SIDECAR_NONE || td_pod_leaves(pod))
-		return;
-	(void)snprintf(name, sizeof(name), "preflight-%.200s", pod->name);
-	look = td_informer_get(facts->errand->context->drains, name);
-	if (!look || !td_drain_of(look)->is_over)
-		facts->is_looking = true;
-	else
-		facts->is_silent = facts->is_silent || td_drain_of(look)->is_silent;
+	name_request(name, status->pod, status->pod_uid);
+	request = td_informer_get(observer->context->drains, name);
+	if (request || stored->names_target) {
+		record.target_name = status->pod;
+		record.target_uid = status->pod_uid;
+		record.target_drain_wall_ms = request ? td_drain_of(request)->created_wall_ms : 0;
+	}
+	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
-/* ---- all of them ---- */
+/* ---- the SidecarTemplates ---- */
 
-/* Another template that would give one of these pods a sidecar, too. */
-static const char *find_rival(const struct td_facts *facts, const struct td_kube_object *template)
+/* madeWith does not cover the labels, and helm does not update a template that the plugin created. */
+static bool is_current(const struct td_observer *observer, const struct td_sidecartemplate *template)
 {
-	const struct td_kube_object *other;
+	if (strcmp(template->made_with, observer->made_with) != 0)
+		return false;
+	return template->is_from_release ||
+	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
+}
 
-	for (size_t i = 0; (other = td_informer_at(facts->templates, i)); i++) {
-		if (other == template || !td_template_adds(td_template_of(other)))
-			continue;
-		for (size_t k = 0; k < facts->plan.count; k++)
-			if (td_template_selects(td_template_of(other), td_rollout_pod_of(facts->seen[k].object)))
-				return other->name;
+static const char *find_conflicting_template(const struct td_observer *observer, const struct td_kube_object *template)
+{
+	for (size_t i = 0; i < observer->snapshot.count; i++) {
+		const struct td_kube_object *other =
+			td_template_injecting(observer->templates, td_pod_info_of(observer->objects[i]), template);
+
+		if (other)
+			return other->name;
 	}
 	return "";
 }
 
-/* Those with the labels, without TiCDC's container where another one has it: if none has, its name is wrong, and all count. */
-static void read_pods(struct td_facts *facts, const struct td_template *template)
+static bool is_blind(const struct td_observer *observer)
 {
-	const struct td_informer *pods = facts->errand->context->pods;
-	struct td_facts_pod *before = facts->seen;
-	const struct td_kube_object *pod;
-	size_t count = 0, before_count = facts->plan.count;
-	bool any_ticdc = false;
-
-	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
-		any_ticdc = any_ticdc || td_rollout_pod_has_container(td_rollout_pod_of(pod), template->container);
-		count++;
-	}
-	free(facts->pods);
-	facts->pods = td_alloc((count + 1) * sizeof(*facts->pods));
-	facts->seen = td_alloc((count + 1) * sizeof(*facts->seen));
-	count = 0;
-	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
-		const struct td_rollout_pod *its = td_rollout_pod_of(pod);
-
-		if (its->is_over || !td_template_selects(template, its) ||
-		    (any_ticdc && !td_rollout_pod_has_container(its, template->container)))
-			continue;
-		watch(facts, count, pod, before, before_count);
-		read_pod(&facts->pods[count], facts, template, &facts->seen[count]);
-		read_look(facts, pod);
-		count++;
-	}
-	free(before);
-	facts->plan.count = count;
-	judge_drains(facts);
+	return td_informer_staleness_ms(observer->context->pods) > BLIND_MS ||
+	       td_informer_staleness_ms(observer->context->drains) > BLIND_MS ||
+	       td_informer_staleness_ms(observer->templates) > BLIND_MS;
 }
 
-/* The owners say how many pods there should be. Where they may not be read, none gets lost at least. */
-static void count_wanted(struct td_facts *facts)
+/* ---- the subject ---- */
+
+static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject, uint64_t membership)
 {
-	struct td_plan_facts *plan = &facts->plan;
-	int64_t count = (int64_t)plan->count, known = facts->questions->makers.wanted;
+	const struct td_snapshot *snapshot = &observer->snapshot;
+	struct td_probe_scope *scope = &observer->probe_scope;
+	bool replaces_pods = snapshot->mode == TD_ROLLOUT_ALL_PODS;
 
-	if (plan->was_done || count > facts->most)
-		facts->most = count;
-	plan->wanted = known >= 0 ? known : facts->most;
-	if (count >= plan->wanted)
-		facts->missing_since_ms = 0;
-	else if (!facts->missing_since_ms)
-		facts->missing_since_ms = td_loop_now_ms(facts->errand->context->loop);
-	plan->is_missing_long =
-		facts->missing_since_ms && td_errand_is_past(facts->errand, facts->missing_since_ms + MISSING_MS);
-}
-
-static bool has_gone(const struct td_facts *facts, const char *uid)
-{
-	for (size_t i = 0; i < facts->plan.count; i++)
-		if (strcmp(facts->seen[i].uid, uid) == 0)
-			return facts->pods[i].leaves;
-	return uid[0] != '\0';
-}
-
-/* Another process may have replaced a pod for this spec just before it ended. Its status names that pod; what has come after it is a successor. */
-static void recall(struct td_facts *facts, const struct td_template *template)
-{
-	bool in_vain = strcmp(template->reason, "InVain") == 0, is_gone = has_gone(facts, template->pod_uid);
-	const struct td_kube_object *drain;
-	char request[TD_NAME_MAX];
-
-	name_request(request, template->pod, template->pod_uid);
-	drain = td_informer_get(facts->errand->context->drains, request);
-	for (size_t i = 0; i < facts->plan.count; i++) {
-		const struct td_facts_pod *seen = &facts->seen[i];
-		bool is_later =
-			drain && td_rollout_pod_of(seen->object)->created_wall_ms >= td_drain_of(drain)->created_wall_ms;
-
-		facts->pods[i].is_successor = facts->seen[i].is_successor =
-			is_gone ? is_later || strcmp(seen->object->name, template->pod) == 0
-				: in_vain && strcmp(seen->uid, template->pod_uid) == 0;
-	}
-	if (!is_gone)
+	*scope = (struct td_probe_scope){.snapshot = snapshot, .subject = subject, .survey_key = membership};
+	if (!subject)
 		return;
-	(void)td_text_copy(facts->replaced.pod, sizeof(facts->replaced.pod), template->pod);
-	(void)td_text_copy(facts->replaced.uid, sizeof(facts->replaced.uid), template->pod_uid);
-}
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-void td_facts_gather(struct td_facts *facts, const struct td_kube_object *object, bool is_new)
-{
-	const struct td_template *template = td_template_of(object);
-	struct td_plan_facts *plan = &facts->plan;
-
-	facts->is_silent = facts->is_looking = false;
-	read_pods(facts, template);
-	if (is_new) {
-		recall(facts, template);
-		plan->was_done = template->reason[0] && template->since[TD_CONDITION_READY].truth == TD_TRUTH_TRUE;
-		if (!facts->missing_since_ms || plan->is_missing_long) /* else one is on its way, whatever the spec says */
-			facts->most = plan->was_done ? 0 : template->pods;
-	} else if (has_gone(facts, facts->last.uid)) { /* also when the answer to its eviction was lost */
-		facts->replaced = facts->last;
+		scope->survey_key = td_key_add(scope->survey_key, (uint64_t)observer->history.pods[i].ready_since_ms);
+		scope->survey_key = td_key_add(scope->survey_key, pod->ticdc_down);
+		if (pod == subject)
+			scope->survey_key = td_key_add(scope->survey_key, observer->history.pods[i].drain_key);
+		if (pod == subject && pod->drain.phase == TD_DRAIN_DONE && pod->drain.capture[0])
+			scope->proof_key = proof_key(&observer->history.pods[i]);
 	}
-	count_wanted(facts);
-	plan->goal = template->goal;
-	plan->is_from_release = template->is_from_release;
-	plan->only = template->only;
-	plan->selector = facts->errand->context->config->pod_selector;
-	plan->rival = find_rival(facts, object);
-	plan->pods = facts->pods;
-	plan->replaced = facts->replaced.pod;
-	plan->answers = facts->questions->conditions;
-	plan->silence = facts->questions->silence;
-	plan->about = SIZE_MAX;
-	for (size_t i = 0; i < plan->count; i++)
-		if (facts->questions->is_complete && strcmp(facts->questions->uid, facts->seen[i].uid) == 0)
-			plan->about = i;
+	scope->follows_progress = replaces_pods && observer->context->config->replication_wait_seconds > 0 &&
+				  td_pod_need(snapshot->mode, subject) == TD_NEED_NEW_POD;
 }
 
-void td_facts_done(struct td_facts *facts)
+static void observe_progress(struct td_observer *observer)
 {
-	free(facts->pods);
-	free(facts->seen);
+	const struct td_progress *progress = td_ticdc_probe_progress(observer->probe);
+	struct td_ticdc_snapshot *ticdc = &observer->snapshot.ticdc;
+	int64_t since_ms = TD_NEVER_MS;
+
+	ticdc->stuck_changefeeds = "";
+	if (!observer->probe_scope.follows_progress || !observer->ledger.drain_wall_ms)
+		return;
+	for (size_t i = 0; i < observer->history.count; i++)
+		if (observer->history.pods[i].ready_since_ms > since_ms)
+			since_ms = observer->history.pods[i].ready_since_ms;
+	td_progress_find_stuck(progress, observer->ledger.drain_wall_ms, since_ms, observer->stuck_changefeeds);
+	ticdc->stuck_changefeeds = observer->stuck_changefeeds;
+	ticdc->progress_overdue = progress->sample_ms - since_ms >= PROGRESS_MS;
+}
+
+static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (snapshot->pods[i].dry_drain == TD_DRY_DRAIN_NO_ANSWER)
+			return true;
+	return false;
+}
+
+/* TiCDC says it. Only if TiCDC cannot be asked, or pods are on their way, the number of pods does. */
+static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
+{
+	bool pods_are_settled = !td_pod_is_missing(snapshot) && !td_find_unavailable_pod(snapshot, NULL);
+
+	if (destination == TD_DESTINATION_FOUND)
+		return false;
+	return td_count_pods(snapshot) == 1 || (destination == TD_DESTINATION_NONE && pods_are_settled);
+}
+
+static void observe_subject(struct td_observer *observer, uint64_t membership, int64_t now_ms)
+{
+	struct td_snapshot *snapshot = &observer->snapshot;
+	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
+	struct td_prechecks_subject subject = {.pod = pod, .pod_is_missing = (int64_t)snapshot->count < snapshot->expected};
+	enum td_destination destination;
+
+	set_probe_scope(observer, pod, membership);
+	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms, &snapshot->ticdc);
+	observe_progress(observer);
+	subject.pods_found = (struct td_pods_found_input){
+		.wanted = td_count_pods(snapshot),
+		.present = (int64_t)snapshot->count,
+		.ticdc_address = observer->context->config->ticdc_address,
+		.no_answer = any_dry_drain_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
+		.has_one_capture = has_one_capture(snapshot, destination),
+		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,
+	};
+	td_prechecks_report(observer->prechecks, &subject, now_ms, &snapshot->checks);
+}
+
+void td_observe(struct td_observer *observer, const struct td_kube_object *template_object,
+		const struct td_stored_status *stored, struct td_clock *clock)
+{
+	const struct td_sidecartemplate *template = td_sidecartemplate_of(template_object);
+	uint64_t spec_key = td_key_add_text((uint64_t) template->generation, template_object->uid);
+	struct td_snapshot *snapshot = &observer->snapshot;
+	const struct td_pod_snapshot *subject;
+	struct td_owners owners;
+	uint64_t membership;
+
+	*snapshot = (struct td_snapshot){
+		.mode = template->mode,
+		.only = template->only,
+		.selector = observer->context->config->pod_selector,
+		.is_current = is_current(observer, template),
+		.is_from_release = template->is_from_release,
+		.was_ready = stored->is_ready,
+		.count = select_pods(observer, template),
+	};
+	snapshot->pods = observer->pods;
+	snapshot->conflicting_template = find_conflicting_template(observer, template_object);
+	td_history_align(&observer->history, observer->objects, snapshot->count, clock->now_ms);
+	if (spec_key != observer->spec_key) {
+		observer->spec_key = spec_key;
+		td_history_forget_attempts(&observer->history);
+		open_ledger(observer, stored, clock->now_ms);
+	}
+
+	membership = membership_key(observer);
+	owners = td_prechecks_set_template(observer->prechecks, template_object, membership, clock->now_ms);
+	for (size_t i = 0; i < snapshot->count; i++)
+		observe_pod(observer, template_object, i, owners.summary.min_ready_s * 1000, clock);
+	td_ledger_update(&observer->ledger, snapshot, observer->pods, owners.summary.replicas, owners.is_current, clock);
+	/* Another controller may have started this replacement, and may have counted others. */
+	subject = td_plan_subject(snapshot);
+	if (subject && !subject->terminating && td_replacement_started(subject) && !snapshot->replaced_pod[0])
+		td_ledger_commit(&observer->ledger, snapshot, subject, false);
+	if (stored->template.replaced > observer->ledger.replaced)
+		observer->ledger.replaced = stored->template.replaced;
+
+	observe_subject(observer, membership, clock->now_ms);
+	snapshot->blind = is_blind(observer) || snapshot->checks.watch_lags;
+}
+
+void td_observer_done(struct td_observer *observer)
+{
+	td_history_done(&observer->history);
+	free(observer->objects);
+	free(observer->pods);
 }

@@ -1,389 +1,397 @@
-/* See plan.h. First which pod comes next, then what is to be said of it: the first thing that applies. */
+/* The order in which the rollout asks its rules. Read from td_plan_next_action(), at the end, upwards.
+ * In each function the first situation that applies is the result. */
 #include "controller/plan.h"
 
-#include "base/text.h"
+#include "controller/rules.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
-#define NONE SIZE_MAX
+/* ---- which pod is next ---- */
 
-/* ---- which pod comes next ---- */
+enum priority {
+	PRIORITY_NONE,
+	PRIORITY_OUTDATED,
+	/* Its drain has failed, or it is a replacement that does not match. Going on to other pods
+	 * would repeat that fault with each of them. */
+	PRIORITY_TARGET,
+	/* A user has drained it, so it gets no work anyway. */
+	PRIORITY_DRAINED_BY_USER,
+	/* It would hold back all other pods, and a corrected spec would never reach it. */
+	PRIORITY_BROKEN,
+	/* Rule 2: it holds TiCDC's only drain slot. */
+	PRIORITY_STARTED,
+	/* Two controllers have each started a drain. The other drain waits for this pod's slot. */
+	PRIORITY_STARTED_FIRST,
+};
 
-enum need { NEEDS_NOTHING, NEEDS_IMAGE, NEEDS_NEW_POD };
-
-/* It is being drained for its replacement, or is empty. */
-static bool has_begun(const struct td_plan_pod *pod)
+static enum priority priority_of(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	return pod->has_begun || (!pod->is_others && (pod->drain == TD_PLAN_DRAINS || pod->drain == TD_PLAN_DRAINED));
+	if (pod->terminating || td_pod_need(snapshot->mode, pod) == TD_NEED_NOTHING)
+		return PRIORITY_NONE;
+	if (td_replacement_started(pod))
+		return pod->process == TD_PROCESS_MARKED ? PRIORITY_STARTED_FIRST : PRIORITY_STARTED;
+	if (td_pod_is_broken(pod))
+		return PRIORITY_BROKEN;
+	if (pod->drain.is_external)
+		return PRIORITY_DRAINED_BY_USER;
+	return pod->is_target ? PRIORITY_TARGET : PRIORITY_OUTDATED;
 }
 
-static bool is_broken(const struct td_plan_pod *pod)
+/* Among equals the highest ordinal goes first, as in a StatefulSet's update. Among broken pods the
+ * lowest does, because a StatefulSet creates no pod behind a pod that is not Ready. */
+static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a, const struct td_pod_snapshot *b)
 {
-	return !pod->is_ready && pod->is_steady;
+	enum priority priority = priority_of(snapshot, a);
+	int order = strverscmp(a->name, b->name);
+
+	if (priority != priority_of(snapshot, b))
+		return priority > priority_of(snapshot, b);
+	return priority == PRIORITY_BROKEN ? order < 0 : order > 0;
 }
 
-/* Look wants what AllPods would, and does nothing of it. */
-static enum need find_need(const struct td_plan_facts *facts, const struct td_plan_pod *pod)
+static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snapshot)
 {
-	unsigned lacks = pod->is_outside ? TD_LACKS_NOTHING : pod->lacks;
+	const struct td_pod_snapshot *next = NULL;
 
-	if (has_begun(pod) || (facts->goal != TD_ROLLOUT_NEW_PODS && lacks & TD_LACKS_TEXT))
-		return NEEDS_NEW_POD;
-	return lacks & (TD_LACKS_IMAGE | TD_LACKS_COMPARISON) ? NEEDS_IMAGE : NEEDS_NOTHING;
-}
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-/* It is new, and would have to be replaced again. */
-static bool is_in_vain(const struct td_plan_facts *facts, const struct td_plan_pod *pod)
-{
-	return pod->is_successor && !has_begun(pod) && find_need(facts, pod) == NEEDS_NEW_POD;
-}
-
-static int rank(const struct td_plan_facts *facts, const struct td_plan_pod *pod)
-{
-	bool begun = has_begun(pod) || (pod->drain != TD_PLAN_NO_DRAIN && pod->drain != TD_PLAN_NOT_DRAINED);
-
-	if (pod->leaves || find_need(facts, pod) == NEEDS_NOTHING)
-		return 0; /* it stays as it is */
-	if (is_broken(pod))
-		return begun ? 5 : 4;
-	return begun ? 3 : is_in_vain(facts, pod) ? 2 : 1;
-}
-
-/* The last one first, as a StatefulSet does it. But the first of those that are broken: it creates no pod behind one that is not Ready. */
-static bool comes_before(const struct td_plan_facts *facts, const struct td_plan_pod *a, const struct td_plan_pod *b)
-{
-	if (rank(facts, a) != rank(facts, b))
-		return rank(facts, a) > rank(facts, b);
-	return (strverscmp(a->name, b->name) < 0) == is_broken(a);
-}
-
-static size_t choose(const struct td_plan_facts *facts)
-{
-	size_t next = NONE;
-
-	for (size_t i = 0; i < facts->count; i++)
-		if (rank(facts, &facts->pods[i]) &&
-		    (next == NONE || comes_before(facts, &facts->pods[i], &facts->pods[next])))
-			next = i;
+		if (priority_of(snapshot, pod) != PRIORITY_NONE && (!next || goes_before(snapshot, pod, next)))
+			next = pod;
+	}
 	return next;
 }
 
-/* What keeps a pod from being touched: another one that is not there for certain. Of two broken pods that are both to be replaced, one must go first. */
-static size_t find_hindrance(const struct td_plan_facts *facts, size_t next)
+/* How much a dry run of the pod's replacement says about the protection of new pods. */
+enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
+
+static enum evidence evidence_of(const struct td_pod_snapshot *pod)
 {
-	bool next_is_broken = next != NONE && is_broken(&facts->pods[next]);
-	size_t found = NONE;
-
-	for (size_t i = 0; i < facts->count; i++) {
-		const struct td_plan_pod *pod = &facts->pods[i];
-
-		if (pod->is_ready && pod->is_steady && !pod->renews && !pod->leaves)
-			continue;
-		if (i == next && (next_is_broken || has_begun(pod)))
-			continue;
-		if (next_is_broken && is_broken(pod) && !pod->leaves && find_need(facts, pod) != NEEDS_NOTHING)
-			continue;
-		if (found == NONE || pod->trouble[0])
-			found = i;
-	}
-	return found;
+	if (pod->opted_out)
+		return EVIDENCE_OPTED_OUT;
+	if (pod->terminating)
+		return EVIDENCE_TERMINATING;
+	return pod->sidecar == TD_SIDECAR_NONE ? EVIDENCE_UNPROTECTED : EVIDENCE_ORDINARY;
 }
 
-/* ---- what is said ---- */
-
-__attribute__((format(printf, 5, 6))) static void say(struct td_plan *plan, enum td_step step, size_t pod,
-						      const char *reason, const char *format, ...)
+const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot)
 {
-	va_list args;
+	const struct td_pod_snapshot *subject = choose_next(snapshot);
 
-	va_start(args, format);
-	(void)vsnprintf(plan->message, sizeof(plan->message), format, args);
-	va_end(args);
-	plan->step = step;
-	plan->pod = pod;
-	plan->reason = reason;
+	if (subject)
+		return subject;
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (!subject || evidence_of(&snapshot->pods[i]) >= evidence_of(subject))
+			subject = &snapshot->pods[i];
+	return subject;
 }
 
-static const char *stays(const struct td_plan_pod *pod)
+/* ---- results ---- */
+
+static struct td_plan report(enum td_situation situation, const struct td_pod_snapshot *pod)
 {
-	return pod->drain == TD_PLAN_DRAINED || pod->drain == TD_PLAN_WAS_DRAINED
-		       ? "is drained and gets no work, but is not replaced"
-		       : "stays as it is";
+	struct td_plan plan = {.situation = situation, .pod = pod, .pace = TD_PACE_WAITING};
+
+	if (pod && !pod->terminating && td_replacement_started(pod))
+		plan.pace = TD_PACE_DRAINING;
+	return plan;
 }
 
-/* Another pod has to be there first, or this one. */
-static void wait_for(const struct td_plan_facts *facts, struct td_plan *plan, size_t i)
+static struct td_plan rest(enum td_situation situation)
 {
-	const struct td_plan_pod *pod = &facts->pods[i];
-
-	plan->is_stalled = is_broken(pod) && !pod->leaves && pod->trouble[0];
-	if (pod->leaves)
-		say(plan, TD_STEP_NONE, i, has_begun(pod) ? "Replacing" : "WaitingForPod", "%s stops", pod->name);
-	else if (plan->is_stalled)
-		say(plan, TD_STEP_ASK, i, "WaitingForPod", "%s does not become Ready: %s. kubectl describe pod %s says more",
-		    pod->name, pod->trouble, pod->name);
-	else if (pod->renews)
-		say(plan, TD_STEP_NONE, i, "NewImage", "%s: its sidecar restarts with the new image. TiCDC does not restart",
-		    pod->name);
-	else if (pod->is_ready)
-		say(plan, TD_STEP_NONE, i, "WaitingForPod", "%s is Ready. The rollout goes on when that has lasted 10 s",
-		    pod->name);
-	else
-		say(plan, TD_STEP_NONE, i, "WaitingForPod", "%s is not Ready yet: kubectl describe pod %s", pod->name,
-		    pod->name);
+	return (struct td_plan){.situation = situation, .pace = TD_PACE_IDLE};
 }
 
-static void wait_for_missing(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
+static struct td_plan await_checks(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	const struct td_condition *maker = &facts->answers[TD_CONDITION_POD_RECREATED];
-	bool is_stopped = maker->truth == TD_TRUTH_FALSE;
-	char cure[sizeof(maker->message)] = "";
-
-	plan->is_stalled = is_stopped || facts->is_missing_long;
-	if (facts->replaced[0] && !plan->is_stalled) {
-		say(plan, TD_STEP_ASK, NONE, "Replacing", "%s is being replaced: the new pod is not created yet",
-		    facts->replaced);
-		return;
-	}
-	if (next != NONE && is_broken(&facts->pods[next]))
-		td_text_format(cure, sizeof(cure),
-			       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: kubectl delete pod %s",
-			       facts->pods[next].name, facts->pods[next].name);
-	else if (maker->truth == TD_TRUTH_UNKNOWN && facts->goal != TD_ROLLOUT_LOOK)
-		td_text_format(cure, sizeof(cure), ". If you have scaled in, set rollout to Look, and back to %s",
-			       td_rollout_goal_name(facts->goal));
-	say(plan, TD_STEP_ASK, NONE, is_stopped ? "Paused" : "WaitingForPod", "there are %zu of %lld pods: %s%s",
-	    facts->count, (long long)facts->wanted,
-	    is_stopped ? maker->message : "kubectl get events --field-selector type=Warning says why no new pod is created",
-	    is_stopped ? "" : cure);
+	return report(snapshot->checks.error_lasts ? TD_SITUATION_CHECK_UNANSWERED : TD_SITUATION_CHECKING, pod);
 }
 
-/* A pod without a sidecar needs no token, and one that is empty no drain. */
-static bool matters(const struct td_plan_facts *facts, const struct td_plan_pod *pod, enum td_condition_type type)
+static struct td_plan report_failed_check(const struct td_condition *check, const struct td_pod_snapshot *pod)
 {
-	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
-		return facts->goal != TD_ROLLOUT_REMOVE;
-	return type != TD_CONDITION_PODS_FOUND || !(pod->is_empty || has_begun(pod));
+	struct td_plan plan = report(TD_SITUATION_CHECK_FAILED, pod);
+
+	if (check->cause == TD_CAUSE_PAUSED)
+		plan.situation = TD_SITUATION_OWNER_PAUSED;
+	if (check->cause == TD_CAUSE_TOO_OLD)
+		plan.situation = TD_SITUATION_INJECTION_TOO_OLD;
+	plan.check = check;
+	return plan;
 }
 
-/* True: nothing speaks against a new pod in place of this one. Else that is said. */
-static bool may_replace(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
+/* The only way to an action. Until the evidence is fresh, the plan asks for fresh evidence. */
+static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation, const struct td_pod_snapshot *pod,
+			  enum td_action action, bool evidence_is_fresh)
 {
-	static const enum td_condition_type needed[] = {TD_CONDITION_EVICTION_ALLOWED, TD_CONDITION_PODS_FOUND,
-							TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_POD_ADMITTED,
-							TD_CONDITION_POD_RECREATED};
-	const struct td_condition *no = NULL;
-	bool is_own;
+	struct td_plan plan = report(pod->action_error[0] ? TD_SITUATION_ACTION_REFUSED : situation, pod);
 
-	if (facts->about != next) {
-		say(plan, TD_STEP_ASK, next, "Checking", "may %s be replaced?%s%s", facts->pods[next].name,
-		    facts->silence[0] ? " There is no answer yet: " : "", facts->silence);
+	if (!snapshot->may_act)
+		return plan;
+	plan.pace = TD_PACE_ACTING;
+	if (td_checks_are_fresh(snapshot) && evidence_is_fresh)
+		plan.action = action;
+	return plan;
+}
+
+/* ---- waiting for pods ---- */
+
+static bool is_stuck(const struct td_pod_snapshot *pod)
+{
+	if (!pod->trouble[0])
 		return false;
+	return pod->terminating || (!pod->ready && pod->stable && !pod->image_update_pending);
+}
+
+static struct td_plan await_pod(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	if (is_stuck(pod))
+		return report(TD_SITUATION_POD_STUCK, pod);
+	if (strcmp(pod->uid, snapshot->replaced_uid) == 0)
+		return report(TD_SITUATION_AWAITING_REPLACEMENT, pod);
+	if (pod->terminating)
+		return report(TD_SITUATION_POD_TERMINATING, pod);
+	if (pod->image_update_pending)
+		return report(TD_SITUATION_SIDECAR_RESTARTING, pod);
+	return report(pod->ready ? TD_SITUATION_POD_SETTLING : TD_SITUATION_POD_STARTING, pod);
+}
+
+static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
+{
+	const struct td_condition *recreated = snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
+	const struct td_condition *admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	struct td_plan plan = report(TD_SITUATION_POD_MISSING, NULL);
+
+	if (recreated && recreated->cause == TD_CAUSE_PAUSED) {
+		plan.situation = TD_SITUATION_POD_MISSING_PAUSED;
+		plan.check = recreated;
+	} else if (snapshot->missing_overdue) {
+		plan.situation = TD_SITUATION_POD_MISSING_OVERDUE;
+		if (admitted && admitted->status == TD_STATUS_FALSE && admitted->cause == TD_CAUSE_OTHER)
+			plan.check = admitted;
+	} else if (snapshot->replaced_pod[0]) {
+		plan.situation = TD_SITUATION_AWAITING_REPLACEMENT;
 	}
-	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
-		if (facts->answers[needed[i]].truth == TD_TRUTH_FALSE && matters(facts, &facts->pods[next], needed[i]))
-			no = &facts->answers[needed[i]];
-	if (!no)
-		return true;
-	is_own = strcmp(no->reason, "Paused") == 0 || strcmp(no->reason, "TooOld") == 0;
-	plan->is_stalled = true;
-	say(plan, TD_STEP_ASK, next, is_own ? no->reason : "Refused", "%s %s: %s", facts->pods[next].name,
-	    stays(&facts->pods[next]), no->message);
-	return false;
+	return plan;
 }
 
 /* ---- one pod ---- */
 
-static void replace(const struct td_plan_pod *pod, struct td_plan *plan, size_t next)
+static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	plan->is_stalled = !pod->is_empty && pod->drain == TD_PLAN_NOT_DRAINED && !pod->has_failed_before;
-	if (pod->is_empty || pod->drain == TD_PLAN_DRAINED)
-		say(plan, TD_STEP_EVICT, next, "Replacing", "%s is empty, and is being replaced", pod->name);
-	else if (pod->drain == TD_PLAN_WAS_DRAINED)
-		say(plan, TD_STEP_FORGET_DRAIN, next, "Draining",
-		    "%s was drained before, and may have work again: it is drained once more", pod->name);
-	else if (pod->has_failed_before)
-		say(plan, TD_STEP_FORGET_DRAIN, next, "Draining", "the last drain of %s has failed: it is tried again",
-		    pod->name);
-	else if (plan->is_stalled)
-		say(plan, TD_STEP_ASK, next, "NotDrained",
-		    "%s could not be drained: kubectl get drain %s -o wide says why. To try again: kubectl delete drain %s. "
-		    "To replace the pod undrained: kubectl delete pod %s",
-		    pod->name, pod->request, pod->request, pod->name);
-	else
-		say(plan, pod->drain == TD_PLAN_DRAINS ? TD_STEP_NONE : TD_STEP_DRAIN, next, "Draining",
-		    "%s is being drained: kubectl get drain %s", pod->name, pod->request);
+	bool ticdc_was_asked = snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
+
+	if (td_proof_has_expired(pod))
+		return act(snapshot, TD_SITUATION_DRAIN_EXPIRED, pod, TD_ACTION_DELETE_REQUEST, true);
+	switch (pod->drain.phase) {
+	case TD_DRAIN_NONE:
+		return act(snapshot, TD_SITUATION_DRAINING, pod, TD_ACTION_DRAIN,
+			   td_view_is_fresh(snapshot) && ticdc_was_asked);
+	case TD_DRAIN_FAILED:
+		if (pod->drain.retry_due)
+			return act(snapshot, TD_SITUATION_DRAIN_RETRY, pod, TD_ACTION_DELETE_REQUEST, true);
+		return report(TD_SITUATION_DRAIN_FAILED, pod);
+	case TD_DRAIN_DONE:
+		if (pod->drain.confirmation_overdue)
+			return report(TD_SITUATION_DRAIN_UNCONFIRMED, pod);
+		break;
+	case TD_DRAIN_RUNNING:
+		break;
+	}
+	return report(TD_SITUATION_DRAINING, pod);
 }
 
-static void work_on(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
+static struct td_plan drain_and_evict(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	const struct td_plan_pod *pod = &facts->pods[next];
-	size_t hindrance = find_hindrance(facts, next);
+	if (td_pod_looks_empty(pod)) {
+		/* Without its own drain under way, the eviction is a new disruption. */
+		bool view_suffices = td_replacement_started(pod) || td_view_is_fresh(snapshot);
 
-	if (pod->lacks & TD_LACKS_COMPARISON && !has_begun(pod)) {
-		say(plan, TD_STEP_ASK, next, "Checking", "%s is of an older version: does it need more than a new image?",
-		    pod->name);
-	} else if (pod->drain == TD_PLAN_DRAINS && !pod->is_others && !pod->is_empty) {
-		replace(pod, plan, next);
-	} else if (is_in_vain(facts, pod)) {
-		plan->is_stalled = true;
-		say(plan, TD_STEP_NONE, next, "InVain",
-		    "%s is new, but does not match the SidecarTemplate: does a policy or another release change new pods? "
-		    "kubectl get pod %s -o yaml. When that is fixed, set rollout to Look, and back to %s",
-		    pod->name, pod->name, td_rollout_goal_name(facts->goal));
-	} else if (hindrance != NONE) {
-		wait_for(facts, plan, hindrance);
-	} else if (plan->pods > (int64_t)facts->count &&
-		   !(is_broken(pod) && (pod->is_empty || find_need(facts, pod) == NEEDS_IMAGE))) {
-		wait_for_missing(facts, plan, next); /* no TiCDC that runs is taken away meanwhile */
-	} else if (find_need(facts, pod) == NEEDS_NEW_POD) {
-		if (may_replace(facts, plan, next))
-			replace(pod, plan, next);
-	} else if (pod->is_others) {
-		say(plan, TD_STEP_NONE, next, "WaitingForPod",
-		    "%s is being drained. After that its sidecar gets the new image", pod->name);
-	} else {
-		say(plan, TD_STEP_NEW_IMAGE, next, "NewImage", "%s: its sidecar gets the new image. TiCDC does not restart",
-		    pod->name);
+		return act(snapshot, TD_SITUATION_EVICTING, pod, TD_ACTION_EVICT,
+			   td_pod_is_empty_now(snapshot, pod) && view_suffices);
 	}
+	if (td_only_restart_helps(snapshot, pod))
+		return act(snapshot, TD_SITUATION_EVICTING_FOR_COORDINATOR, pod, TD_ACTION_EVICT,
+			   snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_LOAD_MS);
+	return drain(snapshot, pod);
+}
+
+/* Rule 2: no other pod is waited for, and a refusal is reported without waiting for other checks. */
+static struct td_plan finish_replacement(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	const struct td_condition *failed = td_blocking_check(snapshot, pod);
+	bool works_again = pod->drain.process_changed && !td_pod_looks_empty(pod);
+
+	if (failed && !works_again)
+		return report_failed_check(failed, pod);
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, pod);
+	return drain_and_evict(snapshot, pod);
+}
+
+static struct td_plan start_replacement(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	const struct td_condition *failed = td_blocking_check(snapshot, pod);
+	bool ticdc_responds = pod->process == TD_PROCESS_ALIVE || pod->process == TD_PROCESS_MARKED;
+
+	if (!snapshot->ticdc.surveyed)
+		return report(TD_SITUATION_CHECKING, pod);
+	if (failed)
+		return report_failed_check(failed, pod);
+	if (td_replacing_is_futile(snapshot))
+		return report(TD_SITUATION_FUTILE, pod);
+	if (td_must_await_progress(snapshot, pod))
+		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS : TD_SITUATION_AWAITING_PROGRESS,
+			      pod);
+	/* The dry run will say why TiCDC does not respond, which is better than a failed drain. */
+	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING && !snapshot->dry_drain_overdue)
+		return report(TD_SITUATION_CHECKING, pod);
+	return drain_and_evict(snapshot, pod);
+}
+
+static struct td_plan update_pod(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	const struct td_pod_snapshot *unavailable = td_find_unavailable_pod(snapshot, pod);
+
+	if (unavailable)
+		return await_pod(snapshot, unavailable);
+	if (td_pod_is_missing(snapshot) && !td_repair_is_harmless(snapshot, pod))
+		return await_missing_pod(snapshot);
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, pod);
+	if (td_pod_need(snapshot->mode, pod) == TD_NEED_NEW_POD)
+		return start_replacement(snapshot, pod);
+	if (pod->drain.phase == TD_DRAIN_RUNNING)
+		return report(TD_SITUATION_EXTERNAL_DRAIN, pod);
+	return act(snapshot, TD_SITUATION_UPDATING_IMAGE, pod, TD_ACTION_UPDATE_IMAGE, td_view_is_fresh(snapshot));
 }
 
 /* ---- no pod is to be touched ---- */
 
-static void look(const struct td_plan_facts *facts, struct td_plan *plan, size_t next)
+static const struct td_pod_snapshot *find_pod(const struct td_snapshot *snapshot,
+					      bool (*matches)(const struct td_pod_snapshot *pod))
 {
-	size_t about = next == NONE ? facts->count - 1 : next;
-
-	if (facts->is_missing_long) {
-		wait_for_missing(facts, plan, NONE);
-		return;
-	}
-	if (facts->count && !may_replace(facts, plan, about))
-		return;
-	plan->is_ready = true;
-	say(plan, TD_STEP_ASK, about, "Looking",
-	    "nothing is changed. rollout: AllPods would bring the sidecar into %lld of %lld pods, one at a time",
-	    (long long)(plan->pods - plan->updated), (long long)plan->pods);
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (matches(&snapshot->pods[i]))
+			return &snapshot->pods[i];
+	return NULL;
 }
 
-/* People remove the release's account after Ready, and a sidecar that stays needs it. */
-static bool keeps_sidecar(const struct td_plan_facts *facts, struct td_plan *plan)
+static bool is_terminating(const struct td_pod_snapshot *pod)
 {
-	for (size_t i = 0; i < facts->count; i++) {
-		const struct td_plan_pod *pod = &facts->pods[i];
-
-		if (pod->leaves || !(pod->lacks || pod->is_merged))
-			continue;
-		say(plan, TD_STEP_ASK, i, "NotRemoved", "%s still has the sidecar: %s", pod->name,
-		    pod->is_merged ? "it is a part of the owner's pod template. Take it out there (docs/merge.md)"
-				   : "rolloutOnly names another owner. Clear that value");
-		return true;
-	}
-	return false;
+	return pod->terminating;
 }
 
-static void say_done(const struct td_plan_facts *facts, struct td_plan *plan)
+static bool is_included(const struct td_pod_snapshot *pod)
 {
-	const struct td_plan_pod *old = NULL, *failed = NULL;
-	size_t last = facts->count - 1;
-
-	for (const struct td_plan_pod *pod = facts->pods; pod < facts->pods + facts->count; pod++) {
-		old = pod->lacks && !pod->leaves ? pod : old;
-		failed = pod == old && pod->drain == TD_PLAN_NOT_DRAINED ? pod : failed;
-	}
-	plan->is_ready = true;
-	if (!old)
-		say(plan, TD_STEP_ASK, last, "Complete",
-		    facts->goal == TD_ROLLOUT_REMOVE ? "no pod has the sidecar of this release any more"
-						     : "all pods match the SidecarTemplate");
-	else if (failed)
-		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
-		    "running pods stay. The drain of %s has failed, and TiCDC may give it no work until it restarts: "
-		    "kubectl get drain %s -o wide",
-		    failed->name, failed->request);
-	else if (facts->only[0] && facts->goal != TD_ROLLOUT_NEW_PODS)
-		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
-		    "the pods of %s match the SidecarTemplate. Other pods change when they are next created", facts->only);
-	else
-		say(plan, TD_STEP_ASK, last, "OnlyNewPods",
-		    "pods get the current sidecar when they are next created. To replace the running pods, set rollout to "
-		    "AllPods");
+	return !pod->excluded;
 }
 
-static void rest(const struct td_plan_facts *facts, struct td_plan *plan)
+static bool is_outdated(const struct td_pod_snapshot *pod)
 {
-	size_t hindrance = find_hindrance(facts, NONE);
-	bool has_its = !facts->only[0];
-
-	for (size_t i = 0; i < facts->count; i++)
-		has_its = has_its || !facts->pods[i].is_outside;
-	/* Later on, TiCDC pods come and go, and that is not the rollout's business, unless one of them is stuck. */
-	if (hindrance != NONE)
-		wait_for(facts, plan, hindrance);
-	if (hindrance != NONE && (!facts->was_done || plan->is_stalled))
-		return;
-	if (plan->pods > (int64_t)facts->count && (!facts->was_done || facts->is_missing_long)) {
-		wait_for_missing(facts, plan, NONE);
-		return;
-	}
-	plan->is_stalled = !has_its || (facts->goal == TD_ROLLOUT_REMOVE && keeps_sidecar(facts, plan));
-	if (!has_its) /* with a typing error all would look done */
-		say(plan, TD_STEP_ASK, facts->count - 1, "NoPods",
-		    "no pod belongs to %s: rolloutOnly must name a StatefulSet, Deployment, TidbCluster or TiCDCGroup",
-		    facts->only);
-	else if (!plan->is_stalled)
-		say_done(facts, plan);
+	return pod->drift != TD_DRIFT_NONE;
 }
 
-static void wait_for_release(const struct td_plan_facts *facts, struct td_plan *plan)
+static bool keeps_sidecar(const struct td_pod_snapshot *pod)
 {
-	plan->is_stalled = !facts->is_from_release;
-	if (facts->is_from_release)
-		say(plan, TD_STEP_NONE, NONE, "WaitingForRelease",
-		    "the rollout begins when the preflight pod runs the new version: kubectl get pods -l "
-		    "app.kubernetes.io/component=preflight");
-	else
-		say(plan, TD_STEP_NONE, NONE, "WaitingForRelease",
-		    "the release has changed since this SidecarTemplate was created. To update it: kubectl ticdc-drain %s",
-		    facts->goal == TD_ROLLOUT_LOOK     ? "rollout"
-		    : facts->goal == TD_ROLLOUT_REMOVE ? "rollout --remove"
-						       : "upgrade");
+	return is_outdated(pod) || pod->is_merged;
+}
+
+static bool awaits_dry_drain(const struct td_pod_snapshot *pod)
+{
+	return pod->dry_drain == TD_DRY_DRAIN_PENDING;
+}
+
+static struct td_plan look(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *subject = td_plan_subject(snapshot);
+	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_dry_drain);
+	const struct td_condition *failed;
+
+	if (!subject || snapshot->missing_overdue)
+		return await_missing_pod(snapshot);
+	if (!snapshot->checks.complete || !snapshot->ticdc.surveyed)
+		return await_checks(snapshot, subject);
+	failed = td_blocking_check(snapshot, subject);
+	if (failed)
+		return report_failed_check(failed, subject);
+	if (!find_pod(snapshot, is_included))
+		return report(TD_SITUATION_WRONG_OWNER, NULL);
+	if (unseen)
+		return report(snapshot->dry_drain_overdue ? TD_SITUATION_DRY_DRAIN_OVERDUE : TD_SITUATION_CHECKING, unseen);
+	return report(TD_SITUATION_LOOKING, NULL);
+}
+
+/* The failed check that says that new pods would not be as the mode asks. NULL: they would. */
+static const struct td_condition *find_injection_fault(const struct td_snapshot *snapshot)
+{
+	const struct td_condition *admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+
+	if (!admitted || admitted->status != TD_STATUS_FALSE)
+		return NULL;
+	if (snapshot->mode == TD_ROLLOUT_REMOVE && admitted->cause != TD_CAUSE_TOO_OLD)
+		return NULL;
+	return admitted;
+}
+
+/* A pod that is briefly not Ready still matches, so it does not end a finished rollout. */
+static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *stuck = find_pod(snapshot, is_stuck);
+
+	if (!snapshot->was_ready)
+		return td_find_unavailable_pod(snapshot, NULL);
+	return stuck ? stuck : find_pod(snapshot, is_terminating);
+}
+
+/* Rule 3: Complete is what remains when everything else was looked for and not found. */
+static struct td_plan conclude(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *unsettled = find_unsettled_pod(snapshot);
+	const struct td_pod_snapshot *outdated = find_pod(snapshot, is_outdated);
+	const struct td_pod_snapshot *keeper = find_pod(snapshot, keeps_sidecar);
+	const struct td_condition *fault = find_injection_fault(snapshot);
+
+	if (unsettled)
+		return await_pod(snapshot, unsettled);
+	if (td_pod_is_missing(snapshot))
+		return await_missing_pod(snapshot);
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, NULL);
+	if (!find_pod(snapshot, is_included))
+		return report(TD_SITUATION_WRONG_OWNER, NULL);
+	if (snapshot->mode == TD_ROLLOUT_REMOVE && keeper)
+		return report(TD_SITUATION_NOT_REMOVED, keeper);
+	if (fault)
+		return report_failed_check(fault, NULL);
+	return rest(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
+}
+
+static struct td_plan without_pods(const struct td_snapshot *snapshot)
+{
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, NULL);
+	return report(snapshot->checks.stray_pods ? TD_SITUATION_WRONG_SELECTOR : TD_SITUATION_NO_PODS_YET, NULL);
 }
 
 /* ---- the whole ---- */
 
-void td_plan_make(const struct td_plan_facts *facts, struct td_plan *ret)
+struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 {
-	size_t next = choose(facts);
-	bool begun = next != NONE && has_begun(&facts->pods[next]);
+	const struct td_pod_snapshot *next = choose_next(snapshot);
+	bool leaves_pods_alone = snapshot->mode == TD_ROLLOUT_REMOVE && !next;
 
-	*ret = (struct td_plan){.pods = facts->wanted > 0 ? facts->wanted : (int64_t)facts->count};
-	for (size_t i = 0; i < facts->count; i++)
-		ret->updated += !facts->pods[i].lacks && !facts->pods[i].leaves && !has_begun(&facts->pods[i]);
-	if (!begun && !facts->is_current) {
-		wait_for_release(facts, ret);
-	} else if (!facts->count && !facts->wanted) {
-		ret->is_stalled = true;
-		say(ret, TD_STEP_ASK, NONE, "NoPods", "no pod has the labels %s (podSelector)", facts->selector);
-	} else if (!begun && facts->rival[0] && (facts->goal != TD_ROLLOUT_REMOVE || next != NONE)) {
-		ret->is_stalled = true;
-		say(ret, TD_STEP_NONE, NONE, "Conflict",
-		    "the SidecarTemplate %s selects the same pods. Each release needs a podSelector that selects only "
-		    "its own TiCDC cluster. If one release is too many, set its rollout to Remove, and that of the other to "
-		    "AllPods",
-		    facts->rival);
-	} else if (!begun && facts->goal == TD_ROLLOUT_LOOK) {
-		look(facts, ret, next);
-	} else if (next != NONE) {
-		work_on(facts, ret, next);
-	} else {
-		rest(facts, ret);
-	}
-	if (ret->step <= TD_STEP_ASK || !facts->pods[ret->pod].refusal[0])
-		return;
-	ret->is_stalled = ret->step != TD_STEP_EVICT; /* a budget often allows that a moment later */
-	say(ret, ret->step, ret->pod, "Refused", "%s %s. This is tried again: %s", facts->pods[ret->pod].name,
-	    stays(&facts->pods[ret->pod]), facts->pods[ret->pod].refusal);
+	if (next && td_replacement_started(next))
+		return finish_replacement(snapshot, next);
+	if (snapshot->blind)
+		return report(TD_SITUATION_CHECKING, NULL);
+	if (!snapshot->is_current)
+		return report(snapshot->is_from_release ? TD_SITUATION_RELEASE_STARTS : TD_SITUATION_TEMPLATE_OUTDATED,
+			      NULL);
+	if (snapshot->count == 0 && snapshot->expected == 0)
+		return without_pods(snapshot);
+	if (snapshot->conflicting_template[0] && !leaves_pods_alone)
+		return report(TD_SITUATION_CONFLICT, NULL);
+	if (snapshot->mode == TD_ROLLOUT_LOOK)
+		return look(snapshot);
+	return next ? update_pod(snapshot, next) : conclude(snapshot);
 }

@@ -1,75 +1,106 @@
-/* What a rollout does next, and what its status says: one decision, made of all that is known. Pure.
- *
- * One pod is missing at most. So a pod is touched only while all others are there and have been Ready for a while, and after the API server has said that it
- * would take the new pod and let the old one go. A pod whose drain has begun comes before all wishes: it gets no work any more and keeps TiCDC's only drain slot.
- * Before that comes a pod that does not get Ready and would be replaced anyhow, or a corrected text would never reach it. */
+/* The rollout's decision: from a snapshot, the situation that the status reports and the next action.
+ * Pure. plan.c decides, with the predicates of rules.h; plan_text.c puts the result into words. */
 #ifndef TD_CONTROLLER_PLAN_H
 #define TD_CONTROLLER_PLAN_H
 
-#include "controller/sidecartemplate.h"
+#include "controller/snapshot.h"
 
-enum td_step {
-	TD_STEP_NONE,
-	TD_STEP_ASK, /* without effect: what the API server says about the pod, and how far a pod of release 0.2 is as the template says */
-	TD_STEP_NEW_IMAGE,
-	TD_STEP_DRAIN,
-	TD_STEP_FORGET_DRAIN, /* its DrainRequest is deleted, to make another one */
-	TD_STEP_EVICT,
+enum td_action {
+	TD_ACTION_NONE,
+	TD_ACTION_UPDATE_IMAGE,
+	TD_ACTION_DRAIN,
+	/* Deletes a DrainRequest that has failed or expired, so that another can be created. */
+	TD_ACTION_DELETE_REQUEST,
+	TD_ACTION_EVICT,
 };
 
-/* What the DrainRequest for a pod says. WAS_DRAINED: that was true, and TiCDC may have given the pod work again since. */
-enum td_plan_drain { TD_PLAN_NO_DRAIN, TD_PLAN_DRAINS, TD_PLAN_DRAINED, TD_PLAN_WAS_DRAINED, TD_PLAN_NOT_DRAINED };
+/* Each situation has one released state and one message: see plan_text.c. */
+enum td_situation {
+	/* The release and the SidecarTemplate. */
+	TD_SITUATION_RELEASE_STARTS,
+	TD_SITUATION_TEMPLATE_OUTDATED,
+	TD_SITUATION_CONFLICT,
+	TD_SITUATION_NO_PODS_YET,
+	TD_SITUATION_WRONG_SELECTOR,
+	TD_SITUATION_WRONG_OWNER,
 
-struct td_plan_pod {
-	const char *name;
-	const char *trouble;	   /* why it does not get Ready; "": not known */
-	const char *refusal;	   /* what the API server has said to the last step with it, when that was no; "": nothing */
-	char request[TD_NAME_MAX]; /* name of the DrainRequest, which may not be there yet */
-	enum td_plan_drain drain;
-	bool is_others;		/* people have made that request, and not the rollout */
-	bool has_begun;		/* the rollout has had it drained before, and has that done once more */
-	bool has_failed_before; /* its drain, before this process began: new settings start another one */
-	unsigned lacks;		/* enum td_lack */
-	bool is_outside;	/* spec.rolloutOnly names another owner */
-	bool leaves;		/* it is told to stop */
-	bool is_ready;		/* its condition Ready */
-	bool is_steady;		/* that has not changed for a while */
-	bool renews;		/* its sidecar restarts with another image */
-	bool is_empty;		/* no TiCDC runs in it */
-	bool is_merged;		/* its sidecar is a part of its owner's pod template */
-	bool is_successor;	/* it was made after this rollout had replaced a pod */
+	/* The checks. */
+	TD_SITUATION_CHECKING,
+	TD_SITUATION_CHECK_UNANSWERED,
+	TD_SITUATION_CHECK_FAILED,
+	TD_SITUATION_OWNER_PAUSED,
+	TD_SITUATION_INJECTION_TOO_OLD,
+	TD_SITUATION_DRY_DRAIN_OVERDUE,
+
+	/* A pod that the rollout waits for. */
+	TD_SITUATION_POD_TERMINATING,
+	TD_SITUATION_POD_STARTING,
+	TD_SITUATION_POD_SETTLING,
+	TD_SITUATION_POD_STUCK,
+	TD_SITUATION_POD_MISSING,
+	TD_SITUATION_POD_MISSING_OVERDUE,
+	TD_SITUATION_POD_MISSING_PAUSED,
+	TD_SITUATION_SIDECAR_RESTARTING,
+	TD_SITUATION_EXTERNAL_DRAIN,
+	TD_SITUATION_AWAITING_REPLACEMENT,
+
+	/* The last replacement has not had the effect that it should. */
+	TD_SITUATION_FUTILE,
+	TD_SITUATION_AWAITING_PROGRESS,
+	TD_SITUATION_NO_PROGRESS,
+
+	/* The pod that the rollout works on. */
+	TD_SITUATION_UPDATING_IMAGE,
+	TD_SITUATION_DRAINING,
+	TD_SITUATION_DRAIN_EXPIRED,
+	TD_SITUATION_DRAIN_FAILED,
+	TD_SITUATION_DRAIN_RETRY,
+	TD_SITUATION_DRAIN_UNCONFIRMED,
+	TD_SITUATION_EVICTING,
+	TD_SITUATION_EVICTING_FOR_COORDINATOR,
+	TD_SITUATION_ACTION_REFUSED,
+
+	/* No pod is to be touched. */
+	TD_SITUATION_LOOKING,
+	TD_SITUATION_NOT_REMOVED,
+	TD_SITUATION_ONLY_NEW_PODS,
+	TD_SITUATION_COMPLETE,
+
+	TD_SITUATION_COUNT
 };
 
-struct td_plan_facts {
-	enum td_rollout_goal goal;
-	bool is_current; /* the template is of this release's version */
-	bool is_from_release;
-	const char *only;     /* spec.rolloutOnly */
-	const char *selector; /* of the pods */
-	const char *rival;    /* another template that selects one of the pods; "": none */
-	const struct td_plan_pod *pods;
-	size_t count;
-	int64_t wanted;	      /* how many pods there should be; 0: not known */
-	bool is_missing_long; /* one has been missing for a minute */
-	const char *replaced; /* a pod that was replaced, and whose successor has not come; "": none */
-	bool was_done;	      /* all was as the spec says */
+/* The conditions Ready and Stalled. */
+enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
 
-	/* What the API server has said, TD_CONDITION_POD_ADMITTED and so on; about: for which pod, SIZE_MAX: not all is answered. */
-	const struct td_condition *answers;
-	size_t about;
-	const char *silence; /* why there is no answer yet; "": it was not asked */
-};
-
+/* Its pointers are borrowed from the snapshot. */
 struct td_plan {
-	enum td_step step;
-	size_t pod;	    /* that the status and the step are about; SIZE_MAX: none */
-	const char *reason; /* one word */
-	char message[1200]; /* a sentence, with the way out */
-	bool is_ready;	    /* all is as the spec says */
-	bool is_stalled;    /* it does not go on until people act */
-	int64_t pods, updated;
+	enum td_situation situation;
+	/* The pod that the situation and the action are about. NULL: none. */
+	const struct td_pod_snapshot *pod;
+	/* The failed check that causes the situation. NULL: none. */
+	const struct td_condition *check;
+	/* What all rules allow now. */
+	enum td_action action;
+	enum td_pace pace;
 };
 
-void td_plan_make(const struct td_plan_facts *facts, struct td_plan *ret);
+/* The pod that the checks are about: the next pod to touch, else the pod that tells most about new
+ * pods. NULL: there is no pod. The choice does not depend on any check, so checks cannot chase it. */
+const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
+
+struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);
+
+/* status.reason */
+const char *td_situation_reason(enum td_situation situation);
+enum td_health td_situation_health(enum td_situation situation);
+
+#define TD_PLAN_MESSAGE_MAX 2048
+
+/* status.message: what is the case, and what helps. */
+void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan, char into[TD_PLAN_MESSAGE_MAX]);
+
+/* status.pods and status.updated */
+int64_t td_count_pods(const struct td_snapshot *snapshot);
+int64_t td_count_updated(const struct td_snapshot *snapshot);
 
 #endif

@@ -1,50 +1,54 @@
-/* What only the API server can say about a pod that is to be replaced: what makes the next one, whether it would be taken and get the right sidecar, and
- * whether a budget lets the old one go. All of it is asked without effect, one request after the other. */
+/* What only the API server can say: who owns the pods, whether a replacement would be admitted and get
+ * the right sidecar, and whether a budget allows an eviction. No request has any effect.
+ *
+ * Each check has one result, which is valid for one key and for some time (check_schedule.h). A result
+ * for another generation, pod or set of pods is never reported. */
 #ifndef TD_CONTROLLER_PRECHECKS_H
 #define TD_CONTROLLER_PRECHECKS_H
 
-#include "api/drainrequest.h"
-#include "controller/workloads.h"
-#include "controller/sidecartemplate.h"
+#include "controller/conditions.h"
 #include "controller/queue.h"
+#include "controller/snapshot.h"
 
-/* Starts with errand and token_file (the sidecars' own token; "": not mounted), and with makers.wanted -1. */
-struct td_questions {
-	struct td_errand *errand;
-	const char *token_file;
+struct td_prechecks;
 
-	/* The answers. What holds for all pods stays until it is answered anew. */
-	struct td_condition conditions[TD_CONDITION_COUNT];
-	struct td_makers makers;
-	json_t *lists[TD_MAKER_KIND_COUNT]; /* that they were read from; NULL: may not be read */
-	json_t *quotas;			    /* their list; NULL: may not be read */
-	json_t *sidecar;		    /* the container that a new pod gets; NULL: none */
-	json_t *pod;			    /* the whole object; NULL: not read yet */
-	enum td_truth is_alike;		    /* td_template_is_alike() */
-	char silence[320];		    /* why the next answer has not come; "": it was not refused one */
-	bool is_complete;		    /* all was answered about this pod */
+/* token_file: the sidecars' own token. "": it is not mounted. Both arguments are borrowed. */
+struct td_prechecks *td_prechecks_new(struct td_queue *queue, const char *token_file);
+struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks);
 
-	/* What they are about. */
-	char uid[TD_UID_MAX], name[TD_NAME_MAX]; /* the pod's; "": none */
-	char template_name[TD_NAME_MAX];
-	struct td_template template;
+/* A reconcile calls the next four functions in this order. */
 
-	bool has_begun;	       /* about this spec */
-	int next;	       /* enum question */
-	unsigned failures;     /* of that one */
-	int64_t done_ms;       /* when the last one was answered */
-	int64_t not_before_ms; /* the next one may go out */
-	int64_t since_ms;      /* this spec is known */
+struct td_owners {
+	/* True if the workloads were listed since the last pod came or went. */
+	bool is_current;
+	struct td_workloads summary;
 };
 
-/* True: all is answered, and not longer ago than that. Else the next question goes out, unless it had no answer a moment ago. What was said about another pod
- * is forgotten. pod NULL: only what makes the pods. */
-bool td_questions_ask(struct td_questions *questions, const struct td_kube_object *template,
-		      const struct td_kube_object *pod, int64_t max_age_ms);
+/* membership: a key of the pods that exist, and of which are terminating. */
+struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks, const struct td_kube_object *template,
+					   uint64_t membership, int64_t now_ms);
 
-/* Another spec: nothing is known about it. */
-void td_questions_forget(struct td_questions *questions);
+struct td_prechecks_subject {
+	/* NULL: there is no pod. */
+	const struct td_pod_snapshot *pod;
+	/* True if the owner would create a pod without any being deleted first. */
+	bool pod_is_missing;
+	/* The input of PodsFound. Its members cache, filter and pod are filled in here. */
+	struct td_pods_found_input pods_found;
+};
 
-void td_questions_done(struct td_questions *questions);
+/* The conditions in *ret are borrowed until the next call. */
+void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject, int64_t now_ms,
+			 struct td_check_snapshot *ret);
+
+/* The latest conditions of this generation, also those that are being checked again. */
+const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
+
+/* Sends the requests that are due. needs_view: the pods must be compared with the watch now,
+ * whatever the pace. */
+void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view, struct td_clock *clock);
+
+/* An action has ended. No result from before counts as fresh. */
+void td_prechecks_action_ended(struct td_prechecks *prechecks, int64_t now_ms);
 
 #endif

@@ -1,27 +1,63 @@
-/* All requests of a rollout: one at a time, and after its answer everything is looked at anew. So nothing changes behind a decision's back. */
+/* The controller's work queue, and its only way to the API server beside the watches.
+ *
+ * Requests are sent only during a reconcile, and each takes a token from one bucket. When the bucket
+ * is empty, reconciles are postponed. So no fault, also none of the controller's own, sends more
+ * than the bucket's size, the requests of one reconcile, and two requests a second. */
 #ifndef TD_CONTROLLER_QUEUE_H
 #define TD_CONTROLLER_QUEUE_H
 
 #include "api/context.h"
+#include "controller/clock.h"
+#include "kube/framer.h"
 
-#define TD_ERRAND_RETRY_MS 10000 /* after a failure */
-
-struct td_errand {
+struct td_queue {
 	const struct td_context *context;
-	struct td_timer *timer;	   /* the next look */
-	int64_t look_ms;	   /* when that is; INT64_MAX: when something changes */
-	struct td_kube_call *call; /* NULL: none is under way */
-	td_kube_done_fn done;
+	struct td_timer *timer;
+	void (*reconcile)(struct td_clock *clock, void *userdata);
 	void *userdata;
+	/* When the bucket is full again, if no further request is sent. */
+	int64_t full_ms;
+	/* No reconcile runs before this time, because the bucket was empty. */
+	int64_t resume_ms;
+	/* When a request last succeeded. */
+	int64_t success_ms;
 };
 
-/* As td_kube_start(). */
-void td_errand_send(struct td_errand *errand, const struct td_kube_request *request, td_kube_done_fn done, void *userdata);
+typedef void (*td_queue_item_fn)(json_t *item, void *userdata);
 
-/* Look at that time, or earlier. */
-void td_errand_look_at(struct td_errand *errand, int64_t at_ms);
+/* Room for one request in flight. Starts zeroed. */
+struct td_queue_call {
+	struct td_queue *queue;
+	struct td_kube_call *call;
+	td_kube_done_fn done;
+	td_queue_item_fn on_item;
+	void *userdata;
+	struct td_framer framer;
+};
 
-/* The time is over; else it is looked at again then. */
-bool td_errand_is_past(struct td_errand *errand, int64_t at_ms);
+/* reconcile runs after td_queue_add(), after each response, and at the wake_ms that it leaves. */
+void td_queue_init(struct td_queue *queue, const struct td_context *context,
+		   void (*reconcile)(struct td_clock *clock, void *userdata), void *userdata);
+void td_queue_done(struct td_queue *queue);
+
+/* Asks for a reconcile as soon as the rate limit allows it. */
+void td_queue_add(struct td_queue *queue);
+
+/* True if the bucket is at least half full. Requests that can wait are sent only then. */
+bool td_queue_has_spare_or_wake(const struct td_queue *queue, struct td_clock *clock);
+
+/* As td_kube_start(). The call must not be busy. */
+void td_queue_send(struct td_queue *queue, struct td_queue_call *call, const struct td_kube_request *request,
+		   td_kube_done_fn done, void *userdata);
+
+/* Sends a LIST and passes its items to on_item, with one item in memory at a time. done gets no
+ * object. If it gets an error, the items were not the complete list. */
+void td_queue_list(struct td_queue *queue, struct td_queue_call *call, const struct td_kube_request *request,
+		   td_queue_item_fn on_item, td_kube_done_fn done, void *userdata);
+
+bool td_queue_is_busy(const struct td_queue_call *call);
+
+/* No callback follows. The call need not be busy. */
+void td_queue_cancel(struct td_queue_call *call);
 
 #endif

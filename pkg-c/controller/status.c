@@ -1,104 +1,282 @@
-/* See status.h. */
+/* Composes the status, decides whether and when to write it, and writes it. */
 #include "controller/status.h"
 
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "controller/conditions.h"
+#include "controller/cure.h"
+#include "controller/rules.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-void td_notice_complain(struct td_notice *notice, const struct td_error *err)
-{
-	char text[1400];
+/* Most checks take less time than this, and are not worth a state of their own. */
+#define CHECKING_DELAY_MS 2000
+#define FOREIGN_FIRST_MS 1000
+#define FOREIGN_MAX_MS 60000
+#define RETRY_FIRST_MS 2000
+#define RETRY_MAX_MS 15000
 
-	if (notice->has_complained)
-		return;
-	notice->has_complained = true;
-	(void)snprintf(text, sizeof(text),
-		       "no pod is replaced: this pod cannot read or write the SidecarTemplate. Apply the cluster-wide part "
-		       "(the chart's folder cluster), then the release again: %s",
-		       err->text);
-	td_log(TD_LOG_WARN, "rollout_not_possible", "error", err->text, NULL);
-	td_context_record(notice->errand->context, "Warning", "RolloutNotPossible", text);
+/* The reason of ReplacementMatches is where the count of futile replacements is stored: a CRD of an
+ * earlier release would prune a new field. */
+static const char *const futile_reasons[TD_REPLACEMENTS_MAX + 1] = {"", "FailedOnce", "FailedTwice", "GaveUp"};
+
+/* ---- reading ---- */
+
+static bool has_reason(const struct td_stored_status *stored, enum td_situation situation)
+{
+	return strcmp(stored->template.reason, td_situation_reason(situation)) == 0;
 }
 
-/* The words of the status, for `kubectl describe`: when it waits for people, and when it is over. */
-static void record(struct td_notice *notice)
+void td_stored_status_from_json(const json_t *object, void *value)
 {
-	const char *reason = td_json_text(notice->told, "status.reason"),
-		   *message = td_json_text(notice->told, "status.message");
-	bool is_stalled = notice->since[TD_CONDITION_STALLED].truth == TD_TRUTH_TRUE;
-	bool is_news = strcmp(reason, notice->reason) != 0 && (is_stalled || strcmp(reason, "Complete") == 0);
+	struct td_stored_status *ret = value;
+	const json_t *status = td_json_at(object, "status");
+	const json_t *matches = td_json_find(td_json_at(status, "conditions"), "type", "ReplacementMatches");
+	const json_t *condition;
+	size_t i;
 
-	(void)td_text_copy(notice->reason, sizeof(notice->reason), reason);
-	if (is_news)
-		td_context_record_of(
-			notice->errand->context,
-			&(struct td_event_subject){"drain.ticdc.dev/v1alpha1", "SidecarTemplate", notice->name, notice->uid},
-			is_stalled ? "Warning" : "Normal", reason, message);
-}
-
-static void on_told(json_t *object, const struct td_error *err, void *userdata)
-{
-	struct td_notice *notice = userdata;
-
-	(void)object;
-	if (err->code == TD_OK) {
-		json_decref(notice->told);
-		notice->told = notice->tells;
-		notice->failures = 0;
-		notice->has_complained = false;
-		record(notice);
-	} else {
-		json_decref(notice->tells);
-		notice->not_before_ms = td_loop_now_ms(notice->errand->context->loop) + TD_ERRAND_RETRY_MS;
-		/* Once may mean that the object has just been deleted. */
-		if (++notice->failures > 1)
-			td_notice_complain(notice, err);
+	td_sidecartemplate_from_json(object, &ret->template);
+	ret->key = td_key_add_text(ret->template.sidecar_refused, ret->template.reason);
+	ret->key = td_key_add_text(ret->key, td_json_text_or(status, "message", ""));
+	ret->key = td_key_add(ret->key, (uint64_t)json_integer_value(td_json_at(status, "updated")));
+	ret->key = td_key_add(td_key_add(ret->key, (uint64_t)ret->template.pods), (uint64_t)ret->template.replaced);
+	json_array_foreach (td_json_at(status, "conditions"), i, condition) {
+		ret->key = td_key_add_text(ret->key, td_json_text_or(condition, "status", ""));
+		ret->key = td_key_add_text(ret->key, td_json_text_or(condition, "reason", ""));
 	}
-	notice->tells = NULL;
-}
-
-static void turn_to(struct td_notice *notice, const struct td_kube_object *template)
-{
-	if (strcmp(notice->uid, template->uid) == 0)
+	if (!ret->template.reason[0])
 		return;
-	json_decref(notice->told);
-	notice->told = NULL;
-	notice->failures = 0;
-	notice->not_before_ms = 0;
-	memcpy(notice->since, td_template_of(template)->since, sizeof(notice->since));
-	(void)td_text_copy(notice->reason, sizeof(notice->reason), td_template_of(template)->reason);
-	(void)td_text_copy(notice->name, sizeof(notice->name), template->name);
-	(void)td_text_copy(notice->uid, sizeof(notice->uid), template->uid);
+	ret->is_ready = ret->template.last_transition[TD_CONDITION_READY].status == TD_STATUS_TRUE;
+	ret->is_complete = has_reason(ret, TD_SITUATION_COMPLETE);
+	for (unsigned count = 1; count <= TD_REPLACEMENTS_MAX; count++)
+		if (td_json_is(matches, "reason", futile_reasons[count]))
+			ret->futile_replacements = count;
+	ret->names_target = has_reason(ret, TD_SITUATION_DRAINING) || has_reason(ret, TD_SITUATION_EVICTING) ||
+			    has_reason(ret, TD_SITUATION_FUTILE);
 }
 
-bool td_notice_tell(struct td_notice *notice, const struct td_kube_object *template, const struct td_template_status *status)
+/* True if the response to the last write is newer than what the watch has shown. */
+static bool response_is_newer(const struct td_status_writer *writer, const struct td_kube_object *template)
 {
+	int64_t written, watched;
+
+	return td_text_to_int64(writer->response_version, 0, INT64_MAX, &written) &&
+	       td_text_to_int64(template->version, 0, INT64_MAX, &watched) && written > watched;
+}
+
+const struct td_stored_status *td_status_stored(struct td_status_writer *writer, const struct td_kube_object *template)
+{
+	if (strcmp(writer->uid, template->uid) != 0) {
+		td_queue_cancel(&writer->call);
+		*writer = (struct td_status_writer){.queue = writer->queue, .events = writer->events};
+		(void)td_text_copy(writer->name, sizeof(writer->name), template->name);
+		(void)td_text_copy(writer->uid, sizeof(writer->uid), template->uid);
+	}
+	return response_is_newer(writer, template) ? &writer->response : template->value;
+}
+
+/* ---- composing ---- */
+
+/* The refusal mark stays as it is while the dry run has no result. */
+static bool is_sidecar_refused(const struct td_snapshot *snapshot, const struct td_stored_status *stored)
+{
+	const struct td_condition *admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+
+	if (!td_sidecartemplate_injects(&stored->template))
+		return false;
+	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED : stored->template.sidecar_refused;
+}
+
+static void describe_futility(unsigned count, struct td_condition *ret)
+{
+	count = count < TD_REPLACEMENTS_MAX ? count : TD_REPLACEMENTS_MAX;
+	td_condition_set(ret, TD_STATUS_FALSE, futile_reasons[count],
+			 "a pod was replaced %u of at most %d times, and does not match the SidecarTemplate", count,
+			 TD_REPLACEMENTS_MAX);
+}
+
+static enum td_condition_status status_of(bool holds)
+{
+	return holds ? TD_STATUS_TRUE : TD_STATUS_FALSE;
+}
+
+static void compose(const struct td_status_report *report, const struct td_stored_status *stored,
+		    struct td_sidecartemplate_status *ret)
+{
+	const struct td_snapshot *snapshot = report->snapshot;
+	const struct td_plan *plan = report->plan;
+	enum td_health health = td_situation_health(plan->situation);
+
+	ret->generation = stored->template.generation;
+	ret->pods = td_count_pods(snapshot);
+	ret->updated = td_count_updated(snapshot);
+	ret->replaced = report->replaced;
+	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
+	ret->pod = plan->pod ? plan->pod->name : "";
+	ret->pod_uid = plan->pod ? plan->pod->uid : "";
+	/* A new controller must learn which replacement is awaited, whatever else there is to say. */
+	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE && plan->pace == TD_PACE_WAITING) {
+		ret->pod = snapshot->replaced_pod;
+		ret->pod_uid = snapshot->replaced_uid;
+	}
+	ret->reason = td_situation_reason(plan->situation);
+	memcpy(ret->conditions, report->checks, sizeof(ret->conditions));
+	ret->conditions[TD_CONDITION_READY].status = status_of(health == TD_HEALTH_READY);
+	ret->conditions[TD_CONDITION_STALLED].status = status_of(health == TD_HEALTH_STALLED);
+	ret->conditions[TD_CONDITION_NEW_PODS_PROTECTED] = *report->protection;
+	if (snapshot->futile_replacements)
+		describe_futility(snapshot->futile_replacements, &ret->conditions[TD_CONDITION_REPLACEMENT_MATCHES]);
+}
+
+static struct td_status_summary summarize(const struct td_sidecartemplate_status *status, const struct td_plan *plan)
+{
+	struct td_status_summary summary = {.situation = plan->situation};
+	const int64_t numbers[] = {status->pods, status->updated, status->replaced, status->sidecar_refused};
+
+	summary.state = td_key_add_text(td_key_add(plan->situation, (uint64_t)status->generation), status->pod_uid);
+	summary.state = td_key_add_text(summary.state, plan->check ? plan->check->reason : "");
+	summary.key = td_key_add_text(summary.state, status->message);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		summary.key = td_key_add(summary.key, (uint64_t)numbers[i]);
+	for (size_t i = 0; i < TD_CONDITION_COUNT; i++) {
+		summary.key = td_key_add(summary.key, status->conditions[i].status);
+		summary.key = td_key_add_text(summary.key, status->conditions[i].message);
+		summary.key = td_key_add_text(summary.key, status->conditions[i].set);
+	}
+	return summary;
+}
+
+/* ---- writing ---- */
+
+static void announce(struct td_status_writer *writer)
+{
+	const struct td_event_subject subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", writer->name, writer->uid};
+	const char *reason = td_situation_reason(writer->sent.situation);
+	bool is_stalled = td_situation_health(writer->sent.situation) == TD_HEALTH_STALLED;
+
+	if (writer->sent.state == writer->written.state)
+		return;
+	td_log(is_stalled ? TD_LOG_WARN : TD_LOG_INFO, "rollout", "reason", reason, "message", writer->sent_message, NULL);
+	if (is_stalled)
+		td_events_record(writer->events, &subject, "Warning", reason, writer->sent_message);
+	else if (writer->sent.situation == TD_SITUATION_COMPLETE && !writer->sent_over_complete)
+		td_events_record(writer->events, &subject, "Normal", reason, writer->sent_message);
+}
+
+static void on_response(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_status_writer *writer = userdata;
+	int64_t now_ms = td_loop_now_ms(writer->queue->context->loop);
+	bool is_conflict = err->http_status == 409;
+
+	td_streak_update(&writer->rejections, err->code == TD_ERR_HTTP && !td_error_is_transient(err), now_ms);
+	if (err->code != TD_OK) {
+		writer->rejection = *err;
+		writer->rejected_ms = now_ms;
+		writer->failures++;
+		writer->retry_ms =
+			now_ms + td_backoff_ms(writer->failures, is_conflict ? 250 : RETRY_FIRST_MS, RETRY_MAX_MS);
+		/* The write may have taken effect, so the object's status is not known. */
+		writer->written.key = 0;
+		return;
+	}
+	announce(writer);
+	writer->written = writer->sent;
+	writer->failures = 0;
+	memset(&writer->response, 0, sizeof(writer->response));
+	td_stored_status_from_json(object, &writer->response);
+	(void)td_text_copy(writer->response_version, sizeof(writer->response_version),
+			   td_json_text(object, "metadata.resourceVersion"));
+}
+
+static void send_status(struct td_status_writer *writer, const struct td_kube_object *template,
+			const struct td_sidecartemplate_status *status, int64_t wall_ms)
+{
+	const struct td_stored_status *stored = td_status_stored(writer, template);
+	const char *version = response_is_newer(writer, template) ? writer->response_version : template->version;
+	struct td_last_transition transitions[TD_CONDITION_COUNT];
 	struct td_kube_request request = {
-		.verb = TD_KUBE_PATCH, .resource = &td_sidecartemplates, .name = notice->name, .subresource = "status"};
-	const char *before;
-	bool is_told;
+		.verb = TD_KUBE_PATCH, .resource = &td_sidecartemplates, .name = writer->name, .subresource = "status"};
 
-	turn_to(notice, template);
-	request.body = td_template_new_status(status, notice->since, td_loop_wall_ms(notice->errand->context->loop));
-	is_told = json_equal(request.body, notice->told);
-	if (is_told || !td_errand_is_past(notice->errand, notice->not_before_ms)) {
-		json_decref(request.body);
-		return is_told;
-	}
-	before = td_json_text(notice->told, "status.message");
-	if (!before || strcmp(before, status->message) != 0)
-		td_log(notice->since[TD_CONDITION_STALLED].truth == TD_TRUTH_TRUE ? TD_LOG_WARN : TD_LOG_INFO, "rollout",
-		       "reason", status->reason, "message", status->message, NULL);
-	notice->tells = json_incref(request.body);
-	td_errand_send(notice->errand, &request, on_told, notice);
-	return false;
+	memcpy(transitions, stored->template.last_transition, sizeof(transitions));
+	request.body = td_sidecartemplate_status_patch(status, transitions, wall_ms);
+	(void)json_object_set_new(request.body, "metadata", json_pack("{s:s}", "resourceVersion", version));
+	(void)td_text_copy(writer->sent_message, sizeof(writer->sent_message), status->message);
+	writer->sent_over_complete = stored->is_complete;
+	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);
 }
 
-void td_notice_done(struct td_notice *notice)
+/* True if another controller's status for this generation is to be left alone for now. */
+static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
+			   const struct td_snapshot *snapshot, bool has_news, struct td_clock *clock)
 {
-	json_decref(notice->tells);
-	json_decref(notice->told);
+	bool is_foreign = stored->template.reason[0] && stored->key != writer->response.key;
+	/* During an upgrade the controller of the template's own version has the word. */
+	bool is_superseded = !snapshot->is_current && snapshot->is_from_release;
+
+	if (is_foreign && stored->key != writer->foreign_key)
+		writer->foreign.is_running = false;
+	writer->foreign_key = stored->key;
+	td_streak_update(&writer->foreign, is_foreign, clock->now_ms);
+	if (!is_foreign)
+		return false;
+	if (is_superseded && !writer->failures)
+		return !td_streak_lasts_or_wake(&writer->foreign, FOREIGN_MAX_MS, clock);
+	if (has_news)
+		return false;
+	return !td_streak_lasts_or_wake(&writer->foreign,
+					td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
+}
+
+/* Rule 3. After an outage the watch is old, and what it shows must not be reported as a verdict. A
+ * failed check and a drain have evidence of their own, which expires. */
+static bool needs_view(const struct td_status_writer *writer, const struct td_plan *plan,
+		       const struct td_status_summary *summary)
+{
+	bool is_verdict = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
+	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
+
+	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING || plan->situation == TD_SITUATION_CHECK_UNANSWERED)
+		return false;
+	return writer->failures > 0 || (is_verdict && summary->state != writer->written.state);
+}
+
+enum td_status_sync td_status_sync(struct td_status_writer *writer, const struct td_kube_object *template,
+				   const struct td_status_report *report, struct td_clock *clock)
+{
+	const struct td_stored_status *stored = td_status_stored(writer, template);
+	const struct td_plan *plan = report->plan;
+	char message[TD_PLAN_MESSAGE_MAX];
+	struct td_sidecartemplate_status status;
+	struct td_status_summary summary;
+	bool has_news;
+
+	td_streak_update(&writer->checking, plan->situation == TD_SITUATION_CHECKING, clock->now_ms);
+	if (td_queue_is_busy(&writer->call))
+		return TD_STATUS_PENDING;
+	if (writer->checking.is_running && stored->template.reason[0] &&
+	    !td_streak_lasts_or_wake(&writer->checking, CHECKING_DELAY_MS, clock))
+		return TD_STATUS_PENDING;
+
+	td_plan_message(report->snapshot, plan, message);
+	status.message = message;
+	status.namespace_ = writer->queue->context->namespace_;
+	compose(report, stored, &status);
+	summary = summarize(&status, plan);
+	has_news = summary.key != writer->written.key;
+	if (yields_or_wake(writer, stored, report->snapshot, has_news, clock))
+		return has_news ? TD_STATUS_PENDING : TD_STATUS_WRITTEN;
+	if (!has_news && stored->key == writer->response.key)
+		return TD_STATUS_WRITTEN;
+
+	if (writer->failures && !td_clock_reached_or_wake(clock, writer->retry_ms))
+		return TD_STATUS_PENDING;
+	if (needs_view(writer, plan, &summary) && !td_view_is_fresh(report->snapshot))
+		return TD_STATUS_NEEDS_VIEW;
+	writer->foreign_writes = has_news ? 0 : writer->foreign_writes + 1;
+	writer->sent = summary;
+	send_status(writer, template, &status, clock->wall_ms);
+	return TD_STATUS_PENDING;
 }

@@ -1,29 +1,94 @@
-/* Tells how a rollout goes: in the status of its SidecarTemplate, by Events of that object, and in the log. */
+/* Reads and writes the status of the release's SidecarTemplate, and records an Event for each stall.
+ *
+ * Each write names the resourceVersion that it was decided on, so a late write never replaces a newer
+ * status. A status that another controller has written is replaced only after a growing wait. */
 #ifndef TD_CONTROLLER_STATUS_H
 #define TD_CONTROLLER_STATUS_H
 
-#include "controller/sidecartemplate.h"
-#include "controller/queue.h"
+#include "controller/events.h"
+#include "controller/plan.h"
 
-/* Starts with errand alone. */
-struct td_notice {
-	struct td_errand *errand;
-	char uid[TD_UID_MAX], name[TD_NAME_MAX]; /* of the object that all this is about */
-	struct td_since since[TD_CONDITION_COUNT];
-	char reason[24];       /* the last one that it was told */
-	json_t *told, *tells;  /* the status that it has, and the one that is on its way; NULL: none */
-	int64_t not_before_ms; /* the next attempt */
-	unsigned failures;
-	bool has_complained;
+/* What the informer keeps of a SidecarTemplate. */
+struct td_stored_status {
+	/* The first member, so that td_sidecartemplate_of() works on this struct, too. */
+	struct td_sidecartemplate template;
+	/* Identifies the whole status. */
+	uint64_t key;
+	/* The other members are zero if the status describes another generation. */
+	bool is_ready;
+	bool is_complete;
+	/* True if the state is one in which status.pod is the pod that is being replaced. */
+	bool names_target;
+	unsigned futile_replacements;
 };
 
-/* True: the object has this status. Else it is being written, or cannot be written just now, which is tried again. */
-bool td_notice_tell(struct td_notice *notice, const struct td_kube_object *template,
-		    const struct td_template_status *status);
+/* An informer's transform: value is a zeroed struct td_stored_status. */
+void td_stored_status_from_json(const json_t *object, void *value);
 
-/* Something keeps all rollouts from going on: logged, and an Event of this very pod. Told once, until a status can be written. */
-void td_notice_complain(struct td_notice *notice, const struct td_error *err);
+/* What is to be reported. */
+struct td_status_report {
+	const struct td_snapshot *snapshot;
+	const struct td_plan *plan;
+	/* An array of TD_CONDITION_COUNT, with those of the checks filled in. */
+	const struct td_condition *checks;
+	const struct td_condition *protection;
+	int64_t replaced;
+};
 
-void td_notice_done(struct td_notice *notice);
+/* A status in a few words, to tell whether another status is news. */
+struct td_status_summary {
+	/* Identifies all of the status. 0: there is none. */
+	uint64_t key;
+	/* Identifies the state, with its pod and its cause. */
+	uint64_t state;
+	enum td_situation situation;
+};
+
+/* Starts with its first two members. */
+struct td_status_writer {
+	struct td_queue *queue;
+	struct td_event_recorder *events;
+
+	/* The object that all other members are about. */
+	char name[TD_NAME_MAX];
+	char uid[TD_UID_MAX];
+
+	struct td_status_summary written;
+	/* The object after the last write, which the watch may not show yet. */
+	struct td_stored_status response;
+	char response_version[32];
+
+	struct td_queue_call call;
+	struct td_status_summary sent;
+	char sent_message[TD_PLAN_MESSAGE_MAX];
+	bool sent_over_complete;
+
+	struct td_streak checking;
+	/* Another controller's status has been stored since then, and how often in a row. */
+	struct td_streak foreign;
+	uint64_t foreign_key;
+	unsigned foreign_writes;
+
+	unsigned failures;
+	int64_t retry_ms;
+	/* The API server has rejected all writes since then, the last time with this error. */
+	struct td_streak rejections;
+	int64_t rejected_ms;
+	struct td_error rejection;
+};
+
+/* The latest known version of the object's status. Borrowed until the next response. */
+const struct td_stored_status *td_status_stored(struct td_status_writer *writer, const struct td_kube_object *template);
+
+enum td_status_sync {
+	/* The object has had this status, so the plan's action may follow. */
+	TD_STATUS_WRITTEN,
+	TD_STATUS_PENDING,
+	/* The status rests on the watch alone, and is written when a LIST has confirmed the pods. */
+	TD_STATUS_NEEDS_VIEW,
+};
+
+enum td_status_sync td_status_sync(struct td_status_writer *writer, const struct td_kube_object *template,
+				   const struct td_status_report *report, struct td_clock *clock);
 
 #endif

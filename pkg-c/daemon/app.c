@@ -14,7 +14,6 @@
 #include "sidecar/prestop_server.h"
 #include "sidecar/prestop_policy.h"
 #include "daemon/request_gc.h"
-#include "controller/dry_runs.h"
 #include "daemon/readiness.h"
 #include "daemon/remote_drain.h"
 #include "sidecar/settings_probe.h"
@@ -48,8 +47,7 @@ struct td_app {
 	struct td_ready *ready;
 	struct td_housekeeping *housekeeping;
 	struct td_substitute *substitute;
-	struct td_preflight *preflight; /* NULL: it is not one */
-	struct td_rollout *rollout;	/* NULL: it is not one, or its release knows no rollout */
+	struct td_controller *controller; /* NULL: this is a sidecar */
 	struct td_http_server *server;
 	struct td_endpoints endpoints;
 	struct td_timer *timer, *beat, *again;
@@ -103,10 +101,8 @@ static void look_everywhere(void *userdata)
 	}
 	td_housekeeping_changed(app->housekeeping);
 	td_substitute_changed(app->substitute);
-	if (app->preflight)
-		td_preflight_changed(app->preflight);
-	if (app->rollout)
-		td_rollout_changed(app->rollout);
+	if (app->controller)
+		td_controller_enqueue(app->controller);
 	look_later(app, 0);
 }
 
@@ -206,16 +202,18 @@ static void tell_endpoints(struct td_endpoints_state *ret, void *userdata)
 	const struct td_app *app = userdata;
 	const char *failure = find_failure(app), *missing = td_ready_why_not_ready(app->ready);
 
-	*ret = (struct td_endpoints_state){.version = app->version,
-					   .not_ready = missing && failure ? failure : missing,
-					   .not_drainable = failure ? failure : td_ready_why_not_drainable(app->ready),
-					   .core = app->target ? td_target_core(app->target) : &idle,
-					   .drains = app->drains,
-					   .wall_ms = td_loop_wall_ms(app->loop),
-					   .kube_failures = app->kube_failures,
-					   .settings_are_right =
-						   td_settings_file_is_right(app->settings) && app->misled.code == TD_OK,
-					   .hook_waits = td_gate_waiting_since_ms(app->gate, TD_HOOK_TICDC) != INT64_MAX};
+	*ret = (struct td_endpoints_state){
+		.version = app->version,
+		.not_ready = missing && failure ? failure : missing,
+		.not_drainable = failure ? failure : td_ready_why_not_drainable(app->ready),
+		.core = app->target ? td_target_core(app->target) : &idle,
+		.drains = app->drains,
+		.wall_ms = td_loop_wall_ms(app->loop),
+		.kube_failures = app->kube_failures,
+		.is_controller = app->controller != NULL,
+		.protection_lost = app->controller && td_controller_protection_lost(app->controller),
+		.settings_are_right = td_settings_file_is_right(app->settings) && app->misled.code == TD_OK,
+		.hook_waits = td_gate_waiting_since_ms(app->gate, TD_HOOK_TICDC) != INT64_MAX};
 }
 
 /* ---- putting it together. Nothing is taken apart: it all ends with the process ---- */
@@ -276,8 +274,8 @@ static void fill_contexts(struct td_app *app)
 	*context = make_context(app, kube, &app->config);
 	app->other_context = make_context(app, kube, &app->other);
 	if (app->config.preflight)
-		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_rollout_pod),
-				   td_rollout_pod_project);
+		app->pods =
+			follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod_info), td_pod_info_from_json);
 	else
 		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod), td_pod_project);
 	context->pods = app->pods;
@@ -365,11 +363,9 @@ static bool start(struct td_app *app, struct td_error *err)
 	app->ready = td_ready_new(context, &kept->was_ready, &kept->family);
 	app->housekeeping = td_housekeeping_new(context);
 	app->substitute = td_substitute_new(context);
-	if (app->config.preflight && variable("TICDC_DRAIN_TEMPLATE")[0])
-		app->rollout =
-			td_rollout_new(context, variable("TICDC_DRAIN_TEMPLATE"), variable("TICDC_DRAIN_SIDECAR_TOKEN"));
 	if (app->config.preflight)
-		app->preflight = td_preflight_new(context, app->rollout);
+		app->controller =
+			td_controller_new(context, variable("TICDC_DRAIN_TEMPLATE"), variable("TICDC_DRAIN_SIDECAR_TOKEN"));
 	else
 		app->target = td_target_new(context, &kept->process, on_change, app);
 	if (app->target && !td_config_leads_alike(&app->config, &app->other))

@@ -142,6 +142,14 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 	return whole;
 }
 
+static bool append_protection(struct td_buf *out, const struct td_endpoints_state *state)
+{
+	if (!state->is_controller)
+		return true;
+	return append(out, "ticdc_drain_protection_lost", "gauge",
+		      "1 while a new TiCDC pod should get a sidecar, and would get none.", state->protection_lost);
+}
+
 static void metrics(struct td_http_exchange *exchange, void *userdata)
 {
 	const struct td_endpoints *endpoints = userdata;
@@ -159,7 +167,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append(&out, "ticdc_drain_hook_waiting", "gauge", "1 while TiCDC's preStop hook waits.", state.hook_waits) &&
 	    append(&out, "ticdc_drain_settings_ok", "gauge",
 		   "0 while the settings file is wrong, and the previous settings stay in use.", state.settings_are_right) &&
-	    append_state(&out, state.core) &&
+	    append_protection(&out, &state) && append_state(&out, state.core) &&
 	    append_left(&out, "ticdc_drain_changefeeds_left",
 			"Changefeeds that this pod's process runs, at its last answer.", state.core,
 			state.core->counts.maintainers) &&

@@ -16,6 +16,9 @@ struct td_endpoints_state {
 	int64_t wall_ms;
 	uint64_t kube_failures;
 	bool hook_waits, settings_are_right;
+	/* Only the controller reports protection_lost. */
+	bool is_controller;
+	bool protection_lost;
 };
 
 struct td_endpoints {

@@ -134,8 +134,8 @@ static void every_status_fits_and_fills_the_schema(void **state)
 
 static void a_rollout_fits_and_fills_the_schemas(void **state)
 {
-	struct td_template_status status = {.pod = "ticdc-1", .pod_uid = "u", .reason = "Refused", .message = "why"};
-	struct td_since since[TD_CONDITION_COUNT] = {0};
+	struct td_sidecartemplate_status status = {.pod = "ticdc-1", .pod_uid = "u", .reason = "Refused", .message = "why"};
+	struct td_last_transition since[TD_CONDITION_COUNT] = {0};
 	json_t *request = td_drain_new_rollout("rollout-ticdc-1", "ticdc-1", 600, 100), *patch, *ignored;
 	const char *key;
 
@@ -143,8 +143,8 @@ static void a_rollout_fits_and_fills_the_schemas(void **state)
 	assert_fits(schema("spec"), json_object_get(request, "spec"), "spec");
 	for (size_t i = 0; i < TD_CONDITION_COUNT; i++)
 		status.conditions[i] =
-			(struct td_condition){.truth = TD_TRUTH_FALSE, .reason = "Why", .message = "m", .set = "a=b"};
-	patch = td_template_new_status(&status, since, 0);
+			(struct td_condition){.status = TD_STATUS_FALSE, .reason = "Why", .message = "m", .set = "a=b"};
+	patch = td_sidecartemplate_status_patch(&status, since, 0);
 	assert_fits(schema_of(templates, "status"), json_object_get(patch, "status"), "status");
 	json_object_foreach (json_object_get(schema_of(templates, "status"), "properties"), key, ignored) {
 		bool is_optional = strcmp(key, "sidecarRefusedGeneration") == 0;
@@ -152,8 +152,8 @@ static void a_rollout_fits_and_fills_the_schemas(void **state)
 		if (!is_optional && !json_object_get(json_object_get(patch, "status"), key))
 			fail_msg("status.%s is never written", key);
 	}
-	for (int goal = 0; goal < TD_ROLLOUT_GOAL_COUNT; goal++) {
-		json_t *name = json_string(td_rollout_goal_name((enum td_rollout_goal)goal));
+	for (int mode = 0; mode < TD_ROLLOUT_MODE_COUNT; mode++) {
+		json_t *name = json_string(td_rollout_mode_name((enum td_rollout_mode)mode));
 
 		assert_fits(schema_of(templates, "spec.properties.rollout"), name, "rollout");
 		json_decref(name);

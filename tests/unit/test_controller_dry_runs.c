@@ -1,11 +1,11 @@
-/* The preflight pod's dry runs, against an API server that keeps them, and where each is answered at once. */
+/* The dry runs of a controller without a SidecarTemplate. The API server answers each at once. */
 #include "base_test.h"
-#include "informers.h"
 #include "kube_peer.h"
 
 #include "base/date.h"
 #include "base/json.h"
-#include "controller/dry_runs.h"
+#include "controller/controller.h"
+#include "controller/sidecartemplate.h"
 
 #define POD(name, container)                                                                                                \
 	"{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u-" name "\"},\"spec\":{\"containers\":[{\"name\":\"" container     \
@@ -22,7 +22,7 @@ struct test {
 	struct evhttp_request *watch;
 	struct td_informer *pods_informer, *drains_informer;
 	struct td_context context;
-	struct td_preflight *preflight;
+	struct td_controller *controller;
 	struct td_buf story; /* "ask NAME; forget NAME; " */
 };
 
@@ -66,13 +66,21 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 
 static void on_change(void *userdata)
 {
-	td_preflight_changed(((struct test *)userdata)->preflight);
+	td_controller_enqueue(((struct test *)userdata)->controller);
 }
 
 static void on_failed(const struct td_error *err, void *userdata)
 {
 	(void)userdata;
 	fail_msg("%s", err->text);
+}
+
+static struct td_informer *watch(struct test *test, const struct td_kube_resource *resource, size_t value_size,
+				 void (*transform)(const json_t *object, void *value))
+{
+	const struct td_informer_options options = {resource, "ns", NULL, value_size, transform, on_change, on_failed, test};
+
+	return td_informer_new(test->peer.loop, test->peer.client, &options);
 }
 
 static void start(struct test *test)
@@ -85,15 +93,18 @@ static void start(struct test *test)
 					    .loop = test->peer.loop,
 					    .kube = test->peer.client,
 					    .namespace_ = "ns",
-					    .pod_name = "preflight"};
-	follow(&test->context, (struct td_informer_options){.changed = on_change, .failed = on_failed, .userdata = test},
-	       &test->pods_informer, &test->drains_informer);
-	test->preflight = td_preflight_new(&test->context, NULL);
+					    .pod_name = "preflight",
+					    .pod_uid = "u"};
+	test->pods_informer = watch(test, &td_pods, sizeof(struct td_pod_info), td_pod_info_from_json);
+	test->drains_informer = watch(test, &td_drainrequests, sizeof(struct td_drain), td_drain_project);
+	test->context.pods = test->pods_informer;
+	test->context.drains = test->drains_informer;
+	test->controller = td_controller_new(&test->context, "", "");
 }
 
 static void stop(struct test *test)
 {
-	td_preflight_free(test->preflight);
+	td_controller_free(test->controller);
 	td_informer_free(test->pods_informer);
 	td_informer_free(test->drains_informer);
 	td_buf_done(&test->story);
@@ -123,7 +134,7 @@ static void it_asks_about_each_pod_without_a_sidecar_once(void **state)
 }
 
 /* Another setting has started it again: what was found out with the old ones is no answer. */
-static void answers_from_before_it_began_are_made_anew(void **state)
+static void answers_from_before_it_began_are_made_again(void **state)
 {
 	struct test test = {.drains = ANSWER("ticdc-0", "Undrained",
 					     "2020-01-01T00:00:00Z") "," ANSWER("ticdc-2", "DryRun", "2100-01-01T00:00:00Z"),
@@ -173,7 +184,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_asks_about_each_pod_without_a_sidecar_once),
-		cmocka_unit_test(answers_from_before_it_began_are_made_anew),
+		cmocka_unit_test(answers_from_before_it_began_are_made_again),
 		cmocka_unit_test(an_answer_about_a_pod_that_has_its_sidecar_or_has_gone_is_removed),
 		cmocka_unit_test(where_ticdc_has_not_answered_it_asks_again_soon),
 	};

@@ -1,433 +1,414 @@
-/* What a rollout does next, as a table of situations. */
+/* The rollout's rules and decisions, as tables of situations. */
 #include "base_test.h"
 
+#include "base/text.h"
 #include "controller/plan.h"
+#include "controller/rules.h"
 
 #define LOOK TD_ROLLOUT_LOOK
 #define NEW TD_ROLLOUT_NEW_PODS
 #define ALL TD_ROLLOUT_ALL_PODS
 #define REMOVE TD_ROLLOUT_REMOVE
 
-/* Pods are words of letters. No letter but "-": it is Ready, and as the template says. */
-enum {
-	OLD_TEXT = 'o',
-	OLD_IMAGE = 'i',
-	OLD_MARK = 'c',
-	OUTSIDE = 'x',
-	LEAVES = 'l',
-	NOT_READY = 'n',
-	JUST_CHANGED = 'j',
-	RENEWS = 'r',
-	EMPTY = 'e',
-	TAKEN = 't',
-	TAKEN_AND_DRAINED = 'T',
-	WAS_DRAINED = 'W',
-	TAKEN_AND_WAS_DRAINED = 'V',
-	SUCCESSOR = 's',
-	TROUBLE = 'w',
-	DRAINS = 'd',
-	DRAINED = 'D',
-	NOT_DRAINED = 'F',
-	MERGED = 'm',
-	FAILED_BEFORE = 'b',
-};
+#define WAIT TD_ACTION_NONE
+#define IMAGE TD_ACTION_UPDATE_IMAGE
+#define DRAIN TD_ACTION_DRAIN
+#define DELETE TD_ACTION_DELETE_REQUEST
+#define EVICT TD_ACTION_EVICT
 
-struct situation {
+#define PODS_MAX 12
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+struct example {
 	const char *claim;
-	enum td_rollout_goal goal;
-	const char *pods; /* ticdc-0, ticdc-1 and so on */
-	int64_t wanted;
-	/* What the API server has said about the pod that comes next. "": all is well; "?": nothing; else one of these says no: "maker", "paused", "old",
-	 * "new", "budget", "token", "alone"; "unknown": nothing may be read about what makes the pods */
-	const char *said;
-	const char *rival, *refusal, *replaced, *only, *silence;
-	bool is_of_other_version, is_from_plugin, was_done, is_missing_long;
+	enum td_rollout_mode mode;
+	/* The pods ticdc-0, ticdc-1 and so on, separated by "|". Each is a list of the words of
+	 * make_pod(). Without a word a pod is Ready, has a sidecar, and matches the template. */
+	const char *pods;
+	/* Words of make_surroundings(). Without a word all checks have just passed. */
+	const char *surroundings;
 
-	const char *reason;
-	enum td_step step;
-	int pod; /* -1: none */
-	enum { GOES_ON, READY, STALLED } state;
-	const char *says; /* stands in the message */
+	/* The reason, with "!" behind it if it is Stalled and "+" if it is Ready. */
+	const char *state;
+	enum td_action action;
+	/* A part of the message. */
+	const char *says;
 };
 
-static const struct situation situations[] = {
-	/* Look */
-	{"a first look asks, and changes nothing", LOOK, "o o o", .said = "?", .reason = "Checking", .step = TD_STEP_ASK,
-	 .pod = 2},
-	{"a look says what would be", LOOK, "o o -", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1, .state = READY,
-	 .says = "into 2 of 3 pods"},
-	{"a look at pods that are all right", LOOK, "- -", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1,
-	 .state = READY, .says = "into 0 of 2 pods"},
-	{"a look names what is in the way", LOOK, "o o", .said = "budget", .reason = "Refused", .step = TD_STEP_ASK,
-	 .pod = 1, .state = STALLED, .says = "my-budget"},
-	{"a look waits for no pod", LOOK, "o on", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1, .state = READY},
-	{"a look says that a pod has been missing for long", LOOK, "o o", 3, .is_missing_long = true,
-	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED, .says = "2 of 3 pods"},
-	{"a look names a missing token", LOOK, "o o", .said = "token", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED, .says = "no token"},
-	{"a look says that no drain could work", LOOK, "o", .said = "alone", .reason = "Refused", .step = TD_STEP_ASK,
-	 .pod = 0, .state = STALLED, .says = "only one"},
-	{"a look gives no new image", LOOK, "i i", .reason = "Looking", .step = TD_STEP_ASK, .pod = 1, .state = READY},
-
-	/* New pods */
-	{"old pods stay", NEW, "o o -", .reason = "OnlyNewPods", .step = TD_STEP_ASK, .pod = 2, .state = READY,
-	 .says = "AllPods"},
-	{"running sidecars get a new image", NEW, "i i i", .reason = "NewImage", .step = TD_STEP_NEW_IMAGE, .pod = 2},
-	{"a sidecar of an older text gets the new image, too", NEW, "o oi -", .reason = "NewImage",
-	 .step = TD_STEP_NEW_IMAGE, .pod = 1},
-	{"one sidecar after the other", NEW, "i i r", .reason = "NewImage", .step = TD_STEP_NONE, .pod = 2,
-	 .says = "restarts"},
-	{"a sidecar that drains its pod goes on", NEW, "- it", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 1,
-	 .says = "is being drained"},
-	{"a sidecar that does not start with the new image stops the others", NEW, "i i nw", .reason = "WaitingForPod",
-	 .step = TD_STEP_ASK, .pod = 2, .state = STALLED, .says = "ErrImagePull"},
-	{"a sidecar that does not start gets another image first", NEW, "i inw i", .reason = "NewImage",
-	 .step = TD_STEP_NEW_IMAGE, .pod = 1},
-	{"an image that is refused", NEW, "i", .wanted = 1, .refusal = "403", .reason = "Refused", .step = TD_STEP_NEW_IMAGE,
-	 .pod = 0, .state = STALLED, .says = "tried again: 403"},
-
-	/* All pods */
-	{"the API server is asked before a pod is touched", ALL, "o o o", .said = "?", .reason = "Checking",
-	 .step = TD_STEP_ASK, .pod = 2},
-	{"silence is no answer", ALL, "o o", .said = "?", .silence = "timeout", .reason = "Checking", .step = TD_STEP_ASK,
-	 .pod = 1, .says = "There is no answer yet: timeout"},
-	{"a pod is drained first", ALL, "o o o", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 2,
-	 .says = "kubectl get drain request-2"},
-	{"a drain takes its time", ALL, "o o od", .reason = "Draining", .step = TD_STEP_NONE, .pod = 2},
-	{"an empty pod is replaced", ALL, "o o oD", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 2},
-	{"a pod that was drained, and may have work again", ALL, "o o oW", .reason = "Draining",
-	 .step = TD_STEP_FORGET_DRAIN, .pod = 2, .says = "once more"},
-	{"so it is when nothing more is wanted of the pods", NEW, "- oW", .reason = "Draining", .step = TD_STEP_FORGET_DRAIN,
-	 .pod = 1},
-	{"so it is where people have had it drained", ALL, "oV o", .reason = "Draining", .step = TD_STEP_FORGET_DRAIN,
-	 .pod = 0},
-	{"a budget that says no to the eviction itself", ALL, "o oD", .refusal = "429", .reason = "Refused",
-	 .step = TD_STEP_EVICT, .pod = 1, .says = "tried again"},
-	{"an evicted pod takes its time to stop", ALL, "o o oDl", .reason = "Replacing", .step = TD_STEP_NONE, .pod = 2},
-	{"its successor has not come", ALL, "o o", 3, .replaced = "ticdc-2", .reason = "Replacing", .step = TD_STEP_ASK,
-	 .pod = -1},
-	{"its successor does not come at all", ALL, "o o", 3, .replaced = "ticdc-2", .is_missing_long = true,
-	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED,
-	 .says = "2 of 3 pods: kubectl get events"},
-	{"its successor is not made: the owner is paused", ALL, "o o", 3, "paused", .reason = "Paused", .step = TD_STEP_ASK,
-	 .pod = -1, .state = STALLED, .says = "is paused"},
-	{"its successor is not Ready", ALL, "o o nj", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 2},
-	{"its successor is Ready for a moment only", ALL, "o o j", .reason = "WaitingForPod", .step = TD_STEP_NONE,
-	 .pod = 2},
-	{"its successor is stuck", ALL, "o o nw", .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = 2, .state = STALLED,
-	 .says = "ticdc-2 does not become Ready: container ticdc: ErrImagePull"},
-	{"its successor is as the old one was", ALL, "o o osj", .reason = "InVain", .step = TD_STEP_NONE, .pod = 2,
-	 .state = STALLED, .says = "set rollout to Look, and back to AllPods"},
-	{"so is one whose name comes before the old ones", ALL, "os o o", .reason = "InVain", .step = TD_STEP_NONE, .pod = 0,
-	 .state = STALLED},
-	{"then the next one", ALL, "o o -", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"all are done", ALL, "- - -", .reason = "Complete", .step = TD_STEP_ASK, .pod = 2, .state = READY},
-	{"the last successor counts when it is Ready", ALL, "nj - -", .reason = "WaitingForPod", .step = TD_STEP_NONE,
-	 .pod = 0},
-	{"only the image is new: TiCDC does not restart", ALL, "i i -", .reason = "NewImage", .step = TD_STEP_NEW_IMAGE,
-	 .pod = 1},
-	{"a pod that stops by itself", ALL, "o l o", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 1,
-	 .says = "stops"},
-	{"a pod that cannot be drained", ALL, "o oF", .reason = "NotDrained", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED, .says = "kubectl delete drain request-1"},
-	{"its drain failed before this process began, perhaps with other settings", ALL, "o oFb", .reason = "Draining",
-	 .step = TD_STEP_FORGET_DRAIN, .pod = 1},
-	{"a single pod is not drained in vain", ALL, "o", .said = "alone", .reason = "Refused", .step = TD_STEP_ASK,
-	 .pod = 0, .state = STALLED},
-	{"unless no TiCDC runs in it", ALL, "onwe", .said = "alone", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 0},
-	{"a scale-in in between: the owner wants two", ALL, "o o", 2, .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"a scale-in of an owner that is not known", ALL, "o o", 3, "unknown", .is_missing_long = true,
-	 .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = -1, .state = STALLED,
-	 .says = "If you have scaled in, set rollout to Look, and back to AllPods"},
-	{"a rollout is called off after a drain has failed", NEW, "o oF", .reason = "OnlyNewPods", .step = TD_STEP_ASK,
-	 .pod = 1, .state = READY, .says = "no work until it restarts: kubectl get drain request-1"},
-	{"what makes the pods may not be read: that stops nothing", ALL, "o o", .said = "unknown", .reason = "Draining",
-	 .step = TD_STEP_DRAIN, .pod = 1},
-
-	/* The API server says no: nothing is touched */
-	{"a new pod would be refused", ALL, "o o", .said = "new", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED, .says = "ticdc-1 stays as it is: exceeded quota"},
-	{"the policies know no rollout", ALL, "o o", .said = "old", .reason = "TooOld", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED},
-	{"a budget", ALL, "o o", .said = "budget", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1, .state = STALLED},
-	{"the new sidecar would have no token", ALL, "o o", .said = "token", .reason = "Refused", .step = TD_STEP_ASK,
-	 .pod = 1, .state = STALLED, .says = "no token"},
-	{"a removal needs no token", REMOVE, "o o", .said = "token", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"no new pod would be made", ALL, "o o", .said = "maker", .reason = "Refused", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED},
-	{"the operator is paused", ALL, "o o", .said = "paused", .reason = "Paused", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED},
-
-	/* A pod whose drain has begun keeps the only drain slot */
-	{"it is replaced whatever is wanted by now", LOOK, "- oD -", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"also when the template is of another version", ALL, "o oD o", .is_of_other_version = true, .reason = "Replacing",
-	 .step = TD_STEP_EVICT, .pod = 1},
-	{"also when it lacks nothing any more", ALL, "o D o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"but not while another one is missing", ALL, "o oD n", .reason = "WaitingForPod", .step = TD_STEP_NONE, .pod = 2},
-	{"nor when the new pod would be refused by now", ALL, "o oD o", .said = "new", .reason = "Refused",
-	 .step = TD_STEP_ASK, .pod = 1, .state = STALLED, .says = "ticdc-1 is drained and gets no work"},
-
-	/* So does one that somebody else drains */
-	{"it comes first when it is to be replaced anyhow", ALL, "oT o o", .reason = "Replacing", .step = TD_STEP_EVICT,
-	 .pod = 0},
-	{"its drain is waited for", ALL, "ot o o", .reason = "Draining", .step = TD_STEP_NONE, .pod = 0,
-	 .says = "kubectl get drain request-0"},
-	{"it stays where running pods do", NEW, "o oT", .reason = "OnlyNewPods", .step = TD_STEP_ASK, .pod = 1,
-	 .state = READY},
-
-	/* A corrected text reaches the broken pod */
-	{"a broken pod goes first", ALL, "o onwe o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"it is drained when its TiCDC runs", ALL, "o onw o", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"before one whose drain has begun", ALL, "oD onwe o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"the first of two: a StatefulSet creates no pod behind one that is not Ready", ALL, "onwe onwe -",
-	 .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 0},
-	{"then its successor, before the other one", ALL, "nj onwe -", .reason = "WaitingForPod", .step = TD_STEP_NONE,
-	 .pod = 0},
-	{"one whose TiCDC works stays while another one is missing", REMOVE, "onw onw", 3, .replaced = "ticdc-2",
-	 .reason = "Replacing", .step = TD_STEP_ASK, .pod = -1},
-	{"it may be the reason for that", REMOVE, "onw onw", 3, .is_missing_long = true, .reason = "WaitingForPod",
-	 .step = TD_STEP_ASK, .pod = -1, .state = STALLED, .says = "kubectl delete pod ticdc-0"},
-	{"a StatefulSet makes no further pod while one is not Ready", ALL, "onwe", 3, .reason = "Replacing",
-	 .step = TD_STEP_EVICT, .pod = 0},
-	{"Remove reaches it, too", REMOVE, "o onwe o", .reason = "Replacing", .step = TD_STEP_EVICT, .pod = 1},
-	{"a pod that has just become unready is not broken", ALL, "o onj o", .reason = "WaitingForPod", .step = TD_STEP_NONE,
-	 .pod = 1},
-
-	/* Only one owner's pods */
-	{"others are not replaced", ALL, "ox o ox", .only = "cdc2", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"others get no new image", NEW, "ix i ix", .only = "cdc2", .reason = "NewImage", .step = TD_STEP_NEW_IMAGE,
-	 .pod = 1},
-	{"no pod of that owner could get one", NEW, "ix ix", .only = "typo", .reason = "NoPods", .step = TD_STEP_ASK,
-	 .pod = 1, .state = STALLED},
-	{"it is done without the others", ALL, "ox - ox", .only = "cdc2", .reason = "OnlyNewPods", .step = TD_STEP_ASK,
-	 .pod = 2, .state = READY, .says = "cdc2"},
-	{"no pod is of that owner", ALL, "ox ox", .only = "typo", .reason = "NoPods", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED, .says = "rolloutOnly"},
-	{"others keep their sidecar: the release must stay", REMOVE, "ox - ox", .only = "cdc2", .reason = "NotRemoved",
-	 .step = TD_STEP_ASK, .pod = 0, .state = STALLED, .says = "rolloutOnly"},
-
-	/* Remove */
-	{"sidecars leave with their pods", REMOVE, "o o -", .reason = "Draining", .step = TD_STEP_DRAIN, .pod = 1},
-	{"a sidecar of the owner's own template would come back", REMOVE, "- m", .reason = "NotRemoved", .step = TD_STEP_ASK,
-	 .pod = 1, .state = STALLED, .says = "docs/merge.md"},
-	{"all are gone", REMOVE, "- -", .reason = "Complete", .step = TD_STEP_ASK, .pod = 1, .state = READY,
-	 .says = "no pod has the sidecar"},
-
-	/* What comes before all */
-	{"no pods", ALL, "", .reason = "NoPods", .step = TD_STEP_ASK, .pod = -1, .state = STALLED, .says = "app=ticdc"},
-	{"another release's own pod runs", ALL, "o o", .is_of_other_version = true, .reason = "WaitingForRelease",
-	 .step = TD_STEP_NONE, .pod = -1},
-	{"the plugin brought an older text", ALL, "o o", .is_of_other_version = true, .is_from_plugin = true,
-	 .reason = "WaitingForRelease", .step = TD_STEP_NONE, .pod = -1, .state = STALLED,
-	 .says = "kubectl ticdc-drain upgrade"},
-	{"two templates for the same pods", ALL, "o o", .rival = "orders", .reason = "Conflict", .step = TD_STEP_NONE,
-	 .pod = -1, .state = STALLED, .says = "orders"},
-	{"a pod of release 0.2 is compared first", ALL, "o o c", .reason = "Checking", .step = TD_STEP_ASK, .pod = 2,
-	 .says = "does it need more than a new image"},
-
-	/* Later */
-	{"all pods are away for a moment", ALL, "", 3, .was_done = true, .reason = "Complete", .step = TD_STEP_ASK,
-	 .pod = -1, .state = READY},
-	{"pods come and go", ALL, "- nj -", .was_done = true, .reason = "Complete", .step = TD_STEP_ASK, .pod = 2,
-	 .state = READY},
-	{"pods come and go, and one stops", ALL, "- ol -", .was_done = true, .reason = "Complete", .step = TD_STEP_ASK,
-	 .pod = 2, .state = READY},
-	{"pods come and go, and one is away", ALL, "- -", 3, .was_done = true, .reason = "Complete", .step = TD_STEP_ASK,
-	 .pod = 1, .state = READY},
-	{"one of them is stuck", ALL, "- nw -", .was_done = true, .reason = "WaitingForPod", .step = TD_STEP_ASK, .pod = 1,
-	 .state = STALLED},
+struct world {
+	struct td_snapshot snapshot;
+	struct td_pod_snapshot pods[PODS_MAX];
+	char names[PODS_MAX][16];
+	struct td_condition conditions[TD_CONDITION_COUNT];
 };
 
-/* ---- */
-
-#define PODS_MAX 3
-
-static size_t read_pods(const char *text, struct td_plan_pod pods[PODS_MAX])
+static bool has(const char *words, const char *word)
 {
-	static const char *const names[] = {"ticdc-0", "ticdc-1", "ticdc-2"};
-	size_t count = 0;
+	char padded[256], wanted[64];
 
-	for (; *text; text += strspn(text, " ")) {
-		char word[16];
-		size_t len = strcspn(text, " ");
-
-		assert_true(count < PODS_MAX && len < sizeof(word));
-		(void)snprintf(word, sizeof(word), "%.*s", (int)len, text);
-		text += len;
-		pods[count] = (struct td_plan_pod){
-			.name = names[count],
-			.refusal = "",
-			.trouble = strchr(word, TROUBLE) ? "container ticdc: ErrImagePull" : "",
-			.drain = strpbrk(word, "dt")	     ? TD_PLAN_DRAINS
-				 : strpbrk(word, "DT")	     ? TD_PLAN_DRAINED
-				 : strpbrk(word, "WV")	     ? TD_PLAN_WAS_DRAINED
-				 : strchr(word, NOT_DRAINED) ? TD_PLAN_NOT_DRAINED
-							     : TD_PLAN_NO_DRAIN,
-			.lacks = (strchr(word, OLD_TEXT) ? TD_LACKS_TEXT : 0u) |
-				 (strchr(word, OLD_IMAGE) ? TD_LACKS_IMAGE : 0u) |
-				 (strchr(word, OLD_MARK) ? TD_LACKS_COMPARISON : 0u),
-			.is_outside = strchr(word, OUTSIDE),
-			.leaves = strchr(word, LEAVES),
-			.is_ready = !strchr(word, NOT_READY),
-			.is_steady = !strchr(word, JUST_CHANGED),
-			.renews = strchr(word, RENEWS),
-			.is_empty = strchr(word, EMPTY),
-			.is_others = strchr(word, TAKEN) || strchr(word, TAKEN_AND_DRAINED) ||
-				     strchr(word, TAKEN_AND_WAS_DRAINED),
-			.has_begun = strchr(word, WAS_DRAINED),
-			.is_successor = strchr(word, SUCCESSOR),
-			.is_merged = strchr(word, MERGED),
-			.has_failed_before = strchr(word, FAILED_BEFORE),
-		};
-		(void)snprintf(pods[count].request, sizeof(pods[count].request), "request-%zu", count);
-		count++;
-	}
-	return count;
+	td_text_format(padded, sizeof(padded), " %s ", words);
+	td_text_format(wanted, sizeof(wanted), " %s ", word);
+	return strstr(padded, wanted) != NULL;
 }
 
-static void set_answers(const char *said, struct td_condition answers[TD_CONDITION_COUNT])
+static void make_drain(const char *words, struct td_drain_snapshot *drain)
+{
+	*drain = (struct td_drain_snapshot){
+		.name = "request",
+		.is_external = has(words, "by-user"),
+		.is_served_locally = !has(words, "helped"),
+		.process_changed = has(words, "restarted"),
+		.retry_due = has(words, "retry-due"),
+		.confirmation_overdue = has(words, "overdue"),
+		.load_age_ms = has(words, "read-long-ago") ? TD_FRESH_LOAD_MS + 1 : 0,
+	};
+	if (has(words, "draining"))
+		drain->phase = TD_DRAIN_RUNNING;
+	if (has(words, "drained"))
+		drain->phase = TD_DRAIN_DONE;
+	drain->is_open = drain->phase != TD_DRAIN_NONE && !has(words, "closed");
+	if (has(words, "failed"))
+		drain->phase = TD_DRAIN_FAILED;
+	if (has(words, "empty"))
+		drain->load = TD_LOAD_EMPTY;
+	if (has(words, "refilled"))
+		drain->load = TD_LOAD_HAS_WORK;
+	if (has(words, "unreadable"))
+		drain->load = TD_LOAD_UNREADABLE;
+}
+
+static void make_pod(const char *words, const char *name, struct td_pod_snapshot *pod)
+{
+	bool is_ready = !has(words, "unready") && !has(words, "crashes") && !has(words, "node-lost");
+
+	*pod = (struct td_pod_snapshot){
+		.name = name,
+		.uid = name,
+		.excluded = has(words, "excluded"),
+		.opted_out = has(words, "opted-out"),
+		.sidecar = has(words, "bare") ? TD_SIDECAR_NONE : TD_SIDECAR_RUNS,
+		.is_merged = has(words, "merged"),
+		.terminating = has(words, "terminating"),
+		.ready = is_ready,
+		.stable = !has(words, "just-now"),
+		.min_ready = is_ready && !has(words, "young"),
+		.node_lost = has(words, "node-lost"),
+		.trouble = has(words, "crashes") || has(words, "node-lost") ? "its trouble" : "",
+		.ticdc_down = has(words, "down"),
+		.process = has(words, "marked") ? TD_PROCESS_MARKED : TD_PROCESS_ALIVE,
+		.image_update_pending = has(words, "restarts-sidecar"),
+		.image_refusal = has(words, "image-refused") ? "a policy" : "",
+		.is_target = has(words, "target"),
+		.action_error = has(words, "action-fails") ? "403" : "",
+	};
+	if (has(words, "bare") || has(words, "old"))
+		pod->drift |= TD_DRIFT_SPEC;
+	if (has(words, "old-image"))
+		pod->drift |= TD_DRIFT_IMAGE;
+	if (has(words, "no-process"))
+		pod->process = TD_PROCESS_ABSENT;
+	if (has(words, "unreachable"))
+		pod->process = TD_PROCESS_UNREACHABLE;
+	if (has(words, "unseen"))
+		pod->dry_drain = TD_DRY_DRAIN_PENDING;
+	make_drain(words, &pod->drain);
+}
+
+static void make_checks(const char *words, struct world *world)
 {
 	static const struct {
 		const char *word;
 		enum td_condition_type type;
-		enum td_truth truth;
-		const char *reason, *message;
-	} cases[] = {
-		{"maker", TD_CONDITION_POD_RECREATED, TD_TRUTH_FALSE, "NoOwner", "nothing would make it again"},
-		{"paused", TD_CONDITION_POD_RECREATED, TD_TRUTH_FALSE, "Paused", "the Cluster db is paused"},
-		{"old", TD_CONDITION_POD_ADMITTED, TD_TRUTH_FALSE, "TooOld", "the cluster-wide part is too old"},
-		{"new", TD_CONDITION_POD_ADMITTED, TD_TRUTH_FALSE, "Refused", "exceeded quota"},
-		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_TRUTH_FALSE, "Refused", "my-budget"},
-		{"token", TD_CONDITION_SIDECARS_AUTHORIZED, TD_TRUTH_FALSE, "NoToken", "the sidecars have no token"},
-		{"alone", TD_CONDITION_PODS_FOUND, TD_TRUTH_FALSE, "OnlyOnePod", "there is only one TiCDC pod"},
-		{"unknown", TD_CONDITION_POD_RECREATED, TD_TRUTH_UNKNOWN, "NoRight", "it may not be read"},
+		enum td_cause cause;
+	} refusals[] = {
+		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_CAUSE_OTHER},
+		{"quota", TD_CONDITION_POD_ADMITTED, TD_CAUSE_OTHER},
+		{"no-webhook", TD_CONDITION_POD_ADMITTED, TD_CAUSE_NO_SIDECAR},
+		{"old-webhook", TD_CONDITION_POD_ADMITTED, TD_CAUSE_TOO_OLD},
+		{"paused", TD_CONDITION_POD_RECREATED, TD_CAUSE_PAUSED},
+		{"no-token", TD_CONDITION_SIDECARS_AUTHORIZED, TD_CAUSE_OTHER},
+		{"one-capture", TD_CONDITION_PODS_FOUND, TD_CAUSE_OTHER},
+		{"staged", TD_CONDITION_TICDC_UNCHANGED, TD_CAUSE_OTHER},
+	};
+	struct td_check_snapshot *checks = &world->snapshot.checks;
+
+	*checks = (struct td_check_snapshot){
+		.complete = !has(words, "unchecked"),
+		.age_ms = has(words, "old-checks") ? TD_FRESH_CHECK_MS + 1 : 0,
+		.watch_matches = !has(words, "watch-differs"),
+		.watch_age_ms = has(words, "old-list") ? TD_FRESH_CHECK_MS + 1 : 0,
+		.stray_pods = has(words, "strays"),
+		.error = has(words, "error-lasts") ? "500" : "",
+		.error_lasts = has(words, "error-lasts"),
+	};
+	for (size_t i = 0; i < COUNT(refusals); i++) {
+		struct td_condition *condition = &world->conditions[refusals[i].type];
+
+		if (!has(words, refusals[i].word))
+			continue;
+		*condition = (struct td_condition){.status = TD_STATUS_FALSE, .cause = refusals[i].cause};
+		(void)td_text_copy(condition->message, sizeof(condition->message), refusals[i].word);
+		checks->conditions[refusals[i].type] = condition;
+	}
+}
+
+static void make_surroundings(const char *words, struct world *world)
+{
+	struct td_snapshot *snapshot = &world->snapshot;
+
+	snapshot->only = has(words, "only") ? "zone-a" : "";
+	snapshot->selector = "app=ticdc";
+	snapshot->is_current = !has(words, "other-version");
+	snapshot->is_from_release = !has(words, "from-plugin");
+	snapshot->conflicting_template = has(words, "conflict") ? "another" : "";
+	snapshot->blind = has(words, "blind");
+	snapshot->was_ready = has(words, "was-ready");
+	snapshot->expected = (int64_t)snapshot->count + has(words, "missing");
+	snapshot->missing_overdue = has(words, "for-long");
+	snapshot->replaced_pod = has(words, "replaced") ? "ticdc-9" : "";
+	snapshot->replaced_uid = snapshot->replaced_pod;
+	snapshot->futile_replacements = has(words, "gave-up") ? TD_REPLACEMENTS_MAX : has(words, "futile");
+	snapshot->futile_backoff_over = has(words, "waited");
+	snapshot->may_act = !has(words, "backoff");
+	snapshot->ticdc = (struct td_ticdc_snapshot){
+		.surveyed = !has(words, "unsurveyed"),
+		.age_ms = has(words, "old-survey") ? TD_FRESH_CHECK_MS + 1 : 0,
+		.headless_ms = has(words, "headless") ? 10000 : -1,
+		.stuck_changefeeds = has(words, "stuck") ? "default/orders" : "",
+		.progress_overdue = has(words, "for-long"),
+		.error = "",
+	};
+	if (has(words, "election"))
+		snapshot->ticdc.headless_ms = 9999;
+	make_checks(words, world);
+}
+
+static void make_world(const struct example *example, struct world *world)
+{
+	*world = (struct world){.snapshot = {.mode = example->mode, .pods = world->pods}};
+	for (const char *at = example->pods; *at; at += *at == '|') {
+		size_t index = world->snapshot.count++;
+		size_t len = strcspn(at, "|");
+		char words[200];
+
+		td_text_format(words, sizeof(words), "%.*s", (int)len, at);
+		td_text_format(world->names[index], sizeof(world->names[index]), "ticdc-%zu", index);
+		make_pod(words, world->names[index], &world->pods[index]);
+		at += len;
+	}
+	make_surroundings(example->surroundings, world);
+}
+
+static void assert_examples(const struct example *examples, size_t count)
+{
+	static const char *const marks[] = {
+		[TD_HEALTH_PROGRESSING] = "", [TD_HEALTH_READY] = "+", [TD_HEALTH_STALLED] = "!"};
+
+	for (const struct example *example = examples; example < examples + count; example++) {
+		char state[64], message[TD_PLAN_MESSAGE_MAX];
+		struct world world;
+		struct td_plan plan;
+
+		make_world(example, &world);
+		plan = td_plan_next_action(&world.snapshot);
+		td_plan_message(&world.snapshot, &plan, message);
+		td_text_format(state, sizeof(state), "%s%s", td_situation_reason(plan.situation),
+			       marks[td_situation_health(plan.situation)]);
+		if (strcmp(state, example->state) != 0 || plan.action != example->action || !strstr(message, example->says))
+			fail_msg("%s: %s, action %d: %s", example->claim, state, plan.action, message);
+	}
+}
+
+/* clang-format off */
+
+static void only_a_pod_that_is_empty_now_is_evicted(void **state)
+{
+	static const struct example examples[] = {
+		{"a pod is drained first", ALL, "bare | bare", "", "Draining", DRAIN, "ticdc-1 is being drained"},
+		{"a drain takes its time", ALL, "bare | bare draining", "", "Draining", WAIT, "kubectl get drain request"},
+		{"a status alone is no proof", ALL, "bare | bare drained", "", "Draining", WAIT, ""},
+		{"TiCDC confirms it", ALL, "bare | bare drained empty", "", "Replacing", EVICT, "ticdc-1 is empty"},
+		{"an old read is repeated", ALL, "bare | bare drained empty read-long-ago", "", "Replacing", WAIT, ""},
+		{"old checks are repeated", ALL, "bare | bare drained empty", "old-checks", "Replacing", WAIT, ""},
+		{"missing checks are awaited", ALL, "bare | bare drained empty", "unchecked", "Checking", WAIT, ""},
+		{"another process has no proof", ALL, "bare | bare drained empty restarted", "", "Draining", DELETE, "once more"},
+		{"nor does a budget keep its request", ALL, "bare | bare drained restarted", "budget", "Draining", DELETE, ""},
+		{"work has come back", ALL, "bare | bare drained refilled", "", "Draining", DELETE, "once more"},
+		{"a user's drain is repeated", ALL, "bare drained by-user empty | bare", "", "Draining", DELETE, "ticdc-0"},
+		{"unless a hook guards the pod", ALL, "old drained by-user empty | old", "", "Replacing", EVICT, "ticdc-0"},
+		{"an unreadable load is not zero", ALL, "old | old drained unreadable", "", "Draining", WAIT, ""},
+		{"which is said if it lasts", ALL, "old | old drained unreadable overdue", "", "NotDrained!", WAIT, "delete pod"},
+		{"a sidecar vouches for a TiCDC out of reach", ALL, "old | old drained unreadable unreachable", "", "Replacing", EVICT, ""},
+		{"but not by a stale watch", ALL, "old | old drained unreadable unreachable", "old-list", "Replacing", WAIT, ""},
+		{"nor without a sidecar", ALL, "old | bare drained unreadable unreachable", "", "Draining", WAIT, ""},
+		{"nor if it is not Ready", ALL, "old | old unready drained unreadable unreachable", "", "Draining", WAIT, ""},
+		{"nor if it needed help", ALL, "old | old helped drained unreadable unreachable", "", "Draining", WAIT, ""},
+		{"nor by a closed request", ALL, "old | old closed drained unreadable unreachable", "", "Draining", WAIT, ""},
+		{"a pod that is not Ready may have work", ALL, "old | old crashes", "", "Draining", DRAIN, ""},
+		{"a pod without TiCDC has none", ALL, "old | old crashes down no-process", "", "Replacing", EVICT, ""},
+		{"unless its TiCDC answers", ALL, "old | old crashes down", "", "Draining", DRAIN, ""},
+		{"or may have started since", ALL, "old | old crashes down no-process", "old-survey", "Replacing", WAIT, ""},
+		{"or the watch lags", ALL, "old | old crashes down no-process", "watch-differs", "Replacing", WAIT, ""},
+		{"a paused owner", ALL, "bare | bare drained empty", "paused", "Paused!", WAIT, "is drained and gets no work"},
+		{"a successor that is refused", ALL, "bare | bare drained empty", "quota", "Refused!", WAIT, "quota"},
+		{"an action has its backoff", ALL, "bare | bare drained empty", "backoff", "Replacing", WAIT, ""},
+		{"an action that keeps failing", ALL, "bare | bare action-fails", "", "Refused!", DRAIN, "403. This is tried again"},
 	};
 
-	for (size_t i = 0; i < TD_CONDITION_COUNT; i++)
-		answers[i] = (struct td_condition){.truth = TD_TRUTH_TRUE, .reason = "Yes"};
-	for (size_t i = 0; said && i < COUNT(cases); i++)
-		if (strcmp(cases[i].word, said) == 0) {
-			answers[cases[i].type] = (struct td_condition){.truth = cases[i].truth, .reason = cases[i].reason};
-			(void)snprintf(answers[cases[i].type].message, sizeof(answers[0].message), "%s", cases[i].message);
-		}
-}
-
-static const char *given(const char *text)
-{
-	return text ? text : "";
-}
-
-static void each_situation_has_its_next_step(void **state)
-{
 	(void)state;
-	for (size_t i = 0; i < COUNT(situations); i++) {
-		const struct situation *s = &situations[i];
-		struct td_plan_pod pods[PODS_MAX];
-		struct td_condition answers[TD_CONDITION_COUNT];
-		struct td_plan_facts facts = {
-			.goal = s->goal,
-			.is_current = !s->is_of_other_version,
-			.is_from_release = !s->is_from_plugin,
-			.only = given(s->only),
-			.selector = "app=ticdc",
-			.rival = given(s->rival),
-			.pods = pods,
-			.wanted = s->wanted,
-			.is_missing_long = s->is_missing_long,
-			.replaced = given(s->replaced),
-			.was_done = s->was_done,
-			.answers = answers,
-			.about = s->pod < 0 || strcmp(given(s->said), "?") == 0 ? SIZE_MAX : (size_t)s->pod,
-			.silence = given(s->silence),
-		};
-		struct td_plan plan;
-
-		facts.count = read_pods(s->pods, pods);
-		if (s->refusal)
-			pods[s->pod].refusal = s->refusal;
-		set_answers(s->said, answers);
-		td_plan_make(&facts, &plan);
-		if (strcmp(plan.reason, s->reason) != 0 || plan.step != s->step ||
-		    plan.pod != (s->pod < 0 ? SIZE_MAX : (size_t)s->pod) || plan.is_ready != (s->state == READY) ||
-		    plan.is_stalled != (s->state == STALLED) || !strstr(plan.message, given(s->says)))
-			fail_msg("%s: %s, step %d, pod %d%s%s: %s", s->claim, plan.reason, (int)plan.step, (int)plan.pod,
-				 plan.is_ready ? ", ready" : "", plan.is_stalled ? ", stalled" : "", plan.message);
-	}
+	assert_examples(examples, COUNT(examples));
 }
 
-/* All pods are to be replaced, and the API server has nothing against it. It was not asked about any of them. */
-static struct td_plan_facts new_facts(const char *text, struct td_plan_pod pods[PODS_MAX],
-				      struct td_condition answers[TD_CONDITION_COUNT])
+static void a_drain_that_has_begun_is_finished_first(void **state)
 {
-	set_answers(NULL, answers);
-	return (struct td_plan_facts){.goal = ALL,
-				      .is_current = true,
-				      .only = "",
-				      .rival = "",
-				      .replaced = "",
-				      .silence = "",
-				      .pods = pods,
-				      .count = read_pods(text, pods),
-				      .answers = answers,
-				      .about = SIZE_MAX};
-}
-
-/* An answer about one pod says nothing about another one. */
-static void answers_about_another_pod_do_not_count(void **state)
-{
-	struct td_plan_pod pods[PODS_MAX];
-	struct td_condition answers[TD_CONDITION_COUNT];
-	struct td_plan_facts facts = new_facts("o o", pods, answers);
-	struct td_plan plan;
+	static const struct example examples[] = {
+		{"beside a terminating pod", ALL, "bare terminating | bare drained empty", "", "Replacing", EVICT, "ticdc-1"},
+		{"beside a missing pod", ALL, "bare drained empty", "missing one-capture", "Replacing", EVICT, ""},
+		{"before a broken pod", ALL, "bare crashes | bare drained empty", "", "Replacing", EVICT, "ticdc-1"},
+		{"whatever the mode", LOOK, "bare | bare drained empty", "", "Replacing", EVICT, ""},
+		{"and the version", ALL, "bare | bare drained empty", "other-version conflict blind", "Replacing", EVICT, ""},
+		{"and the changefeeds", ALL, "bare | bare drained empty", "stuck gave-up", "Replacing", EVICT, ""},
+		{"of two, the pod with the slot", ALL, "bare marked draining | bare draining", "", "Draining", WAIT, "ticdc-0"},
+		{"a budget is reported at once", ALL, "bare | bare draining", "budget unchecked", "Refused!", WAIT, "kubectl delete pod ticdc-1"},
+		{"a marked pod whose drain failed", NEW, "unready | bare marked failed retry-due", "", "Draining", DELETE, ""},
+		{"or whose request is gone", NEW, "unready | bare marked target", "", "Draining", DRAIN, "ticdc-1"},
+		{"an unmarked pod has not begun", NEW, "- | bare failed retry-due", "", "OnlyNewPods+", WAIT, ""},
+		{"nor has a user's drain", NEW, "- | bare marked drained by-user", "", "OnlyNewPods+", WAIT, ""},
+		{"no coordinator, no other capture", ALL, "node-lost | bare marked draining", "headless", "Replacing", EVICT, "no coordinator"},
+		{"also after the drain has failed", ALL, "bare marked failed", "missing headless no-webhook no-token", "Replacing", EVICT, ""},
+		{"not during an election", ALL, "node-lost | bare marked draining", "election", "Draining", WAIT, ""},
+		{"not by an old survey", ALL, "node-lost | bare marked draining", "headless old-survey", "Replacing", WAIT, ""},
+		{"not if the pod can be elected", ALL, "node-lost | bare draining", "headless", "Draining", WAIT, ""},
+		{"not against a budget", ALL, "node-lost | bare marked draining", "headless budget", "Refused!", WAIT, "no coordinator"},
+		{"not without a successor", ALL, "node-lost | bare marked draining", "headless quota", "Refused!", WAIT, "quota"},
+	};
 
 	(void)state;
-	facts.about = 0;
-	td_plan_make(&facts, &plan);
-	assert_int_equal(plan.step, TD_STEP_ASK);
-	assert_int_equal(plan.pod, 1);
+	assert_examples(examples, COUNT(examples));
 }
 
-static void broken_pods_go_in_the_order_of_their_numbers(void **state)
+static void one_pod_is_disrupted_at_a_time(void **state)
 {
-	struct td_plan_pod pods[PODS_MAX];
-	struct td_condition answers[TD_CONDITION_COUNT];
-	struct td_plan_facts facts = new_facts("- onw onw", pods, answers);
-	struct td_plan plan;
+	static const struct example examples[] = {
+		{"the highest ordinal is first", ALL, "-|-|old|-|-|-|-|-|-|-|old", "", "Draining", DRAIN, "ticdc-10"},
+		{"a terminating pod", ALL, "terminating | old", "", "WaitingForPod", WAIT, "ticdc-0 stops"},
+		{"a pod that is not Ready", ALL, "unready | old", "", "WaitingForPod", WAIT, "not Ready yet"},
+		{"a pod that has just become Ready", ALL, "just-now | old", "", "WaitingForPod", WAIT, "10 s"},
+		{"minReadySeconds", ALL, "young | old", "", "WaitingForPod", WAIT, "minReadySeconds"},
+		{"a stuck pod", ALL, "unready | crashes | old", "", "WaitingForPod!", WAIT, "ticdc-1 does not become Ready: its trouble"},
+		{"a lost node is no pod to repair", ALL, "old node-lost | old", "", "WaitingForPod!", WAIT, "ticdc-0"},
+		{"a missing pod", ALL, "old | old", "missing", "WaitingForPod", WAIT, "2 of 3 pods"},
+		{"for long", ALL, "old | old", "missing for-long quota", "WaitingForPod!", WAIT, "2 of 3 pods: quota"},
+		{"because its owner is paused", ALL, "old | old", "missing paused", "Paused!", WAIT, "paused"},
+		{"a replacement beside an extra pod", ALL, "old | old", "replaced", "Replacing", WAIT, "ticdc-9"},
+		{"the watch differs", ALL, "old | old", "watch-differs", "Draining", WAIT, ""},
+		{"the watch was compared long ago", ALL, "old | old", "old-list", "Draining", WAIT, ""},
+		{"nor is a user's empty pod evicted then", ALL, "old drained by-user empty | old", "old-list", "Replacing", WAIT, ""},
+		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
+		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
+		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
+		{"a pod without TiCDC may go then", ALL, "old crashes down no-process", "missing one-capture", "Replacing", EVICT, ""},
+		{"sidecars restart one at a time", NEW, "old-image | restarts-sidecar", "", "NewImage", WAIT, "ticdc-1"},
+		{"and not beside a missing pod", NEW, "old-image | old-image", "missing", "WaitingForPod", WAIT, ""},
+		{"nor before the owners were read", NEW, "old-image | old-image", "unchecked", "Checking", WAIT, ""},
+		{"nor by a stale watch", NEW, "old-image | old-image", "watch-differs", "NewImage", WAIT, ""},
+		{"nor during a drain", NEW, "- | old-image draining by-user", "", "WaitingForPod", WAIT, "is being drained"},
+		{"but after it", NEW, "- | old-image drained by-user", "", "NewImage", IMAGE, ""},
+		{"another version does nothing", ALL, "old | old", "other-version", "WaitingForRelease", WAIT, ""},
+		{"the plugin's template needs the user", ALL, "old | old", "other-version from-plugin", "WaitingForRelease!", WAIT, "upgrade"},
+		{"two releases", ALL, "old | old", "conflict", "Conflict!", WAIT, "another"},
+	};
 
 	(void)state;
-	pods[1].name = "ticdc-10";
-	td_plan_make(&facts, &plan);
-	assert_int_equal(plan.pod, 2);
+	assert_examples(examples, COUNT(examples));
 }
 
-static void pods_are_counted(void **state)
+static void the_status_is_true_now(void **state)
 {
-	static const struct {
-		const char *pods;
-		int64_t wanted, there, updated;
-	} cases[] = {{"o o -", 0, 3, 1}, {"- - -", 4, 4, 3}, {"- D -", 3, 3, 2}, {"i c -", 0, 3, 1}, {"- - l", 2, 2, 2}};
+	static const struct example examples[] = {
+		{"all is well", ALL, "- | -", "", "Complete+", WAIT, "all pods match"},
+		{"not before the checks", ALL, "- | -", "unchecked", "Checking", WAIT, ""},
+		{"a check that keeps failing", ALL, "- | -", "unchecked error-lasts", "Refused!", WAIT, "500"},
+		{"not before the last pod is stable", ALL, "- | just-now", "", "WaitingForPod", WAIT, ""},
+		{"later a short outage is no news", ALL, "- | unready", "was-ready", "Complete+", WAIT, ""},
+		{"a stuck pod is", ALL, "- | crashes", "was-ready", "WaitingForPod!", WAIT, ""},
+		{"the trouble of the last image is not", ALL, "- | crashes restarts-sidecar", "", "NewImage", WAIT, ""},
+		{"a terminating pod is", ALL, "- | terminating", "was-ready", "WaitingForPod", WAIT, ""},
+		{"so is a missing pod", ALL, "- | -", "was-ready missing", "WaitingForPod", WAIT, ""},
+		{"and a webhook that is away", ALL, "- | -", "was-ready no-webhook", "Refused!", WAIT, "no-webhook"},
+		{"which Remove does not need", REMOVE, "- | -", "quota conflict", "Complete+", WAIT, "no pod has the sidecar"},
+		{"unless it is too old to stop", REMOVE, "- | -", "old-webhook", "TooOld!", WAIT, ""},
+		{"a merged sidecar stays", REMOVE, "- | merged", "", "NotRemoved!", WAIT, "docs/merge.md"},
+		{"so does an excluded pod's", REMOVE, "- | old excluded", "only", "NotRemoved!", WAIT, "rolloutOnly"},
+		{"old pods stay with NewPods", NEW, "bare | -", "", "OnlyNewPods+", WAIT, "AllPods"},
+		{"and outside rolloutOnly", ALL, "old excluded | -", "only", "OnlyNewPods+", WAIT, "zone-a"},
+		{"rolloutOnly names no owner", ALL, "old excluded", "only", "NoPods!", WAIT, "zone-a"},
+		{"a pod opts out", ALL, "opted-out | -", "", "Complete+", WAIT, "ticdc-0 opts out"},
+		{"the release has come first", ALL, "", "", "NoPods+", WAIT, ""},
+		{"which has to be seen", ALL, "", "unchecked", "Checking", WAIT, ""},
+		{"a wrong selector", ALL, "", "strays", "NoPods!", WAIT, "app=ticdc"},
+		{"a look", LOOK, "bare | bare | old-image | -", "", "Looking+", WAIT, "into 3 of 4 pods"},
+		{"waits for the dry runs", LOOK, "bare unseen | bare", "", "Checking", WAIT, ""},
+		{"and for TiCDC", LOOK, "bare | bare", "unsurveyed", "Checking", WAIT, ""},
+		{"names what is in the way", LOOK, "bare | bare", "no-token", "Refused!", WAIT, "no-token"},
+		{"and what else would change", LOOK, "bare | bare", "staged", "Looking+", WAIT, "staged"},
+		{"and a wrong rolloutOnly", LOOK, "bare excluded", "only", "NoPods!", WAIT, ""},
+	};
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_plan_pod pods[PODS_MAX];
-		struct td_condition answers[TD_CONDITION_COUNT];
-		struct td_plan_facts facts = new_facts(cases[i].pods, pods, answers);
-		struct td_plan plan;
+	assert_examples(examples, COUNT(examples));
+}
 
-		facts.wanted = cases[i].wanted;
-		td_plan_make(&facts, &plan);
-		assert_int_equal(plan.pods, cases[i].there);
-		assert_int_equal(plan.updated, cases[i].updated);
-	}
+static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
+{
+	static const struct example examples[] = {
+		{"the work has nowhere to go", ALL, "bare", "one-capture", "Refused!", WAIT, "stays as it is"},
+		{"TiCDC is asked first", ALL, "bare | bare", "unsurveyed", "Checking", WAIT, ""},
+		{"and recently", ALL, "bare | bare", "old-survey", "Draining", WAIT, ""},
+		{"a silent TiCDC waits for its dry run", ALL, "bare | bare unreachable unseen", "", "Checking", WAIT, ""},
+		{"Remove needs no token", REMOVE, "old | old", "no-token", "Draining", DRAIN, ""},
+		{"a failed drain", ALL, "bare failed target | bare", "", "NotDrained!", WAIT, "kubectl delete pod ticdc-0"},
+		{"is tried again", ALL, "bare | bare failed retry-due", "", "Draining", DELETE, "tried again"},
+		{"a futile replacement", ALL, "bare target | bare", "futile", "InVain!", WAIT, "ticdc-0 is new"},
+		{"is repeated", ALL, "bare target | bare", "futile waited", "Draining", DRAIN, "ticdc-0"},
+		{"when its cause is gone", ALL, "bare target | bare", "futile waited no-webhook", "Refused!", WAIT, "no-webhook"},
+		{"but not for ever", ALL, "bare target | bare", "gave-up waited", "InVain!", WAIT, "back to AllPods"},
+		{"an image changes in place", ALL, "old-image | -", "", "NewImage", IMAGE, "ticdc-0"},
+		{"also with an older spec", NEW, "old old-image | -", "", "NewImage", IMAGE, ""},
+		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
+		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "keeps its image: a policy"},
+		{"changefeeds must move", ALL, "bare | -", "stuck", "WaitingForPod", WAIT, ""},
+		{"and are named", ALL, "bare | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
+		{"Remove does not wait for them", REMOVE, "old | -", "stuck for-long", "Draining", DRAIN, ""},
+		{"nor does a repair", ALL, "old crashes | -", "stuck for-long", "Draining", DRAIN, ""},
+	};
+
+	(void)state;
+	assert_examples(examples, COUNT(examples));
+}
+
+/* clang-format on */
+
+static void pods_that_leave_or_are_being_replaced_are_not_up_to_date(void **state)
+{
+	struct world world;
+
+	(void)state;
+	make_world(&(struct example){.mode = ALL, .pods = "- | old | terminating | draining", .surroundings = "missing"},
+		   &world);
+	assert_int_equal(td_count_pods(&world.snapshot), 5);
+	assert_int_equal(td_count_updated(&world.snapshot), 1);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_situation_has_its_next_step),
-		cmocka_unit_test(answers_about_another_pod_do_not_count),
-		cmocka_unit_test(broken_pods_go_in_the_order_of_their_numbers),
-		cmocka_unit_test(pods_are_counted),
+		cmocka_unit_test(only_a_pod_that_is_empty_now_is_evicted),
+		cmocka_unit_test(a_drain_that_has_begun_is_finished_first),
+		cmocka_unit_test(one_pod_is_disrupted_at_a_time),
+		cmocka_unit_test(the_status_is_true_now),
+		cmocka_unit_test(a_rollout_that_does_not_help_stops_and_goes_on),
+		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,100 @@
+/* Builds and sends the request of an action, and records its result. */
+#include "controller/actions.h"
+
+#include "base/log.h"
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The first wait also lets the watch show the action's effect. */
+#define WAIT_FIRST_MS 1000
+#define WAIT_MAX_MS 10000
+
+bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock)
+{
+	if (td_queue_is_busy(&actions->call))
+		return false;
+	return actions->action == TD_ACTION_NONE || td_clock_reached_or_wake(clock, actions->next_ms);
+}
+
+static void on_response(json_t *object, const struct td_error *err, void *userdata)
+{
+	static const char *const steps[] = {
+		[TD_ACTION_UPDATE_IMAGE] = "new_image",
+		[TD_ACTION_DRAIN] = "drain_asked_for",
+		[TD_ACTION_DELETE_REQUEST] = "drained_again",
+		[TD_ACTION_EVICT] = "evicted",
+	};
+	struct td_actions *actions = userdata;
+	struct td_pod_history *history = td_history_find(&actions->observer->history, actions->pod_uid);
+	int64_t now_ms = td_loop_now_ms(actions->queue->context->loop);
+	const char *step = steps[actions->action];
+
+	(void)object;
+	if (err->code == TD_OK)
+		td_log(TD_LOG_INFO, "rollout_step", "pod", actions->pod_name, "step", step, NULL);
+	else
+		td_log(TD_LOG_WARN, "rollout_step_failed", "pod", actions->pod_name, "step", step, "error", err->text, NULL);
+	if (history)
+		td_history_record_action(history, actions->action, err, now_ms);
+	td_prechecks_action_ended(actions->observer->prechecks, now_ms);
+	actions->next_ms = now_ms + td_backoff_ms(actions->repeats, WAIT_FIRST_MS, WAIT_MAX_MS);
+}
+
+static struct td_kube_request build_request(const struct td_context *context, const struct td_sidecartemplate *template,
+					    const struct td_plan *plan)
+{
+	const struct td_pod_snapshot *pod = plan->pod;
+
+	switch (plan->action) {
+	case TD_ACTION_UPDATE_IMAGE:
+		return (struct td_kube_request){
+			.verb = TD_KUBE_MERGE,
+			.resource = &td_pods,
+			.name = pod->name,
+			.body = td_image_patch_new(template, td_informer_get(context->pods, pod->name)),
+		};
+	case TD_ACTION_DRAIN:
+		return (struct td_kube_request){
+			.verb = TD_KUBE_CREATE,
+			.resource = &td_drainrequests,
+			.body = td_drain_new_rollout(pod->drain.name, pod->name, template->grace_s, TD_DRAIN_KEPT_S),
+		};
+	case TD_ACTION_DELETE_REQUEST:
+		return (struct td_kube_request){
+			.verb = TD_KUBE_DELETE,
+			.resource = &td_drainrequests,
+			.name = pod->drain.name,
+			.body = json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind", "DeleteOptions",
+					  "preconditions", "uid", pod->drain.uid),
+		};
+	case TD_ACTION_EVICT:
+		return (struct td_kube_request){
+			.verb = TD_KUBE_CREATE,
+			.resource = &td_pods,
+			.name = pod->name,
+			.subresource = "eviction",
+			.body = td_eviction_new(pod->name, pod->uid),
+		};
+	case TD_ACTION_NONE:
+		break;
+	}
+	abort();
+}
+
+void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template, const struct td_plan *plan)
+{
+	const struct td_kube_request request = build_request(actions->queue->context, template, plan);
+	struct td_observer *observer = actions->observer;
+	bool is_repeat = actions->action == plan->action && strcmp(actions->pod_uid, plan->pod->uid) == 0;
+
+	actions->action = plan->action;
+	actions->repeats = is_repeat ? actions->repeats + 1 : 1;
+	(void)td_text_copy(actions->pod_name, sizeof(actions->pod_name), plan->pod->name);
+	(void)td_text_copy(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
+	/* Before the response, because a request whose response is lost may still take effect. */
+	if (plan->action != TD_ACTION_UPDATE_IMAGE)
+		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action == TD_ACTION_EVICT);
+	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);
+}

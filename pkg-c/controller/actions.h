@@ -1,0 +1,29 @@
+/* Carries out the plan's action: the only requests by which the controller changes a pod. One is in
+ * flight at a time. Each names the uid of its object, and is repeated only with backoff. */
+#ifndef TD_CONTROLLER_ACTIONS_H
+#define TD_CONTROLLER_ACTIONS_H
+
+#include "controller/observe.h"
+
+/* Starts with its first two members. */
+struct td_actions {
+	struct td_queue *queue;
+	/* It is told what each action was, and how it ended. */
+	struct td_observer *observer;
+
+	/* The last action, and how often it was sent in a row. */
+	enum td_action action;
+	char pod_name[TD_NAME_MAX];
+	char pod_uid[TD_UID_MAX];
+	unsigned repeats;
+	int64_t next_ms;
+	struct td_queue_call call;
+};
+
+/* True if no action is in flight, and the wait after the last action is over. */
+bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock);
+
+/* plan: made from the observer's snapshot, with an action. */
+void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template, const struct td_plan *plan);
+
+#endif

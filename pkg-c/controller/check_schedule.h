@@ -1,0 +1,74 @@
+/* When a check is repeated, for how long its result is valid, and when an error counts as a result.
+ * A result belongs to a key: the generation, the pod, and whatever else it depends on. Pure. */
+#ifndef TD_CONTROLLER_CHECK_SCHEDULE_H
+#define TD_CONTROLLER_CHECK_SCHEDULE_H
+
+#include "base/error.h"
+#include "controller/clock.h"
+#include "controller/snapshot.h"
+
+/* One request each. A check depends only on checks that stand above it. */
+enum td_check {
+	TD_CHECK_TEMPLATE,
+	TD_CHECK_PODS,
+	/* These three are in the order of enum td_workload_kind. */
+	TD_CHECK_STATEFULSETS,
+	TD_CHECK_DEPLOYMENTS,
+	TD_CHECK_GROUPS,
+	TD_CHECK_NAMESPACE,
+	TD_CHECK_TOKEN,
+	TD_CHECK_EVICTION,
+	TD_CHECK_CLUSTER,
+	TD_CHECK_SERVICE,
+	TD_CHECK_ADMISSION,
+	TD_CHECK_QUOTAS,
+	TD_CHECK_CONTROL,
+	TD_CHECK_COUNT
+};
+
+enum td_result_kind {
+	TD_RESULT_NONE,
+	/* There was nothing to ask. That holds until the key changes. */
+	TD_RESULT_SKIPPED,
+	TD_RESULT_ANSWERED,
+};
+
+/* Starts zeroed. */
+struct td_check_result {
+	enum td_result_kind kind;
+	uint64_t key;
+	struct td_query_time time;
+	/* After this time the answer is too old to be reported. */
+	int64_t expires_ms;
+	/* The answers have been a "no". */
+	struct td_streak refusals;
+	/* The requests have ended in errors that may pass, the last at error_ms. */
+	struct td_streak errors;
+	int64_t error_ms;
+};
+
+struct td_check_demand {
+	enum td_pace pace;
+	/* Results of requests that were sent before the controller's last action are not fresh. */
+	int64_t action_ms;
+	/* For a list of workloads: how many kinds may own the pods, if this kind is among them. Else 0. */
+	unsigned owner_kinds;
+};
+
+/* When a fault that was last seen at last_ms is looked at again: the longer it lasts, the later. */
+int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms);
+
+bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms);
+
+/* True if the check must be fresh before an action. */
+bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
+
+/* When the check's next request is due. Updates expires_ms for this demand. */
+int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
+			  const struct td_check_demand *demand);
+
+/* For how long errors like this must last before they count. 0: the error is an answer at once.
+ * An API server that is starting responds 401 or 403 to everything. */
+int64_t td_error_patience_ms(const struct td_error *err);
+
+#endif

@@ -1,0 +1,33 @@
+/* The controller's Events. They pass its rate limit, and a lost request is repeated for a minute: no
+ * stall goes without its Event, and no old Event arrives after an outage. */
+#ifndef TD_CONTROLLER_EVENTS_H
+#define TD_CONTROLLER_EVENTS_H
+
+#include "controller/queue.h"
+
+#define TD_EVENTS_PENDING_MAX 8
+
+/* Starts with its queue. */
+struct td_event_recorder {
+	struct td_queue *queue;
+	/* The oldest first. */
+	struct {
+		json_t *body;
+		int64_t expires_ms;
+	} pending[TD_EVENTS_PENDING_MAX];
+	size_t count;
+	struct td_queue_call call;
+	unsigned failures;
+	int64_t retry_ms;
+};
+
+/* subject NULL: the controller's own pod. The Event is dropped if too many are pending. */
+void td_events_record(struct td_event_recorder *recorder, const struct td_event_subject *subject, const char *type,
+		      const char *reason, const char *message);
+
+/* Sends the next pending Event, if it is due. */
+void td_events_flush(struct td_event_recorder *recorder, struct td_clock *clock);
+
+void td_events_done(struct td_event_recorder *recorder);
+
+#endif

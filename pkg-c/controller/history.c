@@ -1,0 +1,242 @@
+/* All durations by which the controller judges a pod. */
+#include "controller/history.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "controller/conditions.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define STABLE_MS 10000
+/* Three times Ready, each time for less than STABLE_MS. */
+#define FLAPPING_CHANGES 6
+/* A new pod waits a minute for TiCDC to join, and five for replication. */
+#define STUCK_MS 420000
+/* Beyond a pod's grace period, or a DrainRequest's timeout. */
+#define OVERTIME_MS 60000
+
+/* A kubelet that has not restarted a sidecar by then had no reason to: that image runs already. */
+#define IMAGE_RESTART_MS 60000
+/* For this long after an update, the kubelet may still report the trouble of the previous image. */
+#define IMAGE_REPORT_MS 15000
+#define IMAGE_UPDATES_MAX 3
+#define IMAGE_RETRY_MS 600000
+
+#define DRAIN_RETRY_FIRST_MS 30000
+#define DRAIN_RETRY_MAX_MS 600000
+
+/* With the backoff between actions these are some 3 s and 25 s. */
+#define REFUSALS_THAT_COUNT 3
+#define ERRORS_THAT_COUNT 6
+
+void td_history_done(struct td_history *history)
+{
+	free(history->pods);
+	*history = (struct td_history){0};
+}
+
+struct td_pod_history *td_history_find(const struct td_history *history, const char *uid)
+{
+	for (size_t i = 0; i < history->count; i++)
+		if (strcmp(history->pods[i].uid, uid) == 0)
+			return &history->pods[i];
+	return NULL;
+}
+
+static bool is_aligned(const struct td_history *history, const struct td_kube_object *const *pods, size_t count)
+{
+	for (size_t i = 0; i < count && count == history->count; i++)
+		if (strcmp(history->pods[i].uid, pods[i]->uid) != 0)
+			return false;
+	return count == history->count;
+}
+
+void td_history_align(struct td_history *history, const struct td_kube_object *const *pods, size_t count, int64_t now_ms)
+{
+	struct td_pod_history *aligned;
+
+	if (is_aligned(history, pods, count))
+		return;
+	aligned = td_alloc((count + 1) * sizeof(*aligned));
+	for (size_t i = 0; i < count; i++) {
+		const struct td_pod_history *known = td_history_find(history, pods[i]->uid);
+
+		if (known) {
+			aligned[i] = *known;
+			continue;
+		}
+		(void)td_text_copy(aligned[i].uid, sizeof(aligned[i].uid), pods[i]->uid);
+		aligned[i].ready = td_pod_of(pods[i])->ready;
+		aligned[i].ready_since_ms = now_ms;
+		aligned[i].image_updated_ms = TD_NEVER_MS;
+	}
+	td_history_done(history);
+	*history = (struct td_history){aligned, count};
+}
+
+void td_history_forget_attempts(struct td_history *history)
+{
+	for (size_t i = 0; i < history->count; i++) {
+		struct td_pod_history *pod = &history->pods[i];
+
+		pod->image_updates = 0;
+		pod->image_refusal[0] = '\0';
+		pod->drain_failures = 0;
+		pod->action_failures = 0;
+		pod->action_error[0] = '\0';
+	}
+}
+
+/* ---- the pod ---- */
+
+static void follow_readiness(struct td_pod_history *history, bool ready, int64_t now_ms)
+{
+	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
+		history->ready_changes = 0;
+	if (history->ready == ready)
+		return;
+	history->ready = ready;
+	history->ready_since_ms = now_ms;
+	history->ready_changes++;
+}
+
+static const char *find_trouble(const struct td_pod_history *history, const struct td_pod_info *pod, struct td_clock *clock)
+{
+	if (pod->node_lost)
+		return pod->not_ready_reason;
+	if (history->terminating.is_running) {
+		bool is_overdue = td_streak_lasts_or_wake(&history->terminating, pod->pod.grace_ms + OVERTIME_MS, clock);
+
+		return is_overdue ? "its grace period is over" : "";
+	}
+	if (pod->not_ready_reason[0])
+		return pod->not_ready_reason;
+	if (history->ready_changes >= FLAPPING_CHANGES)
+		return "its containers start again and again";
+	if (!history->ready && td_clock_reached_or_wake(clock, history->ready_since_ms + STUCK_MS))
+		return "it has been waiting for 7 minutes";
+	return "";
+}
+
+static void follow_image(struct td_pod_history *history, const struct td_pod_info *pod, struct td_clock *clock,
+			 struct td_pod_snapshot *ret)
+{
+	bool awaits_report =
+		!pod->pod.ready && !td_clock_reached_or_wake(clock, history->image_updated_ms + IMAGE_REPORT_MS);
+
+	td_streak_update(&history->image_update, pod->image_update_pending, clock->now_ms);
+	ret->image_update_pending = awaits_report;
+	if (pod->image_update_pending && !td_streak_lasts_or_wake(&history->image_update, IMAGE_RESTART_MS, clock))
+		ret->image_update_pending = true;
+	if (history->image_refusal[0] && td_clock_reached_or_wake(clock, history->image_refused_ms + IMAGE_RETRY_MS))
+		history->image_refusal[0] = '\0';
+	ret->image_refusal = history->image_refusal;
+	if (history->image_updates >= IMAGE_UPDATES_MAX && ret->drift != TD_DRIFT_NONE)
+		ret->image_refusal = "another client sets the image back each time";
+}
+
+void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod, int64_t min_ready_ms,
+			   struct td_clock *clock, struct td_pod_snapshot *ret)
+{
+	bool is_flapping;
+
+	follow_readiness(history, pod->pod.ready, clock->now_ms);
+	is_flapping = history->ready_changes >= FLAPPING_CHANGES;
+	ret->terminating = pod->pod.leaves_wall_ms != 0 || history->evicted;
+	td_streak_update(&history->terminating, ret->terminating, clock->now_ms);
+	ret->ready = history->ready && !is_flapping;
+	ret->stable = td_clock_reached_or_wake(clock, history->ready_since_ms + STABLE_MS) || is_flapping;
+	ret->min_ready = ret->ready && td_clock_reached_or_wake(clock, history->ready_since_ms + min_ready_ms);
+	ret->trouble = find_trouble(history, pod, clock);
+	ret->action_error = history->action_error;
+	follow_image(history, pod, clock, ret);
+}
+
+/* ---- its drain ---- */
+
+void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts, struct td_clock *clock,
+			     struct td_drain_snapshot *ret)
+{
+	uint64_t key = td_key_add_text(td_key_add_text(ret->phase, ret->uid), ret->capture);
+	bool is_own = !ret->is_external;
+
+	if (key != history->drain_key) {
+		/* A failure from before this process is retried at once: new settings may have cured it. */
+		if (ret->phase == TD_DRAIN_FAILED && history->drain_key)
+			history->drain_failures++;
+		history->drain_key = key;
+		history->drain_since_ms = clock->now_ms;
+		history->drain_restarts = restarts;
+	}
+	if (ret->phase == TD_DRAIN_DONE)
+		ret->process_changed = restarts != history->drain_restarts || !ret->capture[0];
+	if (ret->phase == TD_DRAIN_FAILED) {
+		int64_t wait_ms = td_backoff_ms(history->drain_failures, DRAIN_RETRY_FIRST_MS, DRAIN_RETRY_MAX_MS);
+
+		ret->retry_due =
+			!history->drain_failures || td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
+	}
+	/* The sidecar that serves a request ends it at its timeout. This request has no such sidecar. */
+	if (ret->phase == TD_DRAIN_RUNNING && is_own &&
+	    td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms + OVERTIME_MS)) {
+		ret->phase = TD_DRAIN_FAILED;
+		ret->retry_due = td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms + OVERTIME_MS +
+									 DRAIN_RETRY_FIRST_MS);
+	}
+}
+
+void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drain *request, int64_t now_ms,
+				 struct td_pod_snapshot *ret)
+{
+	bool has_ended = request && request->is_over;
+	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating && !ret->opted_out;
+
+	/* While a dry run is repeated, its last result holds. */
+	if (has_ended)
+		history->dry_drain = request->is_silent ? TD_DRY_DRAIN_NO_ANSWER : TD_DRY_DRAIN_ENDED;
+	if (!is_needed)
+		ret->dry_drain = TD_DRY_DRAIN_NOT_NEEDED;
+	else
+		ret->dry_drain = history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED ? TD_DRY_DRAIN_PENDING : history->dry_drain;
+	td_streak_update(&history->dry_drain_pending, ret->dry_drain == TD_DRY_DRAIN_PENDING, now_ms);
+}
+
+/* ---- actions ---- */
+
+static void record_failure(struct td_pod_history *history, enum td_action action, const struct td_error *err, int64_t now_ms)
+{
+	bool is_refusal = !td_error_is_transient(err);
+
+	history->action_failures++;
+	if (history->action_failures < (is_refusal ? REFUSALS_THAT_COUNT : ERRORS_THAT_COUNT))
+		return;
+	if (action == TD_ACTION_UPDATE_IMAGE && is_refusal) {
+		(void)td_text_copy(history->image_refusal, sizeof(history->image_refusal), err->text);
+		history->image_refused_ms = now_ms;
+		history->action_failures = 0;
+		history->action_error[0] = '\0';
+		return;
+	}
+	(void)td_text_copy(history->action_error, sizeof(history->action_error), err->text);
+}
+
+void td_history_record_action(struct td_pod_history *history, enum td_action action, const struct td_error *err,
+			      int64_t now_ms)
+{
+	/* The object is gone, or another controller was faster. The watch will show it. */
+	bool is_outdated = err->http_status == 404 || err->http_status == 409;
+
+	if (err->code != TD_OK && !is_outdated) {
+		record_failure(history, action, err, now_ms);
+		return;
+	}
+	history->action_failures = 0;
+	history->action_error[0] = '\0';
+	if (err->code == TD_OK && action == TD_ACTION_EVICT)
+		history->evicted = true;
+	if (err->code == TD_OK && action == TD_ACTION_UPDATE_IMAGE) {
+		history->image_updates++;
+		history->image_updated_ms = now_ms;
+	}
+}

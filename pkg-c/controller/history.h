@@ -1,0 +1,75 @@
+/* What only time tells about each pod: for how long it has been as it is, and what the controller has
+ * tried with it. A new controller starts without it, and is then only slower, never bolder. Pure. */
+#ifndef TD_CONTROLLER_HISTORY_H
+#define TD_CONTROLLER_HISTORY_H
+
+#include "base/error.h"
+#include "controller/clock.h"
+#include "controller/plan.h"
+
+struct td_pod_history {
+	char uid[TD_UID_MAX];
+
+	bool ready;
+	int64_t ready_since_ms;
+	/* How often ready has changed since the pod was last Ready for 10 s. */
+	unsigned ready_changes;
+	struct td_streak terminating;
+	/* True if the API server has accepted the pod's eviction, which the watch may not show yet. */
+	bool evicted;
+
+	struct td_streak image_update;
+	unsigned image_updates;
+	int64_t image_updated_ms;
+	/* Why the image cannot be changed in place, and since when. "": it can. */
+	char image_refusal[TD_TEXT_MAX];
+	int64_t image_refused_ms;
+
+	/* Identifies the DrainRequest and its phase. 0: the pod has not been seen yet. */
+	uint64_t drain_key;
+	int64_t drain_since_ms;
+	/* The restarts of TiCDC's container at drain_since_ms. */
+	int64_t drain_restarts;
+	/* Drains that this process has seen fail. */
+	unsigned drain_failures;
+	struct td_streak drain_unconfirmed;
+
+	enum td_dry_drain dry_drain;
+	struct td_streak dry_drain_pending;
+
+	/* Actions that have failed in a row, and the last error once they count. */
+	unsigned action_failures;
+	char action_error[sizeof(((struct td_error *)0)->text)];
+};
+
+/* Starts zeroed. */
+struct td_history {
+	struct td_pod_history *pods;
+	size_t count;
+};
+
+void td_history_done(struct td_history *history);
+
+/* Makes history->pods[i] the history of pods[i], and drops that of all other pods. */
+void td_history_align(struct td_history *history, const struct td_kube_object *const *pods, size_t count, int64_t now_ms);
+
+/* NULL: the pod is gone. */
+struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
+
+/* What has failed with the last spec may work with a new spec. */
+void td_history_forget_attempts(struct td_history *history);
+
+/* Each of these adds the present to the history, and completes *ret with what follows from it. */
+void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod, int64_t min_ready_ms,
+			   struct td_clock *clock, struct td_pod_snapshot *ret);
+/* timeout_ms: that of the request. restarts: of TiCDC's container. */
+void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts, struct td_clock *clock,
+			     struct td_drain_snapshot *ret);
+/* request: the pod's dry-run DrainRequest. NULL: there is none. */
+void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drain *request, int64_t now_ms,
+				 struct td_pod_snapshot *ret);
+
+void td_history_record_action(struct td_pod_history *history, enum td_action action, const struct td_error *err,
+			      int64_t now_ms);
+
+#endif

@@ -1,0 +1,156 @@
+/* A target is committed, leaves, and is settled when its replacement has come. A replacement that does
+ * not match becomes the next target, which is how one pod's replacements are counted. */
+#include "controller/ledger.h"
+
+#include "base/text.h"
+#include "controller/rules.h"
+
+#include <string.h>
+
+/* An owner creates a pod within this time, unless something is wrong. */
+#define MISSING_MS 60000
+/* If all wanted pods are there this long after the target has gone, it gets no replacement. */
+#define SCALED_IN_MS 30000
+#define FUTILE_RETRY_FIRST_MS 30000
+#define FUTILE_RETRY_MAX_MS 60000
+
+static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
+{
+	ledger->target = (struct td_ledger_target){.replaced_before = ledger->replaced, .futile_before = ledger->futile};
+	(void)td_text_copy(ledger->target.name, sizeof(ledger->target.name), name);
+	(void)td_text_copy(ledger->target.uid, sizeof(ledger->target.uid), uid);
+}
+
+void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record, int64_t now_ms)
+{
+	const struct td_ledger_target old = ledger->target;
+
+	ledger->replaced = record->replaced;
+	ledger->futile = record->futile;
+	ledger->futile_ms = now_ms;
+	ledger->drain_wall_ms = record->replaced ? record->drain_wall_ms : 0;
+	if (record->pods > ledger->most_pods)
+		ledger->most_pods = record->pods;
+	if (old.uid[0] && !old.has_left) {
+		set_target(ledger, old.name, old.uid);
+		return;
+	}
+	set_target(ledger, record->target_name, record->target_uid);
+	ledger->target.drain_wall_ms = record->target_drain_wall_ms;
+	ledger->target.after_wall_ms = record->target_drain_wall_ms - 1;
+	ledger->target.evicted = record->target_uid[0] != '\0';
+}
+
+static const struct td_pod_snapshot *find_newest(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *newest = NULL;
+
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (!newest || snapshot->pods[i].created_wall_ms >= newest->created_wall_ms)
+			newest = &snapshot->pods[i];
+	return newest;
+}
+
+static void count_replacement(struct td_ledger *ledger)
+{
+	if (ledger->replaced <= ledger->target.replaced_before)
+		ledger->replaced = ledger->target.replaced_before + 1;
+	if (ledger->target.drain_wall_ms)
+		ledger->drain_wall_ms = ledger->target.drain_wall_ms;
+}
+
+void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+		      bool evicted)
+{
+	struct td_ledger_target *target = &ledger->target;
+
+	if (strcmp(target->uid, pod->uid) != 0) {
+		if (target->has_left)
+			count_replacement(ledger);
+		set_target(ledger, pod->name, pod->uid);
+	}
+	target->after_wall_ms = find_newest(snapshot)->created_wall_ms;
+	if (pod->drain.phase != TD_DRAIN_NONE)
+		target->drain_wall_ms = pod->drain.created_wall_ms;
+	target->evicted = target->evicted || evicted;
+}
+
+/* A StatefulSet's pod has the target's name. Other owners' pods are only known to be newer. */
+static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger, const struct td_snapshot *snapshot,
+						      bool all_are_there)
+{
+	const struct td_pod_snapshot *newest = find_newest(snapshot);
+
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (strcmp(snapshot->pods[i].name, ledger->target.name) == 0)
+			return &snapshot->pods[i];
+	return all_are_there && newest && newest->created_wall_ms > ledger->target.after_wall_ms ? newest : NULL;
+}
+
+static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *replacement,
+		   int64_t now_ms)
+{
+	bool is_futile = replacement && td_pod_need(snapshot->mode, replacement) == TD_NEED_NEW_POD &&
+			 replacement->drift != TD_DRIFT_NONE;
+
+	count_replacement(ledger);
+	ledger->futile = is_futile ? ledger->target.futile_before + 1 : 0;
+	ledger->futile_ms = now_ms;
+	set_target(ledger, "", "");
+	if (is_futile)
+		td_ledger_commit(ledger, snapshot, replacement, false);
+}
+
+static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot, bool all_are_there,
+			  struct td_clock *clock)
+{
+	struct td_ledger_target *target = &ledger->target;
+	const struct td_pod_snapshot *pod = NULL, *replacement;
+
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (strcmp(snapshot->pods[i].uid, target->uid) == 0)
+			pod = &snapshot->pods[i];
+	target->has_left = !pod || pod->terminating;
+	td_streak_update(&target->gone, !pod, clock->now_ms);
+	if (pod)
+		return;
+	replacement = find_replacement(ledger, snapshot, all_are_there);
+	if (replacement || (all_are_there && td_streak_lasts_or_wake(&target->gone, SCALED_IN_MS, clock)))
+		settle(ledger, snapshot, replacement, clock->now_ms);
+}
+
+/* Without an owner to ask, a pod that others have removed for good counts as scaled in. A pod that
+ * the controller has evicted never does. */
+static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td_clock *clock)
+{
+	bool owes_pod = ledger->target.evicted && ledger->target.has_left;
+
+	if (!owes_pod && td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock))
+		ledger->most_pods = count;
+	return ledger->most_pods;
+}
+
+void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot, struct td_pod_snapshot *pods, int64_t replicas,
+		      bool replicas_are_current, struct td_clock *clock)
+{
+	int64_t retry_ms;
+	int64_t staying = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++)
+		staying += !pods[i].terminating;
+	if (staying > ledger->most_pods || (replicas >= 0 && replicas_are_current))
+		ledger->most_pods = replicas >= 0 ? replicas : staying;
+	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
+	if (ledger->target.uid[0])
+		follow_target(ledger, snapshot, replicas_are_current && staying >= snapshot->expected, clock);
+	for (size_t i = 0; i < snapshot->count; i++)
+		pods[i].is_target = strcmp(pods[i].uid, ledger->target.uid) == 0;
+
+	td_streak_update(&ledger->missing, (int64_t)snapshot->count < snapshot->expected, clock->now_ms);
+	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
+	snapshot->replaced_pod = ledger->target.has_left ? ledger->target.name : "";
+	snapshot->replaced_uid = ledger->target.has_left ? ledger->target.uid : "";
+	snapshot->futile_replacements = ledger->futile;
+	retry_ms = td_backoff_ms(ledger->futile, FUTILE_RETRY_FIRST_MS, FUTILE_RETRY_MAX_MS);
+	snapshot->futile_backoff_over = ledger->futile && td_clock_reached_or_wake(clock, ledger->futile_ms + retry_ms);
+}

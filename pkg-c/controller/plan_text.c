@@ -1,0 +1,395 @@
+/* The words of a plan: the released state of each situation, and its message. Names of pods and
+ * DrainRequests are DNS names, so they may stand in a command. */
+#include "controller/plan.h"
+
+#include "base/text.h"
+#include "controller/rules.h"
+
+#include <string.h>
+
+static const struct {
+	const char *reason;
+	enum td_health health;
+} states[TD_SITUATION_COUNT] = {
+	[TD_SITUATION_RELEASE_STARTS] = {"WaitingForRelease", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED},
+	[TD_SITUATION_CONFLICT] = {"Conflict", TD_HEALTH_STALLED},
+	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY},
+	[TD_SITUATION_WRONG_SELECTOR] = {"NoPods", TD_HEALTH_STALLED},
+	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED},
+	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_CHECK_UNANSWERED] = {"Refused", TD_HEALTH_STALLED},
+	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED},
+	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED},
+	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED},
+	[TD_SITUATION_DRY_DRAIN_OVERDUE] = {"Refused", TD_HEALTH_STALLED},
+	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED},
+	[TD_SITUATION_POD_MISSING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_POD_MISSING_OVERDUE] = {"WaitingForPod", TD_HEALTH_STALLED},
+	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED},
+	[TD_SITUATION_SIDECAR_RESTARTING] = {"NewImage", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_EXTERNAL_DRAIN] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED},
+	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_NO_PROGRESS] = {"NoProgress", TD_HEALTH_STALLED},
+	[TD_SITUATION_UPDATING_IMAGE] = {"NewImage", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_DRAIN_FAILED] = {"NotDrained", TD_HEALTH_STALLED},
+	[TD_SITUATION_DRAIN_RETRY] = {"Draining", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED},
+	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_EVICTING_FOR_COORDINATOR] = {"Replacing", TD_HEALTH_PROGRESSING},
+	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED},
+	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY},
+	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED},
+	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY},
+	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY},
+};
+
+const char *td_situation_reason(enum td_situation situation)
+{
+	return states[situation].reason;
+}
+
+enum td_health td_situation_health(enum td_situation situation)
+{
+	return states[situation].health;
+}
+
+int64_t td_count_pods(const struct td_snapshot *snapshot)
+{
+	int64_t staying = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++)
+		staying += !snapshot->pods[i].terminating;
+	return staying > snapshot->expected ? staying : snapshot->expected;
+}
+
+int64_t td_count_updated(const struct td_snapshot *snapshot)
+{
+	int64_t updated = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		updated += pod->drift == TD_DRIFT_NONE && !pod->terminating && !td_replacement_started(pod);
+	}
+	return updated;
+}
+
+/* ---- messages ---- */
+
+/* Appends to a message of TD_PLAN_MESSAGE_MAX bytes. */
+#define append(message, ...) td_text_format((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message), __VA_ARGS__)
+
+static void describe_release(const struct td_snapshot *snapshot, char *message)
+{
+	static const char *const commands[TD_ROLLOUT_MODE_COUNT] = {
+		[TD_ROLLOUT_NEW_PODS] = "upgrade",
+		[TD_ROLLOUT_LOOK] = "rollout",
+		[TD_ROLLOUT_ALL_PODS] = "upgrade",
+		[TD_ROLLOUT_REMOVE] = "rollout --remove",
+	};
+
+	append(message, "the release has changed since this SidecarTemplate was created. ");
+	append(message, "To update it: kubectl ticdc-drain %s", commands[snapshot->mode]);
+}
+
+static void describe_checking(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod, char *message)
+{
+	if (snapshot->blind)
+		append(message, "the controller's watches lag behind, so the state of the pods is not known");
+	else if (pod)
+		append(message, "the controller checks whether %s can be replaced", pod->name);
+	else
+		append(message, "the controller checks the pods, and what a new pod would get");
+	if (snapshot->checks.error[0])
+		append(message, ". There is no answer yet: %s", snapshot->checks.error);
+}
+
+/* What becomes of a pod that cannot be replaced, and why. */
+static void describe_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
+{
+	if (!pod)
+		append(message, "new pods would not match the SidecarTemplate: %s", cause);
+	else if (pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed)
+		append(message, "%s is drained and gets no work, but is not replaced: %s", pod->name, cause);
+	else if (td_replacement_started(pod))
+		append(message, "%s is being drained and gets no work, but cannot be replaced: %s", pod->name, cause);
+	else
+		append(message, "%s stays as it is: %s", pod->name, cause);
+}
+
+static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan, char *message)
+{
+	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
+	bool would_be_recreated = is_budget || plan->check->cause == TD_CAUSE_NO_SIDECAR;
+
+	describe_refusal(plan->pod, plan->check->message, message);
+	if (!plan->pod || !td_replacement_started(plan->pod))
+		return;
+	if (td_only_restart_helps(snapshot, plan->pod))
+		append(message, ". TiCDC has no coordinator until this pod restarts");
+	if (would_be_recreated)
+		append(message, ". To restart it now, so that it takes work again: kubectl delete pod %s", plan->pod->name);
+}
+
+static void describe_stuck_pod(const struct td_pod_snapshot *pod, char *message)
+{
+	append(message, "%s does not %s: %s. kubectl describe pod %s says more", pod->name,
+	       pod->terminating ? "stop" : "become Ready", pod->trouble, pod->name);
+}
+
+static void describe_settling_pod(const struct td_pod_snapshot *pod, char *message)
+{
+	append(message, "%s is Ready. The rollout goes on when that has lasted %s", pod->name,
+	       pod->stable ? "for its owner's minReadySeconds" : "10 s");
+}
+
+static void describe_missing_pod(const struct td_snapshot *snapshot, const struct td_plan *plan, char *message)
+{
+	const struct td_condition *recreated = snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
+	const struct td_pod_snapshot *next = td_plan_subject(snapshot);
+	bool owner_is_unknown = recreated && recreated->status == TD_STATUS_UNKNOWN;
+
+	append(message, "there are %zu of %lld pods: ", snapshot->count, (long long)snapshot->expected);
+	if (plan->check) {
+		append(message, "%s", plan->check->message);
+		return;
+	}
+	append(message, "kubectl get events --field-selector type=Warning says why no new pod is created");
+	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
+		append(message,
+		       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: kubectl delete pod %s",
+		       next->name, next->name);
+	else if (owner_is_unknown && snapshot->replaced_pod[0])
+		append(message, ". If you have scaled in, set rollout to Look, and back to %s",
+		       td_rollout_mode_name(snapshot->mode));
+	else if (plan->situation == TD_SITUATION_POD_MISSING_OVERDUE)
+		append(message, ". If an operator creates the pods, check that it runs");
+}
+
+static void describe_replacement(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod, char *message)
+{
+	if (pod)
+		append(message, "%s stops", pod->name);
+	else
+		append(message, "%s is being replaced: the new pod is not created yet", snapshot->replaced_pod);
+}
+
+static void describe_futile(const struct td_snapshot *snapshot, const char *pod, char *message)
+{
+	append(message, "%s is new, but does not match the SidecarTemplate, although a dry run does. ", pod);
+	append(message, "Was the webhook away, or does a policy or another release change new pods? ");
+	append(message, "kubectl get pod %s -o yaml. ", pod);
+	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX)
+		append(message, "It is replaced again within a minute");
+	else
+		append(message, "It was replaced %d times. When the cause is fixed, set rollout to Look, and back to %s",
+		       TD_REPLACEMENTS_MAX, td_rollout_mode_name(snapshot->mode));
+}
+
+static void describe_failed_drain(const struct td_pod_snapshot *pod, char *message)
+{
+	append(message, "%s could not be drained: kubectl get drain %s -o wide says why. ", pod->name, pod->drain.name);
+	append(message, "It is tried again later. To try again now: kubectl delete drain %s. ", pod->drain.name);
+	append(message, "To replace the pod undrained: kubectl delete pod %s", pod->name);
+}
+
+static void append_opted_out(const struct td_snapshot *snapshot, char *message)
+{
+	const char *first = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		if (snapshot->pods[i].opted_out && count++ == 0)
+			first = snapshot->pods[i].name;
+	}
+	if (count == 1)
+		append(message, ". %s opts out (" TD_INJECT "), and is left alone", first);
+	else if (count > 1)
+		append(message, ". %s and %zu more opt out (" TD_INJECT "), and are left alone", first, count - 1);
+}
+
+static void describe_look(const struct td_snapshot *snapshot, char *message)
+{
+	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED, TD_CONDITION_TICDC_UNCHANGED,
+							  TD_CONDITION_GRACE_PERIOD_KEPT};
+	int64_t pods = td_count_pods(snapshot);
+
+	append(message, "nothing is changed. rollout: AllPods would bring the sidecar into %lld of %lld pods, one at a time",
+	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
+	append_opted_out(snapshot, message);
+	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
+		const struct td_condition *warning = snapshot->checks.conditions[warnings[i]];
+
+		if (warning && warning->status == TD_STATUS_FALSE)
+			append(message, ". Note: %s", warning->message);
+	}
+}
+
+static void describe_only_new_pods(const struct td_snapshot *snapshot, char *message)
+{
+	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
+		append(message, "the pods of %s match the SidecarTemplate. Other pods change when they are next created",
+		       snapshot->only);
+	else
+		append(message, "pods get the current sidecar when they are next created. "
+				"To replace the running pods, set rollout to AllPods");
+	append_opted_out(snapshot, message);
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		if (pod->image_refusal[0]) {
+			append(message, ". %s keeps its image: %s", pod->name, pod->image_refusal);
+			return;
+		}
+	}
+}
+
+static void describe_complete(const struct td_snapshot *snapshot, char *message)
+{
+	if (snapshot->mode == TD_ROLLOUT_REMOVE) {
+		append(message, "no pod has the sidecar of this release any more");
+		return;
+	}
+	append(message, "all pods match the SidecarTemplate");
+	append_opted_out(snapshot, message);
+}
+
+void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan, char into[TD_PLAN_MESSAGE_MAX])
+{
+	static const struct td_pod_snapshot no_pod = {.name = "", .trouble = "", .action_error = ""};
+	const struct td_pod_snapshot *pod = plan->pod ? plan->pod : &no_pod;
+
+	into[0] = '\0';
+	switch (plan->situation) {
+	case TD_SITUATION_RELEASE_STARTS:
+		append(into, "the rollout begins when the controller runs the new version: "
+			     "kubectl get pods -l app.kubernetes.io/component=preflight");
+		break;
+	case TD_SITUATION_TEMPLATE_OUTDATED:
+		describe_release(snapshot, into);
+		break;
+	case TD_SITUATION_CONFLICT:
+		append(into, "the SidecarTemplate %s selects the same pods. ", snapshot->conflicting_template);
+		append(into, "Each release needs a podSelector that selects only its own TiCDC cluster. ");
+		append(into, "If one release is too many, set its rollout to Remove, and that of the other to AllPods");
+		break;
+	case TD_SITUATION_NO_PODS_YET:
+		append(into, "no pod has the labels %s (podSelector), and the namespace has no other TiCDC pod",
+		       snapshot->selector);
+		break;
+	case TD_SITUATION_WRONG_SELECTOR:
+		append(into, "no pod has the labels %s (podSelector), but other pods have TiCDC's container or the sidecar",
+		       snapshot->selector);
+		break;
+	case TD_SITUATION_WRONG_OWNER:
+		append(into, "no pod belongs to %s: ", snapshot->only);
+		append(into, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or TiCDCGroup");
+		break;
+	case TD_SITUATION_CHECKING:
+		describe_checking(snapshot, plan->pod, into);
+		break;
+	case TD_SITUATION_CHECK_UNANSWERED:
+		append(into, "no pod is replaced, because a check keeps failing: %s", snapshot->checks.error);
+		break;
+	case TD_SITUATION_CHECK_FAILED:
+	case TD_SITUATION_OWNER_PAUSED:
+	case TD_SITUATION_INJECTION_TOO_OLD:
+		describe_failed_check(snapshot, plan, into);
+		break;
+	case TD_SITUATION_DRY_DRAIN_OVERDUE:
+		append(into, "the dry run of a drain of %s does not end: kubectl get drains -o wide", pod->name);
+		break;
+	case TD_SITUATION_POD_TERMINATING:
+		append(into, "%s stops", pod->name);
+		break;
+	case TD_SITUATION_POD_STARTING:
+		append(into, "%s is not Ready yet: kubectl describe pod %s", pod->name, pod->name);
+		break;
+	case TD_SITUATION_POD_SETTLING:
+		describe_settling_pod(pod, into);
+		break;
+	case TD_SITUATION_POD_STUCK:
+		describe_stuck_pod(pod, into);
+		break;
+	case TD_SITUATION_POD_MISSING:
+	case TD_SITUATION_POD_MISSING_OVERDUE:
+	case TD_SITUATION_POD_MISSING_PAUSED:
+		describe_missing_pod(snapshot, plan, into);
+		break;
+	case TD_SITUATION_SIDECAR_RESTARTING:
+		append(into, "%s: its sidecar restarts with the new image. TiCDC does not restart", pod->name);
+		break;
+	case TD_SITUATION_EXTERNAL_DRAIN:
+		append(into, "%s is being drained. After that its sidecar gets the new image", pod->name);
+		break;
+	case TD_SITUATION_AWAITING_REPLACEMENT:
+		describe_replacement(snapshot, plan->pod, into);
+		break;
+	case TD_SITUATION_FUTILE:
+		describe_futile(snapshot, pod->name, into);
+		break;
+	case TD_SITUATION_AWAITING_PROGRESS:
+		append(into, "%s is next, when the changefeeds have advanced since the last replacement", pod->name);
+		break;
+	case TD_SITUATION_NO_PROGRESS:
+		append(into, "%s stays as it is: these changefeeds have made no progress since the last replacement: %s. ",
+		       pod->name, snapshot->ticdc.stuck_changefeeds);
+		append(into, "The rollout goes on when they move or are paused, or with replicationWaitSeconds=0");
+		break;
+	case TD_SITUATION_UPDATING_IMAGE:
+		append(into, "%s: its sidecar gets the new image. TiCDC does not restart", pod->name);
+		break;
+	case TD_SITUATION_DRAINING:
+		append(into, "%s is being drained: kubectl get drain %s", pod->name, pod->drain.name);
+		break;
+	case TD_SITUATION_DRAIN_EXPIRED:
+		append(into, "%s was drained before, and may have work again: it is drained once more", pod->name);
+		break;
+	case TD_SITUATION_DRAIN_FAILED:
+		describe_failed_drain(pod, into);
+		break;
+	case TD_SITUATION_DRAIN_RETRY:
+		append(into, "the last drain of %s has failed: it is tried again", pod->name);
+		break;
+	case TD_SITUATION_DRAIN_UNCONFIRMED:
+		append(into, "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ", pod->name,
+		       snapshot->ticdc.error[0] ? snapshot->ticdc.error : "no answer");
+		append(into, "To replace the pod all the same: kubectl delete pod %s", pod->name);
+		break;
+	case TD_SITUATION_EVICTING:
+		append(into, "%s is empty, and is being replaced", pod->name);
+		break;
+	case TD_SITUATION_EVICTING_FOR_COORDINATOR:
+		append(into, "%s is replaced before it is empty: no other capture is left, ", pod->name);
+		append(into, "and TiCDC has no coordinator until this pod restarts");
+		break;
+	case TD_SITUATION_ACTION_REFUSED:
+		describe_refusal(pod, pod->action_error, into);
+		append(into, ". This is tried again");
+		break;
+	case TD_SITUATION_LOOKING:
+		describe_look(snapshot, into);
+		break;
+	case TD_SITUATION_NOT_REMOVED:
+		append(into, "%s still has the sidecar: %s", pod->name,
+		       pod->is_merged ? "it is a part of the owner's pod template. Take it out there (docs/merge.md)"
+				      : "rolloutOnly names another owner. Clear that value");
+		break;
+	case TD_SITUATION_ONLY_NEW_PODS:
+		describe_only_new_pods(snapshot, into);
+		break;
+	case TD_SITUATION_COMPLETE:
+		describe_complete(snapshot, into);
+		break;
+	case TD_SITUATION_COUNT:
+		break;
+	}
+}

@@ -1,0 +1,98 @@
+/* Keeps the last checkpoint of each changefeed, and when it last moved. */
+#include "controller/progress.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "controller/clock.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A changefeed whose checkpoint was at most this far behind, or had moved this recently, replicated. */
+#define RECENT_MS 10000
+#define NAMED_MAX 3
+
+struct td_progress_entry {
+	char *name;
+	int64_t checkpoint_wall_ms;
+	/* The checkpoint last moved after the first time, and before the second. */
+	int64_t moved_after_ms;
+	int64_t moved_before_wall_ms;
+	/* A sample at this time did not have the changefeed yet. */
+	int64_t absent_wall_ms;
+};
+
+void td_progress_done(struct td_progress *progress)
+{
+	for (size_t i = 0; i < progress->count; i++)
+		free(progress->entries[i].name);
+	free(progress->entries);
+	*progress = (struct td_progress){0};
+}
+
+static int compare_name(const void *name, const void *entry)
+{
+	return strcmp(name, ((const struct td_progress_entry *)entry)->name);
+}
+
+static struct td_progress_entry next_entry(const struct td_progress *progress, const struct td_changefeed *changefeed,
+					   int64_t wall_ms)
+{
+	const struct td_progress_entry *known = NULL;
+	struct td_progress_entry entry = {
+		.checkpoint_wall_ms = changefeed->checkpoint_wall_ms,
+		.moved_after_ms = TD_NEVER_MS,
+		.moved_before_wall_ms = TD_NEVER_MS,
+		.absent_wall_ms = progress->has_sample ? progress->sample_wall_ms : TD_NEVER_MS,
+	};
+
+	if (progress->count)
+		known = bsearch(changefeed->name, progress->entries, progress->count, sizeof(*known), compare_name);
+	if (known)
+		entry = *known;
+	if (changefeed->checkpoint_wall_ms > entry.checkpoint_wall_ms) {
+		entry.checkpoint_wall_ms = changefeed->checkpoint_wall_ms;
+		entry.moved_after_ms = progress->sample_ms;
+		entry.moved_before_wall_ms = wall_ms;
+	}
+	entry.name = td_copy_text(changefeed->name);
+	return entry;
+}
+
+void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds, size_t count,
+			    int64_t now_ms, int64_t wall_ms)
+{
+	struct td_progress_entry *entries = td_alloc((count + 1) * sizeof(*entries));
+
+	for (size_t i = 0; i < count; i++)
+		entries[i] = next_entry(progress, &changefeeds[i], wall_ms);
+	td_progress_done(progress);
+	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
+}
+
+/* The checkpoint alone is the evidence that a new controller has. */
+static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
+{
+	if (entry->absent_wall_ms > wall_ms)
+		return false;
+	return entry->checkpoint_wall_ms >= wall_ms - RECENT_MS || entry->moved_before_wall_ms >= wall_ms - RECENT_MS;
+}
+
+void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms, int64_t since_ms,
+			    char into[TD_TEXT_MAX])
+{
+	size_t stuck = 0;
+
+	into[0] = '\0';
+	for (size_t i = 0; i < progress->count; i++) {
+		const struct td_progress_entry *entry = &progress->entries[i];
+		size_t len = strlen(into);
+
+		if (!replicated_at(entry, drain_wall_ms) || entry->moved_after_ms >= since_ms)
+			continue;
+		if (stuck++ < NAMED_MAX)
+			td_text_format(into + len, TD_TEXT_MAX - len, "%s%.90s", len ? ", " : "", entry->name);
+	}
+	if (stuck > NAMED_MAX)
+		td_text_format(into + strlen(into), TD_TEXT_MAX - strlen(into), " and %zu more", stuck - NAMED_MAX);
+}

@@ -1,0 +1,66 @@
+/* Each way to lose the protection has one message, with its cause and its cure. */
+#include "controller/protection.h"
+
+#include "controller/cure.h"
+
+static void assess_without_injection(const struct td_protection_input *input, struct td_condition *ret)
+{
+	size_t pods = input->exposed_pods;
+	const char *lose =
+		pods == 1 ? "pod has a sidecar and loses it when it is" : "pods have a sidecar and lose it when they are";
+
+	if (pods == 0)
+		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
+	else if (!input->snapshot)
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecarTemplate",
+			"%zu %s next created, because the release has no SidecarTemplate any more. "
+			"Upgrade the release with sidecarTemplate.rollout=AllPods, or with Remove to take the sidecars out",
+			pods, lose);
+	else
+		td_condition_set(ret, TD_STATUS_FALSE, "Look",
+				 "%zu %s next created, because rollout is Look. Set it to NewPods or AllPods, "
+				 "or to Remove to take the sidecars out",
+				 pods, lose);
+	if (pods && input->snapshot && input->snapshot->is_from_release)
+		td_cure_values(ret, "sidecarTemplate.rollout=AllPods");
+}
+
+static void assess_admission(const struct td_condition *admitted, struct td_condition *ret)
+{
+	bool gets_none = admitted->cause == TD_CAUSE_NO_SIDECAR || admitted->cause == TD_CAUSE_SIDECAR_REFUSED;
+
+	if (gets_none)
+		*ret = *admitted;
+	else if (admitted->cause == TD_CAUSE_OPTED_OUT || admitted->status == TD_STATUS_UNSET)
+		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
+	else if (admitted->status == TD_STATUS_TRUE)
+		td_condition_set(ret, TD_STATUS_TRUE, "Injected", "a new pod would get the sidecar");
+	else
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the dry run does not show whether a new pod would get this sidecar: see PodAdmitted");
+}
+
+bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret)
+{
+	const struct td_snapshot *snapshot = input->snapshot;
+	const struct td_condition *admitted, *found;
+
+	if (!snapshot || snapshot->mode == TD_ROLLOUT_LOOK) {
+		assess_without_injection(input, ret);
+		return true;
+	}
+	if (snapshot->mode == TD_ROLLOUT_REMOVE) {
+		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
+		return true;
+	}
+	admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	found = snapshot->checks.conditions[TD_CONDITION_PODS_FOUND];
+	if (!admitted || (snapshot->count == 0 && !snapshot->checks.complete))
+		return false;
+	if (found && snapshot->expected == 0 && snapshot->checks.stray_pods)
+		*ret = *found; /* The selector misses the TiCDC pods. */
+	else
+		assess_admission(admitted, ret);
+	return true;
+}

@@ -1,0 +1,208 @@
+/* The rollout's safety rules. docs/ARCHITECTURE.md has them in words, with the same numbers. */
+#include "controller/rules.h"
+
+/* Another capture that lives has become coordinator, or answers, within this time. */
+#define HEADLESS_MS 10000
+
+enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
+{
+	bool replaces_pods = mode != TD_ROLLOUT_NEW_PODS;
+
+	if (td_replacement_started(pod))
+		return TD_NEED_NEW_POD;
+	if (pod->excluded || pod->drift == TD_DRIFT_NONE)
+		return TD_NEED_NOTHING;
+	if (replaces_pods && (pod->drift & TD_DRIFT_SPEC))
+		return TD_NEED_NEW_POD;
+	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
+		return TD_NEED_IMAGE;
+	return replaces_pods ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
+}
+
+bool td_pod_is_broken(const struct td_pod_snapshot *pod)
+{
+	return !pod->ready && pod->stable && !pod->node_lost;
+}
+
+/* ---- rule 1 ---- */
+
+bool td_proof_has_expired(const struct td_pod_snapshot *pod)
+{
+	/* A user's request may be deleted at any moment. Only a sidecar's hook would make up for that. */
+	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
+
+	if (pod->drain.phase != TD_DRAIN_DONE)
+		return false;
+	return pod->drain.process_changed || pod->drain.load == TD_LOAD_HAS_WORK || is_unguarded;
+}
+
+/* True if the kubelet and TiCDC's port agree that the pod has no TiCDC process. */
+static bool runs_no_ticdc(const struct td_pod_snapshot *pod)
+{
+	bool is_silent = pod->process == TD_PROCESS_ABSENT || pod->process == TD_PROCESS_UNREACHABLE;
+
+	return pod->ticdc_down && is_silent;
+}
+
+static bool has_valid_proof(const struct td_pod_snapshot *pod)
+{
+	return pod->drain.phase == TD_DRAIN_DONE && !td_proof_has_expired(pod);
+}
+
+/* True if the controller cannot reach TiCDC, as behind a NetworkPolicy, but the pod's own sidecar
+ * keeps the pod empty. That sidecar's hook proves it once more before TiCDC is stopped. */
+static bool sidecar_vouches(const struct td_pod_snapshot *pod)
+{
+	bool is_unreachable = pod->process == TD_PROCESS_UNREACHABLE && pod->drain.load == TD_LOAD_UNREADABLE;
+	bool sidecar_works = pod->sidecar == TD_SIDECAR_RUNS && pod->ready;
+
+	return is_unreachable && sidecar_works && pod->drain.is_open && pod->drain.is_served_locally;
+}
+
+bool td_pod_looks_empty(const struct td_pod_snapshot *pod)
+{
+	if (runs_no_ticdc(pod))
+		return true;
+	return has_valid_proof(pod) && (pod->drain.load == TD_LOAD_EMPTY || sidecar_vouches(pod));
+}
+
+static bool survey_is_fresh(const struct td_snapshot *snapshot)
+{
+	return snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_LOAD_MS;
+}
+
+bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	if (!td_pod_looks_empty(pod))
+		return false;
+	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
+		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
+	/* The other evidence is partly the kubelet's, which comes through the watch. */
+	return survey_is_fresh(snapshot) && td_view_is_fresh(snapshot);
+}
+
+bool td_checks_are_fresh(const struct td_snapshot *snapshot)
+{
+	return snapshot->checks.complete && snapshot->checks.age_ms <= TD_FRESH_CHECK_MS;
+}
+
+static bool check_matters(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod, enum td_condition_type type)
+{
+	enum td_cause cause = snapshot->checks.conditions[type]->cause;
+	bool only_lacks_sidecar = cause == TD_CAUSE_NO_SIDECAR || cause == TD_CAUSE_TOO_OLD;
+	/* While TiCDC has no coordinator, any new pod is better than the old pod. */
+	bool is_emergency = td_only_restart_helps(snapshot, pod);
+
+	if (type == TD_CONDITION_POD_ADMITTED)
+		return !(is_emergency && only_lacks_sidecar);
+	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
+		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
+	if (type == TD_CONDITION_PODS_FOUND) /* It says whether a drain can begin. */
+		return !pod->ticdc_down && !td_replacement_started(pod);
+	return true;
+}
+
+const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	/* The budget comes last: its message advises a deletion, which needs all others to pass. */
+	static const enum td_condition_type required[] = {
+		TD_CONDITION_POD_RECREATED, TD_CONDITION_POD_ADMITTED,	   TD_CONDITION_SIDECARS_AUTHORIZED,
+		TD_CONDITION_PODS_FOUND,    TD_CONDITION_EVICTION_ALLOWED,
+	};
+
+	for (size_t i = 0; i < sizeof(required) / sizeof(required[0]); i++) {
+		const struct td_condition *condition = snapshot->checks.conditions[required[i]];
+
+		if (condition && condition->status == TD_STATUS_FALSE && check_matters(snapshot, pod, required[i]))
+			return condition;
+	}
+	return NULL;
+}
+
+/* ---- rule 2 ---- */
+
+bool td_replacement_started(const struct td_pod_snapshot *pod)
+{
+	bool has_own_request = pod->drain.phase != TD_DRAIN_NONE && !pod->drain.is_external;
+
+	if (has_own_request && pod->drain.is_open)
+		return true;
+	/* TiCDC keeps its mark when the request fails or is deleted. */
+	return (has_own_request || pod->is_target) && pod->process == TD_PROCESS_MARKED;
+}
+
+bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	bool is_half_drained = td_replacement_started(pod) && pod->process == TD_PROCESS_MARKED;
+
+	return is_half_drained && snapshot->ticdc.headless_ms >= HEADLESS_MS;
+}
+
+/* ---- one disruption at a time ---- */
+
+static bool is_available(const struct td_pod_snapshot *pod)
+{
+	return pod->ready && pod->stable && !pod->terminating && !pod->image_update_pending;
+}
+
+static bool awaits_repair(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	return td_pod_is_broken(pod) && !pod->terminating && td_pod_need(snapshot->mode, pod) != TD_NEED_NOTHING;
+}
+
+static bool holds_back(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+		       const struct td_pod_snapshot *next)
+{
+	if (!next)
+		return !is_available(pod);
+	/* Of several broken pods that all need the rollout, one has to go first. */
+	if (awaits_repair(snapshot, next) && awaits_repair(snapshot, pod))
+		return false;
+	return !is_available(pod) || (pod != next && !pod->min_ready);
+}
+
+const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot, const struct td_pod_snapshot *next)
+{
+	const struct td_pod_snapshot *found = NULL;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		/* A pod with a known cause makes the better message. */
+		if (holds_back(snapshot, pod, next) && (!found || pod->trouble[0]))
+			found = pod;
+	}
+	return found;
+}
+
+bool td_pod_is_missing(const struct td_snapshot *snapshot)
+{
+	return (int64_t)snapshot->count < snapshot->expected || snapshot->replaced_pod[0];
+}
+
+bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	return td_pod_is_broken(pod) && (pod->ticdc_down || td_pod_need(snapshot->mode, pod) == TD_NEED_IMAGE);
+}
+
+bool td_view_is_fresh(const struct td_snapshot *snapshot)
+{
+	return snapshot->checks.watch_matches && snapshot->checks.watch_age_ms <= TD_FRESH_CHECK_MS;
+}
+
+/* ---- rules 5 and 6 ---- */
+
+bool td_replacing_is_futile(const struct td_snapshot *snapshot)
+{
+	if (snapshot->futile_replacements >= TD_REPLACEMENTS_MAX)
+		return true;
+	return snapshot->futile_replacements > 0 && !snapshot->futile_backoff_over;
+}
+
+bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	/* The sidecar or the broken pod may be the very reason why nothing replicates. */
+	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || td_pod_is_broken(pod);
+
+	return snapshot->ticdc.stuck_changefeeds[0] && !is_way_out;
+}

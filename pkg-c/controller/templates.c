@@ -1,0 +1,29 @@
+/* A pod names the SidecarTemplate of its sidecar at the beginning of its made-with annotation. */
+#include "controller/templates.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates, const struct td_pod_info *pod)
+{
+	char name[TD_MADE_WITH_MAX];
+
+	(void)td_text_copy(name, sizeof(name), pod->made_with);
+	name[strcspn(name, "/")] = '\0';
+	return td_informer_get(templates, name);
+}
+
+const struct td_kube_object *td_template_injecting(const struct td_informer *templates, const struct td_pod_info *pod,
+						   const struct td_kube_object *except)
+{
+	const struct td_kube_object *object;
+
+	for (size_t i = 0; (object = td_informer_at(templates, i)); i++) {
+		const struct td_sidecartemplate *template = td_sidecartemplate_of(object);
+
+		if (object != except && td_sidecartemplate_injects(template) && td_sidecartemplate_selects(template, pod))
+			return object;
+	}
+	return NULL;
+}

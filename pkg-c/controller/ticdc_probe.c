@@ -1,0 +1,427 @@
+/* One survey and one load read are in flight at most. All calls of a survey run side by side, and it
+ * ends after a few seconds whatever they do: a pod on a dead node must not delay it. */
+#include "controller/ticdc_probe.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SURVEY_TIMEOUT_MS 4000
+#define PODS_MAX 256
+#define OUTSIDERS_MAX 16
+#define PROGRESS_PERIOD_MS 5000
+/* After errors for this long the checkpoints count as unknown. */
+#define PROGRESS_KEPT_MS 30000
+
+static const int64_t survey_periods_ms[] = {
+	[TD_PACE_IDLE] = 240000, [TD_PACE_WAITING] = 10000, [TD_PACE_DRAINING] = 5000, [TD_PACE_ACTING] = 1500};
+static const int64_t load_periods_ms[] = {
+	[TD_PACE_IDLE] = 240000, [TD_PACE_WAITING] = 10000, [TD_PACE_DRAINING] = 10000, [TD_PACE_ACTING] = 1500};
+
+/* A process in one of the pods, or an outsider: a capture that runs in none of them. */
+struct member {
+	struct td_ticdc_probe *probe;
+	/* "": an outsider. */
+	char pod_uid[TD_UID_MAX];
+	bool is_subject;
+	bool is_terminating;
+	struct td_ticdc_call *call;
+	enum td_process_state state;
+	struct td_status status;
+};
+
+struct survey {
+	uint64_t key;
+	int64_t sent_ms;
+	/* NULL: there is no such survey. */
+	struct member *members;
+	size_t member_count;
+	/* NULL: TiCDC has not listed them. */
+	struct td_capture *captures;
+	size_t capture_count;
+	/* True if TiCDC has said that it has no coordinator. Other errors do not say that. */
+	bool has_no_leader;
+	char error[TD_TEXT_MAX];
+};
+
+struct td_ticdc_probe {
+	struct td_queue *queue;
+
+	struct survey running;
+	struct td_ticdc_call *captures_call;
+	struct td_ticdc_call *changefeeds_call;
+	size_t pending_calls;
+	struct td_timer *timeout;
+
+	struct survey last;
+	/* When the last survey ended. */
+	int64_t survey_ms;
+	struct td_streak headless;
+	/* From the last list of captures, to be asked when there is no list any more. */
+	char outsiders[OUTSIDERS_MAX][TD_ADDRESS_MAX];
+	size_t outsider_count;
+	struct td_progress progress;
+	bool progress_is_unknown;
+
+	struct td_ticdc_call *load_call;
+	uint64_t load_key;
+	int64_t load_sent_ms;
+	enum td_load_state load;
+	struct td_query_time load_time;
+	char load_error[TD_TEXT_MAX];
+};
+
+/* The name and the address that a peer points to. */
+struct endpoint {
+	char name[TD_ADDRESS_MAX];
+	char address[TD_ADDRESS_MAX];
+	struct td_ticdc_peer peer;
+};
+
+static int64_t now_of(const struct td_ticdc_probe *probe)
+{
+	return td_loop_now_ms(probe->queue->context->loop);
+}
+
+/* False if the pod has no address. */
+static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *pod, struct endpoint *ret)
+{
+	const struct td_context *context = probe->queue->context;
+	const struct td_kube_object *object = td_informer_get(context->pods, pod->name);
+
+	if (!td_pod_of(object)->ip[0])
+		return false;
+	td_pod_endpoint(context->config, object, ret->name, ret->address);
+	ret->peer = (struct td_ticdc_peer){.name = ret->name, .connect_to = ret->address};
+	return true;
+}
+
+/* ---- what a survey means ---- */
+
+static const struct member *find_by_id(const struct survey *survey, const char *id)
+{
+	for (size_t i = 0; i < survey->member_count; i++)
+		if (strcmp(survey->members[i].status.id, id) == 0)
+			return &survey->members[i];
+	return NULL;
+}
+
+/* True if TiCDC has no coordinator, and no other capture that could become its coordinator. */
+static bool is_headless(const struct survey *survey)
+{
+	if (!survey->captures && !survey->has_no_leader)
+		return false;
+	for (size_t i = 0; i < survey->capture_count; i++)
+		if (survey->captures[i].is_coordinator)
+			return false;
+	for (size_t i = 0; i < survey->member_count; i++) {
+		const struct member *member = &survey->members[i];
+		bool is_candidate = member->state == TD_PROCESS_ALIVE && member->status.id[0];
+
+		if (member->status.is_coordinator || is_candidate)
+			return false;
+	}
+	return true;
+}
+
+static enum td_destination find_destination(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *subject)
+{
+	const struct survey *survey = &probe->last;
+
+	if (!survey->captures)
+		return TD_DESTINATION_UNKNOWN;
+	for (size_t i = 0; i < survey->capture_count; i++) {
+		const struct td_capture *capture = &survey->captures[i];
+		const struct member *member = find_by_id(survey, capture->id);
+		const struct td_kube_object *pod = td_informer_get(probe->queue->context->pods, subject->name);
+
+		if (member && !member->is_subject && !member->is_terminating && member->state == TD_PROCESS_ALIVE)
+			return TD_DESTINATION_FOUND;
+		/* A capture that the controller does not reach may well be reached by TiCDC. */
+		if (!member && !td_pod_has_address(pod, capture->address, ""))
+			return TD_DESTINATION_FOUND;
+	}
+	return TD_DESTINATION_NONE;
+}
+
+static void remember_outsiders(struct td_ticdc_probe *probe, const struct survey *survey)
+{
+	probe->outsider_count = 0;
+	for (size_t i = 0; i < survey->capture_count && probe->outsider_count < OUTSIDERS_MAX; i++) {
+		const struct member *member = find_by_id(survey, survey->captures[i].id);
+
+		if (!member || !member->pod_uid[0])
+			(void)td_text_copy(probe->outsiders[probe->outsider_count++], TD_ADDRESS_MAX,
+					   survey->captures[i].address);
+	}
+}
+
+/* ---- the survey ---- */
+
+static void survey_done(struct survey *survey)
+{
+	for (size_t i = 0; i < survey->member_count; i++)
+		td_ticdc_cancel(survey->members[i].call);
+	free(survey->members);
+	free(survey->captures);
+	*survey = (struct survey){0};
+}
+
+static void finish_survey(void *userdata)
+{
+	struct td_ticdc_probe *probe = userdata;
+	int64_t now_ms = now_of(probe);
+	/* A process that was frozen has not waited for the responses that it missed. */
+	bool was_frozen = now_ms - probe->running.sent_ms > 2 * SURVEY_TIMEOUT_MS;
+
+	td_timer_disarm(probe->timeout);
+	probe->captures_call = td_ticdc_cancel(probe->captures_call);
+	probe->changefeeds_call = td_ticdc_cancel(probe->changefeeds_call);
+	for (size_t i = 0; i < probe->running.member_count; i++)
+		probe->running.members[i].call = td_ticdc_cancel(probe->running.members[i].call);
+	td_queue_add(probe->queue);
+	if (was_frozen) {
+		survey_done(&probe->running);
+		return;
+	}
+	survey_done(&probe->last);
+	probe->last = probe->running;
+	probe->running = (struct survey){0};
+	probe->survey_ms = now_ms;
+	if (probe->last.captures)
+		remember_outsiders(probe, &probe->last);
+	td_streak_update(&probe->headless, is_headless(&probe->last), now_ms);
+	if (now_ms - probe->progress.sample_ms > PROGRESS_KEPT_MS)
+		probe->progress_is_unknown = true;
+}
+
+static void count_response(struct td_ticdc_probe *probe)
+{
+	if (--probe->pending_calls == 0)
+		finish_survey(probe);
+}
+
+static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+{
+	struct member *member = userdata;
+
+	member->call = NULL;
+	if (err->code == TD_OK) {
+		member->status = answer->status;
+		member->state = answer->status.liveness ? TD_PROCESS_MARKED : TD_PROCESS_ALIVE;
+	} else if (err->sys_errno == ECONNREFUSED) {
+		member->state = TD_PROCESS_ABSENT;
+	}
+	if (err->code != TD_OK && (member->is_subject || !member->probe->running.error[0]))
+		(void)td_text_copy(member->probe->running.error, TD_TEXT_MAX, err->text);
+	count_response(member->probe);
+}
+
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
+{
+	struct td_ticdc_probe *probe = userdata;
+	struct survey *survey = &probe->running;
+
+	probe->captures_call = NULL;
+	survey->has_no_leader = td_ticdc_is_no_leader(err);
+	if (err->code == TD_OK) {
+		survey->captures = memcpy(td_alloc(count * sizeof(*captures)), captures, count * sizeof(*captures));
+		survey->capture_count = count;
+	}
+	count_response(probe);
+}
+
+static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count, const struct td_error *err, void *userdata)
+{
+	struct td_ticdc_probe *probe = userdata;
+
+	probe->changefeeds_call = NULL;
+	if (err->code == TD_OK) {
+		td_progress_add_sample(&probe->progress, changefeeds, count, now_of(probe),
+				       td_loop_wall_ms(probe->queue->context->loop));
+		probe->progress_is_unknown = false;
+	}
+	count_response(probe);
+}
+
+/* peer NULL: the member has no address. */
+static struct member *add_member(struct td_ticdc_probe *probe, const struct td_ticdc_peer *peer)
+{
+	struct member *member = &probe->running.members[probe->running.member_count++];
+
+	member->probe = probe;
+	member->state = peer ? TD_PROCESS_UNREACHABLE : TD_PROCESS_ABSENT;
+	if (peer) {
+		member->call = td_ticdc_get_status(probe->queue->context->ticdc, peer, on_status, member);
+		probe->pending_calls++;
+	}
+	return member;
+}
+
+/* Any capture passes a question on to TiCDC's coordinator. The subject's is preferred, because it
+ * belongs to the right cluster for certain. NULL: no pod runs TiCDC. */
+static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope *scope)
+{
+	if (!scope->subject->ticdc_down && !scope->subject->node_lost)
+		return scope->subject;
+	for (size_t i = 0; i < scope->snapshot->count; i++)
+		if (scope->snapshot->pods[i].ready)
+			return &scope->snapshot->pods[i];
+	return NULL;
+}
+
+static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, int64_t now_ms)
+{
+	struct td_ticdc_client *ticdc = probe->queue->context->ticdc;
+	const struct td_snapshot *snapshot = scope->snapshot;
+	const struct td_pod_snapshot *gateway = choose_gateway(scope);
+	struct endpoint endpoint;
+
+	probe->running.key = scope->survey_key;
+	probe->running.sent_ms = now_ms;
+	probe->running.members = td_alloc((snapshot->count + probe->outsider_count) * sizeof(struct member));
+	probe->pending_calls = 0;
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+		struct member *member;
+
+		if (i >= PODS_MAX && pod != scope->subject)
+			continue;
+		member = add_member(probe, find_endpoint(probe, pod, &endpoint) ? &endpoint.peer : NULL);
+		(void)td_text_copy(member->pod_uid, sizeof(member->pod_uid), pod->uid);
+		member->is_subject = pod == scope->subject;
+		member->is_terminating = pod->terminating;
+	}
+	for (size_t i = 0; i < probe->outsider_count; i++)
+		(void)add_member(probe, &(struct td_ticdc_peer){.name = probe->outsiders[i]});
+	if (gateway && find_endpoint(probe, gateway, &endpoint)) {
+		probe->captures_call = td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
+		if (scope->follows_progress)
+			probe->changefeeds_call = td_ticdc_list_changefeeds(ticdc, &endpoint.peer, on_changefeeds, probe);
+		probe->pending_calls += 1u + scope->follows_progress;
+	}
+	td_timer_arm(probe->timeout, probe->pending_calls ? SURVEY_TIMEOUT_MS : 0);
+}
+
+static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace)
+{
+	int64_t period_ms = survey_periods_ms[pace];
+
+	if (!probe->last.members || probe->last.key != scope->survey_key)
+		return TD_NEVER_MS;
+	if (scope->follows_progress && period_ms > PROGRESS_PERIOD_MS)
+		period_ms = PROGRESS_PERIOD_MS;
+	return probe->survey_ms + period_ms;
+}
+
+/* ---- the load ---- */
+
+static void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+{
+	struct td_ticdc_probe *probe = userdata;
+
+	probe->load_call = NULL;
+	if (!load)
+		probe->load = TD_LOAD_UNREADABLE;
+	else
+		probe->load = td_counts_hold_work(&load->counts) ? TD_LOAD_HAS_WORK : TD_LOAD_EMPTY;
+	(void)td_text_copy(probe->load_error, sizeof(probe->load_error), load ? "" : err->text);
+	td_query_answered(&probe->load_time, probe->load_sent_ms, now_of(probe));
+	td_queue_add(probe->queue);
+}
+
+static void run_load_read(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace,
+			  struct td_clock *clock)
+{
+	struct endpoint endpoint;
+
+	if (probe->load_key != scope->proof_key) {
+		probe->load_call = td_ticdc_cancel(probe->load_call);
+		probe->load_key = scope->proof_key;
+		probe->load = TD_LOAD_NOT_READ;
+		probe->load_time = (struct td_query_time){.observed_ms = TD_NEVER_MS};
+		probe->load_error[0] = '\0';
+	}
+	if (!scope->proof_key || probe->load_call || !find_endpoint(probe, scope->subject, &endpoint))
+		return;
+	if (!td_clock_reached_or_wake(clock, probe->load_time.observed_ms + load_periods_ms[pace]))
+		return;
+	/* The read fails unless the process still has this ID after its metrics. */
+	probe->load_call = td_ticdc_get_load(probe->queue->context->ticdc, &endpoint.peer, scope->subject->drain.capture,
+					     on_load, probe);
+	probe->load_sent_ms = clock->now_ms;
+}
+
+/* ---- the whole ---- */
+
+void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace,
+			struct td_clock *clock)
+{
+	run_load_read(probe, scope, pace, clock);
+	if (!scope->subject || probe->running.members)
+		return;
+	if (td_clock_reached_or_wake(clock, survey_due_ms(probe, scope, pace)))
+		start_survey(probe, scope, clock->now_ms);
+}
+
+struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid)
+{
+	for (size_t i = 0; i < probe->last.member_count; i++) {
+		const struct member *member = &probe->last.members[i];
+
+		if (strcmp(member->pod_uid, pod_uid) == 0)
+			return (struct td_process){member->state, member->status.id, probe->last.sent_ms};
+	}
+	return (struct td_process){TD_PROCESS_NOT_ASKED, "", TD_NEVER_MS};
+}
+
+void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,
+			 struct td_drain_snapshot *ret)
+{
+	if (proof_key != probe->load_key)
+		return;
+	ret->load = probe->load;
+	ret->load_age_ms = now_ms - probe->load_time.observed_ms;
+}
+
+enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+					  int64_t now_ms, struct td_ticdc_snapshot *ret)
+{
+	ret->surveyed = probe->last.members && probe->last.key == scope->survey_key;
+	ret->age_ms = now_ms - probe->survey_ms;
+	ret->headless_ms = probe->headless.is_running ? probe->survey_ms - probe->headless.since_ms : -1;
+	ret->error = probe->load_error[0] ? probe->load_error : probe->last.error;
+	return ret->surveyed && scope->subject ? find_destination(probe, scope->subject) : TD_DESTINATION_UNKNOWN;
+}
+
+const struct td_progress *td_ticdc_probe_progress(const struct td_ticdc_probe *probe)
+{
+	static const struct td_progress unknown;
+
+	return probe->progress_is_unknown ? &unknown : &probe->progress;
+}
+
+struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue)
+{
+	struct td_ticdc_probe *probe = td_alloc(sizeof(*probe));
+
+	probe->queue = queue;
+	probe->timeout = td_timer_new(queue->context->loop, finish_survey, probe);
+	return probe;
+}
+
+struct td_ticdc_probe *td_ticdc_probe_free(struct td_ticdc_probe *probe)
+{
+	td_ticdc_cancel(probe->captures_call);
+	td_ticdc_cancel(probe->changefeeds_call);
+	td_ticdc_cancel(probe->load_call);
+	survey_done(&probe->running);
+	survey_done(&probe->last);
+	td_progress_done(&probe->progress);
+	td_timer_free(probe->timeout);
+	free(probe);
+	return NULL;
+}
