@@ -2,6 +2,7 @@
  * progress never sounds like a fault. */
 #include "api/drain_status.h"
 
+#include "api/message.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -32,7 +33,7 @@ static const struct {
 #define say(summary, ...) td_text_format((summary)->message, sizeof((summary)->message), __VA_ARGS__)
 
 /* "2 changefeeds and 40 tables"; the classic family has tables alone. A dispatcher of schema changes may be the last to leave. */
-static const char *amount(const struct td_core *core, const struct td_counts *counts, char into[64])
+static const char *amount(enum td_family family, const struct td_counts *counts, char into[64])
 {
 	int len = 0;
 
@@ -41,7 +42,7 @@ static const char *amount(const struct td_core *core, const struct td_counts *co
 			       counts->triggers == 1 ? "" : "s");
 		return into;
 	}
-	if (core->family != TD_FAMILY_CLASSIC)
+	if (family != TD_FAMILY_CLASSIC)
 		len = snprintf(into, 64, "%u changefeed%s and ", counts->maintainers, counts->maintainers == 1 ? "" : "s");
 	(void)snprintf(into + len, 64 - (size_t)len, "%u table%s", counts->dispatchers, counts->dispatchers == 1 ? "" : "s");
 	return into;
@@ -52,11 +53,12 @@ static void say_nowhere(const struct td_core *core, const char *pod, struct td_s
 {
 	const char *drained = core->others.slot_pod;
 
-	if (core->others.slot_pod_stays && !core->others.draining)
-		say(ret, "%s was drained and must restart before it can take the work of %s: kubectl delete pod %s", drained,
-		    pod, drained);
-	else
+	if (core->others.slot_pod_stays && !core->others.draining) {
+		ret->obstacle = TD_OBSTACLE_SLOT_POD;
+		say(ret, "%s was drained and must restart before it can take the work of %s", drained, pod);
+	} else {
 		say(ret, "waits for another TiCDC capture that can take the work of %s", pod);
+	}
 }
 
 /* Errors that pass have passed by then: TiCDC's coordinator changes, its process starts. */
@@ -70,8 +72,8 @@ static void say_asking(const struct td_core *core, const char *pod, struct td_su
 		say(ret, "TiCDC does not accept the drain of %s: %s", pod, core->why);
 	} else if (others->slot_pod[0] && others->slot_pod_stays) {
 		ret->reason = "WaitingForSlot";
-		say(ret, "waits for %s, which was drained and still runs: kubectl delete pod %s (it is empty)",
-		    others->slot_pod, others->slot_pod);
+		ret->obstacle = TD_OBSTACLE_SLOT_POD;
+		say(ret, "waits for %s, which was drained and still runs", others->slot_pod);
 	} else if (others->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		say(ret, "waits for %s, which TiCDC drains first", others->slot_pod);
@@ -90,7 +92,7 @@ static const char *rest(const struct td_core *core, char into[96])
 
 	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
 		return "How much work it holds is not known";
-	(void)snprintf(into, 96, "%s were not moved", amount(core, &core->counts, left));
+	(void)snprintf(into, 96, "%s were not moved", amount(core->family, &core->counts, left));
 	into[0] = (char)toupper((unsigned char)into[0]);
 	return into;
 }
@@ -119,8 +121,17 @@ static const char *last_known(const struct td_core *core, char into[96])
 		return "How much work it held is not known";
 	if (td_core_looks_empty(core))
 		return "It looked empty, which was not proven yet";
-	(void)snprintf(into, 96, "When it was last asked it held %s", amount(core, &core->counts, work));
+	(void)snprintf(into, 96, "When it was last asked it held %s", amount(core->family, &core->counts, work));
 	return into;
+}
+
+static void say_out_of_time(const struct td_core *core, const char *pod, const char *what, long long seconds,
+			    struct td_summary *ret)
+{
+	char left[96];
+
+	ret->obstacle = TD_OBSTACLE_TIME;
+	say(ret, "%s %s: %lld s were not enough. %s", pod, what, seconds, rest(core, left));
 }
 
 /* Work was left behind: that must never sound like progress. */
@@ -145,8 +156,7 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 	else if (core->state == TD_STATE_TIMED_OUT && is_refusal)
 		say(ret, "%s %s after %lld s. %s. The last error: %s", pod, what, seconds, rest(core, left), core->why);
 	else if (core->state == TD_STATE_TIMED_OUT)
-		say(ret, "%s %s: %lld s were not enough. %s. Set a longer %s", pod, what, seconds, rest(core, left),
-		    core->goal.pod_leaves ? "terminationGracePeriodSeconds" : "timeoutSeconds");
+		say_out_of_time(core, pod, what, seconds, ret);
 	else if (td_core_looks_empty(core))
 		say(ret, "%s looked empty, but %s", pod,
 		    core->family == TD_FAMILY_UNDRAINABLE ? "this version of TiCDC cannot confirm it. Upgrade it"
@@ -175,13 +185,13 @@ static void say_unseen(const struct td_core *core, const char *pod, int64_t now_
 		    core->why);
 }
 
-/* As many as fit: half a name may be somebody else's. */
+/* Appends as many whole names as fit into the first half of the message. The rest is for advice. */
 static void name_changefeeds(const char *const *changefeeds, struct td_summary *ret)
 {
 	size_t used = strlen(ret->message);
 
-	for (size_t i = 0; changefeeds[i]; i++) {
-		size_t room = sizeof(ret->message) - used;
+	for (size_t i = 0; changefeeds[i] && used < TD_MESSAGE_MAX / 2; i++) {
+		size_t room = TD_MESSAGE_MAX / 2 - used;
 		size_t len = (size_t)snprintf(ret->message + used, room, "%s%s",
 					      i ? ", " : ", because these have no maintainer: ", changefeeds[i]);
 
@@ -191,6 +201,25 @@ static void name_changefeeds(const char *const *changefeeds, struct td_summary *
 		}
 		used += len;
 	}
+}
+
+static void add_what_came_back(const struct td_core *core, struct td_summary *ret)
+{
+	uint32_t returned = core->hand_off.returned;
+
+	if (returned)
+		say(ret, "%s. TiCDC has put at least %u table%s back; each table is moved at most twice", ret->message,
+		    returned, returned == 1 ? "" : "s");
+}
+
+static void say_no_other_capture(const struct td_core *core, const char *pod, struct td_summary *ret)
+{
+	bool are_lost = core->peer_loss.since_ms != INT64_MAX;
+
+	say(ret, "no other TiCDC capture can take the work of %s%s%s", pod,
+	    are_lost ? " (the other captures do not respond)" : "",
+	    core->goal.pod_leaves ? ": replication continues from its checkpoint when one is back"
+				  : ", so the pod keeps it");
 }
 
 void td_summary_make(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
@@ -228,8 +257,8 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 		if (!core->initial_known)
 			say(ret, "TiCDC moves the work of %s; the amount is not known yet", pod);
 		else
-			say(ret, "left to move: %s, of %s", amount(core, &core->counts, left),
-			    amount(core, &core->initial, all));
+			say(ret, "left to move: %s, of %s", amount(core->family, &core->counts, left),
+			    amount(core->family, &core->initial, all));
 		break;
 	case TD_STATE_PROVING:
 		say(ret, "%s looks empty; TiCDC is asked once more before it may stop", pod);
@@ -238,9 +267,9 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 	case TD_STATE_DRAINED:
 		if (!core->goal.pod_leaves) /* whoever asked for it may have gone in the middle */
 			say(ret, "%s %s. TiCDC makes full use of it again only after a restart: kubectl delete pod %s", pod,
-			    core->goal.requested ? "is empty" : "has begun to drain", pod);
+			    core->goal.requested ? "is empty" : "has begun to drain", td_message_argument(pod, "POD"));
 		else if (core->initial.maintainers || core->initial.dispatchers)
-			say(ret, "%s is empty: %s were moved", pod, amount(core, &core->initial, all));
+			say(ret, "%s is empty: %s were moved", pod, amount(core->family, &core->initial, all));
 		else /* or others have moved it before anybody looked */
 			say(ret, "%s is empty", pod);
 		break;
@@ -249,11 +278,13 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 			say(ret, "%s holds no work: a drain would move nothing", pod);
 		else if (core->family == TD_FAMILY_UNDRAINABLE)
 			say(ret, "this version of TiCDC cannot be drained: %s would be left in %s",
-			    amount(core, &core->counts, left), pod);
+			    amount(core->family, &core->counts, left), pod);
 		else if (!core->others.able)
-			say(ret, "no other TiCDC capture could take the %s of %s", amount(core, &core->counts, left), pod);
+			say(ret, "no other TiCDC capture could take the %s of %s", amount(core->family, &core->counts, left),
+			    pod);
 		else
-			say(ret, "a drain would move %s off %s; nothing was moved", amount(core, &core->counts, left), pod);
+			say(ret, "a drain would move %s off %s; nothing was moved",
+			    amount(core->family, &core->counts, left), pod);
 		break;
 	case TD_STATE_GONE:
 		if (holds_work(core))
@@ -262,9 +293,7 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 			say(ret, "TiCDC has no capture in %s: there is nothing to move", pod);
 		break;
 	case TD_STATE_NOWHERE_TO_GO:
-		say(ret, "no other TiCDC capture can take the work of %s%s", pod,
-		    core->goal.pod_leaves ? ": replication continues from its checkpoint when one is back"
-					  : ", so the pod keeps it");
+		say_no_other_capture(core, pod, ret);
 		break;
 	case TD_STATE_DIED:
 	case TD_STATE_UNDRAINABLE:
@@ -274,6 +303,7 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 		say_undrained(core, pod, now_ms, ret);
 		if (core->unmovable_ms != INT64_MAX)
 			name_changefeeds(changefeeds, ret);
+		add_what_came_back(core, ret);
 		break;
 	}
 }
@@ -285,13 +315,45 @@ void td_summary_when_gone(const struct td_core *core, const char *pod, struct td
 	if (strcmp(ret->phase, "Pending") != 0 && strcmp(ret->phase, "Draining") != 0)
 		return;
 	*ret = (struct td_summary){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
-	if (td_core_looks_empty(core)) { /* a process that is told to stop closes its tables, and may be read then */
+	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
 		say(ret,
-		    "%s has stopped, and its own sidecar did not run at the end. It looked empty to another pod's sidecar, "
+		    "%s stopped without a last report, and no other sidecar could read its TiCDC. It may have stopped "
+		    "undrained",
+		    pod);
+	else if (td_core_looks_empty(core)) /* a process that is told to stop closes its tables, and may be read then */
+		say(ret,
+		    "%s has stopped, and its own sidecar wrote no last report. It looked empty to another pod's sidecar, "
 		    "which had no time to prove that",
 		    pod);
-		return;
+	else
+		say(ret,
+		    "%s has stopped UNDRAINED: its own sidecar could not drain it, and another one had no time to finish, "
+		    "%s",
+		    pod, rest(core, left));
+}
+
+void td_summary_when_restarted(bool is_dry_run, bool was_drained, struct td_summary *ret)
+{
+	*ret = (struct td_summary){.reason = "CaptureGone"};
+	if (is_dry_run) {
+		ret->phase = "Failed";
+		say(ret, "TiCDC restarted before the dry run had an answer");
+	} else if (was_drained) {
+		ret->phase = "Drained";
+		say(ret, "TiCDC was drained, and has restarted since. The new process in the pod takes work again");
+	} else {
+		ret->phase = "Undrained";
+		say(ret, "TiCDC restarted before it was drained. The new process in the pod takes work again");
 	}
-	say(ret, "%s has stopped UNDRAINED: its own sidecar did not run, and another one had no time to finish, %s", pod,
-	    rest(core, left));
+}
+
+void td_summary_describe_restart(const char *pod, enum td_family family, const struct td_counts *counts,
+				 char into[TD_MESSAGE_MAX])
+{
+	char work[64];
+
+	td_text_format(into, TD_MESSAGE_MAX,
+		       "TiCDC restarts in %s and was NOT drained: it held %s. Only a pod that stops is drained, and not a "
+		       "container that restarts for a new image or a failed probe. To change TiCDC's image, replace the pod",
+		       pod, counts ? amount(family, counts, work) : "an unknown amount of work");
 }

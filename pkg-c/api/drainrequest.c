@@ -110,11 +110,23 @@ static uint32_t read_total(const json_t *object, const char *path)
 	return (uint32_t)total;
 }
 
+static const json_t *find_helped(const json_t *object)
+{
+	return td_json_find(td_json_at(object, "status.conditions"), "type", "Helped");
+}
+
+const char *td_drain_helper_name(const json_t *object)
+{
+	const json_t *helped = find_helped(object);
+
+	return td_json_is(helped, "status", "True") ? td_json_text_or(helped, "message", "") : "";
+}
+
 void td_drain_project(const json_t *object, void *value)
 {
 	struct td_drain *ret = value;
-	const json_t *status = td_json_at(object, "status"),
-		     *helped = td_json_find(td_json_at(status, "conditions"), "type", "Helped");
+	const json_t *status = td_json_at(object, "status");
+	const json_t *helped = find_helped(object);
 	const char *selector = td_json_text(status, "selector");
 
 	read_spec(ret, td_json_at(object, "spec"));
@@ -125,7 +137,12 @@ void td_drain_project(const json_t *object, void *value)
 	ret->is_drained = td_json_is(status, "phase", "Drained");
 	ret->is_dry_run = td_json_is(status, "phase", "DryRun");
 	ret->is_silent = td_json_is(status, "reason", "NoAnswer");
-	ret->is_over = ret->over_wall_ms != 0 || json_object_get(td_json_at(object, "metadata.annotations"), END_MARK);
+	ret->has_end_mark = json_object_get(td_json_at(object, "metadata.annotations"), END_MARK) != NULL;
+	/* A report that was reopened loses its mark only with a second write. */
+	if (ret->report_of[0] && ret->is_answered)
+		ret->is_over = ret->over_wall_ms != 0;
+	else
+		ret->is_over = ret->over_wall_ms != 0 || ret->has_end_mark;
 	if (td_json_text(helped, "status")) {
 		ret->help = td_json_is(helped, "status", "True") ? TD_HELP_GIVEN : TD_HELP_WANTED;
 		ret->helper = td_drain_hash(td_json_text_or(helped, "message", ""));
@@ -148,6 +165,30 @@ void td_drain_project(const json_t *object, void *value)
 const struct td_drain *td_drain_of(const struct td_kube_object *object)
 {
 	return object->value;
+}
+
+bool td_drain_is_outdated(const struct td_drain *drain, const struct td_pod *pod)
+{
+	int64_t started_wall_ms = pod->started_wall_ms;
+
+	if (!drain->report_of[0] || !drain->began_wall_ms || started_wall_ms <= drain->began_wall_ms)
+		return false;
+	if (drain->is_over)
+		return started_wall_ms >= drain->over_wall_ms;
+	/* An open report goes on if TiCDC has restarted during this termination. */
+	return !pod->leaves_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
+}
+
+bool td_drain_is_helped_by(const struct td_drain *drain, const char *pod)
+{
+	return drain->help == TD_HELP_GIVEN && drain->helper == td_drain_hash(pod);
+}
+
+bool td_drain_has_same_status(const struct td_drain *a, const struct td_drain *b)
+{
+	if (a->help != b->help || a->helper != b->helper || strcmp(a->process, b->process) != 0)
+		return false;
+	return a->is_answered == b->is_answered && a->is_drained == b->is_drained && a->over_wall_ms == b->over_wall_ms;
 }
 
 /* ---- choosing ---- */
@@ -189,14 +230,33 @@ const struct td_kube_object *td_drain_choose(const struct td_informer *drains, c
 	return chosen;
 }
 
-const struct td_drain *td_drain_report_of(const struct td_informer *drains, const char *pod_uid)
+void td_drain_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX])
+{
+	(void)snprintf(into, TD_NAME_MAX, "%.200s-%.8s", pod, pod_uid);
+}
+
+const struct td_kube_object *td_drain_find_report(const struct td_informer *drains, const char *pod, const char *pod_uid)
+{
+	const struct td_kube_object *report;
+	char name[TD_NAME_MAX];
+
+	td_drain_report_name(pod, pod_uid, name);
+	report = td_informer_get(drains, name);
+	return report && strcmp(td_drain_of(report)->report_of, pod_uid) == 0 ? report : NULL;
+}
+
+bool td_drain_has_drained(const struct td_informer *drains, const char *pod)
 {
 	const struct td_kube_object *object;
 
-	for (size_t i = 0; (object = td_informer_at(drains, i)); i++)
-		if (strcmp(td_drain_of(object)->report_of, pod_uid) == 0)
-			return td_drain_of(object);
-	return NULL;
+	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
+		const struct td_drain *drain = td_drain_of(object);
+		bool is_open_request = !drain->report_of[0] && !drain->is_over;
+
+		if (is_open_request && drain->is_drained && strcmp(drain->pod, pod) == 0)
+			return true;
+	}
+	return false;
 }
 
 int64_t td_drain_predecessor_left_wall_ms(const struct td_informer *drains, const char *pod, const char *pod_uid)
@@ -247,7 +307,14 @@ json_t *td_drain_new_rollout(const char *name, const char *pod, int64_t timeout_
 
 json_t *td_drain_end_mark(const char *phase)
 {
-	return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", END_MARK, phase);
+	return json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", END_MARK, phase);
+}
+
+void td_drain_require_version(json_t *patch, const char *version)
+{
+	if (!json_object_get(patch, "metadata"))
+		(void)json_object_set_new(patch, "metadata", json_object());
+	(void)json_object_set_new(json_object_get(patch, "metadata"), "resourceVersion", td_json_string(version));
 }
 
 /* "24/40": what has left of what was there. Of a dry run: what is there. */
@@ -320,6 +387,11 @@ json_t *td_drain_status(const struct td_drain_facts *facts)
 		condition(facts, "Progressing", is_progressing(summary), summary->message),
 		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message), helped(facts));
 
+	if (facts->is_new_process) {
+		(void)json_object_set_new(status, "captureID", json_null());
+		(void)json_object_set_new(status, "changefeeds", json_null());
+		(void)json_object_set_new(status, "tables", json_null());
+	}
 	if (facts->core)
 		add_core(status, facts);
 	return json_pack("{s:o}", "status", status);

@@ -6,6 +6,7 @@
 #include "coordinator/core.h"
 #include "kube/informer.h"
 #include "api/drain_status.h"
+#include "api/pod.h"
 
 #include <jansson.h>
 
@@ -37,6 +38,7 @@ struct td_drain {
 	bool is_dry_run;  /* by its status: it says what a drain would move */
 	bool is_silent;	  /* by its status: no TiCDC has answered */
 	bool is_over;
+	bool has_end_mark; /* see td_drain_end_mark() */
 	enum td_help help;
 	uint64_t helper;	   /* td_drain_hash() of the name of the pod that gives it */
 	char process[TD_ID_MAX];   /* the capture that its status speaks of; "": none yet */
@@ -61,8 +63,25 @@ const struct td_drain *td_drain_of(const struct td_kube_object *object);
 const struct td_kube_object *td_drain_choose(const struct td_informer *drains, const char *pod, const char *pod_uid,
 					     const char *capture, const struct td_kube_object **ret_other);
 
-/* The report of this pod's end; NULL: there is none. */
-const struct td_drain *td_drain_report_of(const struct td_informer *drains, const char *pod_uid);
+/* The name of a pod's report, and that report in the cache, or NULL. */
+void td_drain_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX]);
+const struct td_kube_object *td_drain_find_report(const struct td_informer *drains, const char *pod, const char *pod_uid);
+
+/* True if this is a report about an earlier TiCDC process than the process that runs in the pod. That
+ * happens when the kubelet stops all containers and starts them again, as for a new sandbox. */
+bool td_drain_is_outdated(const struct td_drain *drain, const struct td_pod *pod);
+
+/* True if the daemon in this pod writes the object in a remote drain. */
+bool td_drain_is_helped_by(const struct td_drain *drain, const char *pod);
+
+/* Returns the pod whose daemon writes the object in a remote drain, or "". object may be NULL. */
+const char *td_drain_helper_name(const json_t *object);
+
+/* True if two copies of an object agree in their writer, their process and their result. */
+bool td_drain_has_same_status(const struct td_drain *a, const struct td_drain *b);
+
+/* True if an open request has drained this pod, and so keeps it empty. */
+bool td_drain_has_drained(const struct td_informer *drains, const char *pod);
 
 /* When the last pod that had my pod's name before it began to leave, by its report. 0: there is none. */
 int64_t td_drain_predecessor_left_wall_ms(const struct td_informer *drains, const char *pod, const char *pod_uid);
@@ -85,6 +104,7 @@ struct td_drain_facts {
 	const struct td_core *core; /* NULL: what is said of the capture stays */
 	const struct td_summary *summary;
 	bool is_over;
+	bool is_new_process;	 /* erase what the status says about another process */
 	const char *helper;	 /* the other pod whose sidecar writes it; NULL: its own does */
 	int64_t now_ms, wall_ms; /* to turn the core's times into dates */
 };
@@ -92,7 +112,11 @@ struct td_drain_facts {
 /* A new merge patch for the status. */
 json_t *td_drain_status(const struct td_drain_facts *facts);
 
-/* The same for an annotation that outlives the status in a backup: the request has ended and does not run again. */
+/* The same for an annotation that outlives the status in a backup: the request has ended and does not run again.
+ * A phase of NULL removes it from a report that is reopened. */
 json_t *td_drain_end_mark(const char *phase);
+
+/* Makes the API server reject this patch unless the object has this resourceVersion. */
+void td_drain_require_version(json_t *patch, const char *version);
 
 #endif

@@ -238,6 +238,11 @@ bool td_pod_leaves(const struct td_kube_object *object)
 	return td_pod_of(object)->leaves_wall_ms != 0;
 }
 
+int64_t td_pod_deleted_wall_ms(const struct td_pod *pod)
+{
+	return pod->leaves_wall_ms - pod->grace_ms;
+}
+
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX])
 {
 	(void)snprintf(into, TD_ADDRESS_MAX, strchr(ip, ':') ? "[%s]%s" : "%s%s", ip, strrchr(port_of, ':'));

@@ -60,6 +60,9 @@ void td_pod_project(const json_t *object, void *value);
 const struct td_pod *td_pod_of(const struct td_kube_object *object);
 bool td_pod_leaves(const struct td_kube_object *object);
 
+/* When a terminating pod was deleted, by the API server's clock. */
+int64_t td_pod_deleted_wall_ms(const struct td_pod *pod);
+
 /* A container waits for this reason while the kubelet starts it, and nothing is wrong. */
 bool td_pod_is_start(const char *waiting_reason);
 

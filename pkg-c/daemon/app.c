@@ -1,21 +1,21 @@
-/* See app.h. Whatever happens, look() runs: what becomes of my own capture (target), and what follows for the hooks that wait (gate). No part
- * calls another one; nothing depends on which event came first. */
+/* Puts the daemon's parts together. Every change of a pod, a DrainRequest or a hook is passed to all
+ * parts, and each part reconciles by itself. So nothing depends on which event came first. */
 #include "daemon/app.h"
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/watchdog.h"
-#include "drain/target.h"
 #include "api/drainrequest.h"
 #include "controller/pod_info.h"
 #include "controller/controller.h"
 #include "sidecar/drain_api.h"
 #include "daemon/endpoints.h"
 #include "sidecar/prestop_server.h"
-#include "sidecar/prestop_policy.h"
+#include "sidecar/local_drain.h"
 #include "daemon/request_gc.h"
 #include "daemon/readiness.h"
 #include "daemon/remote_drain.h"
+#include "daemon/still_running.h"
 #include "sidecar/settings_probe.h"
 
 #include <signal.h>
@@ -40,58 +40,33 @@ struct td_app {
 	struct td_kube_config kube_config;
 	struct td_informer *pods, *drains;
 	struct td_context context, other_context;
-	struct td_error misled;	  /* why the other one leads nowhere */
-	struct td_target *target; /* my own capture; NULL: this pod has none */
+	struct td_error misled;	      /* why the other one leads nowhere */
+	struct td_local_drain *local; /* NULL in the controller, whose pod has no TiCDC */
 	struct td_gate *gate;
-	struct td_hooks hooks;
 	struct td_ready *ready;
 	struct td_housekeeping *housekeeping;
-	struct td_substitute *substitute;
+	struct td_remote_drain *remote;
+	struct td_still_running *still_running;
 	struct td_controller *controller; /* NULL: this is a sidecar */
 	struct td_http_server *server;
 	struct td_endpoints endpoints;
-	struct td_timer *timer, *beat, *again;
+	struct td_timer *beat, *again;
 	struct td_error failures[PART_COUNT]; /* why a part has not started; code TD_OK: it has */
 	uint64_t kube_failures;
 	bool is_synced;
 };
 
-static void look_later(struct td_app *app, int64_t delay_ms)
-{
-	td_timer_arm(app->timer, delay_ms);
-}
-
-/* ---- the look ---- */
-
-static void look(void *userdata)
+static void enqueue_local_drain(void *userdata)
 {
 	struct td_app *app = userdata;
-	int64_t now_ms = td_loop_now_ms(app->loop);
-	int64_t ticdc_hook_ms = td_gate_waiting_since_ms(app->gate, TD_HOOK_TICDC);
-	const struct td_kube_object *mine = td_pod_find(app->pods, app->config.pod_name, app->config.pod_uid);
 
-	if (!app->target)
-		return;
-	if (mine)
-		app->kept->network = td_pod_of(mine)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
-	td_ending_look(&app->kept->ending, mine, ticdc_hook_ms, td_gate_waiting_since_ms(app->gate, TD_HOOK_SIDECAR),
-		       &app->config, now_ms);
-	if (app->kept->family == TD_FAMILY_MANAGED)
-		td_target_manage(app->target);
-	td_target_look(app->target, &app->kept->ending, ticdc_hook_ms != INT64_MAX);
-	td_core_remember(td_target_core(app->target), &app->kept->process);
-	td_hooks_serve(&app->hooks, now_ms);
-	td_target_tell(app->target, td_hooks_are_over(&app->hooks));
-}
-
-static void on_change(void *userdata)
-{
-	look_later(userdata, 0);
+	if (app->local)
+		td_local_drain_enqueue(app->local);
 }
 
 /* ---- informers and signals ---- */
 
-static void look_everywhere(void *userdata)
+static void enqueue_all(void *userdata)
 {
 	struct td_app *app = userdata;
 
@@ -100,10 +75,11 @@ static void look_everywhere(void *userdata)
 		td_log(TD_LOG_INFO, "synced", NULL);
 	}
 	td_housekeeping_changed(app->housekeeping);
-	td_substitute_changed(app->substitute);
+	td_remote_drain_enqueue(app->remote);
+	td_still_running_enqueue(app->still_running);
 	if (app->controller)
 		td_controller_enqueue(app->controller);
-	look_later(app, 0);
+	enqueue_local_drain(app);
 }
 
 static void on_kube_failed(const struct td_error *err, void *userdata)
@@ -206,7 +182,7 @@ static void tell_endpoints(struct td_endpoints_state *ret, void *userdata)
 		.version = app->version,
 		.not_ready = missing && failure ? failure : missing,
 		.not_drainable = failure ? failure : td_ready_why_not_drainable(app->ready),
-		.core = app->target ? td_target_core(app->target) : &idle,
+		.core = app->local ? td_local_drain_core(app->local) : &idle,
 		.drains = app->drains,
 		.wall_ms = td_loop_wall_ms(app->loop),
 		.kube_failures = app->kube_failures,
@@ -240,7 +216,7 @@ static struct td_informer *follow(struct td_app *app, const struct td_kube_resou
 							     .label_selector = label_selector,
 							     .value_size = value_size,
 							     .project = project,
-							     .changed = look_everywhere,
+							     .changed = enqueue_all,
 							     .failed = on_kube_failed,
 							     .userdata = app});
 }
@@ -340,6 +316,18 @@ static void start_parts(void *userdata)
 		td_timer_arm(app->again, AGAIN_MS);
 }
 
+static struct td_local_drain *new_local_drain(const struct td_app *app)
+{
+	const struct td_local_drain_options options = {.context = &app->context,
+						       .gate = app->gate,
+						       .ending = &app->kept->ending,
+						       .process = &app->kept->process,
+						       .network = &app->kept->network,
+						       .family = &app->kept->family};
+
+	return td_local_drain_new(&options);
+}
+
 static bool start(struct td_app *app, struct td_error *err)
 {
 	const struct td_context *context = &app->context;
@@ -347,7 +335,6 @@ static bool start(struct td_app *app, struct td_error *err)
 
 	load_settings(app);
 	td_log_set_level((enum td_log_level)td_log_level_from_text(app->config.log_level)); /* checked by then */
-	app->timer = td_timer_new(app->loop, look, app);
 	app->beat = td_timer_new(app->loop, beat, app);
 	app->again = td_timer_new(app->loop, start_parts, app);
 	if (td_kube_config_load(&app->kube_config, app->config.service_account, kept->namespace_, err) != TD_OK)
@@ -362,23 +349,18 @@ static bool start(struct td_app *app, struct td_error *err)
 										.userdata = app});
 	app->ready = td_ready_new(context, &kept->was_ready, &kept->family);
 	app->housekeeping = td_housekeeping_new(context);
-	app->substitute = td_substitute_new(context);
+	app->remote = td_remote_drain_new(context);
+	app->still_running = td_still_running_new(context);
+	app->gate = td_gate_new(app->loop, context->namespace_, context->pod_name, &kept->network, enqueue_local_drain, app);
 	if (app->config.preflight)
 		app->controller =
 			td_controller_new(context, variable("TICDC_DRAIN_TEMPLATE"), variable("TICDC_DRAIN_SIDECAR_TOKEN"));
 	else
-		app->target = td_target_new(context, &kept->process, on_change, app);
-	if (app->target && !td_config_leads_alike(&app->config, &app->other))
+		app->local = new_local_drain(app);
+	if (app->local && !td_config_leads_alike(&app->config, &app->other))
 		(void)td_trial_new(&app->other_context, &app->config, on_tried, app);
 	td_loop_on_signal(app->loop, SIGTERM, on_signal, app);
 	td_loop_on_signal(app->loop, SIGINT, on_signal, app);
-	app->gate = td_gate_new(app->loop, context->namespace_, context->pod_name, &kept->network, on_change, app);
-	app->hooks = (struct td_hooks){.context = context,
-				       .target = app->target,
-				       .ending = &kept->ending,
-				       .gate = app->gate,
-				       .timer = app->timer,
-				       .opened_ms = INT64_MAX};
 	for (int i = 0; i < PART_COUNT; i++)
 		app->failures[i] = (struct td_error){.code = TD_ERR_CANCELLED};
 	start_parts(app);

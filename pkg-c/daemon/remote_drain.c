@@ -1,310 +1,571 @@
-/* See remote_drain.h. Each look goes through all pods that leave and all open requests; whoever may need somebody has an entry in the list from
- * then on. */
+/* Keeps an entry for each pod that terminates or has an open request.
+ *
+ *	WATCHING -> HELPING -> STOPPING -> WATCHING	while the pod runs
+ *	any state -> CLOSING -> CLOSED			when all of its containers have ended
+ *
+ * One stay in HELPING is about one object, one address and one TiCDC process. If any of them changes,
+ * the help stops, and begins again only after another live read. */
 #include "daemon/remote_drain.h"
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "api/drainrequest.h"
-#include "api/pod.h"
+#include "daemon/help_policy.h"
+#include "daemon/live_read.h"
 #include "drain/target.h"
-#include "daemon/sidecar_probe.h"
+#include "kube/reflector.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
 
-#define RESTART_MS 5000 /* so long a sidecar that is down has to come back by itself */
-#define SILENT_MS 10000 /* so long one that runs has to say the first word */
-#define BACK_MS 10000	/* so long it must run to count as back: in a crash loop it runs for a moment, again and again */
-#define TURN_MS 10000	/* so long each helper has before the next one tries, too */
-#define LAST_TURN 2	/* of the release's own pod: the others have their password from one Secret */
+#define TURN_MS 10000 /* each daemon gets this time before the next daemon tries, too */
+/* The controller's last turn. The sidecars have their password from one Secret, and it may have another. */
+#define CONTROLLER_RANK_MAX 2
+#define FRESH_MS 10000	  /* so long a live read, or a failure, counts as current */
+#define RETRY_MS 3000	  /* after a live read that has failed */
+#define BACKOFF_MS 10000  /* after a suspicion that was wrong */
+#define CLOSING_MS 300000 /* so long a final status is retried */
 
-struct client {
-	LIST_ENTRY(client) link;
-	int64_t since_ms; /* when it last needed somebody and had nobody */
-	int64_t back_ms;  /* since when its sidecar runs again; 0: it does not */
-	char pod_name[TD_NAME_MAX], pod_uid[TD_UID_MAX];
-	char ip[sizeof(((struct td_pod *)0)->ip)];
-	char server_name[TD_ADDRESS_MAX], address[TD_ADDRESS_MAX]; /* of its TiCDC */
-	struct td_ending ending;
-	struct td_context context; /* mine, but for what is about the pod */
-	struct td_target *target;  /* NULL: it may not need one */
-	struct td_pulse *pulse;	   /* of its sidecar, while the kubelet would not tell; NULL: it would */
+enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
+
+/* A reason to help. A write to the object is a sign of life, so it makes this another suspicion. */
+struct suspicion {
+	enum td_help_cause cause;
+	uint64_t object; /* td_drain_hash() of its name */
+	char version[TD_REFLECTOR_VERSION_MAX];
 };
 
-struct td_substitute {
+/* One stay in HELPING. */
+struct help {
+	struct td_target *target;
+	struct td_context context;
+	char server_name[TD_ADDRESS_MAX], address[TD_ADDRESS_MAX];
+	char ip[sizeof(((struct td_pod *)0)->ip)];
+	char object[TD_NAME_MAX], object_uid[TD_UID_MAX];
+	char capture[TD_ID_MAX]; /* "" until TiCDC has named it */
+	int64_t began_ms;
+	bool is_failure_written;
+};
+
+struct entry {
+	LIST_ENTRY(entry) link;
+	struct td_remote_drain *remote;
+	char name[TD_NAME_MAX], uid[TD_UID_MAX];
+	struct td_pod pod; /* as it was seen last */
+	enum state state;
+
+	struct suspicion cached, live; /* by the caches, and by the last live read */
+	int64_t since_ms;	       /* when the cached suspicion arose, or CLOSING began */
+	int64_t next_read_ms;
+	struct td_live_read *read;
+	struct td_sidecar_probe *probe;
+
+	struct help help;
+	struct td_ending ending;
+	char ended_capture[TD_ID_MAX]; /* a process that no longer runs in the pod */
+	bool is_gone;		       /* by a live read */
+	bool needs_report;	       /* TiCDC ran while the pod terminated */
+	bool has_report;
+};
+
+struct td_remote_drain {
 	const struct td_context *context;
 	struct td_timer *timer;
-	LIST_HEAD(clients, client) clients;
+	int64_t wake_ms; /* collected during a reconcile */
+	LIST_HEAD(, entry) entries;
 };
 
-/* Only a pod that is Ready and stays helps others. */
-static bool can_help(const struct td_substitute *substitute)
+static int64_t now(const struct entry *entry)
 {
-	const struct td_context *o = substitute->context;
-	const struct td_kube_object *mine = td_pod_find(o->pods, o->pod_name, o->pod_uid);
-
-	return o->config->preflight || (mine && td_pod_of(mine)->ready && !td_pod_leaves(mine));
+	return td_loop_now_ms(entry->remote->context->loop);
 }
 
-/* What its sidecar should see to: the report of its end, or a request. False: nothing, or it is over; but what a helper says of a pod that leaves
- * is over when the pod has gone. ret_drain: NULL: it has not begun to. */
-static bool is_wanted(const struct td_substitute *substitute, const struct td_kube_object *pod,
-		      const struct td_drain **ret_drain)
+static void on_changed(void *userdata)
 {
-	const struct td_informer *drains = substitute->context->drains;
-	const struct td_kube_object *request, *other;
-
-	if (td_pod_leaves(pod)) {
-		*ret_drain = td_drain_report_of(drains, pod->uid);
-		return !*ret_drain || !(*ret_drain)->is_over || (*ret_drain)->help == TD_HELP_GIVEN;
-	}
-	request = td_drain_choose(drains, pod->name, pod->uid, "", &other);
-	*ret_drain = request ? td_drain_of(request) : NULL;
-	return request != NULL;
+	td_remote_drain_enqueue(userdata);
 }
 
-/* How long the pod's own sidecar has for it; -1: it sees to it, or nobody can. One that runs says so when it cannot, and when it says nothing
- * at all, it hangs. A pod that leaves and never had one has no hook that could wait. */
-static int64_t patience_ms(const struct td_kube_object *pod, const struct td_drain *drain, const struct td_pulse *pulse)
+/* True if due_ms has come. Otherwise the next reconcile is scheduled for that time. */
+static bool elapsed_or_requeue(const struct entry *entry, int64_t due_ms)
 {
-	if (!td_pod_of(pod)->ip[0])
-		return -1;
-	switch (td_pod_of(pod)->sidecar) {
-	case TD_SIDECAR_NONE:
-		return td_pod_leaves(pod) ? -1 : 0;
-	case TD_SIDECAR_DOWN:
-		return RESTART_MS;
-	case TD_SIDECAR_RUNS:
-		break;
-	}
-	if (drain && drain->help != TD_HELP_NONE)
-		return 0;
-	if (td_pulse_is_lost(pulse))
-		return RESTART_MS;
-	return drain && drain->is_answered ? -1 : SILENT_MS;
-}
-
-/* ---- one of them ---- */
-
-static void look_later(void *userdata)
-{
-	td_timer_arm(((struct td_substitute *)userdata)->timer, 0);
-}
-
-/* The kubelet calls its sidecar running, and says nothing new of it. One of us looks after it. */
-static bool needs_watch(const struct td_substitute *substitute, const struct td_kube_object *pod)
-{
-	const struct td_context *o = substitute->context;
-
-	return td_pod_leaves(pod) && td_pod_of(pod)->ip[0] && td_pod_of(pod)->sidecar == TD_SIDECAR_RUNS &&
-	       td_pod_turn(o->pods, o->pod_name) == 0;
-}
-
-static void consider(struct td_substitute *substitute, const struct td_kube_object *pod)
-{
-	struct client *client;
-	const struct td_drain *drain;
-	bool is_watched = needs_watch(substitute, pod);
-
-	if (!is_wanted(substitute, pod, &drain) || (patience_ms(pod, drain, NULL) < 0 && !is_watched) ||
-	    (td_pod_leaves(pod) && td_pod_of(pod)->is_down)) /* there is nothing left to drain */
-		return;
-	LIST_FOREACH (client, &substitute->clients, link)
-		if (strcmp(client->pod_uid, pod->uid) == 0)
-			return; /* it has an entry */
-	client = td_alloc(sizeof(*client));
-	client->since_ms = td_loop_now_ms(substitute->context->loop);
-	(void)td_text_copy(client->pod_name, sizeof(client->pod_name), pod->name);
-	(void)td_text_copy(client->pod_uid, sizeof(client->pod_uid), pod->uid);
-	if (is_watched)
-		client->pulse = td_pulse_new(substitute->context, td_pod_of(pod)->ip, look_later, substitute);
-	LIST_INSERT_HEAD(&substitute->clients, client, link);
-}
-
-static void remove_client(struct client *client)
-{
-	LIST_REMOVE(client, link);
-	td_target_free(client->target);
-	td_pulse_free(client->pulse);
-	free(client);
-}
-
-/* Its TiCDC listens where mine does, and its certificate is like mine: with its pod's name in place of my pod's, or made for 127.0.0.1. */
-static void find_ticdc(const struct td_substitute *substitute, const struct td_kube_object *pod, struct client *client)
-{
-	const struct td_config *config = substitute->context->config;
-	const char *name = config->ticdc_server_name, *ip = td_pod_of(pod)->ip;
-	const char *own = strstr(name, config->pod_name);
-
-	(void)td_text_copy(client->ip, sizeof(client->ip), ip);
-	td_pod_address(ip, config->ticdc_address, client->address);
-	if (own)
-		(void)snprintf(client->server_name, sizeof(client->server_name), "%.*s%s%s", (int)(own - name), name,
-			       pod->name, own + strlen(config->pod_name));
-	else if (name[0])
-		(void)td_text_copy(client->server_name, sizeof(client->server_name), name);
-	else
-		(void)td_text_copy(client->server_name, sizeof(client->server_name),
-				   strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0 ? config->ticdc_address
-											 : client->address);
-}
-
-/* What is known of its drain so far, by its report. */
-static struct td_memory recall(const struct td_drain *drain)
-{
-	struct td_memory memory = {.is_marked = drain && (drain->initial.maintainers || drain->initial.dispatchers)};
-
-	if (memory.is_marked)
-		memory.initial = drain->initial;
-	(void)td_text_copy(memory.capture, sizeof(memory.capture), drain ? drain->process : "");
-	return memory;
-}
-
-static void start_target(struct td_substitute *substitute, const struct td_kube_object *pod, const struct td_drain *drain,
-			 struct client *client)
-{
-	const struct td_memory memory = recall(drain);
-
-	find_ticdc(substitute, pod, client);
-	client->context = *substitute->context;
-	client->context.pod_name = client->pod_name;
-	client->context.pod_uid = client->pod_uid;
-	client->context.process = (struct td_ticdc_peer){.name = client->server_name, .connect_to = client->address};
-	client->context.is_remote = true;
-	client->target = td_target_new(&client->context, &memory, look_later, substitute);
-	td_log(TD_LOG_INFO, "stands_in", "pod", pod->name, "ticdc", client->address, NULL);
-}
-
-/* Another pod's sidecar drains it, and is able to. */
-static bool has_helper(const struct td_substitute *substitute, const struct td_drain *drain)
-{
-	const struct td_context *o = substitute->context;
-	const struct td_kube_object *pod;
-
-	for (size_t i = 0; drain && drain->help == TD_HELP_GIVEN && (pod = td_informer_at(o->pods, i)); i++)
-		if (td_drain_hash(pod->name) == drain->helper && strcmp(pod->uid, o->pod_uid) != 0)
-			return td_pod_of(pod)->ready && td_pod_of(pod)->sidecar == TD_SIDECAR_RUNS && !td_pod_leaves(pod);
+	if (now(entry) >= due_ms)
+		return true;
+	if (due_ms < entry->remote->wake_ms)
+		entry->remote->wake_ms = due_ms;
 	return false;
 }
 
-/* How long the client still has before it is my turn; INT64_MAX: until something changes. */
-static int64_t wait_ms(const struct td_substitute *substitute, const struct td_drain *drain, struct client *client,
-		       int64_t patience, int64_t now_ms)
-{
-	int64_t turn = td_pod_turn(substitute->context->pods, substitute->context->pod_name);
+/* ---- this daemon ---- */
 
-	if (substitute->context->config->preflight && turn > LAST_TURN)
-		turn = LAST_TURN;
-	if (turn > 0 && has_helper(substitute, drain)) {
-		client->since_ms = now_ms;
-		return INT64_MAX;
-	}
-	return client->since_ms + patience + turn * TURN_MS - now_ms;
+static bool can_help(const struct td_context *context)
+{
+	const struct td_kube_object *self = td_pod_find(context->pods, context->pod_name, context->pod_uid);
+
+	return context->config->preflight || (self && td_help_is_available(td_pod_of(self)));
 }
 
-/* Nobody waits for permission here: what is drained, or cannot be, is done for now. */
-static void serve(struct td_substitute *substitute, const struct td_kube_object *pod, struct client *client)
+/* How long this daemon leaves a pod to the daemons before it. */
+static int64_t turn_ms(const struct td_context *context)
 {
-	int64_t now_ms = td_loop_now_ms(substitute->context->loop), left_ms;
-	const struct td_drain *drain;
-	enum td_state state;
+	int64_t rank = td_pod_turn(context->pods, context->pod_name);
 
-	(void)is_wanted(substitute, pod, &drain);
-	left_ms = patience_ms(pod, drain, client->pulse);
-	if (left_ms < 0) { /* it does it itself, while it lives */
-		client->target = td_target_free(client->target);
-		client->since_ms = now_ms;
-		client->back_ms = client->back_ms ? client->back_ms : now_ms;
-		td_timer_arm(substitute->timer, RESTART_MS / 5);
-		return;
-	}
-	client->back_ms = 0;
-	left_ms = client->target ? 0 : wait_ms(substitute, drain, client, left_ms, now_ms);
-	if (left_ms > 0 && left_ms != INT64_MAX)
-		td_timer_arm(substitute->timer, left_ms < RESTART_MS / 5 ? left_ms : RESTART_MS / 5);
-	else if (!client->target && left_ms <= 0)
-		start_target(substitute, pod, drain, client);
-	if (!client->target)
-		return;
-	td_ending_look(&client->ending, pod, INT64_MAX, INT64_MAX, substitute->context->config, now_ms);
-	td_target_look(client->target, &client->ending, false);
-	state = td_target_core(client->target)->state;
-	td_target_tell(client->target, client->ending.ends && (state == TD_STATE_DRAINED || td_state_is_end(state)));
+	if (context->config->preflight && rank > CONTROLLER_RANK_MAX)
+		rank = CONTROLLER_RANK_MAX;
+	return rank * TURN_MS;
 }
 
-/* One that needs nobody any more stays until its last word is written. A pod that gets another address was away: its old one may be another
- * pod's by now. */
-static bool is_still_mine(const struct td_substitute *substitute, const struct client *client,
-			  const struct td_kube_object *pod)
-{
-	const struct td_drain *drain;
-	bool wanted;
+/* ---- what the caches say ---- */
 
-	if (!pod || (client->target && strcmp(client->ip, td_pod_of(pod)->ip) != 0))
-		return false;
-	wanted = is_wanted(substitute, pod, &drain);
-	if (patience_ms(pod, drain, client->pulse) < 0)
-		return (client->pulse && wanted) || !client->back_ms ||
-		       td_loop_now_ms(substitute->context->loop) - client->back_ms < BACK_MS;
-	return wanted || (client->target && !td_target_is_told(client->target));
+/* Returns the report of a terminating pod, or the request of a pod that stays, or NULL. */
+static const struct td_kube_object *cached_object(const struct entry *entry)
+{
+	const struct td_informer *drains = entry->remote->context->drains;
+	const struct td_kube_object *other;
+
+	if (entry->pod.leaves_wall_ms)
+		return td_drain_find_report(drains, entry->name, entry->uid);
+	return td_drain_choose(drains, entry->name, entry->uid, "", &other);
 }
 
-/* The pod has gone: what became of it is said, and then it needs nobody any more. */
-static bool is_told(struct client *client)
+/* The name of that object. A report has a name before it exists. */
+static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 {
-	if (!client->target || !client->ending.ends)
-		return true;
-	td_target_tell(client->target, true);
-	return td_target_is_told(client->target);
+	const struct td_kube_object *object = cached_object(entry);
+
+	if (entry->pod.leaves_wall_ms)
+		td_drain_report_name(entry->name, entry->uid, into);
+	else
+		(void)td_text_copy(into, TD_NAME_MAX, object ? object->name : "");
 }
 
-static void look(void *userdata)
+static const struct td_kube_object *cached_helper(const struct td_informer *pods, const struct td_kube_object *object)
 {
-	struct td_substitute *substitute = userdata;
-	const struct td_informer *pods = substitute->context->pods, *drains = substitute->context->drains;
-	const struct td_kube_object *pod, *drain;
-	bool is_mine = can_help(substitute);
+	const struct td_kube_object *pod;
 
-	for (size_t i = 0; is_mine && (pod = td_informer_at(pods, i)); i++)
-		if (td_pod_leaves(pod))
-			consider(substitute, pod);
-	for (size_t i = 0; is_mine && (drain = td_informer_at(drains, i)); i++) {
-		pod = td_drain_of(drain)->is_over ? NULL : td_informer_get(pods, td_drain_of(drain)->pod);
-		if (pod && !td_pod_leaves(pod))
-			consider(substitute, pod);
-	}
-	for (struct client *client = LIST_FIRST(&substitute->clients), *next; client; client = next) {
-		next = LIST_NEXT(client, link);
-		pod = td_pod_find(pods, client->pod_name, client->pod_uid);
-		if (is_mine && is_still_mine(substitute, client, pod))
-			serve(substitute, pod, client);
-		else if (!is_mine || pod || is_told(client))
-			remove_client(client);
-	}
-}
-
-struct td_substitute *td_substitute_new(const struct td_context *context)
-{
-	struct td_substitute *substitute = td_alloc(sizeof(*substitute));
-
-	substitute->context = context;
-	substitute->timer = td_timer_new(context->loop, look, substitute);
-	return substitute;
-}
-
-struct td_substitute *td_substitute_free(struct td_substitute *substitute)
-{
-	while (!LIST_EMPTY(&substitute->clients))
-		remove_client(LIST_FIRST(&substitute->clients));
-	td_timer_free(substitute->timer);
-	free(substitute);
+	if (!object || td_drain_of(object)->help != TD_HELP_GIVEN)
+		return NULL;
+	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
+		if (td_drain_is_helped_by(td_drain_of(object), pod->name))
+			return pod;
 	return NULL;
 }
 
-void td_substitute_changed(struct td_substitute *substitute)
+static struct suspicion suspect(const struct entry *entry, const struct td_pod *pod, const struct td_kube_object *object,
+				const struct td_kube_object *helper)
 {
-	td_timer_arm(substitute->timer, 0);
+	const struct td_help_input input = {.pod = pod,
+					    .object = object ? td_drain_of(object) : NULL,
+					    .self = entry->remote->context->config->pod_name,
+					    .helper = helper ? td_pod_of(helper) : NULL,
+					    .port = td_sidecar_probe_port(entry->probe)};
+	struct suspicion suspicion = {.cause = td_help_cause(&input), .object = td_drain_hash(object ? object->name : "")};
+
+	if (object && td_help_patience_ms(suspicion.cause) > 0)
+		(void)td_text_copy(suspicion.version, sizeof(suspicion.version), object->version);
+	return suspicion;
+}
+
+static bool is_same_suspicion(const struct suspicion *a, const struct suspicion *b)
+{
+	/* A sidecar in a crash loop is down and silent by turns. */
+	bool is_still_absent = td_help_patience_ms(a->cause) > 0 && td_help_patience_ms(b->cause) > 0;
+
+	if (a->cause != b->cause && !is_still_absent)
+		return false;
+	return a->object == b->object && strcmp(a->version, b->version) == 0;
+}
+
+/* One daemon is enough to probe a sidecar. If TiCDC refuses that daemon, it calls for the others. */
+static void start_probe_if_due(struct entry *entry)
+{
+	const struct td_context *context = entry->remote->context;
+	const struct td_pod *pod = &entry->pod;
+
+	if (entry->probe || !pod->leaves_wall_ms || !pod->ip[0] || pod->sidecar != TD_SIDECAR_RUNS)
+		return;
+	if (can_help(context) && turn_ms(context) == 0)
+		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
+}
+
+static void observe_caches(struct entry *entry)
+{
+	const struct td_pod *pod = &entry->pod;
+	const struct td_kube_object *object = cached_object(entry);
+	struct suspicion suspicion = suspect(entry, pod, object, cached_helper(entry->remote->context->pods, object));
+
+	if (!is_same_suspicion(&suspicion, &entry->cached)) {
+		entry->cached = suspicion;
+		entry->since_ms = now(entry);
+		entry->next_read_ms = 0;
+	}
+	if (!pod->leaves_wall_ms)
+		return;
+	if (pod->ip[0] && pod->sidecar != TD_SIDECAR_NONE && !pod->is_down)
+		entry->needs_report = true;
+	if (object && td_drain_of(object)->is_answered && !td_drain_is_outdated(td_drain_of(object), pod))
+		entry->has_report = true;
+}
+
+/* ---- beginning to help ---- */
+
+/* What the object knows about the process. With its ID, even a hung TiCDC can be drained. */
+static struct td_memory recall(const struct entry *entry, const struct td_kube_object *object)
+{
+	const struct td_drain *drain = object ? td_drain_of(object) : NULL;
+	struct td_memory memory = {0};
+
+	if (!drain || td_drain_is_outdated(drain, &entry->pod) || strcmp(drain->process, entry->ended_capture) == 0)
+		return memory;
+	memcpy(memory.capture, drain->process, sizeof(memory.capture));
+	memory.is_marked = td_counts_hold_work(&drain->initial);
+	memory.initial = drain->initial;
+	return memory;
+}
+
+/* object: the version that the target may take over, or NULL. */
+static void create_target(struct entry *entry, const struct td_kube_object *object)
+{
+	struct help *help = &entry->help;
+	const struct td_memory memory = recall(entry, object);
+
+	help->context = *entry->remote->context;
+	help->context.pod_name = entry->name;
+	help->context.pod_uid = entry->uid;
+	help->context.process = (struct td_ticdc_peer){.name = help->server_name, .connect_to = help->address};
+	help->context.is_remote = true;
+	help->target = td_target_new(&help->context, &memory, on_changed, entry->remote);
+	memcpy(help->capture, memory.capture, sizeof(help->capture));
+	if (object)
+		td_target_take_over(help->target, object);
+}
+
+static void begin_help(struct entry *entry, const struct td_live_objects *live)
+{
+	struct help *help = &entry->help;
+
+	entry->state = HELPING;
+	help->began_ms = now(entry);
+	memcpy(help->ip, td_pod_of(live->pod)->ip, sizeof(help->ip));
+	object_name(entry, help->object);
+	(void)td_text_copy(help->object_uid, sizeof(help->object_uid), live->request ? live->request->uid : "");
+	td_pod_endpoint(entry->remote->context->config, live->pod, help->server_name, help->address);
+	create_target(entry, live->request);
+	td_log(TD_LOG_INFO, "stands_in", "pod", entry->name, "ticdc", help->address, "cause",
+	       td_help_cause_name(entry->live.cause), NULL);
+}
+
+/* True if the live objects are those that the caches have led to. */
+static bool matches_caches(const struct entry *entry, const struct td_live_objects *live)
+{
+	const struct td_kube_object *object = cached_object(entry);
+	const struct td_drain *drain = live->request ? td_drain_of(live->request) : NULL;
+
+	if (drain && drain->taken_by[0] && !drain->report_of[0] && strcmp(drain->taken_by, entry->uid) != 0)
+		return false; /* it belongs to an earlier pod of this name */
+	if (strcmp(td_pod_of(live->pod)->ip, entry->pod.ip) != 0)
+		return false;
+	if (entry->pod.leaves_wall_ms)
+		return !drain || drain->report_of[0];
+	return !td_pod_leaves(live->pod) && object && live->request && strcmp(object->uid, live->request->uid) == 0;
+}
+
+/* True if the live objects confirm a suspicion that has lasted long enough. Remembers what they say. */
+static bool confirm(struct entry *entry, const struct td_live_objects *live)
+{
+	struct suspicion suspicion = suspect(entry, td_pod_of(live->pod), live->request, live->helper);
+	bool has_lasted = is_same_suspicion(&suspicion, &entry->cached) || is_same_suspicion(&suspicion, &entry->live);
+
+	entry->live = suspicion;
+	return suspicion.cause != TD_CAUSE_NONE && (has_lasted || td_help_patience_ms(suspicion.cause) == 0);
+}
+
+static void on_live_read(const struct td_live_objects *live, void *userdata)
+{
+	struct entry *entry = userdata;
+
+	entry->read = NULL;
+	entry->next_read_ms = now(entry) + (live ? BACKOFF_MS : RETRY_MS);
+	td_remote_drain_enqueue(entry->remote);
+	if (!live)
+		return;
+	entry->is_gone = !live->pod || strcmp(live->pod->uid, entry->uid) != 0 || td_pod_of(live->pod)->is_terminal;
+	if (!entry->is_gone && matches_caches(entry, live) && confirm(entry, live))
+		begin_help(entry, live);
+}
+
+static void watch(struct entry *entry)
+{
+	const struct td_context *context = entry->remote->context;
+	enum td_help_cause cause = entry->cached.cause;
+	int64_t due_ms = entry->since_ms + td_help_patience_ms(cause);
+	char name[TD_NAME_MAX];
+
+	if (cause == TD_CAUSE_NONE || entry->read || !can_help(context))
+		return;
+	if (cause != TD_CAUSE_RESUME)
+		due_ms += turn_ms(context);
+	if (!elapsed_or_requeue(entry, due_ms) || !elapsed_or_requeue(entry, entry->next_read_ms))
+		return;
+	object_name(entry, name);
+	entry->read = td_live_read_start(context, entry->name, name, on_live_read, entry);
+}
+
+/* ---- helping ---- */
+
+static void free_target(struct entry *entry)
+{
+	td_target_free(entry->help.target);
+	entry->help = (struct help){0};
+}
+
+/* why is for the log. pause_ms: the time before help may begin again for the same suspicion. */
+static void stop_help(struct entry *entry, const char *why, int64_t pause_ms)
+{
+	entry->state = STOPPING;
+	entry->next_read_ms = now(entry) + pause_ms;
+	td_log(TD_LOG_INFO, "steps_back", "pod", entry->name, "cause", why, NULL);
+}
+
+static bool has_failed(const struct td_core *core)
+{
+	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
+}
+
+/* True if a failure could not be written while it was fresh. This daemon may have been cut off, and
+ * TiCDC may have finished the drain meanwhile. */
+static bool has_old_failure(const struct entry *entry)
+{
+	const struct td_core *core = td_target_core(entry->help.target);
+
+	return has_failed(core) && !entry->help.is_failure_written && now(entry) - core->entered_ms > FRESH_MS;
+}
+
+/* True if the help is still about the pod's current object. */
+static bool has_same_object(const struct entry *entry)
+{
+	const struct td_kube_object *object = cached_object(entry);
+	char name[TD_NAME_MAX];
+
+	object_name(entry, name);
+	if (strcmp(name, entry->help.object) != 0)
+		return false;
+	return entry->pod.leaves_wall_ms || (object && strcmp(object->uid, entry->help.object_uid) == 0);
+}
+
+/* Remembers the process that the core talks to. Returns false if that may be another pod's: the
+ * address of a pod that is gone is reused, and only a live read shows whose it is. */
+static bool pin_process(struct entry *entry)
+{
+	struct help *help = &entry->help;
+	const char *capture = td_target_core(help->target)->status.id;
+
+	if (strcmp(capture, help->capture) == 0)
+		return true;
+	if (help->capture[0]) {
+		memcpy(entry->ended_capture, help->capture, sizeof(entry->ended_capture));
+		return false;
+	}
+	memcpy(help->capture, capture, sizeof(help->capture));
+	return now(entry) - help->began_ms < FRESH_MS;
+}
+
+/* Returns why the help must stop, or NULL. */
+static const char *find_change(struct entry *entry)
+{
+	if (!can_help(entry->remote->context))
+		return "helper_unavailable";
+	if (!has_same_object(entry))
+		return "other_request";
+	if (strcmp(entry->pod.ip, entry->help.ip) != 0)
+		return "other_address";
+	if (has_old_failure(entry))
+		return "old_failure";
+	return pin_process(entry) ? NULL : "other_process";
+}
+
+static void serve(struct entry *entry, const struct td_kube_object *pod)
+{
+	struct td_target *target = entry->help.target;
+	const struct td_core *core = td_target_core(target);
+	const char *change = find_change(entry);
+	enum td_finality finality = TD_IN_PROGRESS;
+
+	if (change) {
+		stop_help(entry, change, 0);
+		return;
+	}
+	td_ending_look(&entry->ending, pod, INT64_MAX, INT64_MAX, entry->remote->context->config, now(entry));
+	td_target_reconcile(target, &entry->ending, false);
+	if (entry->ending.ends && (core->state == TD_STATE_DRAINED || td_state_is_end(core->state)))
+		finality = TD_PROVISIONAL;
+	td_target_sync_status(target, finality);
+	if (has_failed(core) && td_target_flush(target) == TD_FLUSH_DONE)
+		entry->help.is_failure_written = true;
+	if (td_target_must_step_back(target))
+		stop_help(entry, "other_writer", BACKOFF_MS);
+}
+
+static void finish_stopping(struct entry *entry)
+{
+	td_target_stop(entry->help.target);
+	if (td_target_flush(entry->help.target) == TD_FLUSH_PENDING)
+		return;
+	free_target(entry);
+	entry->state = WATCHING;
+}
+
+/* ---- the end of the pod ---- */
+
+static void begin_closing(struct entry *entry)
+{
+	if (entry->state != HELPING || !entry->ending.ends)
+		free_target(entry);
+	entry->read = td_live_read_cancel(entry->read);
+	entry->probe = td_sidecar_probe_free(entry->probe);
+	entry->since_ms = now(entry);
+	entry->state = CLOSING;
+}
+
+/* Two reports are closed although this daemon has not helped: a report that no daemon has begun, and
+ * the report of a pod whose node was lost, because request_gc.c would not know the node. Returns true
+ * if there is a target for that now. */
+static bool adopt_orphan(struct entry *entry)
+{
+	const struct td_context *context = entry->remote->context;
+	const struct td_kube_object *report = cached_object(entry);
+	bool has_helper = report && td_drain_of(report)->help == TD_HELP_GIVEN;
+	bool is_lost = entry->pod.is_node_lost && !has_helper;
+	/* After a forced deletion the pod's own sidecar runs on for a moment. */
+	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_CAUSE_NO_STATUS);
+
+	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(context)) {
+		entry->state = CLOSED;
+		return false;
+	}
+	if (!elapsed_or_requeue(entry, entry->since_ms + patience_ms + turn_ms(context)))
+		return false;
+	create_target(entry, is_lost ? report : NULL);
+	return true;
+}
+
+static void close_report(struct entry *entry)
+{
+	if (!entry->help.target && !adopt_orphan(entry))
+		return;
+	td_target_close(entry->help.target, &entry->pod);
+	if (td_target_flush(entry->help.target) != TD_FLUSH_DONE && !elapsed_or_requeue(entry, entry->since_ms + CLOSING_MS))
+		return;
+	free_target(entry);
+	entry->state = CLOSED;
+}
+
+/* ---- all entries ---- */
+
+static void add_if_new(struct td_remote_drain *remote, const struct td_kube_object *pod)
+{
+	struct entry *entry;
+
+	if (td_pod_of(pod)->is_meant_to_end || strcmp(pod->uid, remote->context->pod_uid) == 0)
+		return;
+	LIST_FOREACH (entry, &remote->entries, link)
+		if (strcmp(entry->uid, pod->uid) == 0)
+			return;
+	entry = td_alloc(sizeof(*entry));
+	entry->remote = remote;
+	(void)td_text_copy(entry->name, sizeof(entry->name), pod->name);
+	(void)td_text_copy(entry->uid, sizeof(entry->uid), pod->uid);
+	LIST_INSERT_HEAD(&remote->entries, entry, link);
+}
+
+static void add_entries(struct td_remote_drain *remote)
+{
+	const struct td_context *context = remote->context;
+	const struct td_kube_object *pod, *object;
+
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
+		if (td_pod_leaves(pod))
+			add_if_new(remote, pod);
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
+		const struct td_drain *drain = td_drain_of(object);
+
+		pod = drain->is_over || drain->report_of[0] ? NULL : td_informer_get(context->pods, drain->pod);
+		if (pod)
+			add_if_new(remote, pod);
+	}
+}
+
+static void remove_entry(struct entry *entry)
+{
+	LIST_REMOVE(entry, link);
+	free_target(entry);
+	td_live_read_cancel(entry->read);
+	td_sidecar_probe_free(entry->probe);
+	free(entry);
+}
+
+/* Returns false if the entry is not needed any more. */
+static bool reconcile_entry(struct entry *entry)
+{
+	const struct td_kube_object *pod = td_pod_find(entry->remote->context->pods, entry->name, entry->uid);
+
+	if (pod)
+		entry->pod = *td_pod_of(pod);
+	if (entry->state < CLOSING && (!pod || entry->pod.is_terminal || entry->is_gone))
+		begin_closing(entry);
+	if (entry->state < CLOSING) {
+		start_probe_if_due(entry);
+		observe_caches(entry);
+	}
+	if (entry->state == HELPING)
+		serve(entry, pod);
+	if (entry->state == STOPPING)
+		finish_stopping(entry);
+	if (entry->state == WATCHING)
+		watch(entry);
+	if (entry->state == CLOSING)
+		close_report(entry);
+	if (entry->state != WATCHING && entry->state != CLOSED)
+		return true;
+	return pod && (td_pod_leaves(pod) || cached_object(entry));
+}
+
+static void reconcile(void *userdata)
+{
+	struct td_remote_drain *remote = userdata;
+
+	remote->wake_ms = INT64_MAX;
+	add_entries(remote);
+	for (struct entry *entry = LIST_FIRST(&remote->entries), *next; entry; entry = next) {
+		next = LIST_NEXT(entry, link);
+		if (!reconcile_entry(entry))
+			remove_entry(entry);
+	}
+	if (remote->wake_ms != INT64_MAX)
+		td_timer_arm(remote->timer, remote->wake_ms - td_loop_now_ms(remote->context->loop));
+}
+
+struct td_remote_drain *td_remote_drain_new(const struct td_context *context)
+{
+	struct td_remote_drain *remote = td_alloc(sizeof(*remote));
+
+	remote->context = context;
+	remote->timer = td_timer_new(context->loop, reconcile, remote);
+	return remote;
+}
+
+struct td_remote_drain *td_remote_drain_free(struct td_remote_drain *remote)
+{
+	for (struct entry *entry = LIST_FIRST(&remote->entries), *next; entry; entry = next) {
+		next = LIST_NEXT(entry, link);
+		remove_entry(entry);
+	}
+	td_timer_free(remote->timer);
+	free(remote);
+	return NULL;
+}
+
+void td_remote_drain_enqueue(struct td_remote_drain *remote)
+{
+	td_timer_arm(remote->timer, 0);
 }

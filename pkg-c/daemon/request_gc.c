@@ -70,13 +70,19 @@ static void look_at_report(const struct td_housekeeping *housekeeping, const str
 				      .deletes = !drain->is_answered,
 				      .summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
 						  .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
-		(void)snprintf(
-			ret->summary.message, sizeof(ret->summary.message), "%.150s %s", drain->pod,
-			drain->is_drained
-				? "was empty at its last report, and has stopped"
-				: "stopped without a last report: its sidecar was killed (out of memory? --force?), or "
-				  "the Kubernetes API did not accept it. It may have stopped undrained");
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%.150s %s", drain->pod,
+			       drain->is_drained ? "was empty at its last report, and has stopped"
+						 : "stopped without a last report: its sidecar was killed (out of memory? "
+						   "--force?), its node was lost, or "
+						   "the Kubernetes API did not accept it. It may have stopped undrained");
 	}
+}
+
+static bool is_ticdc_pod(const struct td_housekeeping *housekeeping, const char *name)
+{
+	const struct td_kube_object *pod = td_pod_find(housekeeping->context->pods, name, NULL);
+
+	return pod && !td_pod_of(pod)->is_meant_to_end;
 }
 
 /* Somebody's request. */
@@ -102,7 +108,7 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 			       drain->is_drained ? "the pod was drained, and is gone"
 			       : drain->dry_run	 ? "the pod was gone before it could be checked"
 						 : "the pod was gone before it was drained");
-	} else if (!drain->is_answered && !td_pod_find(housekeeping->context->pods, drain->pod, NULL)) {
+	} else if (!drain->is_answered && !is_ticdc_pod(housekeeping, drain->pod)) {
 		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_HANGS_MS),
 				      .may_be_theirs = td_is_dns_name(drain->pod),
 				      .summary = {.phase = "Failed", .reason = "NotFound"}};
@@ -176,10 +182,13 @@ static void perform(struct td_housekeeping *housekeeping, const struct td_kube_o
 					  .name = object->name,
 					  .subresource = chore->deletes ? NULL : "status"};
 
-	if (!chore->deletes) {
+	if (chore->deletes) {
+		/* The cache may be stale: a report that looks empty may have been written since. */
+		request.body = json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
+	} else {
 		request.body = td_drain_status(&facts);
 		/* Whoever writes first has done it: the next one's version is too old. */
-		(void)json_object_set_new(request.body, "metadata", json_pack("{s:s}", "resourceVersion", object->version));
+		td_drain_require_version(request.body, object->version);
 		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason", chore->summary.reason, "message",
 		       chore->summary.message, NULL);
 	}
@@ -194,7 +203,7 @@ static bool is_my_turn(struct td_housekeeping *housekeeping, const char *name, c
 {
 	const struct td_context *o = housekeeping->context;
 	int64_t now_ms = td_loop_now_ms(o->loop), left_ms;
-	int64_t turn = td_pod_turn(o->pods, o->pod_name) + (!drain->is_over && drain->help == TD_HELP_GIVEN);
+	int64_t turn = td_pod_turn(o->pods, o->pod_name) + (!drain->is_over && drain->help != TD_HELP_NONE);
 
 	if (strcmp(housekeeping->waits_for, name) != 0) {
 		(void)td_text_copy(housekeeping->waits_for, sizeof(housekeeping->waits_for), name);

@@ -1,69 +1,78 @@
-/* See sidecar_probe.h. */
+/* Sends TiCDC's status request to the sidecar's port. A sidecar rejects it, which is a sign of life. */
 #include "daemon/sidecar_probe.h"
 
 #include "base/memory.h"
-#include "api/pod.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#define EVERY_MS 3000
+#define PERIOD_MS 3000
 
-struct td_pulse {
+struct td_sidecar_probe {
 	const struct td_context *context;
 	char address[TD_ADDRESS_MAX];
 	struct td_timer *timer;
 	struct td_ticdc_call *call;
-	bool is_lost;
+	bool was_open;
+	bool refuses;
 	void (*changed)(void *userdata);
 	void *userdata;
 };
 
-/* A sidecar is no TiCDC, and says so: that is an answer. */
-static void on_answer(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_response(const struct td_answer *answer, const struct td_error *err, void *userdata)
 {
-	struct td_pulse *pulse = userdata;
-	bool was_lost = pulse->is_lost;
+	struct td_sidecar_probe *probe = userdata;
+	enum td_sidecar_port before = td_sidecar_probe_port(probe);
 
 	(void)answer;
-	pulse->call = NULL;
-	pulse->is_lost = err->sys_errno == ECONNREFUSED;
-	td_timer_arm(pulse->timer, EVERY_MS);
-	if (pulse->is_lost != was_lost)
-		pulse->changed(pulse->userdata);
+	probe->call = NULL;
+	probe->refuses = err->sys_errno == ECONNREFUSED;
+	if (!probe->refuses && err->code != TD_ERR_TIMEOUT)
+		probe->was_open = true;
+	td_timer_arm(probe->timer, PERIOD_MS);
+	if (td_sidecar_probe_port(probe) != before)
+		probe->changed(probe->userdata);
 }
 
-static void feel(void *userdata)
+static void send_probe(void *userdata)
 {
-	struct td_pulse *pulse = userdata;
-	const struct td_ticdc_peer peer = {.name = pulse->address};
+	struct td_sidecar_probe *probe = userdata;
+	const struct td_ticdc_peer peer = {.name = probe->address};
 
-	pulse->call = td_ticdc_get_status(pulse->context->ticdc, &peer, on_answer, pulse);
+	probe->call = td_ticdc_get_status(probe->context->ticdc, &peer, on_response, probe);
 }
 
-struct td_pulse *td_pulse_new(const struct td_context *context, const char *ip, void (*changed)(void *userdata),
-			      void *userdata)
+struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context, const struct td_pod *pod,
+					      void (*changed)(void *userdata), void *userdata)
 {
-	struct td_pulse *pulse = td_alloc(sizeof(*pulse));
+	struct td_sidecar_probe *probe = td_alloc(sizeof(*probe));
+	char port[8];
 
-	*pulse = (struct td_pulse){.context = context, .changed = changed, .userdata = userdata};
-	td_pod_address(ip, context->config->listen, pulse->address);
-	pulse->timer = td_timer_new(context->loop, feel, pulse);
-	td_timer_arm(pulse->timer, EVERY_MS);
-	return pulse;
+	probe->context = context;
+	probe->changed = changed;
+	probe->userdata = userdata;
+	probe->was_open = pod->ready; /* the kubelet's readiness probe uses the same port */
+	(void)snprintf(port, sizeof(port), ":%u", pod->sidecar_port);
+	td_pod_address(pod->ip, pod->sidecar_port ? port : context->config->listen, probe->address);
+	probe->timer = td_timer_new(context->loop, send_probe, probe);
+	td_timer_arm(probe->timer, probe->was_open ? PERIOD_MS : 0);
+	return probe;
 }
 
-struct td_pulse *td_pulse_free(struct td_pulse *pulse)
+struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe)
 {
-	if (!pulse)
+	if (!probe)
 		return NULL;
-	td_ticdc_cancel(pulse->call);
-	td_timer_free(pulse->timer);
-	free(pulse);
+	td_ticdc_cancel(probe->call);
+	td_timer_free(probe->timer);
+	free(probe);
 	return NULL;
 }
 
-bool td_pulse_is_lost(const struct td_pulse *pulse)
+enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe)
 {
-	return pulse && pulse->is_lost;
+	if (!probe || !probe->refuses)
+		return TD_PORT_OPEN;
+	return probe->was_open ? TD_PORT_CLOSED : TD_PORT_NEVER_OPEN;
 }

@@ -1,17 +1,24 @@
-/* Does the sidecar of another pod still run? While a pod is stopping, the kubelet says nothing new of its containers; but the port of a sidecar that
- * has ended refuses. Any other answer, and none, is a sign of life. */
+/* Probes whether the sidecar of a terminating pod still runs. The kubelet reports nothing new about
+ * such a pod's containers, but the port of a sidecar that has ended refuses connections. */
 #ifndef TD_DAEMON_SIDECAR_PROBE_H
 #define TD_DAEMON_SIDECAR_PROBE_H
 
 #include "api/context.h"
+#include "api/pod.h"
 
-struct td_pulse;
+struct td_sidecar_probe;
 
-/* ip: of the pod; copied. Its sidecar listens where mine does. changed: the port has begun to refuse, or has ceased to. */
-struct td_pulse *td_pulse_new(const struct td_context *context, const char *ip, void (*changed)(void *userdata),
-			      void *userdata);
-struct td_pulse *td_pulse_free(struct td_pulse *pulse); /* NULL is fine; returns NULL */
+enum td_sidecar_port {
+	TD_PORT_OPEN, /* or it is not known: only a refusal counts against a sidecar */
+	TD_PORT_CLOSED,
+	TD_PORT_NEVER_OPEN, /* it refuses, but neither this probe nor the kubelet's has ever reached it */
+};
 
-bool td_pulse_is_lost(const struct td_pulse *pulse); /* NULL: false */
+/* changed is called when the state of the port has changed. */
+struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context, const struct td_pod *pod,
+					      void (*changed)(void *userdata), void *userdata);
+struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe); /* NULL is fine; returns NULL */
+
+enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe); /* NULL is fine */
 
 #endif

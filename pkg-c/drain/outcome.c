@@ -1,70 +1,188 @@
-/* See outcome.h. */
+/* Starts from the core's own summary, corrects its verdict by what others have seen, and then adds
+ * advice. Advice is given only where it is known to be true. */
 #include "drain/outcome.h"
 
-#include <stdio.h>
+#include "api/message.h"
+#include "base/text.h"
+
 #include <string.h>
 
-/* A sidecar that starts anew, or whose pod another one has drained so far, finds less than there was at first. */
-static void add_told(const struct td_drain *told, struct td_core *core)
+#define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
+
+#define say(summary, ...) td_text_format((summary)->message, sizeof((summary)->message), __VA_ARGS__)
+#define append(summary, format, ...) say(summary, "%s" format, (summary)->message, __VA_ARGS__)
+
+static bool has_phase(const struct td_summary *summary, const char *phase)
+{
+	return strcmp(summary->phase, phase) == 0;
+}
+
+static bool has_counts(const struct td_core *core)
+{
+	return core->asks[TD_ASK_COUNTS].fresh_ms != 0;
+}
+
+static bool is_terminating(const struct td_outcome_input *input)
+{
+	return input->core->goal.pod_leaves || input->is_gone;
+}
+
+/* A restarted sidecar, or a helper, finds less work than there was at first. */
+static void add_previous_totals(const struct td_drain *previous, struct td_core *core)
 {
 	struct td_counts *initial = &core->initial;
 
-	if (!told || !told->process[0] || strcmp(told->process, core->status.id) != 0)
+	if (!previous || !previous->process[0] || strcmp(previous->process, core->status.id) != 0)
 		return;
-	if (initial->maintainers < told->initial.maintainers)
-		initial->maintainers = told->initial.maintainers;
-	if (initial->dispatchers < told->initial.dispatchers)
-		initial->dispatchers = told->initial.dispatchers;
+	if (initial->maintainers < previous->initial.maintainers)
+		initial->maintainers = previous->initial.maintainers;
+	if (initial->dispatchers < previous->initial.dispatchers)
+		initial->dispatchers = previous->initial.dispatchers;
 }
 
-/* A kubelet may restart TiCDC's container before it stops the pod. The report stays about the process that ended with work, and so remembers it.
- * A classic capture also gets a new id without a restart, so there another id proves nothing. */
-static bool was_replaced(const struct td_drain *told, const struct td_core *core)
+/* ---- the verdict ---- */
+
+/* True if the report is about a process that had work and was not drained. */
+static bool reports_work(const struct td_drain *previous)
 {
-	return core->goal.pod_leaves && core->family != TD_FAMILY_CLASSIC && told && told->process[0] && !told->is_drained &&
-	       td_counts_hold_work(&told->initial) && strcmp(told->process, core->status.id) != 0;
+	return previous && previous->process[0] && !previous->is_drained && td_counts_hold_work(&previous->initial);
 }
 
-static void say_replaced(const struct td_account_from *from, struct td_core *core, struct td_summary *summary)
+/* True if the kubelet has restarted TiCDC's container in the middle of this drain. A classic capture
+ * also gets a new ID without a restart, so there the ID proves nothing. */
+static bool was_replaced(const struct td_outcome_input *input)
 {
-	memcpy(core->status.id, from->told->process, sizeof(core->status.id));
-	core->initial_known = false;
-	if (strcmp(summary->phase, "Drained") != 0)
-		return;
+	if (!is_terminating(input) || input->core->family == TD_FAMILY_CLASSIC || !reports_work(input->previous))
+		return false;
+	return strcmp(input->previous->process, input->core->status.id) != 0;
+}
+
+/* True if the capture has left TiCDC before this daemon could read it, and probably with work. */
+static bool has_vanished(const struct td_outcome_input *input)
+{
+	if (!is_terminating(input) || input->core->state != TD_STATE_GONE || has_counts(input->core))
+		return false;
+	return input->pod->is_node_lost || reports_work(input->previous);
+}
+
+/* True if an earlier writer has proven the pod empty, and this daemon can learn nothing newer. */
+static bool keeps_previous_proof(const struct td_outcome_input *input)
+{
+	if (!is_terminating(input) || !input->previous || !input->previous->is_drained || has_counts(input->core))
+		return false;
+	return input->core->state == TD_STATE_UNRESPONSIVE || input->pod->is_node_lost || input->is_gone;
+}
+
+static void say_capture_gone(const char *pod, const char *more, struct td_summary *summary)
+{
 	*summary = (struct td_summary){.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
-	(void)snprintf(summary->message, sizeof(summary->message),
-		       "%.150s stops UNDRAINED: its capture has ended before it was drained. No work is left in the pod now",
-		       from->pod_name);
+	say(summary, "%s stops UNDRAINED: its capture has ended before it was drained%s", pod, more);
 }
 
-/* Which no other port or certificate would change. */
-static void say_not_running(const struct td_core *core, const char *pod, struct td_summary *summary)
+/* No other port or certificate would help here, so the message does not suggest them. */
+static void say_not_running(const struct td_outcome_input *input, struct td_summary *summary)
 {
+	const char *argument = td_message_argument(input->pod_name, "POD");
+
 	summary->reason = "NotRunning";
-	(void)snprintf(summary->message, sizeof(summary->message),
-		       "%s%.110s%s: its TiCDC does not run (kubectl describe pod %.110s)",
-		       core->goal.dry_run ? "could not look at " : "", pod, core->goal.dry_run ? "" : " was NOT drained",
-		       pod);
+	if (input->core->goal.dry_run)
+		say(summary, "could not look at %s", input->pod_name);
+	else
+		say(summary, "%s was NOT drained", input->pod_name);
+	append(summary, ": its TiCDC does not run (kubectl describe pod %s)", argument);
 }
 
-void td_account(const struct td_account_from *from, struct td_core *ret_core, struct td_summary *ret_summary)
+static void correct_verdict(const struct td_outcome_input *input, struct td_summary *summary)
 {
-	const struct td_core *core = from->core;
-	bool is_silent = core->state == TD_STATE_UNRESPONSIVE;
+	const struct td_core *core = input->core;
+	bool is_overdue = input->ending->stays_shut && input->now_ms >= input->ending->deadline_ms;
 
-	*ret_core = *core;
-	add_told(from->told, ret_core);
-	td_summary_make(ret_core, from->pod_name, from->changefeeds, from->now_ms, ret_summary);
-	if (is_silent && !core->goal.pod_leaves && from->pod && td_pod_of(from->pod)->is_down)
-		say_not_running(core, from->pod_name, ret_summary);
-	if (is_silent && from->told && from->told->is_over && from->told->is_drained) {
-		*ret_summary = (struct td_summary){.phase = "Drained", .reason = "ProvenEmpty"};
-		(void)snprintf(ret_summary->message, sizeof(ret_summary->message),
-			       "%.250s is empty: another pod's sidecar has drained it", from->pod_name);
+	if (keeps_previous_proof(input)) {
+		*summary = (struct td_summary){.phase = "Drained", .reason = "ProvenEmpty"};
+		say(summary, "%s was empty at its last report", input->pod_name);
+	} else if (has_vanished(input)) {
+		say_capture_gone(input->pod_name, "", summary);
+	} else if (input->is_gone) {
+		td_summary_when_gone(core, input->pod_name, summary);
+	} else if (core->state == TD_STATE_UNRESPONSIVE && !is_terminating(input) && input->pod->is_down) {
+		say_not_running(input, summary);
+	} else if (is_overdue && !td_state_is_end(core->state) && !has_phase(summary, "Drained")) {
+		summary->reason = "TimedOut";
 	}
-	if (from->ending->stays_shut && from->now_ms >= from->ending->deadline_ms && !td_state_is_end(core->state) &&
-	    strcmp(ret_summary->phase, "Drained") != 0)
-		ret_summary->reason = "TimedOut";
-	if (was_replaced(from->told, core))
-		say_replaced(from, ret_core, ret_summary);
+}
+
+/* An empty successor does not make up for the work that the first process has lost. So the report
+ * keeps that process's ID and totals, unless the successor loses work, too. */
+static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
+{
+	if (has_phase(&outcome->summary, "Undrained") && has_counts(input->core))
+		return;
+	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
+	outcome->core.initial_known = false;
+	if (has_phase(&outcome->summary, "Drained"))
+		say_capture_gone(input->pod_name, ". No work is left in the pod now", &outcome->summary);
+}
+
+/* ---- advice ---- */
+
+static void advise_more_time(const struct td_outcome_input *input, struct td_summary *summary)
+{
+	long long grace_s = input->ending->grace_ms / 1000;
+
+	if (!is_terminating(input))
+		append(summary, ". Set a longer %s", "timeoutSeconds");
+	else if (input->pod->is_grace_cut)
+		append(summary, ". The pod was deleted with a grace period of %lld s, which is shorter than its own",
+		       grace_s);
+	else if (input->ending->grace_ms < input->pod->grace_ms)
+		append(summary, ". A node that shuts down gives the pod %lld s (nodeShutdownSeconds)", grace_s);
+	else
+		append(summary, ". Set a longer %s", "terminationGracePeriodSeconds");
+}
+
+/* Only a pod that a DrainRequest has drained is kept empty. An operator that has drained a pod may
+ * let it get work again. */
+static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_summary *summary)
+{
+	if (input->slot_pod_was_requested)
+		append(summary, ": kubectl delete pod %s (it is empty)",
+		       td_message_argument(input->core->others.slot_pod, "POD"));
+}
+
+static void name_lost_node(const struct td_outcome_input *input, struct td_summary *summary)
+{
+	const char *node = td_message_argument(input->pod->lost_node, "NODE");
+
+	if (input->is_gone)
+		append(summary, ". Its node %s was lost (the taint " OUT_OF_SERVICE " removes the pods of such a node)",
+		       node);
+	else
+		append(summary,
+		       ". Its node %s is lost, so Kubernetes cannot stop the pod. If the node is off, give it the "
+		       "taint " OUT_OF_SERVICE "=nodeshutdown:NoExecute",
+		       node);
+}
+
+static void add_advice(const struct td_outcome_input *input, struct td_summary *summary)
+{
+	if (input->pod->is_node_lost)
+		name_lost_node(input, summary);
+	else if (summary->obstacle == TD_OBSTACLE_TIME)
+		advise_more_time(input, summary);
+	else if (summary->obstacle == TD_OBSTACLE_SLOT_POD)
+		advise_on_slot_pod(input, summary);
+}
+
+void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)
+{
+	ret->core = *input->core;
+	add_previous_totals(input->previous, &ret->core);
+	if (!has_counts(input->core))
+		ret->core.initial_known = false; /* remembered totals do not say how much has moved */
+	td_summary_make(&ret->core, input->pod_name, input->changefeeds, input->now_ms, &ret->summary);
+	correct_verdict(input, &ret->summary);
+	if (was_replaced(input))
+		keep_replaced_process(input, ret);
+	add_advice(input, &ret->summary);
+	td_message_sanitize(ret->summary.message);
 }

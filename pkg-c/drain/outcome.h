@@ -1,22 +1,28 @@
-/* What is told of a drain: what the core knows, and what only others have seen: the kubelet, the sidecar that ran before this one, another pod's.
- * Pure. */
+/* Computes what a report says about a drain. It combines what the core knows with what only others
+ * have seen: the kubelet, the node controller, and earlier writers of the same object. Pure. */
 #ifndef TD_DRAIN_OUTCOME_H
 #define TD_DRAIN_OUTCOME_H
 
-#include "drain/termination.h"
 #include "api/drainrequest.h"
+#include "drain/termination.h"
 
-struct td_account_from {
+struct td_outcome_input {
 	const struct td_core *core;
 	const struct td_ending *ending;
 	const char *pod_name;
-	const struct td_kube_object *pod; /* NULL: not seen */
-	const struct td_drain *told;	  /* what its report or request says so far; NULL: there is none */
-	const char *const *changefeeds;	  /* see td_summary_make() */
+	const struct td_pod *pod;	 /* as it was seen last; zeros if it never was */
+	const struct td_drain *previous; /* what the object says about this drain so far, or NULL */
+	const char *const *changefeeds;	 /* see td_summary_make() */
+	bool is_gone;			 /* all containers of the pod have ended */
+	bool slot_pod_was_requested;	 /* a DrainRequest has drained the pod that holds the drain slot */
 	int64_t now_ms;
 };
 
-/* ret_core: the core, with what there was at first by all that was told. */
-void td_account(const struct td_account_from *from, struct td_core *ret_core, struct td_summary *ret_summary);
+struct td_outcome {
+	struct td_core core; /* with the totals that earlier writers have reported */
+	struct td_summary summary;
+};
+
+void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret);
 
 #endif

@@ -1,199 +1,376 @@
-/* See status_writer.h. One request at a time: make the object (409: it is there), write its status, and at the end the mark that a backup keeps.
- * What fails is tried again each second, as long as there is something new to say or its end has not been told; that more slowly after some
- * tries, when nobody waits for it any more. */
+/* The steps behind status_writer.h, one request at a time: read the object if the copy is in doubt,
+ * create a missing report, patch the status, and set the end mark, which a backup keeps. */
 #include "drain/status_writer.h"
 
+#include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "kube/reflector.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define PACE_MS 1000
-#define TRIES 5 /* for the last word, before others go on without it */
-#define SLOW_MS 10000
+#define FINAL_TRIES 5 /* after so many failures a final status is retried slowly */
+#define SLOW_PACE_MS 10000
+#define FREE_CONFLICTS 2 /* so many conflicts in a row are resolved without a pause */
 
-struct td_report {
+enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMARK };
+
+/* What decides whether two updates say the same. */
+struct content {
+	struct td_summary summary;
+	enum td_finality finality;
+	char capture[TD_ID_MAX];
+	struct td_counts counts, initial;
+	int64_t deadline_ms;
+};
+
+/* All that belongs to the selected object. */
+struct selection {
+	char name[TD_NAME_MAX], uid[TD_UID_MAX];
+	bool is_report;
+
+	bool exists;
+	bool must_read;
+	struct td_drain copy;
+	char version[TD_REFLECTOR_VERSION_MAX];	       /* of the copy */
+	char cached_version[TD_REFLECTOR_VERSION_MAX]; /* that the informer had last */
+
+	struct content sent;
+	bool is_accepted;	     /* the API server has stored the sent content */
+	struct td_drain after_write; /* the copy right after that */
+	bool has_written;
+	bool owes_mark;
+
+	enum td_finality finality; /* of the last update */
+	enum step step;		   /* that is under way or due */
+	int64_t sent_ms;
+	bool must_pause;
+	int failures, conflicts; /* since the last successful write */
+};
+
+struct td_status_writer {
 	const struct td_context *context;
-	bool creates;
 	void (*changed)(void *userdata);
 	void *userdata;
 	struct td_timer *timer;
 	struct td_kube_call *call;
-	enum { CREATE, STATUS, MARK, DONE } next;
-	char name[TD_NAME_MAX], uid[TD_UID_MAX];
-	bool has_core;
-	struct td_core core; /* as it was when it was shown */
-	struct td_summary shown, written;
-	enum td_telling telling, written_telling;
-	bool namespace_goes;
-	int64_t sent_ms;
-	int failures; /* in a row */
+	struct selection selected;
+	bool namespace_terminating;
 };
 
-static void go_on(void *userdata);
+/* ---- the copy ---- */
 
-static void start(struct td_report *report, const char *name, const char *uid)
+/* A resourceVersion is a decimal number that grows. A wrong guess would only cost a conflict. */
+static bool is_newer(const char *version, const char *than)
 {
-	report->call = td_kube_cancel(report->call);
-	report->next = report->creates ? CREATE : STATUS;
-	report->written = (struct td_summary){.phase = "", .reason = ""};
-	report->sent_ms = 0;
-	report->failures = 0;
-	report->telling = TD_TELLS_PROGRESS;
-	(void)td_text_copy(report->name, sizeof(report->name), name);
-	(void)td_text_copy(report->uid, sizeof(report->uid), uid);
+	if (strlen(version) != strlen(than))
+		return strlen(version) > strlen(than);
+	return strcmp(version, than) > 0;
 }
 
-static bool is_written(const struct td_report *report)
+void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object)
 {
-	return report->written_telling == report->telling && report->written.wants_help == report->shown.wants_help &&
-	       strcmp(report->written.phase, report->shown.phase) == 0 &&
-	       strcmp(report->written.reason, report->shown.reason) == 0 &&
-	       strcmp(report->written.message, report->shown.message) == 0;
-}
+	struct selection *selected = &writer->selected;
 
-static void fail(struct td_report *report, const struct td_error *err)
-{
-	if (report->failures++ == 0)
-		td_log(TD_LOG_WARN, "report_not_written", "request", report->name, "error", err->text, NULL);
-	if (err->http_status == 403 && strstr(err->text, "because it is being terminated"))
-		report->namespace_goes = true;
-	if (err->http_status != 404)
+	if (!selected->is_report && strcmp(object->uid, selected->uid) != 0)
 		return;
-	/* Somebody has deleted it, and all that it said. */
-	report->next = report->creates ? CREATE : DONE;
-	report->written.phase = "";
+	if (!is_newer(object->version, selected->version))
+		return;
+	memcpy(&selected->copy, td_drain_of(object), sizeof(selected->copy));
+	(void)td_text_copy(selected->version, sizeof(selected->version), object->version);
+	selected->exists = true;
+	selected->must_read = false;
 }
 
-static void on_answer(json_t *object, const struct td_error *err, void *userdata)
+/* Each cached version is offered once: after a restore of etcd the cache may look newer than it is. */
+static void observe_cache(struct td_status_writer *writer)
 {
-	struct td_report *report = userdata;
+	struct selection *selected = &writer->selected;
+	const struct td_kube_object *cached = td_informer_get(writer->context->drains, selected->name);
 
-	(void)object;
-	report->call = NULL;
-	if (err->code != TD_OK && !(report->next == CREATE && err->http_status == 409)) {
-		fail(report, err);
+	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
+		return;
+	(void)td_text_copy(selected->cached_version, sizeof(selected->cached_version), cached->version);
+	td_status_writer_observe(writer, cached);
+}
+
+static void observe_response(struct selection *selected, const json_t *object)
+{
+	memset(&selected->copy, 0, sizeof(selected->copy));
+	td_drain_project(object, &selected->copy);
+	(void)td_text_copy(selected->version, sizeof(selected->version), td_json_text(object, "metadata.resourceVersion"));
+	selected->exists = selected->is_report || td_json_is(object, "metadata.uid", selected->uid);
+	selected->must_read = false;
+}
+
+/* ---- responses ---- */
+
+static void handle_success(struct selection *selected, const json_t *object)
+{
+	observe_response(selected, object);
+	if (selected->step == STEP_READ && !(selected->exists && selected->copy.is_over))
+		selected->owes_mark = false; /* the final status was lost on its way */
+	if (selected->step == STEP_READ || selected->step == STEP_CREATE)
+		return;
+	memcpy(&selected->after_write, &selected->copy, sizeof(selected->after_write));
+	selected->failures = 0;
+	selected->conflicts = 0;
+	if (selected->step == STEP_STATUS) {
+		selected->is_accepted = true;
+		selected->has_written = true;
 	} else {
-		report->failures = 0;
-		if (report->next == STATUS && report->telling == TD_TELLS_LAST && is_written(report))
-			report->next = MARK;
-		else
-			report->next = report->next == MARK ? DONE : STATUS;
-	}
-	td_timer_arm(report->timer, report->failures ? PACE_MS : 0);
-	report->changed(report->userdata);
-}
-
-static json_t *make_body(struct td_report *report)
-{
-	const struct td_context *o = report->context;
-	const struct td_drain_facts facts = {.namespace_ = o->namespace_,
-					     .pod = o->pod_name,
-					     .pod_uid = o->pod_uid,
-					     .selector = o->config->pod_selector,
-					     .core = report->has_core ? &report->core : NULL,
-					     .summary = &report->shown,
-					     .is_over = report->telling != TD_TELLS_PROGRESS,
-					     .helper = o->is_remote ? o->config->pod_name : NULL,
-					     .now_ms = td_loop_now_ms(o->loop),
-					     .wall_ms = td_loop_wall_ms(o->loop)};
-
-	if (report->next == CREATE)
-		return td_drain_new_report(report->name, o->pod_name, o->pod_uid);
-	return report->next == MARK ? td_drain_end_mark(report->shown.phase) : td_drain_status(&facts);
-}
-
-static void send(struct td_report *report)
-{
-	bool creates = report->next == CREATE, status = report->next == STATUS;
-	const struct td_kube_request request = {.verb = creates ? TD_KUBE_CREATE : TD_KUBE_PATCH,
-						.resource = &td_drainrequests,
-						.name = creates ? NULL : report->name,
-						.subresource = status ? "status" : NULL,
-						.body = make_body(report)};
-
-	report->sent_ms = td_loop_now_ms(report->context->loop);
-	report->call = td_kube_start(report->context->kube, &request, on_answer, report);
-	if (status) {
-		report->written = report->shown;
-		report->written_telling = report->telling;
+		selected->owes_mark = false;
 	}
 }
 
-/* The last word, or what stands for it, as often as others wait for it. */
-static bool has_tried(const struct td_report *report)
+static void handle_failure(struct td_status_writer *writer, const struct td_error *err)
 {
-	return report->next == DONE || (report->telling == TD_TELLS_LAST && report->failures >= TRIES);
+	struct selection *selected = &writer->selected;
+	bool is_conflict = err->http_status == 409;
+	bool is_rejected = err->http_status >= 400 && err->http_status < 500;
+
+	/* A write without a clear rejection may have taken effect. */
+	if (is_conflict || !is_rejected)
+		selected->must_read = true;
+	if (is_rejected && selected->step == STEP_STATUS)
+		selected->owes_mark = false;
+	if (err->http_status == 404) {
+		selected->exists = false;
+		selected->must_read = false;
+		selected->owes_mark = false;
+	}
+	if (err->http_status == 403 && strstr(err->text, "because it is being terminated"))
+		writer->namespace_terminating = true;
+	if (is_conflict && selected->conflicts++ < FREE_CONFLICTS)
+		return;
+	if (err->http_status == 404 && selected->step == STEP_READ)
+		return;
+	selected->must_pause = true;
+	if (selected->failures++ == 0)
+		td_log(TD_LOG_WARN, "report_not_written", "request", selected->name, "error", err->text, NULL);
 }
 
-static void go_on(void *userdata)
+static void on_response(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_report *report = userdata;
-	int64_t now_ms = td_loop_now_ms(report->context->loop);
-	int64_t next_ms = report->sent_ms + (has_tried(report) ? SLOW_MS : PACE_MS);
+	struct td_status_writer *writer = userdata;
+	struct td_error garbage;
 
-	if (report->call || !report->name[0] || report->next == DONE)
+	writer->call = NULL;
+	if (err->code != TD_OK) {
+		handle_failure(writer, err);
+	} else if (td_json_text_or(object, "metadata.resourceVersion", "")[0] == '\0') {
+		(void)td_error_set(&garbage, TD_ERR_PROTOCOL, "the response has no resourceVersion");
+		handle_failure(writer, &garbage);
+	} else {
+		handle_success(&writer->selected, object);
+	}
+	writer->changed(writer->userdata);
+}
+
+/* ---- requests ---- */
+
+static struct content content_of(const struct td_status_update *update)
+{
+	struct content content = {.summary = *update->summary, .finality = update->finality};
+
+	if (update->core) {
+		memcpy(content.capture, update->core->status.id, sizeof(content.capture));
+		content.counts = update->core->counts;
+		content.initial = update->core->initial;
+		content.deadline_ms = update->core->goal.deadline_ms;
+	}
+	return content;
+}
+
+static bool is_same_phase(const struct content *a, const struct content *b)
+{
+	if (a->finality != b->finality || a->summary.wants_help != b->summary.wants_help)
+		return false;
+	return strcmp(a->summary.phase, b->summary.phase) == 0;
+}
+
+static bool is_same_work(const struct td_counts *a, const struct td_counts *b)
+{
+	return a->maintainers == b->maintainers && a->dispatchers == b->dispatchers;
+}
+
+/* True if the object has this content, and no other writer has replaced it since. */
+static bool is_written(const struct selection *selected, const struct content *content)
+{
+	const struct content *sent = &selected->sent;
+
+	if (!selected->is_accepted || !td_drain_has_same_status(&selected->copy, &selected->after_write))
+		return false;
+	if (!is_same_phase(sent, content) || strcmp(sent->summary.reason, content->summary.reason) != 0)
+		return false;
+	if (strcmp(sent->summary.message, content->summary.message) != 0 || strcmp(sent->capture, content->capture) != 0)
+		return false;
+	if (!is_same_work(&sent->counts, &content->counts) || !is_same_work(&sent->initial, &content->initial))
+		return false;
+	return sent->deadline_ms == content->deadline_ms;
+}
+
+/* content: NULL if no status is to be written. */
+static enum step next_step(const struct selection *selected, const struct content *content)
+{
+	if (!selected->name[0] || (!content && !selected->owes_mark))
+		return STEP_NONE;
+	if (selected->must_read)
+		return STEP_READ;
+	if (!selected->exists)
+		return content && selected->is_report ? STEP_CREATE : STEP_NONE;
+	if (content && !is_written(selected, content))
+		return STEP_STATUS;
+	if (selected->owes_mark)
+		return STEP_MARK;
+	return selected->copy.has_end_mark && selected->finality != TD_FINAL ? STEP_UNMARK : STEP_NONE;
+}
+
+static int64_t pause_ms(const struct selection *selected, const struct content *content)
+{
+	if (selected->must_pause)
+		return selected->finality == TD_FINAL && selected->failures >= FINAL_TRIES ? SLOW_PACE_MS : PACE_MS;
+	if (selected->step == STEP_STATUS && content && selected->is_accepted && is_same_phase(&selected->sent, content))
+		return PACE_MS;
+	return 0;
+}
+
+static json_t *new_status_patch(const struct td_context *context, const struct td_status_update *update)
+{
+	const struct td_drain_facts facts = {.namespace_ = context->namespace_,
+					     .pod = context->pod_name,
+					     .pod_uid = context->pod_uid,
+					     .selector = context->config->pod_selector,
+					     .core = update->core,
+					     .summary = update->summary,
+					     .is_over = update->finality != TD_IN_PROGRESS,
+					     .is_new_process = update->is_new_process,
+					     .helper = context->is_remote ? context->config->pod_name : NULL,
+					     .now_ms = td_loop_now_ms(context->loop),
+					     .wall_ms = td_loop_wall_ms(context->loop)};
+
+	return td_drain_status(&facts);
+}
+
+static void send_step(struct td_status_writer *writer, const struct td_status_update *update)
+{
+	const struct td_context *context = writer->context;
+	struct selection *selected = &writer->selected;
+	struct td_kube_request request = {.verb = TD_KUBE_PATCH, .resource = &td_drainrequests, .name = selected->name};
+
+	if (selected->step == STEP_READ) {
+		request.verb = TD_KUBE_GET;
+	} else if (selected->step == STEP_CREATE) {
+		request.verb = TD_KUBE_CREATE;
+		request.name = NULL;
+		request.body = td_drain_new_report(selected->name, context->pod_name, context->pod_uid);
+	} else if (selected->step == STEP_STATUS && update) {
+		request.subresource = "status";
+		request.body = new_status_patch(context, update);
+		selected->sent = content_of(update);
+		selected->is_accepted = false;
+		selected->owes_mark = update->finality == TD_FINAL;
+	} else {
+		request.body = td_drain_end_mark(selected->step == STEP_MARK ? selected->sent.summary.phase : NULL);
+	}
+	if (request.verb == TD_KUBE_PATCH)
+		td_drain_require_version(request.body, selected->version);
+	selected->sent_ms = td_loop_now_ms(context->loop);
+	selected->must_pause = false;
+	writer->call = td_kube_start(context->kube, &request, on_response, writer);
+}
+
+void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update)
+{
+	struct selection *selected = &writer->selected;
+	struct content wanted;
+	const struct content *content = NULL;
+	int64_t wait_ms;
+
+	if (update) {
+		wanted = content_of(update);
+		content = &wanted;
+		if (update->finality != selected->finality)
+			selected->failures = 0; /* a final status gets all of its tries */
+		selected->finality = update->finality;
+	}
+	if (writer->call)
 		return;
-	if (report->next == STATUS && !report->failures && is_written(report))
+	selected->step = next_step(selected, content);
+	if (selected->step == STEP_NONE)
 		return;
-	if (now_ms < next_ms &&
-	    (report->failures || (report->next == STATUS && strcmp(report->written.phase, report->shown.phase) == 0)))
-		td_timer_arm(report->timer, next_ms - now_ms);
+	wait_ms = selected->sent_ms + pause_ms(selected, content) - td_loop_now_ms(writer->context->loop);
+	if (wait_ms > 0)
+		td_timer_arm(writer->timer, wait_ms);
 	else
-		send(report);
+		send_step(writer, update);
 }
 
-struct td_report *td_report_new(const struct td_context *context, bool creates, void (*changed)(void *userdata),
-				void *userdata)
-{
-	struct td_report *report = td_alloc(sizeof(*report));
+/* ---- the writer ---- */
 
-	report->context = context;
-	report->creates = creates;
-	report->changed = changed;
-	report->userdata = userdata;
-	report->timer = td_timer_new(context->loop, go_on, report);
-	start(report, "", "");
-	return report;
-}
-
-struct td_report *td_report_free(struct td_report *report)
+bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid)
 {
-	td_kube_cancel(report->call);
-	td_timer_free(report->timer);
-	free(report);
-	return NULL;
-}
+	struct selection *selected = &writer->selected;
 
-void td_report_show(struct td_report *report, const char *name, const char *uid, const struct td_core *core,
-		    const struct td_summary *summary, enum td_telling telling)
-{
-	if (strcmp(report->name, name) != 0 || strcmp(report->uid, uid) != 0) {
-		if (report->name[0] && report->telling == TD_TELLS_LAST && !has_tried(report))
-			return; /* the last word first: its answer leads back here */
-		start(report, name, uid);
+	if (strcmp(selected->name, name) != 0 || strcmp(selected->uid, uid ? uid : "") != 0) {
+		if (selected->owes_mark && selected->failures < FINAL_TRIES)
+			return false;
+		writer->call = td_kube_cancel(writer->call);
+		*selected = (struct selection){.is_report = !uid};
+		(void)td_text_copy(selected->name, sizeof(selected->name), name);
+		(void)td_text_copy(selected->uid, sizeof(selected->uid), uid);
 	}
-	if (report->telling == TD_TELLS_LAST)
-		return;
-	report->has_core = core != NULL;
-	if (core)
-		report->core = *core;
-	report->shown = *summary;
-	report->telling = telling;
-	if (telling == TD_TELLS_LAST)
-		report->failures = 0; /* the last word has all its tries */
-	if (!report->call)
-		td_timer_arm(report->timer, 0);
+	if (name[0])
+		observe_cache(writer);
+	return true;
 }
 
-bool td_report_is_done(const struct td_report *report)
+const struct td_drain *td_status_writer_object(const struct td_status_writer *writer)
 {
-	return !report->name[0] || has_tried(report);
+	return writer->selected.exists ? &writer->selected.copy : NULL;
 }
 
-bool td_report_namespace_goes(const struct td_report *report)
+const char *td_status_writer_version(const struct td_status_writer *writer)
 {
-	return report->namespace_goes;
+	return writer->selected.version;
+}
+
+enum td_flush td_status_writer_flush(const struct td_status_writer *writer)
+{
+	if (writer->selected.step == STEP_NONE)
+		return TD_FLUSH_DONE;
+	return writer->selected.failures >= FINAL_TRIES ? TD_FLUSH_FAILING : TD_FLUSH_PENDING;
+}
+
+bool td_status_writer_has_written(const struct td_status_writer *writer)
+{
+	return writer->selected.has_written;
+}
+
+bool td_status_writer_namespace_terminating(const struct td_status_writer *writer)
+{
+	return writer->namespace_terminating;
+}
+
+struct td_status_writer *td_status_writer_new(const struct td_context *context, void (*changed)(void *userdata),
+					      void *userdata)
+{
+	struct td_status_writer *writer = td_alloc(sizeof(*writer));
+
+	writer->context = context;
+	writer->changed = changed;
+	writer->userdata = userdata;
+	writer->timer = td_timer_new(context->loop, changed, userdata);
+	return writer;
+}
+
+struct td_status_writer *td_status_writer_free(struct td_status_writer *writer)
+{
+	td_kube_cancel(writer->call);
+	td_timer_free(writer->timer);
+	free(writer);
+	return NULL;
 }

@@ -1,33 +1,59 @@
-/* Keeps the status of one DrainRequest at what the core is at: of the report of my pod's end, or of a request that my pod has taken up.
- * There is one writer, this pod's own sidecar, so nothing is compared. Whatever cannot be written changes nothing about the drain. */
+/* Keeps a copy of one DrainRequest, and writes its status.
+ *
+ * Every write is conditional on the copy's resourceVersion. After a conflict the writer reads the
+ * object, and its owner decides again. The writer repeats nothing by itself, so no old decision is
+ * ever sent. A status that cannot be written changes nothing about the drain. */
 #ifndef TD_DRAIN_STATUS_WRITER_H
 #define TD_DRAIN_STATUS_WRITER_H
 
 #include "api/context.h"
-#include "api/drainrequest.h"
+#include "drain/write_policy.h"
 
-struct td_report;
+struct td_status_writer;
 
-enum td_telling {
-	TD_TELLS_PROGRESS,
-	TD_TELLS_END,  /* it is over as things stand: what follows may take that back */
-	TD_TELLS_LAST, /* written once more, and then never again */
+struct td_status_update {
+	const struct td_core *core; /* NULL keeps what the object says about the capture */
+	const struct td_summary *summary;
+	enum td_finality finality;
+	bool is_new_process; /* erase what the object says about another process */
 };
 
-/* creates: the object is a report: make it where it is not there. changed: something was written, or refused; called from the loop. */
-struct td_report *td_report_new(const struct td_context *context, bool creates, void (*changed)(void *userdata),
-				void *userdata);
-struct td_report *td_report_free(struct td_report *report); /* gives up what is under way; returns NULL */
+/* Ordered from worst to best. */
+enum td_flush {
+	TD_FLUSH_PENDING,
+	TD_FLUSH_FAILING, /* it has failed so often that a stopping pod should not wait for it */
+	TD_FLUSH_DONE,
+};
 
-/* What the object of this name shall say from now on. Written when it differs from what it says, phases at once, progress once a second.
- * name: "": no object. uid: another one is another object. core: NULL leaves what is said of the capture. */
-void td_report_show(struct td_report *report, const char *name, const char *uid, const struct td_core *core,
-		    const struct td_summary *summary, enum td_telling telling);
+/* changed is called from the loop when a response has come or a write is due. The owner then calls
+ * td_status_writer_sync() again. */
+struct td_status_writer *td_status_writer_new(const struct td_context *context, void (*changed)(void *userdata),
+					      void *userdata);
+struct td_status_writer *td_status_writer_free(struct td_status_writer *writer); /* cancels its request; returns NULL */
 
-/* Its last word is written, or has been refused so often that it is not worth waiting for. */
-bool td_report_is_done(const struct td_report *report);
+/* Selects the object, and takes its cached copy if that is newer. A name of "" selects no object. A
+ * uid of NULL selects the report of the context's pod, which is created if it is missing. Returns
+ * false while the previous object still needs its end mark: the selection then stays as it was. */
+bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
-/* The API server has refused to make it because the namespace is being deleted. */
-bool td_report_namespace_goes(const struct td_report *report);
+/* Offers a copy of the selected object that was read elsewhere. It is taken if it is newer. */
+void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object);
+
+/* The newest known copy. The object is NULL if there is none. */
+const struct td_drain *td_status_writer_object(const struct td_status_writer *writer);
+const char *td_status_writer_version(const struct td_status_writer *writer);
+
+/* Sends the next request that makes the object say this. A new phase is written immediately,
+ * progress once a second. With an update of NULL it only completes a final status. */
+void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
+
+/* As of the last td_status_writer_sync(). */
+enum td_flush td_status_writer_flush(const struct td_status_writer *writer);
+
+/* True if this writer has written a status into the selected object. */
+bool td_status_writer_has_written(const struct td_status_writer *writer);
+
+/* True if the API server has rejected the report because the namespace is being deleted. */
+bool td_status_writer_namespace_terminating(const struct td_status_writer *writer);
 
 #endif

@@ -1,281 +1,518 @@
-/* See target.h. */
+/* Joins the parts behind target.h: the goal goes to the driver, outcome.c turns the core into a
+ * status, write_policy.c decides whether this daemon writes it, and status_writer.c sends it.
+ *
+ * The main object of a target is the report while its pod terminates, and otherwise its request. The
+ * writer of the main object also answers the pod's other requests. */
 #include "drain/target.h"
 
+#include "api/drainrequest.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "drain/outcome.h"
 #include "drain/driver.h"
-#include "drain/status_writer.h"
-#include "api/drainrequest.h"
+#include "drain/outcome.h"
+#include "kube/reflector.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FIRST_LOOK_MS 15000 /* by then it is known whether TiCDC refuses a helper */
+/* A request that is taken up after its deadline gets this time, because the pod may be empty by now. */
+#define LATE_PROOF_MS 10000
+
+/* The request that the target serves. */
+struct active_request {
+	char name[TD_NAME_MAX], uid[TD_UID_MAX]; /* "" if there is none */
+	int64_t since_ms;			 /* when its first writer took it up */
+	int64_t deadline_ms;			 /* 0 if there is none */
+	char drained_capture[TD_ID_MAX];	 /* the process that it has drained, or "" */
+};
 
 struct td_target {
 	const struct td_context *context;
-	struct td_driver *driver;
-	struct td_report *report, *request, *other; /* of the pod's end; the request that is served; one that is not */
-	struct td_summary summary;
-	char request_uid[TD_UID_MAX]; /* "": none */
-	int64_t request_ms;	      /* when it was taken up */
-	bool was_drained;	      /* it has been served once: work that comes back is moved without a deadline */
-	struct td_core seen;	      /* the core at the last look, with what was said of its process before */
-	int64_t restarts;	      /* of TiCDC's container, as last seen; -1: not seen */
-	enum td_state logged;
-	bool speaks; /* has begun to report the pod's end */
-	bool gives;  /* the same, for a pod that it helps: TiCDC has let itself be asked */
-	bool is_over;
+	struct td_driver *driver; /* NULL once the target is stopped */
+	struct td_core last_core; /* of that driver */
+	struct td_status_writer *report, *request, *duplicate;
+	struct active_request active;
+
+	struct td_ending ending;
+	struct td_pod pod; /* as it was seen last; zeros before that */
+	int64_t restarts;  /* of TiCDC's container; -1 if unknown */
+
+	struct td_outcome outcome; /* as of the last reconcile */
+	struct td_outcome shown;   /* what the objects are to say */
+	enum td_finality finality; /* of the shown outcome */
+
+	char takeover_version[TD_REFLECTOR_VERSION_MAX];
+	bool must_step_back;
+	enum td_state logged_state;
+	const char *recorded_phase; /* of the last Event about the pod's stop, or "" */
 };
 
-/* ---- what people want ---- */
+/* ---- the objects ---- */
 
-struct wish {
-	const struct td_kube_object *request, *other; /* NULL: none */
-	bool has_ended;				      /* it is about a process, and another one runs now */
-};
-
-static struct wish find_wish(const struct td_target *target)
+static void select_report(struct td_target *target)
 {
-	const struct td_context *o = target->context;
-	const char *capture = td_target_core(target)->status.id, *wanted;
-	struct wish wish = {0};
+	char name[TD_NAME_MAX];
 
-	wish.request = td_drain_choose(o->drains, o->pod_name, o->pod_uid, capture, &wish.other);
-	wanted = wish.request ? td_drain_of(wish.request)->capture : "";
-	wish.has_ended = wanted[0] && capture[0] && strcmp(wanted, capture) != 0;
-	return wish;
+	td_drain_report_name(target->context->pod_name, target->context->pod_uid, name);
+	(void)td_status_writer_select(target->report, name, NULL);
 }
 
-static void take_request(struct td_target *target, struct td_goal *goal, int64_t now_ms)
+static void activate(struct td_target *target, const struct td_kube_object *request)
 {
-	struct wish wish = find_wish(target);
-	const struct td_drain *drain = wish.request ? td_drain_of(wish.request) : NULL;
-	const char *uid = wish.request ? wish.request->uid : "";
+	struct td_loop *loop = target->context->loop;
+	struct active_request *active = &target->active;
+	const struct td_drain *drain = td_drain_of(request);
+	int64_t now_ms = td_loop_now_ms(loop);
 
-	if (strcmp(target->request_uid, uid) != 0) {
-		target->request_ms = now_ms;
-		if (drain && drain->began_wall_ms) /* by the sidecar that ran before this one */
-			target->request_ms += drain->began_wall_ms - td_loop_wall_ms(target->context->loop);
-		target->was_drained = false;
-	}
-	(void)td_text_copy(target->request_uid, sizeof(target->request_uid), uid);
-	target->was_drained = target->was_drained || (drain && drain->is_drained);
-	if (!drain || goal->pod_leaves)
+	*active = (struct active_request){.since_ms = now_ms};
+	(void)td_text_copy(active->name, sizeof(active->name), request->name);
+	(void)td_text_copy(active->uid, sizeof(active->uid), request->uid);
+	if (drain->began_wall_ms)
+		active->since_ms += drain->began_wall_ms - td_loop_wall_ms(loop);
+	if (!drain->timeout_s)
 		return;
-	/* One that has drained a process waits until it is known whether that one still runs. */
-	goal->requested = !drain->dry_run && !wish.has_ended && (!drain->is_drained || td_target_core(target)->status.id[0]);
-	goal->dry_run = drain->dry_run;
-	goal->since_ms = target->request_ms;
-	if (drain->timeout_s && !target->was_drained)
-		goal->deadline_ms = target->request_ms + drain->timeout_s * 1000;
+	active->deadline_ms = active->since_ms + drain->timeout_s * 1000;
+	if (active->deadline_ms <= now_ms)
+		active->deadline_ms = now_ms + LATE_PROOF_MS;
 }
 
-static void tell_people(struct td_target *target, enum td_telling telling)
+/* Returns the newest copy of the active request, or NULL if there is none or it is closed. */
+static const struct td_drain *open_request(const struct td_target *target)
 {
-	static const struct td_summary ended[] = {
-		{.phase = "Undrained",
-		 .reason = "CaptureGone",
-		 .message = "TiCDC restarted before it was drained. The new process in the pod takes work again"},
-		{.phase = "Drained",
-		 .reason = "CaptureGone",
-		 .message = "TiCDC was drained, and has restarted since. The new process in the pod takes work again"},
-		{.phase = "Failed", .reason = "CaptureGone", .message = "TiCDC restarted before the dry run had an answer"}};
+	const struct td_drain *request = td_status_writer_object(target->request);
+
+	return target->active.uid[0] && request && !request->is_over ? request : NULL;
+}
+
+static const struct td_kube_object *choose_request(const struct td_target *target, const struct td_kube_object **ret_other)
+{
+	const struct td_context *context = target->context;
+
+	return td_drain_choose(context->drains, context->pod_name, context->pod_uid, td_target_core(target)->status.id,
+			       ret_other);
+}
+
+static void select_request(struct td_target *target)
+{
+	const struct td_kube_object *other;
+	const struct td_kube_object *chosen = choose_request(target, &other);
+	const struct td_drain *request;
+
+	if (!td_status_writer_select(target->request, chosen ? chosen->name : "", chosen ? chosen->uid : ""))
+		return;
+	if (!chosen)
+		target->active = (struct active_request){0};
+	else if (strcmp(target->active.uid, chosen->uid) != 0)
+		activate(target, chosen);
+	request = open_request(target);
+	if (request && request->is_drained)
+		memcpy(target->active.drained_capture, request->process, sizeof(request->process));
+}
+
+/* True if the request is about one process, and another process runs in the pod now. */
+static bool has_outlived_its_process(const struct td_target *target, const struct td_drain *request)
+{
+	const char *running = td_target_core(target)->status.id;
+	const char *wanted = request->capture[0] ? request->capture : target->active.drained_capture;
+
+	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
+}
+
+/* True if the report was written about an earlier process, before this target began to report. */
+static bool is_report_outdated(const struct td_target *target)
+{
+	const struct td_drain *report = td_status_writer_object(target->report);
+	const char *running = td_target_core(target)->status.id;
+
+	if (!report || td_status_writer_has_written(target->report))
+		return false;
+	if (report->is_over && running[0] && strcmp(report->process, running) != 0)
+		return true;
+	return td_drain_is_outdated(report, &target->pod);
+}
+
+/* Returns what the main object says about this drain so far, or NULL. */
+static const struct td_drain *previous_status(const struct td_target *target)
+{
+	if (!target->ending.ends)
+		return open_request(target);
+	return is_report_outdated(target) ? NULL : td_status_writer_object(target->report);
+}
+
+/* ---- the goal ---- */
+
+static void add_request_to_goal(const struct td_target *target, struct td_goal *goal)
+{
+	const struct td_drain *request = open_request(target);
+	bool was_drained = target->active.drained_capture[0] != '\0';
+	bool is_identified = td_target_core(target)->status.id[0] != '\0';
+
+	if (!request || goal->pod_leaves)
+		return;
+	goal->dry_run = request->dry_run;
+	goal->since_ms = target->active.since_ms;
+	/* Work that comes back to a drained pod is moved without a deadline. */
+	goal->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
+	/* A request that has drained a process waits until it is known whether that process still runs. */
+	if (request->dry_run || (was_drained && !is_identified))
+		return;
+	goal->requested = !has_outlived_its_process(target, request);
+}
+
+/* True if the kubelet says that TiCDC's container does not run. The container status can be stale:
+ * `waiting` counts only if TiCDC has not responded since the pod began to terminate, and `terminated`
+ * only if finishedAt is after TiCDC's last response. */
+static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
+{
+	const struct td_pod *pod = &target->pod;
+	int64_t answered_ms = td_target_core(target)->answered_ms;
+
+	if (!pod->leaves_wall_ms || !pod->is_down)
+		return false;
+	if (answered_ms == INT64_MIN)
+		return true;
+	if (!pod->ended_wall_ms)
+		return answered_ms < target->ending.since_ms;
+	return pod->ended_wall_ms + 1000 > td_loop_wall_ms(target->context->loop) - (now_ms - answered_ms);
+}
+
+/* The kubelet reports nothing new about a terminating pod until all of its containers have ended. But
+ * TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
+static void add_process_to_goal(const struct td_target *target, bool is_pod_seen, int64_t now_ms, struct td_goal *goal)
+{
+	const struct td_pod *pod = &target->pod;
+	const struct td_ending *ending = &target->ending;
+
+	if (!ending->ends)
+		return;
+	if (kubelet_says_down(target, now_ms)) {
+		goal->is_down = true;
+		/* A process that ended before the deletion has already lost its work to other captures. */
+		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
+	} else if (ending->alone_ms && now_ms - ending->alone_ms >= TD_HOOK_ALONE_MS) {
+		goal->is_down = true;
+		goal->has_ended = is_pod_seen && !pod->is_down;
+	}
+}
+
+static void observe_pod(struct td_target *target, const struct td_pod *pod)
+{
+	target->pod = *pod;
+	if (pod->restarts < 0)
+		return;
+	if (target->restarts >= 0 && pod->restarts > target->restarts)
+		td_driver_restarted(target->driver);
+	target->restarts = pod->restarts;
+}
+
+static void set_goal(struct td_target *target, bool is_pod_seen, bool hook_waits)
+{
+	const struct td_context *context = target->context;
 	const struct td_core *core = td_target_core(target);
-	struct td_summary twice = {.phase = "Failed", .reason = "Duplicate"};
-	bool is_over = telling != TD_TELLS_PROGRESS;
-	struct wish wish = find_wish(target);
+	const struct td_drain *previous = previous_status(target);
+	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_over;
+	struct td_goal goal = {.pod_leaves = target->ending.ends,
+			       .hook_waits = target->ending.ends && hook_waits,
+			       .everything_goes = td_status_writer_namespace_terminating(target->report),
+			       .helped = has_helper && !context->is_remote,
+			       .since_ms = target->ending.since_ms,
+			       .deadline_ms = target->ending.until_ms,
+			       .others_leave = td_pod_count_leaving(context->pods, context->pod_uid)};
 
-	if (!wish.request) {
-		td_report_show(target->request, "", "", core, &target->summary, TD_TELLS_PROGRESS);
-	} else if (wish.has_ended) {
-		td_report_show(target->request, wish.request->name, wish.request->uid, NULL,
-			       &ended[td_drain_of(wish.request)->dry_run ? 2 : td_drain_of(wish.request)->is_drained],
-			       TD_TELLS_LAST);
-	} else if (core->state != TD_STATE_IDLE && (is_over || !core->goal.pod_leaves || !target->was_drained)) {
-		/* In Idle it is not known yet who runs in the pod. One that was drained and now stops is only proven once more. */
-		td_report_show(target->request, wish.request->name, wish.request->uid, &target->seen, &target->summary,
-			       !is_over && td_state_is_end(core->state) && !core->goal.pod_leaves ? TD_TELLS_LAST : telling);
-	}
-	if (!wish.other || wish.has_ended || !core->status.id[0] || td_drain_of(wish.request)->dry_run) {
-		td_report_show(target->other, "", "", NULL, &twice, TD_TELLS_PROGRESS);
-	} else {
-		(void)snprintf(twice.message, sizeof(twice.message), "%.250s already drains %.40s", wish.request->name,
-			       target->context->pod_name);
-		td_report_show(target->other, wish.other->name, wish.other->uid, NULL, &twice, TD_TELLS_LAST);
-	}
+	add_process_to_goal(target, is_pod_seen, td_loop_now_ms(context->loop), &goal);
+	add_request_to_goal(target, &goal);
+	if (goal.pod_leaves && !core->goal.pod_leaves)
+		td_context_record(context, "Normal", "Draining",
+				  "TiCDC's work moves to other pods before this one stops: kubectl get drains");
+	if (!td_goal_is_same(&goal, &core->goal))
+		td_driver_want(target->driver, &goal);
 }
 
-/* ---- the look ---- */
-
-/* What the object says that tells of this drain; NULL: there is none. Another pod's sidecar may write there, too. */
-static const struct td_drain *find_told(const struct td_target *target, bool pod_leaves)
+static void compute_outcome(struct td_target *target, bool is_gone)
 {
-	struct wish wish;
+	static const char *const no_changefeeds[] = {NULL};
+	const struct td_context *context = target->context;
+	const struct td_core *core = td_target_core(target);
+	const struct td_outcome_input input = {
+		.core = core,
+		.ending = &target->ending,
+		.pod_name = context->pod_name,
+		.pod = &target->pod,
+		.previous = previous_status(target),
+		.changefeeds = target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
+		.is_gone = is_gone,
+		.slot_pod_was_requested =
+			core->others.slot_pod_stays && td_drain_has_drained(context->drains, core->others.slot_pod),
+		.now_ms = td_loop_now_ms(context->loop)};
 
-	if (pod_leaves)
-		return td_drain_report_of(target->context->drains, target->context->pod_uid);
-	wish = find_wish(target);
-	return wish.request ? td_drain_of(wish.request) : NULL;
+	td_outcome_compute(&input, &target->outcome);
 }
 
 static void log_state(struct td_target *target)
 {
 	const struct td_core *core = td_target_core(target);
 
-	if (core->state == target->logged)
+	if (core->state == target->logged_state)
 		return;
-	target->logged = core->state;
+	target->logged_state = core->state;
 	td_log(TD_LOG_INFO, "drain", "pod", target->context->pod_name, "state", td_state_name(core->state), "family",
-	       td_family_name(core->family), "message", target->summary.message, NULL);
+	       td_family_name(core->family), "message", target->outcome.summary.message, NULL);
 }
 
-/* Does TiCDC's process still run? The kubelet may speak of the one before it: a container that waits to be started is none that has answered
- * since the pod leaves, and one that has ended did so after its last answer. Of a pod that is ending it says nothing new until all containers have
- * ended; but when one has, its hook has gone, and the sidecar's waits alone. */
-static void look_at_process(const struct td_target *target, const struct td_ending *ending, const struct td_kube_object *pod,
-			    int64_t now_ms, struct td_goal *goal)
+void td_target_reconcile(struct td_target *target, const struct td_ending *ending, bool hook_waits)
 {
-	int64_t answered_ms = td_target_core(target)->answered_ms,
-		to_wall_ms = td_loop_wall_ms(target->context->loop) - now_ms;
-	int64_t ended_wall_ms = pod ? td_pod_of(pod)->ended_wall_ms : 0;
-	bool is_alone = ending->alone_ms && now_ms - ending->alone_ms >= TD_HOOK_ALONE_MS;
-	bool is_said = pod && td_pod_leaves(pod) && td_pod_of(pod)->is_down;
+	const struct td_context *context = target->context;
+	const struct td_kube_object *pod = td_pod_find(context->pods, context->pod_name, context->pod_uid);
 
-	if (is_said && answered_ms != INT64_MIN)
-		is_said = ended_wall_ms ? ended_wall_ms + 1000 > answered_ms + to_wall_ms : answered_ms < ending->since_ms;
-	goal->is_down = ending->ends && (is_said || is_alone);
-	/* One that ended before the pod was deleted has lost its work to others already. */
-	if (goal->is_down && pod)
-		goal->has_ended = is_said ? ended_wall_ms + 1000 > td_pod_of(pod)->leaves_wall_ms - td_pod_of(pod)->grace_ms
-					  : !td_pod_of(pod)->is_down;
-}
-
-static void notice_restart(struct td_target *target, const struct td_kube_object *pod)
-{
-	if (!pod || td_pod_of(pod)->restarts < 0)
-		return;
-	if (target->restarts >= 0 && td_pod_of(pod)->restarts > target->restarts)
-		td_driver_restarted(target->driver);
-	target->restarts = td_pod_of(pod)->restarts;
-}
-
-void td_target_look(struct td_target *target, const struct td_ending *ending, bool hook_waits)
-{
-	const struct td_context *o = target->context;
-	const struct td_kube_object *pod = td_pod_find(o->pods, o->pod_name, o->pod_uid);
-	const struct td_core *core = td_target_core(target);
-	const struct td_drain *told = find_told(target, ending->ends);
-	int64_t now_ms = td_loop_now_ms(o->loop);
-	struct td_goal goal = {.pod_leaves = ending->ends,
-			       .hook_waits = ending->ends && hook_waits,
-			       .everything_goes = td_report_namespace_goes(target->report),
-			       .helped = !o->is_remote && told && told->help == TD_HELP_GIVEN && !told->is_over,
-			       .since_ms = ending->since_ms,
-			       .deadline_ms = ending->until_ms,
-			       .others_leave = td_pod_count_leaving(o->pods, o->pod_uid)};
-
-	notice_restart(target, pod);
-	look_at_process(target, ending, pod, now_ms, &goal);
-	take_request(target, &goal, now_ms);
-	if (goal.pod_leaves && !core->goal.pod_leaves)
-		td_context_record(o, "Normal", "Draining",
-				  "TiCDC's work moves to other pods before this one stops: kubectl get drains");
-	if (!td_goal_is_same(&goal, &core->goal))
-		td_driver_want(target->driver, &goal);
-	td_account(&(struct td_account_from){.core = core,
-					     .ending = ending,
-					     .pod_name = o->pod_name,
-					     .pod = pod,
-					     .told = told,
-					     .changefeeds = td_driver_changefeeds(target->driver),
-					     .now_ms = now_ms},
-		   &target->seen, &target->summary);
+	target->ending = *ending;
+	if (pod)
+		observe_pod(target, td_pod_of(pod));
+	if (ending->ends)
+		select_report(target);
+	select_request(target);
+	set_goal(target, pod != NULL, hook_waits);
+	compute_outcome(target, false);
 	log_state(target);
 }
 
-/* Help is asked for once, and then the helper has the word. What was over when this sidecar started anew stays as it is. */
-static bool is_silent(const struct td_target *target, const struct td_drain *told)
-{
-	const struct td_core *core = td_target_core(target);
-	const struct td_drain *report = td_drain_report_of(target->context->drains, target->context->pod_uid);
+/* ---- the status ---- */
 
-	return (target->summary.wants_help && (core->goal.helped || (told && told->help != TD_HELP_NONE))) ||
-	       (report && report->is_over && (!target->speaks || target->summary.wants_help));
+static bool writes(enum td_write decision)
+{
+	return decision == TD_WRITE_STATUS || decision == TD_WRITE_HELP_WANTED;
 }
 
-/* The pod's own sidecar has spoken its last word; or another helper drains it, and TiCDC refuses me. */
-static bool is_told_by_another(const struct td_target *target, const struct td_drain *told)
+static bool is_unchanged(const struct td_target *target, const struct td_status_writer *writer)
 {
-	bool is_refused = target->summary.wants_help || td_target_core(target)->asks[TD_ASK_DRAIN].failing_ms != INT64_MAX;
-
-	return told && ((told->is_over && told->help == TD_HELP_NONE) ||
-			(is_refused && told->help == TD_HELP_GIVEN && !target->gives));
+	return strcmp(td_status_writer_version(writer), target->takeover_version) == 0;
 }
 
-/* To speak is to say that help is given, so it is known first whether TiCDC refuses me. That is said once, since its words change all the time. */
-static bool is_silent_helper(const struct td_target *target, const struct td_drain *told, enum td_telling telling)
+static enum td_access shown_access(const struct td_target *target)
 {
-	const struct td_core *core = td_target_core(target);
-	int64_t now_ms = td_loop_now_ms(target->context->loop);
+	const struct td_outcome *shown = &target->shown;
+	enum td_access access = td_access_of(&shown->core, &shown->summary, td_loop_now_ms(target->context->loop));
 
-	if (is_told_by_another(target, told))
+	/* The loss of the node is worth a report even before TiCDC has had time to respond. */
+	if (access == TD_ACCESS_UNKNOWN && target->ending.ends && target->pod.is_node_lost)
+		return TD_ACCESS_UNPROVEN;
+	return access;
+}
+
+/* Completes the input from the writer and the update, asks the policy, and acts on its decision. */
+static enum td_write sync_object(struct td_target *target, struct td_status_writer *writer, struct td_write_input input,
+				 struct td_status_update update)
+{
+	const struct td_context *context = target->context;
+	struct td_summary summary = *update.summary;
+	enum td_write decision;
+
+	input.object = td_status_writer_object(writer);
+	input.helper = context->is_remote ? context->config->pod_name : NULL;
+	input.finality = update.finality;
+	input.has_written = td_status_writer_has_written(writer);
+	decision = td_write_decide(&input);
+
+	summary.wants_help = decision == TD_WRITE_HELP_WANTED;
+	update.summary = &summary;
+	update.is_new_process = input.is_outdated;
+	if (input.object && update.core && update.core->status.id[0])
+		update.is_new_process |= strcmp(input.object->process, update.core->status.id) != 0;
+	td_status_writer_sync(writer, writes(decision) ? &update : NULL);
+	return decision;
+}
+
+static enum td_write sync_report(struct td_target *target)
+{
+	const struct td_write_input input = {.access = shown_access(target),
+					     .is_outdated = is_report_outdated(target),
+					     .is_unchanged = is_unchanged(target, target->report)};
+	struct td_status_update update = {.summary = &target->shown.summary, .finality = target->finality};
+
+	/* A target that only closes the report has never run its core. */
+	if (target->shown.core.goal.pod_leaves)
+		update.core = &target->shown.core;
+	return sync_object(target, target->report, input, update);
+}
+
+/* True if the core has something to say in the active request. */
+static bool has_news_for_request(const struct td_target *target)
+{
+	if (target->finality != TD_IN_PROGRESS)
 		return true;
-	if (target->summary.wants_help)
-		return telling == TD_TELLS_PROGRESS && target->speaks && !target->gives;
-	return core->state == TD_STATE_IDLE ||
-	       (core->state == TD_STATE_IDENTIFYING && now_ms - core->entered_ms < FIRST_LOOK_MS);
+	if (target->shown.core.state == TD_STATE_IDLE)
+		return false; /* it is not known yet which process runs in the pod */
+	/* A drained pod that stops is only proven once more. */
+	return !target->ending.ends || !target->active.drained_capture[0];
 }
 
-void td_target_tell(struct td_target *target, bool is_over)
+/* may_take_over: this daemon is the writer of the pod's report. */
+static enum td_write sync_request(struct td_target *target, bool may_take_over)
 {
-	const struct td_context *o = target->context;
-	const struct td_core *core = td_target_core(target);
-	const struct td_drain *told = find_told(target, core->goal.pod_leaves);
-	bool is_there = td_pod_find(o->pods, o->pod_name, o->pod_uid);
-	enum td_telling telling = !is_over ? TD_TELLS_PROGRESS : o->is_remote && is_there ? TD_TELLS_END : TD_TELLS_LAST;
-	char name[TD_NAME_MAX];
+	const struct td_drain *request = open_request(target);
+	struct td_write_input input = {.access = shown_access(target),
+				       .is_unchanged = may_take_over || is_unchanged(target, target->request)};
+	struct td_status_update update = {.core = &target->shown.core, .summary = &target->shown.summary};
+	bool has_core_ended = !target->ending.ends && td_state_is_end(target->shown.core.state);
+	struct td_summary restarted;
 
-	if (td_informer_staleness_ms(o->drains) < 0 ||
-	    (o->is_remote ? is_silent_helper(target, told, telling) : is_silent(target, told)))
+	if (request && has_outlived_its_process(target, request)) {
+		td_summary_when_restarted(request->dry_run, target->active.drained_capture[0] || request->is_drained,
+					  &restarted);
+		input.access = TD_ACCESS_WORKS;
+		update = (struct td_status_update){.summary = &restarted, .finality = TD_FINAL};
+	} else if (request && !has_news_for_request(target)) {
+		td_status_writer_sync(target->request, NULL);
+		return TD_WRITE_NOTHING;
+	} else if (has_core_ended || target->finality != TD_IN_PROGRESS) {
+		update.finality = TD_FINAL;
+	}
+	return sync_object(target, target->request, input, update);
+}
+
+/* Returns a further request for the pod that the active request makes needless, or NULL. */
+static const struct td_kube_object *find_duplicate(const struct td_target *target)
+{
+	const struct td_core *core = td_target_core(target);
+	const struct td_drain *request = open_request(target);
+	const struct td_kube_object *other;
+
+	if (!request || request->dry_run || has_outlived_its_process(target, request))
+		return NULL;
+	/* If the process has ended, the further request may be meant for its successor. */
+	if (!core->status.id[0] || core->asks[TD_ASK_STATUS].failing_ms != INT64_MAX || target->pod.is_down)
+		return NULL;
+	(void)choose_request(target, &other);
+	return other;
+}
+
+static void sync_duplicate(struct td_target *target, bool is_writer)
+{
+	const struct td_kube_object *duplicate = is_writer ? find_duplicate(target) : NULL;
+	struct td_summary summary = {.phase = "Failed", .reason = "Duplicate"};
+
+	if (!duplicate || !td_status_writer_select(target->duplicate, duplicate->name, duplicate->uid)) {
+		td_status_writer_sync(target->duplicate, NULL);
 		return;
-	if (o->is_remote && telling == TD_TELLS_LAST)
-		td_summary_when_gone(core, o->pod_name, &target->summary);
-	target->speaks = o->is_remote || core->goal.pod_leaves;
-	target->gives = o->is_remote && !target->summary.wants_help;
-	if (is_over && !target->is_over)
-		td_context_record(o, target->summary.is_fault ? "Warning" : "Normal", target->summary.phase,
-				  target->summary.message);
-	target->is_over = is_over;
-	(void)snprintf(name, sizeof(name), "%.200s-%.8s", o->pod_name, o->pod_uid);
-	td_report_show(target->report, core->goal.pod_leaves ? name : "", "", &target->seen, &target->summary, telling);
-	tell_people(target, telling);
+	}
+	td_text_format(summary.message, sizeof(summary.message), "%s already drains %s", target->active.name,
+		       target->context->pod_name);
+	(void)sync_object(target, target->duplicate,
+			  (struct td_write_input){.access = TD_ACCESS_WORKS, .is_unchanged = true},
+			  (struct td_status_update){.summary = &summary, .finality = TD_FINAL});
 }
 
-bool td_target_is_told(const struct td_target *target)
+/* Records how the pod's stop has ended. A helper first waits until the API server has accepted it as
+ * the writer. */
+static void record_end(struct td_target *target)
 {
-	if (target->context->is_remote &&
-	    is_told_by_another(target, find_told(target, td_target_core(target)->goal.pod_leaves)))
-		return true;
-	return td_report_is_done(target->report) && td_report_is_done(target->request) && td_report_is_done(target->other);
+	const struct td_summary *summary = &target->shown.summary;
+
+	if (target->finality == TD_IN_PROGRESS) {
+		target->recorded_phase = "";
+		return;
+	}
+	if (strcmp(target->recorded_phase, summary->phase) == 0)
+		return;
+	if (target->context->is_remote && !td_status_writer_has_written(target->report))
+		return;
+	target->recorded_phase = summary->phase;
+	td_context_record(target->context, summary->is_fault ? "Warning" : "Normal", summary->phase, summary->message);
 }
 
-void td_target_manage(struct td_target *target)
+void td_target_sync_status(struct td_target *target, enum td_finality finality)
+{
+	enum td_write decision;
+
+	if (finality != TD_FINAL || target->finality != TD_FINAL)
+		target->shown = target->outcome;
+	target->finality = finality;
+	if (!target->ending.ends) {
+		td_status_writer_sync(target->report, NULL);
+		decision = sync_request(target, false);
+	} else {
+		decision = sync_report(target);
+		if (writes(decision)) {
+			record_end(target);
+			(void)sync_request(target, true);
+		} else {
+			td_status_writer_sync(target->request, NULL);
+		}
+	}
+	sync_duplicate(target, writes(decision));
+	target->must_step_back = decision == TD_WRITE_STEP_BACK;
+}
+
+enum td_flush td_target_flush(const struct td_target *target)
+{
+	const struct td_status_writer *const writers[] = {target->report, target->request, target->duplicate};
+	enum td_flush worst = TD_FLUSH_DONE;
+
+	for (size_t i = 0; i < sizeof(writers) / sizeof(writers[0]); i++)
+		if (td_status_writer_flush(writers[i]) < worst)
+			worst = td_status_writer_flush(writers[i]);
+	return worst;
+}
+
+/* ---- remote drains ---- */
+
+void td_target_take_over(struct td_target *target, const struct td_kube_object *object)
+{
+	bool is_report = td_drain_of(object)->report_of[0] != '\0';
+	struct td_status_writer *writer = is_report ? target->report : target->request;
+
+	(void)td_status_writer_select(writer, object->name, is_report ? NULL : object->uid);
+	td_status_writer_observe(writer, object);
+	(void)td_text_copy(target->takeover_version, sizeof(target->takeover_version), object->version);
+}
+
+bool td_target_must_step_back(const struct td_target *target)
+{
+	return target->must_step_back;
+}
+
+static void stop_driver(struct td_target *target)
+{
+	if (!target->driver)
+		return;
+	target->last_core = *td_driver_core(target->driver);
+	target->driver = td_driver_free(target->driver);
+}
+
+void td_target_stop(struct td_target *target)
+{
+	stop_driver(target);
+	td_status_writer_sync(target->report, NULL);
+	td_status_writer_sync(target->request, NULL);
+	td_status_writer_sync(target->duplicate, NULL);
+}
+
+void td_target_close(struct td_target *target, const struct td_pod *pod)
+{
+	/* The pod's address may belong to another capture by now. */
+	stop_driver(target);
+	target->pod = *pod;
+	target->ending.ends = true;
+	select_report(target);
+	compute_outcome(target, true);
+	td_target_sync_status(target, TD_FINAL);
+}
+
+/* ---- the target ---- */
+
+void td_target_enable_managed(struct td_target *target)
 {
 	td_driver_manage(target->driver);
 }
 
 const struct td_core *td_target_core(const struct td_target *target)
 {
-	return td_driver_core(target->driver);
+	return target->driver ? td_driver_core(target->driver) : &target->last_core;
 }
 
 const struct td_summary *td_target_summary(const struct td_target *target)
 {
-	return &target->summary;
+	return &target->outcome.summary;
 }
 
 struct td_target *td_target_new(const struct td_context *context, const struct td_memory *memory,
@@ -283,13 +520,14 @@ struct td_target *td_target_new(const struct td_context *context, const struct t
 {
 	struct td_target *target = td_alloc(sizeof(*target));
 
-	*target = (struct td_target){.context = context,
-				     .driver = td_driver_new(context, memory, changed, userdata),
-				     .report = td_report_new(context, true, changed, userdata),
-				     .request = td_report_new(context, false, changed, userdata),
-				     .other = td_report_new(context, false, changed, userdata),
-				     .logged = TD_STATE_COUNT,
-				     .restarts = -1};
+	target->context = context;
+	target->driver = td_driver_new(context, memory, changed, userdata);
+	target->report = td_status_writer_new(context, changed, userdata);
+	target->request = td_status_writer_new(context, changed, userdata);
+	target->duplicate = td_status_writer_new(context, changed, userdata);
+	target->restarts = -1;
+	target->logged_state = TD_STATE_COUNT;
+	target->recorded_phase = "";
 	return target;
 }
 
@@ -297,10 +535,10 @@ struct td_target *td_target_free(struct td_target *target)
 {
 	if (!target)
 		return NULL;
-	td_driver_free(target->driver);
-	td_report_free(target->report);
-	td_report_free(target->request);
-	td_report_free(target->other);
+	stop_driver(target);
+	td_status_writer_free(target->report);
+	td_status_writer_free(target->request);
+	td_status_writer_free(target->duplicate);
 	free(target);
 	return NULL;
 }

@@ -1,30 +1,52 @@
-/* One capture, all that is wanted of it, and all that does it: the goal, the coordinator core with its driver, the words for what it is at,
- * and the objects that say so. A sidecar has one target for its own pod, and one for each pod that it stands in for (daemon/remote_drain.h). */
+/* One pod's capture and its drain: what is wanted of it, the core that does it, and the objects that
+ * report it. A sidecar has a target for its own pod, and a daemon has a target for each remote drain
+ * (daemon/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
 
-#include "drain/termination.h"
 #include "api/context.h"
 #include "api/drain_status.h"
+#include "drain/status_writer.h"
+#include "drain/termination.h"
 
 struct td_target;
 
-/* memory: see td_core_init(). changed: something may have become of it; called from the loop, never from inside a function below. */
+/* memory: see td_core_init(). changed is called from the loop when the target needs to be reconciled. */
 struct td_target *td_target_new(const struct td_context *context, const struct td_memory *memory,
 				void (*changed)(void *userdata), void *userdata);
-struct td_target *td_target_free(struct td_target *target); /* gives up what is under way; NULL is fine; returns NULL */
+struct td_target *td_target_free(struct td_target *target); /* cancels all requests; NULL is fine; returns NULL */
 
-/* Looks at what is wanted now: by the pod's end, and by the request that is open for it. hook_waits: TiCDC's hook, for permission. */
-void td_target_look(struct td_target *target, const struct td_ending *ending, bool hook_waits);
+/* Gives the core what the pod's termination and its open request want now. hook_waits: TiCDC's
+ * preStop hook waits at the gate. */
+void td_target_reconcile(struct td_target *target, const struct td_ending *ending, bool hook_waits);
+
+/* Brings the report and the requests up to the last reconcile. finality is that of the pod's stop.
+ * The first final status stays, although the core goes on to see TiCDC shut down. */
+void td_target_sync_status(struct td_target *target, enum td_finality finality);
+
+/* The worst state of the target's objects, as of the last td_target_sync_status() or _stop(). */
+enum td_flush td_target_flush(const struct td_target *target);
 
 /* See td_driver_manage(). */
-void td_target_manage(struct td_target *target);
+void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
-const struct td_summary *td_target_summary(const struct td_target *target); /* as of the last look */
+const struct td_summary *td_target_summary(const struct td_target *target); /* as of the last reconcile */
 
-/* Lets the objects say that. is_over: the pod stops now, and this is the last word. It is an event of the pod, too. */
-void td_target_tell(struct td_target *target, bool is_over);
-bool td_target_is_told(const struct td_target *target); /* all last words are written, or will never be */
+/* ---- only for a remote drain ---- */
+
+/* Allows the target to take over this version of the pod's report or request. */
+void td_target_take_over(struct td_target *target, const struct td_kube_object *object);
+
+/* True if another daemon writes the object now, or the object is closed. */
+bool td_target_must_step_back(const struct td_target *target);
+
+/* Stops asking TiCDC, and only completes a final status that was sent. Call it again after each
+ * change while td_target_flush() is pending. The target must not be reconciled any more. */
+void td_target_stop(struct td_target *target);
+
+/* The same for a pod whose containers have all ended: writes what became of its work. pod: as it
+ * was seen last. */
+void td_target_close(struct td_target *target, const struct td_pod *pod);
 
 #endif

@@ -1,86 +1,115 @@
-/* See prestop_policy.h. */
+/* The rules of prestop_policy.h. No report and no other daemon has a say in them. */
 #include "sidecar/prestop_policy.h"
 
-#include "base/log.h"
+#include <string.h>
 
-#define RESTART_MS 5000 /* so long the sidecar waits for the hook of a container that has ended: it may have restarted */
+/* The sidecar stays this long for the hook of a container that has ended, because it may restart. */
+#define RESTART_MS 5000
+/* The kubelet waits at least this long between SIGTERM and SIGKILL, whatever the hook has used up. */
+#define KUBELET_MIN_GRACE_MS 2000
+/* Two hooks that the kubelet starts together arrive within this time, unless the node is slow. */
+#define HOOK_ALONE_MIN_MS 2000
 
-static void open_gate(struct td_hooks *hooks, const struct td_summary *summary)
+static const struct td_prestop_decision hold = {.wake_ms = INT64_MAX};
+static const struct td_prestop_decision release = {.release = true, .wake_ms = INT64_MAX};
+
+static struct td_prestop_decision release_at(const struct td_prestop_input *input, int64_t due_ms)
 {
-	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod", hooks->context->pod_name, "phase",
-	       summary->phase, "reason", summary->reason, "message", summary->message, NULL);
-	td_gate_open(hooks->gate, TD_HOOK_TICDC, summary->message);
-	hooks->opened_ms = td_loop_now_ms(hooks->context->loop);
-	hooks->was_asked = true;
+	return input->now_ms >= due_ms ? release : (struct td_prestop_decision){.wake_ms = due_ms};
 }
 
-/* All its time is over, and it stays shut until the kubelet loses patience. */
-static bool stays_shut(const struct td_hooks *hooks)
+static bool waits(const struct td_prestop_input *input, enum td_hook hook)
 {
-	const struct td_core *core = td_target_core(hooks->target);
-
-	return core->state == TD_STATE_TIMED_OUT && core->goal.hook_waits && hooks->ending->stays_shut;
+	return input->waiting_since_ms[hook] != INT64_MAX;
 }
 
-/* An end without a proof: policy decides. */
-static bool may_stop(const struct td_hooks *hooks, int64_t now_ms)
+static struct td_prestop_decision release_after(const struct td_prestop_input *input, enum td_hook hook, int64_t span_ms)
 {
-	const struct td_core *core = td_target_core(hooks->target);
-
-	return td_core_is_empty(core, now_ms) || (td_state_is_end(core->state) && !stays_shut(hooks));
+	return waits(input, hook) ? release_at(input, input->waiting_since_ms[hook] + span_ms) : hold;
 }
 
-/* It waits, and the other one has had time to come. */
-static bool has_waited_alone(struct td_hooks *hooks, enum td_hook hook, int64_t span_ms, int64_t now_ms)
+/* How long TiCDC's hook waits for the sidecar's. The kubelet counts that time into the grace period
+ * of a failed probe, and a hung TiCDC must not be killed later than without the hook. */
+static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 {
-	int64_t left = td_gate_waiting_since_ms(hooks->gate, hook);
+	int64_t free_ms = probe_grace_ms - KUBELET_MIN_GRACE_MS;
 
-	if (left == INT64_MAX)
+	if (!probe_grace_ms || free_ms > TD_HOOK_ALONE_MS)
+		return TD_HOOK_ALONE_MS;
+	return free_ms > HOOK_ALONE_MIN_MS ? free_ms : HOOK_ALONE_MIN_MS;
+}
+
+/* True if the time is up, and --on-timeout=Hold keeps TiCDC's hook. */
+static bool is_held(const struct td_prestop_input *input)
+{
+	return input->core->state == TD_STATE_TIMED_OUT && input->core->goal.hook_waits && input->ending->stays_shut;
+}
+
+static bool may_stop(const struct td_prestop_input *input)
+{
+	if (!input->core->goal.hook_waits || is_held(input))
 		return false;
-	left += span_ms - now_ms;
-	if (left > 0)
-		td_timer_arm(hooks->timer, left);
-	return left <= 0;
+	return td_core_is_empty(input->core, input->now_ms) || td_state_is_end(input->core->state);
 }
 
-static void dismiss_alone(struct td_hooks *hooks, enum td_hook hook, int64_t now_ms)
+static void finish(struct td_prestop *prestop, const struct td_prestop_input *input, bool was_released)
 {
-	if (has_waited_alone(hooks, hook, TD_HOOK_ALONE_MS, now_ms))
-		td_gate_open(hooks->gate, hook, "this container restarts, the pod does not stop: nothing is moved");
+	*prestop = (struct td_prestop){.is_finished = true, .finished_ms = input->now_ms, .was_released = was_released};
+	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
-void td_hooks_serve(struct td_hooks *hooks, int64_t now_ms)
+/* True if there is something to drain again: TiCDC's hook has come again, or another process runs. */
+static bool begins_again(const struct td_prestop *prestop, const struct td_prestop_input *input)
 {
-	const struct td_core *core = td_target_core(hooks->target);
-	const struct td_summary *summary = td_target_summary(hooks->target);
+	const char *running = input->core->status.id;
 
-	if (!hooks->ending->ends) {
-		hooks->opened_ms = INT64_MAX; /* of an end that was only assumed */
-		dismiss_alone(hooks, TD_HOOK_TICDC, now_ms);
-		dismiss_alone(hooks, TD_HOOK_SIDECAR, now_ms);
-		return;
-	}
-	td_gate_tell(hooks->gate, summary->message);
-	if (core->goal.hook_waits && may_stop(hooks, now_ms))
-		open_gate(hooks, summary);
-	/* Mine waits for TiCDC's, or until that can no more be expected; and then for the last word. */
-	if (td_gate_waiting_since_ms(hooks->gate, TD_HOOK_TICDC) != INT64_MAX)
-		return;
-	if (hooks->opened_ms == INT64_MAX) {
-		if ((core->state != TD_STATE_DRAINED && !td_state_is_end(core->state)) ||
-		    !(core->goal.is_down || has_waited_alone(hooks, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS, now_ms)))
-			return;
-		hooks->opened_ms = now_ms; /* TiCDC's container has ended already */
-	}
-	if (!hooks->was_asked && !has_waited_alone(hooks, TD_HOOK_SIDECAR, RESTART_MS, now_ms))
-		return;
-	if (td_target_is_told(hooks->target) || now_ms >= hooks->opened_ms + TD_LAST_REPORT_MS)
-		td_gate_open(hooks->gate, TD_HOOK_SIDECAR, "the drain is over");
-	else
-		td_timer_arm(hooks->timer, hooks->opened_ms + TD_LAST_REPORT_MS - now_ms);
+	return waits(input, TD_HOOK_TICDC) || (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-bool td_hooks_are_over(const struct td_hooks *hooks)
+/* Finishes a drain without TiCDC's hook, once that can no longer be expected: its container has ended.
+ * Returns when to decide again. */
+static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
-	return hooks->opened_ms != INT64_MAX || stays_shut(hooks);
+	const struct td_core *core = input->core;
+	struct td_prestop_decision alone = release_after(input, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS);
+
+	if (prestop->is_finished || (core->state != TD_STATE_DRAINED && !td_state_is_end(core->state)))
+		return INT64_MAX;
+	if (!core->goal.is_down && !alone.release)
+		return alone.wake_ms;
+	finish(prestop, input, false);
+	return INT64_MAX;
+}
+
+struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, const struct td_prestop_input *input)
+{
+	if (!input->ending->ends || begins_again(prestop, input))
+		*prestop = (struct td_prestop){0};
+	if (!input->ending->ends)
+		return release_after(input, TD_HOOK_TICDC, ticdc_alone_ms(input->probe_grace_ms));
+	if (!waits(input, TD_HOOK_TICDC))
+		return (struct td_prestop_decision){.wake_ms = finish_without_hook(prestop, input)};
+	if (!may_stop(input))
+		return hold;
+	finish(prestop, input, true);
+	return release;
+}
+
+struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop, const struct td_prestop_input *input,
+						     bool is_reported)
+{
+	struct td_prestop_decision stayed = release_after(input, TD_HOOK_SIDECAR, RESTART_MS);
+
+	if (!input->ending->ends)
+		return release_after(input, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS);
+	if (!prestop->is_finished || !waits(input, TD_HOOK_SIDECAR))
+		return hold;
+	if (!prestop->was_released && !stayed.release)
+		return stayed;
+	return is_reported ? release : release_at(input, prestop->finished_ms + TD_LAST_REPORT_MS);
+}
+
+bool td_prestop_is_final(const struct td_prestop *prestop, const struct td_prestop_input *input)
+{
+	return prestop->is_finished || is_held(input);
 }

@@ -1,25 +1,45 @@
-/* The rule of the gate: which of the hooks that wait there may go, and when. */
+/* Decides when the preStop hooks that wait at the gate are released. Pure.
+ *
+ * While the pod terminates, TiCDC's hook is released only by a valid proof or by an end of the drain.
+ * The sidecar's hook follows, so that the sidecar outlives the drain and writes the final status. In
+ * a pod that stays, a hook belongs to a container that restarts, and is released without a drain. */
 #ifndef TD_SIDECAR_PRESTOP_POLICY_H
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
-#include "drain/target.h"
+#include "drain/termination.h"
 #include "sidecar/prestop_server.h"
 
-/* All borrowed. */
-struct td_hooks {
-	const struct td_context *context;
-	const struct td_target *target;
-	const struct td_ending *ending;
-	struct td_gate *gate;
-	struct td_timer *timer; /* is armed for when they must be looked at again */
-	int64_t opened_ms;	/* when TiCDC's hook was let go; INT64_MAX: it was not */
-	bool was_asked;		/* TiCDC's hook has come, and has had its answer */
+/* Starts as {0}. */
+struct td_prestop {
+	/* The drain is over: TiCDC's hook was released, or is no longer expected. */
+	bool is_finished;
+	int64_t finished_ms;
+	/* TiCDC's hook has come, and was released. */
+	bool was_released;
+	/* The process whose drain is over. */
+	char capture[TD_ID_MAX];
 };
 
-/* After each look at the target. */
-void td_hooks_serve(struct td_hooks *hooks, int64_t now_ms);
+struct td_prestop_input {
+	const struct td_core *core;
+	const struct td_ending *ending;
+	int64_t waiting_since_ms[TD_HOOK_COUNT]; /* INT64_MAX if the hook does not wait */
+	int64_t probe_grace_ms;			 /* see struct td_pod */
+	int64_t now_ms;
+};
 
-/* TiCDC's hook was let go, or stays until the kubelet loses patience. */
-bool td_hooks_are_over(const struct td_hooks *hooks);
+struct td_prestop_decision {
+	bool release;
+	int64_t wake_ms; /* when to decide again; INT64_MAX: only after a change */
+};
+
+struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, const struct td_prestop_input *input);
+
+/* Call it after td_prestop_decide_ticdc(). is_reported: the final status needs no more waiting. */
+struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop, const struct td_prestop_input *input,
+						     bool is_reported);
+
+/* True if the status is final: the drain is over, or TiCDC's hook is held until the kubelet kills it. */
+bool td_prestop_is_final(const struct td_prestop *prestop, const struct td_prestop_input *input);
 
 #endif

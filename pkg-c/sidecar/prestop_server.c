@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define TELL_MS 2000
-#define TEXT_MAX 512
+#define TEXT_MAX 1024
 
 /* One hook that waits. */
 struct visitor {

@@ -19,6 +19,7 @@ static struct td_core core_in(enum td_state state)
 			       .initial = {.maintainers = 1, .dispatchers = 40},
 			       .counts = {.maintainers = 0, .dispatchers = 3},
 			       .why = "no answer in 3 s",
+			       .peer_loss.since_ms = INT64_MAX,
 			       .nowhere_ms = INT64_MAX,
 			       .blocked_ms = INT64_MAX,
 			       .unmovable_ms = INT64_MAX};
@@ -76,7 +77,7 @@ static void messages_fit_with_the_longest_names(void **state)
 		core.others.slot_pod_stays = true;
 		for (int family = 0; family < TD_FAMILY_COUNT; family++) {
 			core.family = (enum td_family)family;
-			assert_in_range(strlen(words_for(&core, LONG_POD).message), 1, TD_TEXT_MAX - 2);
+			assert_in_range(strlen(words_for(&core, LONG_POD).message), 1, TD_MESSAGE_MAX / 2);
 		}
 	}
 }
@@ -111,7 +112,7 @@ static void progress_is_what_is_left_of_what_there_was(void **state)
 	assert_says(&core, "TiCDC moves the work of ticdc-1; the amount is not known yet");
 }
 
-static void whoever_is_in_the_way_is_named_with_what_to_do(void **state)
+static void the_pod_that_is_in_the_way_is_named(void **state)
 {
 	struct td_core core = core_in(TD_STATE_ASKING);
 
@@ -126,10 +127,10 @@ static void whoever_is_in_the_way_is_named_with_what_to_do(void **state)
 	assert_says(&core, "waits for ticdc-0, which TiCDC drains first");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
 	core.others.slot_pod_stays = true;
-	assert_says(&core, "waits for ticdc-0, which was drained and still runs: kubectl delete pod ticdc-0 (it is empty)");
+	assert_says(&core, "waits for ticdc-0, which was drained and still runs");
 	core.asks[TD_ASK_DRAIN].failing_ms = 0;
 	core.asks[TD_ASK_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
-	assert_says(&core, "waits for ticdc-0, which was drained and still runs: kubectl delete pod ticdc-0 (it is empty)");
+	assert_says(&core, "waits for ticdc-0, which was drained and still runs");
 	core.asks[TD_ASK_DRAIN].failed_ms = 5000;
 	assert_says(&core, "TiCDC does not accept the drain of ticdc-1: no answer in 3 s");
 
@@ -141,8 +142,7 @@ static void whoever_is_in_the_way_is_named_with_what_to_do(void **state)
 	assert_says(&core,
 		    "waits for another TiCDC capture that can take the work of ticdc-1"); /* ticdc-0 is being drained */
 	core.others.slot_pod_stays = true;
-	assert_says(&core, "ticdc-0 was drained and must restart before it can take the work of ticdc-1: kubectl delete pod "
-			   "ticdc-0");
+	assert_says(&core, "ticdc-0 was drained and must restart before it can take the work of ticdc-1");
 	core.others.draining = true; /* it leaves by itself */
 	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
 }
@@ -153,8 +153,8 @@ static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
 
 	(void)state;
 	core.goal.requested = true;
-	assert_says(&core, "ticdc-1 is empty. TiCDC makes full use of it again only after a restart: kubectl delete pod "
-			   "ticdc-1");
+	assert_says(&core,
+		    "ticdc-1 is empty. TiCDC makes full use of it again only after a restart: kubectl delete pod ticdc-1");
 	core.goal.pod_leaves = true;
 	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved");
 	core.initial = (struct td_counts){0}; /* another sidecar had moved it all */
@@ -174,9 +174,8 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 	core = core_in(TD_STATE_DIED);
 	core.goal.pod_leaves = true;
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. When it was last asked it held 0 "
-		    "changefeeds and 3 tables");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. When it was last asked it "
+			   "held 0 changefeeds and 3 tables");
 	assert_true(words_for(&core, POD).is_fault);
 }
 
@@ -210,30 +209,24 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	core.goal.since_ms = 30000;
 	core.counts.maintainers = 2;
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. 2 changefeeds and 3 tables were not moved. Set "
-			   "a longer terminationGracePeriodSeconds");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. 2 changefeeds and 3 tables were not moved");
 	core.asks[TD_ASK_COUNTS].fresh_ms = 0;
-	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: 60 s were not enough. How much work it holds is not known. Set a longer "
-		    "terminationGracePeriodSeconds");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. How much work it holds is not known");
 	core.state = TD_STATE_UNRESPONSIVE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer: no answer in 3 s");
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-	assert_says(
-		&core,
-		"ticdc-1 stops UNDRAINED: its TiCDC does not answer any more. When it was last asked it held 2 changefeeds "
-		"and 3 tables. Its last error: no answer in 3 s");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer any more. When it was last asked it held 2 "
+			   "changefeeds and 3 tables. Its last error: no answer in 3 s");
 	core.state = TD_STATE_UNDRAINABLE;
 	assert_says(
 		&core,
 		"ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work. 2 changefeeds and 3 tables were not moved");
 	core.family = TD_FAMILY_UNDRAINABLE;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 "
-			   "tables were not moved. Upgrade TiCDC");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 tables "
+			   "were not moved. Upgrade TiCDC");
 	core.goal.pod_leaves = false;
 	core.state = TD_STATE_TIMED_OUT;
-	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough. 2 changefeeds and 3 tables were not moved. Set "
-			   "a longer timeoutSeconds");
+	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_counts){0};
 	assert_says(&core, "ticdc-1 looked empty, but 60 s were not enough to make sure");
 }
@@ -282,15 +275,13 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	core.counts = (struct td_counts){0};
 	td_summary_when_gone(&core, POD, &summary);
 	assert_string_equal(summary.phase, "Undrained");
-	assert_string_equal(summary.message,
-			    "ticdc-1 has stopped, and its own sidecar did not run at the end. It looked empty to "
-			    "another pod's sidecar, which had no time to prove that");
+	assert_string_equal(summary.message, "ticdc-1 has stopped, and its own sidecar wrote no last report. It looked "
+					     "empty to another pod's sidecar, which had no time to prove that");
 	core.counts.dispatchers = 3;
 	summary = words_for(&core, POD);
 	td_summary_when_gone(&core, POD, &summary);
-	assert_string_equal(summary.message,
-			    "ticdc-1 has stopped UNDRAINED: its own sidecar did not run, and another one had no "
-			    "time to finish, 0 changefeeds and 3 tables were not moved");
+	assert_string_equal(summary.message, "ticdc-1 has stopped UNDRAINED: its own sidecar could not drain it, and "
+					     "another one had no time to finish, 0 changefeeds and 3 tables were not moved");
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */
@@ -304,8 +295,7 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_counts){.triggers = 2};
 	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: 60 s were not enough. The schema changes of 2 changefeeds were not moved. "
-		    "Set a longer terminationGracePeriodSeconds");
+		    "ticdc-1 stops UNDRAINED: 60 s were not enough. The schema changes of 2 changefeeds were not moved");
 	core.state = TD_STATE_MOVING;
 	assert_says(&core, "left to move: the schema changes of 2 changefeeds, of 1 changefeed and 40 tables");
 }
@@ -325,8 +315,7 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 		core.asks[kinds[i]].failed_ms = 80000;
 		(void)strcpy(core.why, "401 the credentials are wrong");
 		assert_says(&core, "ticdc-1 stops UNDRAINED after 60 s. 0 changefeeds and 3 tables were not moved. The last "
-				   "error: 401 the "
-				   "credentials are wrong");
+				   "error: 401 the credentials are wrong");
 	}
 }
 
@@ -348,9 +337,8 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 		core.asks[TD_ASK_MOVE].failed_ms = 45000;
 		(void)strcpy(core.why, "401 the credentials are wrong");
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
-		assert_says(&core,
-			    "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables were not "
-			    "moved. The last error: 401 the credentials are wrong");
+		assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables "
+				   "were not moved. The last error: 401 the credentials are wrong");
 	}
 }
 
@@ -394,9 +382,8 @@ static void a_pod_that_stays_keeps_the_work_that_nobody_can_take(void **state)
 	core.goal.requested = true;
 	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1, so the pod keeps it");
 	core.goal.pod_leaves = true;
-	assert_says(&core,
-		    "no other TiCDC capture can take the work of ticdc-1: replication continues from its checkpoint when "
-		    "one is back");
+	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1: replication continues from its checkpoint "
+			   "when one is back");
 }
 
 static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
@@ -467,6 +454,24 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	assert_string_equal(last, "-end"); /* "changefeed-of-team-1" would be another one */
 }
 
+static void a_hand_off_says_what_came_back(void **state)
+{
+	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
+
+	(void)state;
+	core.hand_off.returned = 12;
+	assert_non_null(strstr(words_for(&core, POD).message, ". TiCDC has put at least 12 tables back"));
+}
+
+static void lost_peers_are_named_as_the_cause(void **state)
+{
+	struct td_core core = core_in(TD_STATE_NOWHERE_TO_GO);
+
+	(void)state;
+	core.peer_loss.since_ms = 1;
+	assert_non_null(strstr(words_for(&core, POD).message, "(the other captures do not respond)"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -474,7 +479,7 @@ int main(void)
 		cmocka_unit_test(messages_fit_with_the_longest_names),
 		cmocka_unit_test(an_error_that_is_cut_is_still_text),
 		cmocka_unit_test(progress_is_what_is_left_of_what_there_was),
-		cmocka_unit_test(whoever_is_in_the_way_is_named_with_what_to_do),
+		cmocka_unit_test(the_pod_that_is_in_the_way_is_named),
 		cmocka_unit_test(a_drained_pod_that_stays_is_to_be_deleted),
 		cmocka_unit_test(drained_is_said_only_of_what_is_empty),
 		cmocka_unit_test(a_pod_that_has_gone_is_drained_or_it_is_not),
@@ -489,6 +494,8 @@ int main(void)
 		cmocka_unit_test(a_dry_run_promises_only_what_a_drain_can_do),
 		cmocka_unit_test(a_dry_run_without_an_answer_has_failed),
 		cmocka_unit_test(changefeeds_that_nobody_can_move_are_named_whole),
+		cmocka_unit_test(a_hand_off_says_what_came_back),
+		cmocka_unit_test(lost_peers_are_named_as_the_cause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

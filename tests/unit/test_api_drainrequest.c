@@ -253,6 +253,14 @@ const struct td_kube_object *td_informer_at(const struct td_informer *informer, 
 	return index < informer->count ? &informer->objects[index] : NULL;
 }
 
+const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name)
+{
+	for (size_t i = 0; i < informer->count; i++)
+		if (strcmp(informer->objects[i].name, name) == 0)
+			return &informer->objects[i];
+	return NULL;
+}
+
 /* Of my pod ticdc-1, uid u-1. "SERVED", or "SERVED OTHER". */
 static const char *choose(struct td_drain *drains, size_t count, const char *capture)
 {

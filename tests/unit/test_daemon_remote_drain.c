@@ -1,161 +1,280 @@
-/* Whom a sidecar stands in for, against an API server that has these pods and DrainRequests. */
-#include "informers.h"
-#include "kube_peer.h"
+/* Which pods a daemon helps, and what it writes for them. The caches are as stale as the test wants. */
+#include "drain_cluster.h"
+#include "drain_objects.h"
 
 #include "daemon/remote_drain.h"
 
 #include <arpa/inet.h>
 #include <unistd.h>
 
-#define LEAVES "\"deletionTimestamp\":\"2026-12-20T10:00:00Z\",\"deletionGracePeriodSeconds\":600,"
-#define RUNS "\"state\":{\"running\":{}}"
-#define DOWN "\"state\":{\"terminated\":{}}"
-#define POD(name, more, sidecar, ticdc)                                                                                     \
-	"{\"metadata\":{" more "\"name\":\"" name "\",\"uid\":\"" name                                                      \
-	"-u\"},\"spec\":{\"containers\":[{\"name\":\"ticdc\","                                                              \
-	"\"lifecycle\":{\"preStop\":{\"exec\":{\"command\":[\"http://localhost:8321/stop\"]}}}}" sidecar "]},"              \
-	"\"status\":{\"podIP\":\"127.0.0.1\",\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}],"                    \
-	"\"containerStatuses\":[" ticdc "]}}"
-#define WITH ",{\"name\":\"ticdc-drain\"}"
-#define STATES(ticdc, sidecar) "{\"name\":\"ticdc\"," ticdc "},{\"name\":\"ticdc-drain\"," sidecar "}"
-#define MINE POD("ticdc-0", "", WITH, STATES(RUNS, RUNS)) ","
-#define REPORT(status)                                                                                                      \
-	"{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"podName\":\"ticdc-1\",\"podUID\":\"ticdc-1-u\"},"         \
-	"\"status\":{"                                                                                                      \
-	"\"phase\":\"Draining\"" status "}}"
-#define WANTS_HELP ",\"conditions\":[{\"type\":\"Helped\",\"status\":\"False\"}]"
-#define REQUEST "{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"podName\":\"ticdc-1\"}}"
+#define SELF POD(0, "", RUNS, RUNS, READY) ","
+#define HEALTHY POD(1, TERMINATING, RUNS, RUNS, READY)
+#define SIDECAR_DOWN POD(1, TERMINATING, RUNS, DOWN, NOT_READY)
+#define ON_LOST_NODE POD(1, TERMINATING, RUNS, RUNS, NODE_LOST)
 
 struct test {
-	struct peer peer;
-	const char *pods, *drains;
-	int asked; /* how often TiCDC was */
-	struct td_substitute *substitute;
+	struct cluster cluster;
+	struct td_remote_drain *remote;
+	int sidecar_port;
+	char listen[32];
 };
 
-static void on_request(struct peer *peer, const struct peer_request *request)
+static void enqueue(void *userdata)
 {
-	struct test *test = peer->test;
-
-	peer_set_header(request, "Content-Type", "application/json");
-	if (strstr(request->uri, "/drainrequests?") || strstr(request->uri, "/pods?")) {
-		peer_reply_list(peer, request, strstr(request->uri, "/pods?") ? test->pods : test->drains);
-	} else if (strstr(request->uri, "/apis/") || strstr(request->uri, "/events")) {
-		peer_reply(request, 200, "{}");
-	} else {
-		test->asked++;
-		peer_reply(request, 503, "");
-	}
+	td_remote_drain_enqueue(((struct test *)userdata)->remote);
 }
 
-static void look(void *userdata)
-{
-	struct test *test = userdata;
-
-	if (test->substitute)
-		td_substitute_changed(test->substitute);
-}
-
-static void on_failed(const struct td_error *err, void *userdata)
-{
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
-
-/* A port at which somebody listens, and says nothing. */
-static int listen_somewhere(char address[32])
+/* The other pod's sidecar accepts connections, and says nothing. */
+static void open_sidecar_port(struct test *test)
 {
 	struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	socklen_t len = sizeof(at);
-	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
-	assert_return_code(bind(fd, (struct sockaddr *)&at, len), errno);
-	assert_return_code(listen(fd, 16), errno);
-	assert_return_code(getsockname(fd, (struct sockaddr *)&at, &len), errno);
-	(void)snprintf(address, 32, "127.0.0.1:%d", ntohs(at.sin_port));
-	return fd;
+	test->sidecar_port = socket(AF_INET, SOCK_STREAM, 0);
+	assert_return_code(bind(test->sidecar_port, (struct sockaddr *)&at, len), errno);
+	assert_return_code(listen(test->sidecar_port, 16), errno);
+	assert_return_code(getsockname(test->sidecar_port, (struct sockaddr *)&at, &len), errno);
+	(void)snprintf(test->listen, sizeof(test->listen), "127.0.0.1:%d", ntohs(at.sin_port));
 }
 
-/* How often it has asked TiCDC in another pod after so long. sidecar_listens: in that pod. */
-static int run(const char *pods, const char *drains, int64_t ms, bool sidecar_listens)
+static void close_sidecar_port(struct test *test)
 {
-	char listen_address[32];
-	int sidecar = listen_somewhere(listen_address);
-	struct test test = {.pods = pods, .drains = drains};
-	struct td_config config = {.cluster = (char *)"c",
-				   .pod_name = (char *)"ticdc-0",
-				   .pod_selector = (char *)"a=b",
-				   .listen = listen_address,
-				   .ticdc_server_name = (char *)"",
-				   .on_timeout = (char *)"Release",
-				   .grace_seconds = 600};
-	struct td_context context = {.config = &config, .namespace_ = "ns", .pod_name = "ticdc-0", .pod_uid = "ticdc-0-u"};
-	struct td_informer *followed_pods, *followed_drains;
-
-	if (!sidecar_listens)
-		(void)close(sidecar);
-	peer_start(&test.peer, on_request, &test);
-	config.ticdc_address = test.peer.server + strlen("http://");
-	context.loop = test.peer.loop;
-	context.kube = test.peer.client;
-	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
-	follow(&context, (struct td_informer_options){.changed = look, .failed = on_failed, .userdata = &test},
-	       &followed_pods, &followed_drains);
-	test.substitute = td_substitute_new(&context);
-	peer_run_for(&test.peer, ms);
-	test.substitute = td_substitute_free(test.substitute);
-	td_informer_free(followed_pods);
-	td_informer_free(followed_drains);
-	td_ticdc_client_free((struct td_ticdc_client *)(uintptr_t)context.ticdc);
-	peer_stop(&test.peer);
-	if (sidecar_listens)
-		(void)close(sidecar);
-	return test.asked;
+	if (test->sidecar_port >= 0)
+		(void)close(test->sidecar_port);
+	test->sidecar_port = -1;
 }
 
-static void it_stands_in_for_who_cannot_do_it_and_for_nobody_else(void **state)
+/* Returns when the caches are filled. */
+static void start(struct test *test, const char *pods, const char *drains)
+{
+	open_sidecar_port(test);
+	cluster_start(&test->cluster, pods, drains, enqueue, test);
+	test->cluster.config.listen = test->listen;
+	test->remote = td_remote_drain_new(&test->cluster.context);
+	(void)cluster_run(&test->cluster, 100);
+}
+
+static void stop(struct test *test)
+{
+	td_remote_drain_free(test->remote);
+	cluster_stop(&test->cluster);
+	close_sidecar_port(test);
+}
+
+/* Returns the second in which TiCDC is first asked, or -1 if that does not happen within 40 s. */
+static int help_begins_s(struct test *test)
+{
+	for (int second = 0; second < 40; second++) {
+		if (test->cluster.ticdc_requests)
+			return second;
+		(void)cluster_run(&test->cluster, 1000);
+	}
+	return -1;
+}
+
+static const char *report_field(const struct test *test, const char *path)
+{
+	return cluster_field(&test->cluster, REPORT_NAME(1), path);
+}
+
+static void help_begins_for_a_cause_and_after_its_time(void **state)
 {
 	static const struct {
 		const char *what, *pods, *drains;
-		bool is_helped;
+		int begins_s;
 	} cases[] = {
-		{"drains itself", MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, RUNS)), REPORT(""), false},
-		{"says that it cannot", MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, RUNS)), REPORT(WANTS_HELP), true},
-		{"says nothing", MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, RUNS)), "", true},
-		{"its sidecar is down", MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, DOWN)), "", true},
-		{"so is TiCDC", MINE POD("ticdc-1", LEAVES, WITH, STATES(DOWN, DOWN)), "", false},
-		{"has no hook that waits", MINE POD("ticdc-1", LEAVES, "", ""), "", false},
-		{"has no sidecar, and a request", MINE POD("ticdc-1", "", "", ""), REQUEST, true},
-		{"nobody wants anything of it", MINE POD("ticdc-1", "", "", ""), "", false},
+		{"drains itself", SELF HEALTHY, REPORT(1, DRAINING), -1},
+		{"calls for help", SELF HEALTHY, REPORT(1, HELP_WANTED), 0},
+		{"says nothing", SELF HEALTHY, "", 10},
+		{"has finished", SELF SIDECAR_DOWN, REPORT(1, CLOSED), -1},
+		{"has finished an earlier stop", SELF SIDECAR_DOWN, REPORT(1, CLOSED_BEFORE_A_RESTART), 5},
+		{"its sidecar is down", SELF SIDECAR_DOWN, "", 5},
+		{"so is TiCDC", SELF POD(1, TERMINATING, DOWN, DOWN, NOT_READY), "", -1},
+		{"its node is lost", SELF ON_LOST_NODE, REPORT(1, DRAINING), 3},
+		{"has no hook that waits", SELF POD_WITHOUT_SIDECAR(1, TERMINATING, ""), "", -1},
+		{"has no sidecar, and a request", SELF POD_WITHOUT_SIDECAR(1, "", ""), REQUEST(1, "", ""), 0},
+		{"has no request", SELF POD_WITHOUT_SIDECAR(1, "", ""), "", -1},
+		{"belongs to a Job", SELF POD_WITHOUT_SIDECAR(1, "", "'restartPolicy':'Never',"), REQUEST(1, "", ""), -1},
+		{"has a helper", SELF SIDECAR_DOWN "," POD(2, "", RUNS, RUNS, READY), REPORT(1, HELPED_BY("ticdc-2")), -1},
+		{"its helper is not Ready", SELF SIDECAR_DOWN "," POD(2, "", RUNS, RUNS, NOT_READY),
+		 REPORT(1, HELPED_BY("ticdc-2")), 0},
+		{"its helper is gone", SELF SIDECAR_DOWN, REPORT(1, HELPED_BY("controller")), 0},
+		{"this daemon was its helper", SELF SIDECAR_DOWN, REPORT(1, HELPED_BY("ticdc-0")), 0},
+		{"this pod is not Ready", POD(0, "", RUNS, RUNS, NOT_READY) "," SIDECAR_DOWN, "", -1},
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		if ((run(cases[i].pods, cases[i].drains, 20000, true) > 0) != cases[i].is_helped)
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
+		int begins_s;
+
+		start(&test, cases[i].pods, cases[i].drains);
+		begins_s = help_begins_s(&test);
+		if (begins_s != cases[i].begins_s)
+			fail_msg("%s: %d s", cases[i].what, begins_s);
+		stop(&test);
+	}
+}
+
+static void no_help_begins_from_a_stale_cache(void **state)
+{
+	static const struct {
+		const char *what, *cached_pod, *real_pods, *real_drains;
+	} cases[] = {
+		{"the report exists", HEALTHY, "", REPORT(1, DRAINING)},
+		{"the report is closed", SIDECAR_DOWN, "", REPORT(1, CLOSED)},
+		{"the sidecar is back", SIDECAR_DOWN, HEALTHY, REPORT(1, DRAINING)},
+		{"a helper is named", SIDECAR_DOWN, POD(2, "", RUNS, RUNS, READY), REPORT(1, HELPED_BY("ticdc-2"))},
+		{"the pod has a successor", SIDECAR_DOWN, "{'metadata':{'name':'ticdc-1','uid':'next'}}", REPORT(1, CLOSED)},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		char pods[2000];
+		struct test test;
+
+		(void)snprintf(pods, sizeof(pods), SELF "%s", cases[i].cached_pod);
+		start(&test, pods, "");
+		cluster_put(&test.cluster, test.cluster.pods, cases[i].real_pods);
+		cluster_put(&test.cluster, test.cluster.drains, cases[i].real_drains);
+		if (cluster_run(&test.cluster, 40000)[0] || test.cluster.ticdc_requests)
 			fail_msg("%s", cases[i].what);
+		stop(&test);
+	}
 }
 
-static void a_sidecar_has_time_to_come_back_or_to_speak(void **state)
+static void help_needs_the_api_server_to_begin_but_not_to_go_on(void **state)
 {
+	struct test test;
+
 	(void)state;
-	assert_int_equal(run(MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, DOWN)), "", 4000, true), 0);
-	assert_int_equal(run(MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, RUNS)), "", 9000, true), 0);
+	start(&test, SELF SIDECAR_DOWN, "");
+	test.cluster.api_status = 503;
+	assert_int_equal(help_begins_s(&test), -1);
+	test.cluster.api_status = 0;
+	assert_in_range(help_begins_s(&test), 0, 3);
+	test.cluster.api_status = 503;
+	(void)cluster_run(&test.cluster, 10000);
+	test.cluster.ticdc_requests = 0;
+	assert_in_range(help_begins_s(&test), 0, 3);
+	stop(&test);
 }
 
-/* The kubelet calls it running until all containers of the pod have ended. */
-static void a_sidecar_whose_port_refuses_has_ended(void **state)
+/* The kubelet calls a sidecar running until all containers of the pod have ended. */
+static void a_refusing_port_counts_only_while_the_report_stands_still(void **state)
 {
+	struct test test;
+
 	(void)state;
-	assert_int_equal(run(MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, RUNS)), REPORT(""), 7000, false), 0);
-	assert_int_not_equal(run(MINE POD("ticdc-1", LEAVES, WITH, STATES(RUNS, RUNS)), REPORT(""), 15000, false), 0);
+	start(&test, SELF HEALTHY, REPORT(1, DRAINING));
+	close_sidecar_port(&test);
+	assert_int_equal(help_begins_s(&test), 8);
+	stop(&test);
+
+	start(&test, SELF HEALTHY, REPORT(1, DRAINING));
+	close_sidecar_port(&test);
+	for (int i = 0; i < 15; i++) {
+		cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
+		(void)cluster_run(&test.cluster, 4000);
+	}
+	assert_int_equal(test.cluster.ticdc_requests, 0);
+	stop(&test);
+}
+
+static void a_helper_steps_back_when_another_daemon_has_written(void **state)
+{
+	static const char *const reports[] = {REPORT(1, DRAINING), REPORT(1, HELPED_BY("ticdc-2"))};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(reports); i++) {
+		struct test test;
+
+		start(&test, SELF SIDECAR_DOWN, "");
+		assert_int_equal(help_begins_s(&test), 5);
+		cluster_put(&test.cluster, test.cluster.pods, HEALTHY "," POD(2, "", RUNS, RUNS, READY));
+		cluster_put(&test.cluster, test.cluster.drains, reports[i]);
+		assert_string_equal(cluster_run(&test.cluster, 10000), "");
+		test.cluster.ticdc_requests = 0;
+		assert_int_equal(help_begins_s(&test), -1);
+		stop(&test);
+	}
+}
+
+static void the_successor_at_the_same_address_is_not_drained(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF SIDECAR_DOWN, "");
+	test.cluster.capture = "first";
+	(void)cluster_run(&test.cluster, 6000);
+	test.cluster.capture = "successor";
+	cluster_put(&test.cluster, test.cluster.pods, "{'metadata':{'name':'ticdc-1','uid':'next'}}");
+	(void)cluster_run(&test.cluster, 60000);
+	assert_null(strstr(td_buf_text(&test.cluster.peer.log), "successor"));
+	stop(&test);
+}
+
+static void a_report_names_a_lost_node_at_once(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF ON_LOST_NODE, REPORT(1, DRAINING));
+	(void)cluster_run(&test.cluster, 3500);
+	assert_non_null(strstr(report_field(&test, "status.message"), "Its node node-1 is lost"));
+	stop(&test);
+}
+
+static void a_pod_that_went_without_help_gets_a_final_report(void **state)
+{
+	static const struct {
+		const char *pods, *drains, *words;
+	} cases[] = {
+		{SELF SIDECAR_DOWN, "", "It may have stopped undrained"},
+		{SELF ON_LOST_NODE, REPORT(1, DRAINING), "Its node node-1 was lost"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
+
+		start(&test, cases[i].pods, cases[i].drains);
+		json_object_del(test.cluster.pods, "ticdc-1");
+		assert_non_null(strstr(cluster_run(&test.cluster, 20000), ", over; mark Undrained; "));
+		assert_non_null(strstr(report_field(&test, "status.message"), cases[i].words));
+		assert_int_equal(test.cluster.ticdc_requests, 0);
+		stop(&test);
+	}
+}
+
+static void a_failure_is_not_written_after_an_absence(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF POD_WITHOUT_SIDECAR(1, "", ""), REQUEST(1, "'timeoutSeconds':20,", ""));
+	test.cluster.api_status = 503;
+	(void)cluster_run(&test.cluster, 80000);
+	test.cluster.api_status = 0;
+	test.cluster.ticdc_requests = 0;
+	assert_null(strstr(cluster_run(&test.cluster, 15000), "over"));
+	assert_int_not_equal(test.cluster.ticdc_requests, 0);
+	stop(&test);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(it_stands_in_for_who_cannot_do_it_and_for_nobody_else),
-		cmocka_unit_test(a_sidecar_has_time_to_come_back_or_to_speak),
-		cmocka_unit_test(a_sidecar_whose_port_refuses_has_ended),
+		cmocka_unit_test(help_begins_for_a_cause_and_after_its_time),
+		cmocka_unit_test(no_help_begins_from_a_stale_cache),
+		cmocka_unit_test(help_needs_the_api_server_to_begin_but_not_to_go_on),
+		cmocka_unit_test(a_refusing_port_counts_only_while_the_report_stands_still),
+		cmocka_unit_test(a_helper_steps_back_when_another_daemon_has_written),
+		cmocka_unit_test(the_successor_at_the_same_address_is_not_drained),
+		cmocka_unit_test(a_report_names_a_lost_node_at_once),
+		cmocka_unit_test(a_pod_that_went_without_help_gets_a_final_report),
+		cmocka_unit_test(a_failure_is_not_written_after_an_absence),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

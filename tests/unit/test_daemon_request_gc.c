@@ -151,7 +151,7 @@ static void report_of_a_lost_pod_is_closed(void **state)
 {
 	static const char answer[] =
 		"close r2 SidecarLost ticdc-1 stopped without a last report: its sidecar was killed (out of memory? "
-		"--force?), or the Kubernetes API did not accept it. It may have stopped undrained; ";
+		"--force?), its node was lost, or the Kubernetes API did not accept it. It may have stopped undrained; ";
 	struct test test = {.status = 503};
 
 	(void)state;
@@ -205,7 +205,7 @@ static void what_is_about_another_clusters_pod_is_left_to_it(void **state)
 		{DRAIN("r", REPORTED, ""), "delete r; "},
 		{DRAIN("r", REPORTED, "\"phase\":\"Draining\""),
 		 "close r SidecarLost new-0 stopped without a last report: its sidecar was killed (out of memory? "
-		 "--force?), or the Kubernetes API did not accept it. It may have stopped undrained; "},
+		 "--force?), its node was lost, or the Kubernetes API did not accept it. It may have stopped undrained; "},
 	};
 
 	(void)state;
@@ -319,7 +319,7 @@ static void one_that_cannot_be_closed_keeps_the_others_from_nothing(void **state
 #define LOST(name) DRAIN(name, "\"podName\":\"ticdc-1\",\"podUID\":\"former\"", "\"phase\":\"Draining\"")
 #define CLOSED(name)                                                                                                        \
 	"close " name " SidecarLost ticdc-1 stopped without a last report: its sidecar was killed (out of memory? "         \
-	"--force?), or the Kubernetes API did not accept it. It may have stopped undrained; "
+	"--force?), its node was lost, or the Kubernetes API did not accept it. It may have stopped undrained; "
 	struct test test = {.status = 403};
 
 	(void)state;

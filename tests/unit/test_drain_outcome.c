@@ -1,101 +1,228 @@
-/* What is told of a drain where others have seen more of it than this sidecar's core. */
+/* What a report says where others have seen more of a drain than this daemon's core. */
 #include "drain/outcome.h"
 
 #include "base_test.h"
 
-static const char *const no_changefeeds[] = {NULL};
+struct test {
+	struct td_core core;
+	struct td_ending ending;
+	struct td_pod pod;
+	struct td_drain previous;
+	struct td_outcome_input input;
+	struct td_outcome outcome;
+};
 
-static struct td_summary tell(const struct td_core *core, const struct td_drain *told, const struct td_ending *ending,
-			      struct td_core *ret_core)
+/* The process c-1 of a terminating pod, 60 s into a drain. */
+static void start(struct test *test, enum td_state state)
 {
-	struct td_summary summary;
+	static const char *const no_changefeeds[] = {NULL};
 
-	td_account(&(struct td_account_from){.core = core,
-					     .ending = ending,
-					     .pod_name = "ticdc-1",
-					     .told = told,
-					     .changefeeds = no_changefeeds,
-					     .now_ms = 90000},
-		   ret_core, &summary);
-	return summary;
+	*test = (struct test){.core = {.state = state,
+				       .status.id = "c-1",
+				       .goal = {.pod_leaves = true, .since_ms = 30000},
+				       .nowhere_ms = INT64_MAX,
+				       .unmovable_ms = INT64_MAX},
+			      .ending = {.ends = true, .grace_ms = 600000},
+			      .pod.grace_ms = 600000};
+	for (int i = 0; i < TD_ASK_COUNT; i++)
+		test->core.asks[i].failing_ms = INT64_MAX;
+	test->input = (struct td_outcome_input){.core = &test->core,
+						.ending = &test->ending,
+						.pod_name = "ticdc-1",
+						.pod = &test->pod,
+						.previous = &test->previous,
+						.changefeeds = no_changefeeds,
+						.now_ms = 90000};
 }
 
-static void what_there_was_at_first_is_kept_for_the_same_process_alone(void **state)
+static void read_tables(struct test *test, uint32_t left, uint32_t initial)
 {
-	const struct td_core core = {.state = TD_STATE_DRAINED,
-				     .status.id = "c-1",
-				     .goal.pod_leaves = true,
-				     .initial_known = true,
-				     .initial = {.maintainers = 3}};
-	const struct td_ending ending = {.ends = true};
-	struct td_drain told = {.process = "c-1", .initial = {.maintainers = 2, .dispatchers = 200}};
-	struct td_core seen;
+	test->core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	test->core.counts.dispatchers = left;
+	test->core.initial.dispatchers = initial;
+	test->core.initial_known = true;
+}
+
+static const struct td_summary *summary(struct test *test)
+{
+	td_outcome_compute(&test->input, &test->outcome);
+	return &test->outcome.summary;
+}
+
+static void assert_ends_with(struct test *test, const char *end)
+{
+	const char *message = summary(test)->message;
+
+	assert_true(strlen(message) >= strlen(end));
+	assert_string_equal(message + strlen(message) - strlen(end), end);
+}
+
+static void totals_are_kept_only_for_the_same_process(void **state)
+{
+	struct test test;
 
 	(void)state;
-	assert_string_equal(tell(&core, &told, &ending, &seen).message,
-			    "ticdc-1 is empty: 3 changefeeds and 200 tables were moved");
-	assert_int_equal(seen.initial.dispatchers, 200);
-	(void)strcpy(told.process, "c-0");
-	told.is_drained = true;
-	assert_string_equal(tell(&core, &told, &ending, &seen).message,
-			    "ticdc-1 is empty: 3 changefeeds and 0 tables were moved");
-	assert_int_equal(seen.initial.dispatchers, 0);
-	assert_string_equal(tell(&core, NULL, &ending, &seen).phase, "Drained");
+	start(&test, TD_STATE_DRAINED);
+	read_tables(&test, 0, 50);
+	test.previous = (struct td_drain){.process = "c-1", .initial.dispatchers = 200, .is_drained = true};
+	assert_ends_with(&test, "200 tables were moved");
+	(void)strcpy(test.previous.process, "c-0");
+	assert_ends_with(&test, " 50 tables were moved");
+}
+
+static void remembered_totals_do_not_count_as_moved(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_MOVING);
+	test.core.initial_known = true;
+	test.core.initial.dispatchers = 200;
+	assert_ends_with(&test, "the amount is not known yet");
+	assert_false(test.outcome.core.initial_known);
 }
 
 static void an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_drain(void **state)
 {
-	struct td_core core = {
-		.state = TD_STATE_DRAINED, .status.id = "c-1", .goal.pod_leaves = true, .initial_known = true};
-	const struct td_ending ending = {.ends = true};
-	struct td_drain told = {.process = "c-0", .initial = {.dispatchers = 200}};
-	struct td_core seen;
+	struct test test;
 
 	(void)state;
-	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Undrained");
-	assert_string_equal(tell(&core, &told, &ending, &seen).reason, "CaptureGone");
-	assert_string_equal(seen.status.id, "c-0");
-	assert_false(seen.initial_known);
-	core.state = TD_STATE_PROVING; /* the pod still waits for the new one */
-	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Draining");
-	core.state = TD_STATE_DRAINED;
-	told.initial.dispatchers = 0; /* it had restarted before the drain, and the report began with the id from before */
-	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Drained");
-	assert_string_equal(seen.status.id, "c-1");
+	start(&test, TD_STATE_DRAINED);
+	read_tables(&test, 0, 0);
+	test.previous = (struct td_drain){.process = "c-0", .initial.dispatchers = 200};
+	assert_string_equal(summary(&test)->phase, "Undrained");
+	assert_string_equal(summary(&test)->reason, "CaptureGone");
+	assert_string_equal(test.outcome.core.status.id, "c-0");
+	assert_false(test.outcome.core.initial_known);
+	test.core.state = TD_STATE_PROVING; /* the pod still waits for the successor */
+	assert_string_equal(summary(&test)->phase, "Draining");
+	test.core.state = TD_STATE_DRAINED;
+	test.previous.initial.dispatchers = 0; /* it had restarted before the drain began */
+	assert_string_equal(summary(&test)->phase, "Drained");
+	assert_string_equal(test.outcome.core.status.id, "c-1");
 }
 
-static void a_process_that_is_silent_to_me_may_have_been_drained_by_another_sidecar(void **state)
+static void a_successor_that_loses_work_is_reported_with_its_own_numbers(void **state)
 {
-	const struct td_core core = {.state = TD_STATE_UNRESPONSIVE, .goal.pod_leaves = true, .why = "refused"};
-	const struct td_ending ending = {.ends = true};
-	struct td_drain told = {.is_over = true};
-	struct td_core seen;
+	struct test test;
 
 	(void)state;
-	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Undrained");
-	told.is_drained = true;
-	assert_string_equal(tell(&core, &told, &ending, &seen).phase, "Drained");
+	start(&test, TD_STATE_TIMED_OUT);
+	read_tables(&test, 7, 94);
+	test.previous = (struct td_drain){.process = "c-0", .initial.dispatchers = 200};
+	assert_string_equal(summary(&test)->reason, "TimedOut");
+	assert_string_equal(test.outcome.core.status.id, "c-1");
+	assert_int_equal(test.outcome.core.initial.dispatchers, 94);
+}
+
+static void an_earlier_proof_stands_until_something_newer_is_read(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_UNRESPONSIVE);
+	assert_string_equal(summary(&test)->phase, "Undrained");
+	test.previous.is_drained = true;
+	assert_string_equal(summary(&test)->phase, "Drained");
+	read_tables(&test, 3, 3);
+	assert_string_equal(summary(&test)->phase, "Undrained");
+}
+
+static void a_capture_that_vanished_with_work_is_not_called_drained(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_GONE);
+	assert_string_equal(summary(&test)->phase, "Drained");
+	test.pod.is_node_lost = true;
+	assert_string_equal(summary(&test)->phase, "Undrained");
+	test.pod.is_node_lost = false;
+	test.previous = (struct td_drain){.process = "c-1", .initial.dispatchers = 40};
+	assert_string_equal(summary(&test)->phase, "Undrained");
 }
 
 static void a_pod_that_is_held_says_that_its_time_is_over(void **state)
 {
-	const struct td_core core = {.state = TD_STATE_MOVING, .goal.pod_leaves = true, .unmovable_ms = INT64_MAX};
-	struct td_ending ending = {.ends = true, .stays_shut = true, .deadline_ms = 90001};
-	struct td_core seen;
+	struct test test;
 
 	(void)state;
-	assert_string_equal(tell(&core, NULL, &ending, &seen).reason, "MovingTables");
-	ending.deadline_ms = 90000;
-	assert_string_equal(tell(&core, NULL, &ending, &seen).reason, "TimedOut");
+	start(&test, TD_STATE_MOVING);
+	test.ending.stays_shut = true;
+	test.ending.deadline_ms = 90001;
+	assert_string_equal(summary(&test)->reason, "MovingTables");
+	test.ending.deadline_ms = 90000;
+	assert_string_equal(summary(&test)->reason, "TimedOut");
+}
+
+static void the_advice_names_the_limit_that_ended_the_drain(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	read_tables(&test, 3, 40);
+	assert_ends_with(&test, "were not moved. Set a longer terminationGracePeriodSeconds");
+	test.ending.grace_ms = 30000;
+	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod 30 s (nodeShutdownSeconds)");
+	test.pod.is_grace_cut = true;
+	assert_ends_with(&test,
+			 "were not moved. The pod was deleted with a grace period of 30 s, which is shorter than its own");
+	test.core.goal.pod_leaves = false;
+	assert_ends_with(&test, "were not moved. Set a longer timeoutSeconds");
+}
+
+static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_ASKING);
+	test.core.others = (struct td_others){.slot_pod = "ticdc-0", .slot_pod_stays = true};
+	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs");
+	test.input.slot_pod_was_requested = true;
+	assert_ends_with(&test, "still runs: kubectl delete pod ticdc-0 (it is empty)");
+	(void)strcpy(test.core.others.slot_pod, "a; reboot");
+	assert_ends_with(&test, "still runs: kubectl delete pod POD (it is empty)");
+}
+
+static void a_lost_node_is_named_with_the_taint(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	test.pod = (struct td_pod){.is_node_lost = true, .lost_node = "node-1"};
+	assert_ends_with(&test, "the taint node.kubernetes.io/out-of-service=nodeshutdown:NoExecute");
+	assert_non_null(strstr(summary(&test)->message, "Its node node-1 is lost"));
+	(void)strcpy(test.pod.lost_node, "$(id)");
+	assert_non_null(strstr(summary(&test)->message, "Its node NODE is lost"));
+}
+
+static void ticdcs_error_brings_no_control_characters(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_UNRESPONSIVE);
+	(void)strcpy(test.core.why, "500\n\x1b[2Jrow");
+	assert_ends_with(&test, "500  [2Jrow");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(what_there_was_at_first_is_kept_for_the_same_process_alone),
+		cmocka_unit_test(totals_are_kept_only_for_the_same_process),
+		cmocka_unit_test(remembered_totals_do_not_count_as_moved),
 		cmocka_unit_test(an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_drain),
-		cmocka_unit_test(a_process_that_is_silent_to_me_may_have_been_drained_by_another_sidecar),
+		cmocka_unit_test(a_successor_that_loses_work_is_reported_with_its_own_numbers),
+		cmocka_unit_test(an_earlier_proof_stands_until_something_newer_is_read),
+		cmocka_unit_test(a_capture_that_vanished_with_work_is_not_called_drained),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
+		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),
+		cmocka_unit_test(only_a_pod_that_a_request_has_drained_is_to_be_deleted),
+		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
+		cmocka_unit_test(ticdcs_error_brings_no_control_characters),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

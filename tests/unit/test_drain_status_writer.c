@@ -1,251 +1,243 @@
-/* The report against an API server that tells what is written as a story: "new", "PHASE MESSAGE", "PHASE MESSAGE, over", "mark PHASE". */
-#include "kube_peer.h"
+/* The requests that bring a DrainRequest to a status. */
+#include "drain_cluster.h"
 
-#include "base/json.h"
 #include "drain/status_writer.h"
 
+#define NAME "ticdc-0-u-0"
+#define OBJECT(uid, status)                                                                                                 \
+	"{'metadata':{'name':'" NAME "','uid':'" uid "'},'spec':{'podName':'ticdc-0'},'status':{" status "}}"
+
 struct test {
-	struct peer peer;
-	struct td_context context;
-	struct td_report *report;
-	struct td_buf story;
-	int status; /* of the answers; 0: success */
-	const char *refusal;
-	bool ends_meanwhile; /* the drain is over while its words are being written */
-	bool shows_again;    /* whenever something was written or refused, as the sidecar does */
+	struct cluster cluster;
+	struct td_status_writer *writer;
+	const char *uid; /* NULL for a report */
+	struct td_core core;
+	struct td_summary summary;
+	struct td_status_update update;
+	bool yields; /* it writes nothing into a closed object */
 };
 
-static void show(struct test *test, const char *phase, const char *message, bool is_over)
-{
-	static const struct td_core core;
-	struct td_summary summary = {.phase = phase, .reason = "R"};
-
-	(void)snprintf(summary.message, sizeof(summary.message), "%s", message);
-	td_report_show(test->report, "ticdc-0-u", "", &core, &summary, is_over ? TD_TELLS_LAST : TD_TELLS_PROGRESS);
-}
-
-static void on_changed(void *userdata)
+static void reconcile(void *userdata)
 {
 	struct test *test = userdata;
+	const struct td_drain *object;
 
-	if (test->shows_again)
-		show(test, "Draining", "3 left", false);
-}
-
-static void tell(struct test *test, const struct peer_request *request, const json_t *body)
-{
-	const json_t *annotations = td_json_at(body, "metadata.annotations");
-
-	if (strcmp(request->method, "POST") == 0)
-		(void)td_buf_append_text(&test->story, "new; ");
-	else if (annotations)
-		(void)td_buf_append_format(&test->story, "mark %s; ",
-					   json_string_value(json_object_get(annotations, "drain.ticdc.dev/ended")));
+	assert_true(td_status_writer_select(test->writer, NAME, test->uid));
+	object = td_status_writer_object(test->writer);
+	if (!test->update.summary || (test->yields && object && object->is_over))
+		td_status_writer_sync(test->writer, NULL);
 	else
-		(void)td_buf_append_format(&test->story, "%s %s%s; ", td_json_text(body, "status.phase"),
-					   td_json_text(body, "status.message"),
-					   td_json_text(body, "status.completionTime") ? ", over" : "");
+		td_status_writer_sync(test->writer, &test->update);
 }
 
-static void on_request(struct peer *peer, const struct peer_request *request)
+static void show(struct test *test, const char *phase, const char *message, enum td_finality finality)
 {
-	struct test *test = peer->test;
-	json_t *body = json_loads(request->body, 0, NULL);
-
-	tell(test, request, body);
-	if (test->ends_meanwhile && td_json_text(body, "status.phase"))
-		show(test, "Drained", "done", true);
-	if (test->status)
-		peer_refuse(request, test->status, "Reason", test->refusal ? test->refusal : "m");
-	else
-		peer_reply(request, 200, "{}");
-	json_decref(body);
+	test->summary = (struct td_summary){.phase = phase, .reason = "R"};
+	(void)snprintf(test->summary.message, sizeof(test->summary.message), "%s", message);
+	test->update = (struct td_status_update){.core = &test->core, .summary = &test->summary, .finality = finality};
+	reconcile(test);
 }
 
-static void start(struct test *test, bool creates)
+static void start(struct test *test, const char *object, const char *uid)
 {
-	static const struct td_config config = {.pod_selector = (char *)"app=ticdc"};
-
-	peer_start(&test->peer, on_request, test);
-	td_buf_init(&test->story, 10000);
-	test->context = (struct td_context){.config = &config,
-					    .loop = test->peer.loop,
-					    .kube = test->peer.client,
-					    .namespace_ = "ns",
-					    .pod_name = "ticdc-0",
-					    .pod_uid = "u"};
-	test->report = td_report_new(&test->context, creates, on_changed, test);
-	assert_non_null(test->report);
-	assert_true(td_report_is_done(test->report)); /* there is no object */
+	*test = (struct test){.uid = uid};
+	cluster_start(&test->cluster, "", object, reconcile, test);
+	test->writer = td_status_writer_new(&test->cluster.context, reconcile, test);
+	(void)cluster_run(&test->cluster, 100);
 }
 
 static void stop(struct test *test)
 {
-	td_report_free(test->report);
-	td_buf_done(&test->story);
-	peer_stop(&test->peer);
+	td_status_writer_free(test->writer);
+	cluster_stop(&test->cluster);
 }
 
-/* What is written in this time. */
-static void assert_written(struct test *test, int64_t ms, const char *story)
+#define assert_written(test, ms, writes) assert_string_equal(cluster_run(&(test)->cluster, ms), writes)
+
+static int requests_in(struct test *test, int64_t ms)
 {
-	td_buf_clear(&test->story);
-	peer_run_for(&test->peer, ms);
-	assert_string_equal(td_buf_text(&test->story), story);
+	int before = test->cluster.peer.requests;
+
+	(void)cluster_run(&test->cluster, ms);
+	return test->cluster.peer.requests - before;
 }
 
-static void report_is_made_kept_up_to_date_and_closed_once(void **state)
+static void a_phase_is_written_at_once_and_progress_once_a_second(void **state)
 {
-	struct test test = {0};
+	struct test test;
 
 	(void)state;
-	start(&test, true);
-	show(&test, "Draining", "3 left", false);
-	assert_written(&test, 100, "new; Draining 3 left; ");
-	show(&test, "Draining", "2 left", false);
-	assert_written(&test, 100, "");
-	show(&test, "Draining", "1 left", false);
-	assert_written(&test, 5000, "Draining 1 left; ");
-	show(&test, "Drained", "done", false);
-	assert_written(&test, 5000, "Drained done; ");
-	assert_false(td_report_is_done(test.report));
-	show(&test, "Drained", "done", true);
-	assert_written(&test, 5000, "Drained done, over; mark Drained; ");
-	assert_true(td_report_is_done(test.report));
-	show(&test, "Undrained", "late", true);
-	assert_written(&test, 5000, "");
-	stop(&test);
-}
-
-static void an_end_can_be_taken_back_until_the_last_word(void **state)
-{
-	static const struct td_core core;
-	struct td_summary summary = {.phase = "Drained", .reason = "R", .message = "done"};
-	struct test test = {0};
-
-	(void)state;
-	start(&test, true);
-	td_report_show(test.report, "ticdc-0-u", "", &core, &summary, TD_TELLS_END);
-	assert_written(&test, 5000, "new; Drained done, over; ");
-	show(&test, "Draining", "3 came back", false);
-	assert_written(&test, 5000, "Draining 3 came back; ");
-	show(&test, "Undrained", "3 left", true);
-	assert_written(&test, 5000, "Undrained 3 left, over; mark Undrained; ");
-	stop(&test);
-}
-
-static void phase_is_written_at_once(void **state)
-{
-	struct test test = {0};
-
-	(void)state;
-	start(&test, true);
-	show(&test, "Pending", "waits", false);
+	start(&test, "", NULL);
+	show(&test, "Pending", "waits", TD_IN_PROGRESS);
 	assert_written(&test, 100, "new; Pending waits; ");
-	show(&test, "Draining", "3 left", false);
+	show(&test, "Draining", "3 left", TD_IN_PROGRESS);
 	assert_written(&test, 100, "Draining 3 left; ");
+	show(&test, "Draining", "2 left", TD_IN_PROGRESS);
+	assert_written(&test, 100, "");
+	show(&test, "Draining", "1 left", TD_IN_PROGRESS);
+	assert_written(&test, 5000, "Draining 1 left; ");
+	show(&test, "Drained", "done", TD_FINAL);
+	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_PENDING);
+	assert_written(&test, 100, "Drained done, over; mark Drained; ");
+	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_DONE);
+	assert_int_equal(requests_in(&test, 15000), 0);
 	stop(&test);
 }
 
-static void what_ends_while_the_same_words_are_written_is_closed_all_the_same(void **state)
+static void new_numbers_are_written_under_the_same_message(void **state)
 {
-	struct test test = {.ends_meanwhile = true};
+	struct test test;
 
 	(void)state;
-	start(&test, true);
-	show(&test, "Drained", "done", false);
-	assert_written(&test, 5000, "new; Drained done; Drained done, over; mark Drained; ");
+	start(&test, "", NULL);
+	test.core = (struct td_core){.initial_known = true, .initial.dispatchers = 148, .counts.dispatchers = 148};
+	show(&test, "Pending", "waits", TD_IN_PROGRESS);
+	assert_written(&test, 5000, "new; Pending waits; ");
+	test.core.initial.dispatchers = test.core.counts.dispatchers = 300;
+	show(&test, "Pending", "waits", TD_IN_PROGRESS);
+	assert_written(&test, 5000, "Pending waits; ");
+	assert_string_equal(cluster_field(&test.cluster, NAME, "status.tables"), "0/300");
 	stop(&test);
 }
 
-static void last_word_is_tried_until_it_is_written(void **state)
+static void an_end_that_comes_during_a_write_follows_it(void **state)
 {
-	struct test test = {.status = 503};
+	struct test test;
 
 	(void)state;
-	start(&test, false);
-	show(&test, "Draining", "3 left", false);
-	peer_run_for(&test.peer, 20500);
-	assert_false(td_report_is_done(test.report));
-	show(&test, "Drained", "done", true);
-	assert_written(
-		&test, 4500,
-		"Drained done, over; Drained done, over; Drained done, over; Drained done, over; Drained done, over; ");
-	assert_true(td_report_is_done(test.report)); /* nobody waits for it */
-	assert_written(&test, 10000, "Drained done, over; ");
-	test.status = 0;
+	start(&test, OBJECT("r", ""), "r");
+	show(&test, "Drained", "done", TD_IN_PROGRESS);
+	show(&test, "Drained", "done", TD_FINAL);
+	assert_written(&test, 100, "Drained done; Drained done, over; mark Drained; ");
+	stop(&test);
+}
+
+static void only_a_final_status_has_the_end_mark(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, "", NULL);
+	show(&test, "Drained", "done", TD_PROVISIONAL);
+	assert_written(&test, 5000, "new; Drained done, over; ");
+	show(&test, "Drained", "done", TD_FINAL);
+	assert_written(&test, 5000, "Drained done, over; mark Drained; ");
+	show(&test, "Draining", "again", TD_IN_PROGRESS);
+	assert_written(&test, 5000, "Draining again; mark removed; ");
+	stop(&test);
+}
+
+static void after_a_conflict_the_owner_decides_on_the_real_object(void **state)
+{
+	(void)state;
+	for (int yields = 0; yields < 2; yields++) {
+		struct test test;
+
+		start(&test, OBJECT("r", ""), "r");
+		test.yields = yields;
+		cluster_put(&test.cluster, test.cluster.drains,
+			    OBJECT("r", "'phase':'Drained','completionTime':'2026-01-01T00:00:00Z'"));
+		show(&test, "Undrained", "late", TD_FINAL);
+		assert_written(&test, 100, yields ? "" : "Undrained late, over; mark Undrained; ");
+		assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_DONE);
+		stop(&test);
+	}
+}
+
+static void a_final_status_is_retried_until_it_is_written(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, OBJECT("r", ""), "r");
+	test.cluster.api_status = 503;
+	show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+	assert_int_equal(requests_in(&test, 10500), 11);
+	show(&test, "Drained", "done", TD_FINAL);
+	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_PENDING);
+	assert_int_equal(requests_in(&test, 5000), 5);
+	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_FAILING);
+	assert_int_equal(requests_in(&test, 10000), 1);
+	test.cluster.api_status = 0;
 	assert_written(&test, 10000, "Drained done, over; mark Drained; ");
 	stop(&test);
 }
 
-static void report_that_somebody_deletes_is_made_again(void **state)
+static void no_kind_of_failure_causes_a_flood(void **state)
 {
-	struct test test = {0};
+	static const int statuses[] = {400, 403, 404, 409, 429, 500};
 
 	(void)state;
-	start(&test, true);
-	show(&test, "Draining", "3 left", false);
-	peer_run_for(&test.peer, 2000);
-	test.status = 404;
-	show(&test, "Draining", "2 left", false);
-	assert_written(&test, 500, "Draining 2 left; ");
-	test.status = 0;
+	for (size_t i = 0; i < COUNT(statuses); i++) {
+		struct test test;
+
+		start(&test, "", NULL);
+		test.cluster.api_status = statuses[i];
+		show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+		assert_in_range(requests_in(&test, 9500), 10, 12);
+		stop(&test);
+	}
+}
+
+static void a_deleted_report_is_created_again(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, OBJECT("r", ""), NULL);
+	json_object_clear(test.cluster.drains);
+	show(&test, "Draining", "2 left", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "new; Draining 2 left; ");
 	stop(&test);
 }
 
-static void refused_report_is_tried_once_a_second(void **state)
+static void a_request_that_was_deleted_or_replaced_is_not_written(void **state)
 {
-	struct test test = {.status = 403, .shows_again = true};
+	static const char *const replacements[] = {"", OBJECT("another", "")};
 
 	(void)state;
-	start(&test, true);
-	show(&test, "Draining", "3 left", false);
-	assert_written(&test, 2500, "new; new; new; ");
-	stop(&test);
+	for (size_t i = 0; i < COUNT(replacements); i++) {
+		struct test test;
+
+		start(&test, OBJECT("r", ""), "r");
+		json_object_clear(test.cluster.drains);
+		cluster_put(&test.cluster, test.cluster.drains, replacements[i]);
+		show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+		assert_written(&test, 5000, "");
+		assert_null(td_status_writer_object(test.writer));
+		stop(&test);
+	}
 }
 
-static void request_of_somebody_is_never_made(void **state)
+static void only_a_namespace_that_is_deleted_counts_as_terminating(void **state)
 {
-	struct test test = {.status = 404};
+	struct test test;
 
 	(void)state;
-	start(&test, false);
-	show(&test, "Draining", "3 left", false);
-	peer_run_for(&test.peer, 5000);
-	assert_null(strstr(td_buf_text(&test.peer.log), "POST"));
-	stop(&test);
-}
-
-static void only_a_namespace_that_is_deleted_is_taken_for_one(void **state)
-{
-	struct test test = {.status = 403, .refusal = "no rights"};
-
-	(void)state;
-	start(&test, true);
-	show(&test, "Draining", "3 left", false);
-	peer_run_for(&test.peer, 2000);
-	assert_false(td_report_namespace_goes(test.report));
-	test.refusal =
-		"drainrequests.drain.ticdc.dev \"ticdc-0-u\" is forbidden: unable to create new content in namespace ns "
-		"because it is being terminated";
-	peer_run_for(&test.peer, 2000);
-	assert_true(td_report_namespace_goes(test.report));
+	start(&test, "", NULL);
+	test.cluster.api_status = 403;
+	show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+	assert_written(&test, 2000, "");
+	assert_false(td_status_writer_namespace_terminating(test.writer));
+	test.cluster.api_refusal = "unable to create new content in namespace ns because it is being terminated";
+	assert_written(&test, 2000, "");
+	assert_true(td_status_writer_namespace_terminating(test.writer));
 	stop(&test);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(report_is_made_kept_up_to_date_and_closed_once),
-		cmocka_unit_test(an_end_can_be_taken_back_until_the_last_word),
-		cmocka_unit_test(phase_is_written_at_once),
-		cmocka_unit_test(what_ends_while_the_same_words_are_written_is_closed_all_the_same),
-		cmocka_unit_test(last_word_is_tried_until_it_is_written),
-		cmocka_unit_test(report_that_somebody_deletes_is_made_again),
-		cmocka_unit_test(refused_report_is_tried_once_a_second),
-		cmocka_unit_test(request_of_somebody_is_never_made),
-		cmocka_unit_test(only_a_namespace_that_is_deleted_is_taken_for_one),
+		cmocka_unit_test(a_phase_is_written_at_once_and_progress_once_a_second),
+		cmocka_unit_test(new_numbers_are_written_under_the_same_message),
+		cmocka_unit_test(an_end_that_comes_during_a_write_follows_it),
+		cmocka_unit_test(only_a_final_status_has_the_end_mark),
+		cmocka_unit_test(after_a_conflict_the_owner_decides_on_the_real_object),
+		cmocka_unit_test(a_final_status_is_retried_until_it_is_written),
+		cmocka_unit_test(no_kind_of_failure_causes_a_flood),
+		cmocka_unit_test(a_deleted_report_is_created_again),
+		cmocka_unit_test(a_request_that_was_deleted_or_replaced_is_not_written),
+		cmocka_unit_test(only_a_namespace_that_is_deleted_counts_as_terminating),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,187 +1,152 @@
-/* What a target wants and says, against an API server that has these DrainRequests, and a TiCDC that is not there. */
-#include "informers.h"
-#include "kube_peer.h"
+/* What a sidecar's own target wants and writes. Its TiCDC says at most who it is. */
+#include "drain_cluster.h"
+#include "drain_objects.h"
 
 #include "base/date.h"
 #include "drain/target.h"
 
-#include <errno.h>
 #include <time.h>
 
-#define REPORT(status)                                                                                                      \
-	"{\"metadata\":{\"name\":\"ticdc-0-u\"},\"spec\":{\"podName\":\"ticdc-0\",\"podUID\":\"u\"}," status "}"
-#define REQUEST(status) "{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"podName\":\"ticdc-0\"}," status "}"
-#define WANTED "\"status\":{\"phase\":\"Pending\",\"conditions\":[{\"type\":\"Helped\",\"status\":\"False\"}]}"
-#define OVER "\"status\":{\"phase\":\"Drained\",\"completionTime\":\"2026-01-01T00:00:00Z\"}"
-#define HELPED "\"status\":{\"phase\":\"Draining\",\"conditions\":[{\"type\":\"Helped\",\"status\":\"True\"}]}"
-
-static const char *pods_json = "", *status_json; /* of TiCDC's process; NULL: it refuses everything */
-
 struct test {
-	struct peer peer;
-	const char *drains_json;
-	struct td_informer *pods, *drains;
-	struct td_ticdc_client *ticdc;
-	struct td_context context;
+	struct cluster cluster;
 	struct td_target *target;
 	struct td_ending ending;
-	int written;	 /* how often a DrainRequest was */
-	int asked;	 /* how often TiCDC was */
-	char said[1000]; /* what was written last into a status */
+	enum td_finality finality;
 };
 
-static void on_request(struct peer *peer, const struct peer_request *request)
-{
-	struct test *test = peer->test;
-
-	peer_set_header(request, "Content-Type", "application/json");
-	if (strstr(request->uri, "/drainrequests?") || strstr(request->uri, "/pods?")) {
-		peer_reply_list(peer, request, strstr(request->uri, "/pods?") ? pods_json : test->drains_json);
-	} else if (strstr(request->uri, "/apis/") || strstr(request->uri, "/events")) {
-		test->written += strstr(request->uri, "/drainrequests/") != NULL;
-		if (strstr(request->uri, "/status"))
-			(void)snprintf(test->said, sizeof(test->said), "%s", request->body);
-		peer_reply(request, 200, "{}");
-	} else if (status_json && strstr(request->uri, "/api/v1/status")) {
-		peer_reply(request, 200, status_json);
-	} else {
-		peer_reply(request, test->asked++ % 2 ? 503 : 403, ""); /* what is said of it changes each time */
-	}
-}
-
-static void look(void *userdata)
+static void reconcile(void *userdata)
 {
 	struct test *test = userdata;
 
-	if (!test->target)
-		return;
-	td_target_look(test->target, &test->ending, test->ending.ends);
-	td_target_tell(test->target, false);
+	td_target_reconcile(test->target, &test->ending, test->ending.ends);
+	td_target_sync_status(test->target, test->finality);
 }
 
-static void on_failed(const struct td_error *err, void *userdata)
+/* The target starts with filled caches, and its pod begins to terminate then. */
+static void start(struct test *test, const char *pod, const char *drains, const char *capture, bool is_terminating)
 {
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
+	int64_t now_ms;
 
-/* Runs for a while, with a look at each change. */
-static void run(struct test *test, const char *drains_json, bool pod_leaves, int64_t ms)
-{
-	static const struct td_config config = {
-		.pod_name = (char *)"ticdc-0", .cluster = (char *)"c", .pod_selector = (char *)"app=ticdc"};
-	struct td_context *context = &test->context;
-
-	*test = (struct test){.drains_json = drains_json};
-	peer_start(&test->peer, on_request, test);
-	*context = (struct td_context){.config = &config,
-				       .loop = test->peer.loop,
-				       .kube = test->peer.client,
-				       .namespace_ = "ns",
-				       .pod_name = "ticdc-0",
-				       .pod_uid = "u"};
-	context->process.name = context->process.connect_to = test->peer.server + strlen("http://");
-	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
-	follow(context, (struct td_informer_options){.changed = look, .failed = on_failed, .userdata = test}, &test->pods,
-	       &test->drains);
-	if (pod_leaves)
-		test->ending = (struct td_ending){.ends = true,
-						  .since_ms = td_loop_now_ms(context->loop),
-						  .deadline_ms = td_loop_now_ms(context->loop) + 600000,
-						  .until_ms = td_loop_now_ms(context->loop) + 600000};
-	test->target = td_target_new(context, NULL, look, test);
-	assert_non_null(test->target);
-	peer_run_for(&test->peer, ms);
+	*test = (struct test){0};
+	cluster_start(&test->cluster, pod, drains, reconcile, test);
+	test->cluster.capture = capture;
+	test->target = td_target_new(&test->cluster.context, NULL, reconcile, test);
+	(void)cluster_run(&test->cluster, 100);
+	now_ms = td_loop_now_ms(test->cluster.peer.loop);
+	if (is_terminating)
+		test->ending = (struct td_ending){
+			.ends = true, .since_ms = now_ms, .deadline_ms = now_ms + 600000, .until_ms = now_ms + 600000};
+	reconcile(test);
 }
 
 static void stop(struct test *test)
 {
-	test->target = td_target_free(test->target);
-	td_informer_free(test->drains);
-	td_informer_free(test->pods);
-	td_ticdc_client_free(test->ticdc);
-	peer_stop(&test->peer);
+	td_target_free(test->target);
+	cluster_stop(&test->cluster);
 }
 
-static void a_report_that_was_over_at_the_start_stays_as_it_is(void **state)
+static void a_closed_report_counts_only_for_its_process(void **state)
 {
-	struct test test;
+	static const struct {
+		const char *report, *capture;
+		const char *phase, *reported_capture, *tables;
+	} cases[] = {
+		{REPORT(0, CLOSED), "old", "Drained", "old", "9/9"},
+		{REPORT(0, CLOSED), NULL, "Drained", "old", "9/9"},
+		{REPORT(0, CLOSED), "new", "Pending", "new", ""},
+		{REPORT(0, CLOSED_BEFORE_A_RESTART), NULL, "Pending", "", ""},
+	};
 
 	(void)state;
-	run(&test, REPORT(OVER), true, 30000);
-	assert_int_equal(test.written, 0);
-	stop(&test);
-	run(&test, REPORT("\"status\":{}"), true, 30000);
-	assert_true(test.written > 0);
-	stop(&test);
-}
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
 
-/* Nobody answers me, which lets a pod go after 30 s; but not while somebody empties it. */
-static void who_is_helped_waits_and_leaves_the_word_to_the_helper(void **state)
-{
-	struct test test;
-
-	(void)state;
-	run(&test, REPORT(HELPED), true, 7000);
-	assert_true(td_target_summary(test.target)->wants_help);
-	test.written = 0;
-	peer_run_for(&test.peer, 60000);
-	assert_int_equal(test.written, 0);
-	assert_false(td_state_is_end(td_target_core(test.target)->state));
-	stop(&test);
-	run(&test, REPORT("\"status\":{}"), true, 40000);
-	assert_int_equal(td_target_core(test.target)->state, TD_STATE_UNRESPONSIVE);
-	stop(&test);
-}
-
-/* Or what it writes late would stand over the helper's last word. */
-static void who_wants_help_says_so_once(void **state)
-{
-	static const char *const told[] = {REPORT(WANTED), REQUEST(WANTED)};
-	struct test test;
-
-	(void)state;
-	for (int i = 0; i < 2; i++) {
-		run(&test, told[i], i == 0, 7000);
-		assert_true(td_target_summary(test.target)->wants_help);
-		test.written = 0;
-		peer_run_for(&test.peer, 15000);
-		assert_true(td_target_summary(test.target)->wants_help);
-		assert_int_equal(test.written, 0);
-		peer_run_for(&test.peer, 20000);
-		assert_int_equal(td_target_core(test.target)->state, TD_STATE_UNRESPONSIVE);
-		assert_true(test.written > 0);
+		start(&test, POD(0, TERMINATING, RUNS, RUNS, READY), cases[i].report, cases[i].capture, true);
+		(void)cluster_run(&test.cluster, 3000);
+		assert_string_equal(cluster_field(&test.cluster, REPORT_NAME(0), "status.phase"), cases[i].phase);
+		assert_string_equal(cluster_field(&test.cluster, REPORT_NAME(0), "status.captureID"),
+				    cases[i].reported_capture);
+		assert_string_equal(cluster_field(&test.cluster, REPORT_NAME(0), "status.tables"), cases[i].tables);
 		stop(&test);
 	}
 }
 
-static void the_time_of_a_request_goes_on_when_the_sidecar_starts_anew(void **state)
+static void a_final_status_stays_while_ticdc_shuts_down(void **state)
 {
-	char began[TD_TIME_TEXT_MAX], json[400];
-	struct timespec now;
 	struct test test;
-	int64_t left_ms;
 
 	(void)state;
-	assert_return_code(clock_gettime(CLOCK_REALTIME, &now), errno);
-	td_time_format((int64_t)now.tv_sec * 1000 - 60000, began);
-	(void)snprintf(
-		json, sizeof(json),
-		"{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"podName\":\"ticdc-0\",\"timeoutSeconds\":100},"
-		"\"status\":{\"phase\":\"Draining\",\"podUID\":\"u\",\"startTime\":\"%s\"}}",
-		began);
-	run(&test, json, false, 3000);
-	left_ms = td_target_core(test.target)->goal.deadline_ms - td_loop_now_ms(test.peer.loop);
-	assert_in_range(left_ms, 30000, 45000);
+	start(&test, "", "", NULL, true);
+	test.finality = TD_FINAL;
+	reconcile(&test);
+	assert_non_null(strstr(cluster_run(&test.cluster, 100), ", over; mark "));
+	assert_string_equal(cluster_run(&test.cluster, 60000), "");
+	assert_int_equal(td_target_flush(test.target), TD_FLUSH_DONE);
 	stop(&test);
 }
 
-/* Deleted at 10:00:00, with a grace of 600 s. */
-#define POD(state)                                                                                                          \
-	"{\"metadata\":{\"name\":\"ticdc-0\",\"uid\":\"u\",\"deletionTimestamp\":\"2026-01-01T10:10:00Z\","                 \
-	"\"deletionGracePeriodSeconds\":600},\"spec\":{\"containers\":[{\"name\":\"ticdc\"}]},"                             \
-	"\"status\":{\"containerStatuses\":[{\"name\":\"ticdc\",\"restartCount\":0,\"state\":{" state "}}]}}"
-#define ENDED(at) POD("\"terminated\":{\"finishedAt\":\"2026-01-01T" at "Z\"}")
+/* A TiCDC that does not respond is given up after 30 s, but not while a helper empties it. */
+static void a_sidecar_that_gets_help_waits_and_writes_nothing(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, "", REPORT(0, HELPED_BY("ticdc-2")), NULL, true);
+	assert_string_equal(cluster_run(&test.cluster, 60000), "");
+	assert_false(td_state_is_end(td_target_core(test.target)->state));
+	stop(&test);
+	start(&test, "", REPORT(0, ""), NULL, true);
+	(void)cluster_run(&test.cluster, 40000);
+	assert_int_equal(td_target_core(test.target)->state, TD_STATE_UNRESPONSIVE);
+	stop(&test);
+}
+
+static void a_sidecar_calls_for_help_once(void **state)
+{
+	static const char *const objects[] = {"", REQUEST(0, "", "")};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(objects); i++) {
+		struct test test;
+
+		start(&test, "", objects[i], NULL, i == 0);
+		assert_non_null(strstr(cluster_run(&test.cluster, 7000), "cannot be asked"));
+		assert_string_equal(cluster_run(&test.cluster, 15000), "");
+		(void)cluster_run(&test.cluster, 20000);
+		test.finality = i == 0 ? TD_FINAL : TD_IN_PROGRESS;
+		reconcile(&test);
+		(void)cluster_run(&test.cluster, 100);
+		assert_string_equal(cluster_field(&test.cluster, i == 0 ? REPORT_NAME(0) : "r", "status.reason"),
+				    "NoAnswer");
+		stop(&test);
+	}
+}
+
+static void the_time_of_a_request_goes_on_after_a_restart_of_the_sidecar(void **state)
+{
+	static const struct {
+		int64_t ago_ms, left_ms;
+	} cases[] = {{60000, 40000}, {200000, 10000}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		char began[TD_TIME_TEXT_MAX], request[400];
+		struct timespec now;
+		struct test test;
+
+		assert_return_code(clock_gettime(CLOCK_REALTIME, &now), errno);
+		td_time_format((int64_t)now.tv_sec * 1000 - cases[i].ago_ms, began);
+		(void)snprintf(request, sizeof(request),
+			       REQUEST(0, "'timeoutSeconds':100,", DRAINING ",'podUID':'u-0','startTime':'%s'"), began);
+		start(&test, "", request, NULL, false);
+		assert_in_range(td_target_core(test.target)->goal.deadline_ms - td_loop_now_ms(test.cluster.peer.loop),
+				cases[i].left_ms - 2000, cases[i].left_ms);
+		stop(&test);
+	}
+}
+
+#define TICDC(state) POD(0, TERMINATING, "'restartCount':0,'state':{" state "}", RUNS, READY)
+#define ENDED(at) TICDC("'terminated':{'finishedAt':'2026-01-01T" at "Z'}")
 
 static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **state)
 {
@@ -189,100 +154,92 @@ static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **sta
 		const char *pod;
 		bool is_alone, is_down, has_ended; /* the sidecar's hook waits without TiCDC's */
 	} cases[] = {
-		{POD("\"running\":{}"), false, false, false},
-		{POD("\"running\":{}"), true, true, true}, /* the kubelet says nothing new of a pod that stops */
-		{POD("\"waiting\":{}"), false, true, false},
-		{POD("\"waiting\":{}"), true, true, false},
+		{TICDC("'running':{}"), false, false, false},
+		{TICDC("'running':{}"), true, true, true}, /* the kubelet says nothing new of a pod that stops */
+		{TICDC("'waiting':{}"), false, true, false},
+		{TICDC("'waiting':{}"), true, true, false},
 		{ENDED("09:59:58"), false, true, false}, /* before the pod was deleted */
 		{ENDED("10:00:05"), false, true, true},
 		{"", true, true, false}, /* it was never seen */
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct td_goal *goal;
 		struct test test;
 
-		pods_json = cases[i].pod;
-		run(&test, "", true, 1000);
-		test.ending.alone_ms = cases[i].is_alone ? td_loop_now_ms(test.peer.loop) - TD_HOOK_ALONE_MS : 0;
-		td_target_look(test.target, &test.ending, true);
+		start(&test, cases[i].pod, "", NULL, true);
+		test.ending.alone_ms = cases[i].is_alone ? td_loop_now_ms(test.cluster.peer.loop) - TD_HOOK_ALONE_MS : 0;
+		reconcile(&test);
 		goal = &td_target_core(test.target)->goal;
 		if (goal->is_down != cases[i].is_down || goal->has_ended != cases[i].has_ended)
 			fail_msg("case %zu: is_down %d, has_ended %d", i, goal->is_down, goal->has_ended);
 		stop(&test);
 	}
-	pods_json = "";
 }
 
-static void a_request_about_a_process_that_has_ended_says_what_became_of_it(void **state)
+#define FOR_OLD_CAPTURE(spec, phase)                                                                                        \
+	"{'metadata':{'name':'r','uid':'r'},'spec':{" spec "'captureID':'old'},'status':{'phase':'" phase                   \
+	"','podUID':'u-0'}}"
+
+static void a_request_ends_with_its_process(void **state)
 {
 	static const struct {
-		const char *spec, *phase, *told;
+		const char *request, *phase;
 	} cases[] = {
-		{"", "Draining", "\"phase\":\"Undrained\""},
-		{"", "Drained", "\"phase\":\"Drained\""},
-		{",\"dryRun\":true", "Pending", "before the dry run had an answer"},
+		{FOR_OLD_CAPTURE("", "Draining"), "Undrained"},
+		{FOR_OLD_CAPTURE("", "Drained"), "Drained"},
+		{FOR_OLD_CAPTURE("'dryRun':true,", "Pending"), "Failed"},
+		{REQUEST(0, "", "'phase':'Drained','podUID':'u-0','captureID':'old'"), "Drained"},
 	};
 
 	(void)state;
-	status_json = "{\"id\":\"new\",\"is_owner\":false,\"liveness\":0}";
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		char json[400];
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct test test;
 
-		(void)snprintf(json, sizeof(json),
-			       "{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"captureID\":\"old\"%s},"
-			       "\"status\":{\"phase\":\"%s\",\"podUID\":\"u\"}}",
-			       cases[i].spec, cases[i].phase);
-		run(&test, json, false, 5000);
-		assert_non_null(strstr(test.said, cases[i].told));
-		assert_non_null(strstr(test.said, "CaptureGone"));
+		start(&test, "", cases[i].request, "new", false);
+		(void)cluster_run(&test.cluster, 5000);
+		assert_string_equal(cluster_field(&test.cluster, "r", "status.phase"), cases[i].phase);
+		assert_string_equal(cluster_field(&test.cluster, "r", "status.reason"), "CaptureGone");
+		assert_false(td_target_core(test.target)->goal.requested);
 		stop(&test);
 	}
-	status_json = NULL;
 }
 
-/* Not for one whose port is wrong. */
+/* Not for a pod whose port is wrong. */
 static void a_pod_whose_ticdc_does_not_run_is_called_so(void **state)
 {
 	static const struct {
-		const char *dry_run, *message;
+		const char *request, *message;
 	} cases[] = {
-		{"true", "could not look at ticdc-0: its TiCDC does not run (kubectl describe pod ticdc-0)"},
-		{"false", "ticdc-0 was NOT drained: its TiCDC does not run (kubectl describe pod ticdc-0)"},
+		{REQUEST(0, "'dryRun':true,", ""),
+		 "could not look at ticdc-0: its TiCDC does not run (kubectl -n ns describe pod ticdc-0)"},
+		{REQUEST(0, "", ""), "ticdc-0 was NOT drained: its TiCDC does not run (kubectl -n ns describe pod ticdc-0)"},
 	};
 
 	(void)state;
-	pods_json = "{\"metadata\":{\"name\":\"ticdc-0\",\"uid\":\"u\"},\"spec\":{\"containers\":[{\"name\":\"ticdc\"}]},"
-		    "\"status\":{\"containerStatuses\":[{\"name\":\"ticdc\",\"state\":{\"waiting\":{\"reason\":"
-		    "\"ErrImagePull\"}}}]}}";
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		char json[200];
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct test test;
 
-		(void)snprintf(
-			json, sizeof(json),
-			"{\"metadata\":{\"name\":\"r\",\"uid\":\"r\"},\"spec\":{\"podName\":\"ticdc-0\",\"dryRun\":%s}}",
-			cases[i].dry_run);
-		run(&test, json, false, 40000);
-		assert_string_equal(td_target_summary(test.target)->message, cases[i].message);
-		assert_string_equal(td_target_summary(test.target)->reason, "NotRunning");
+		start(&test, POD(0, "", "'state':{'waiting':{}}", RUNS, NOT_READY), cases[i].request, NULL, false);
+		(void)cluster_run(&test.cluster, 40000);
+		assert_string_equal(cluster_field(&test.cluster, "r", "status.message"), cases[i].message);
+		assert_string_equal(cluster_field(&test.cluster, "r", "status.reason"), "NotRunning");
 		stop(&test);
 	}
-	pods_json = "";
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_report_that_was_over_at_the_start_stays_as_it_is),
-		cmocka_unit_test(who_is_helped_waits_and_leaves_the_word_to_the_helper),
-		cmocka_unit_test(who_wants_help_says_so_once),
-		cmocka_unit_test(the_time_of_a_request_goes_on_when_the_sidecar_starts_anew),
-		cmocka_unit_test(a_request_about_a_process_that_has_ended_says_what_became_of_it),
-		cmocka_unit_test(a_pod_whose_ticdc_does_not_run_is_called_so),
+		cmocka_unit_test(a_closed_report_counts_only_for_its_process),
+		cmocka_unit_test(a_final_status_stays_while_ticdc_shuts_down),
+		cmocka_unit_test(a_sidecar_that_gets_help_waits_and_writes_nothing),
+		cmocka_unit_test(a_sidecar_calls_for_help_once),
+		cmocka_unit_test(the_time_of_a_request_goes_on_after_a_restart_of_the_sidecar),
 		cmocka_unit_test(whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook),
+		cmocka_unit_test(a_request_ends_with_its_process),
+		cmocka_unit_test(a_pod_whose_ticdc_does_not_run_is_called_so),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

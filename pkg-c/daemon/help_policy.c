@@ -1,0 +1,94 @@
+/* The rules of help_policy.h. A sidecar that runs says so when it needs help. A sidecar that has
+ * written no status hangs, or cannot reach the API server. */
+#include "daemon/help_policy.h"
+
+static const struct {
+	const char *name;
+	int64_t patience_ms;
+} causes[TD_CAUSE_COUNT] = {
+	[TD_CAUSE_NONE] = {"none", 0},
+	[TD_CAUSE_RESUME] = {"resume", 0},
+	[TD_CAUSE_HELPER_LOST] = {"helper_lost", 0},
+	[TD_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
+	[TD_CAUSE_HELP_WANTED] = {"help_wanted", 0},
+	/* Only the kubelet may be lost. A sidecar that still drains writes its progress every second. */
+	[TD_CAUSE_NODE_LOST] = {"node_lost", 3000},
+	/* The kubelet may restart the container. */
+	[TD_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
+	[TD_CAUSE_NO_STATUS] = {"no_status", 10000},
+	/* The supervisor may restart the daemon. */
+	[TD_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
+	/* The sidecar may be well, and listen elsewhere or lack its certificate. */
+	[TD_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
+};
+
+int64_t td_help_patience_ms(enum td_help_cause cause)
+{
+	return causes[cause].patience_ms;
+}
+
+const char *td_help_cause_name(enum td_help_cause cause)
+{
+	return causes[cause].name;
+}
+
+bool td_help_is_available(const struct td_pod *pod)
+{
+	return pod->ready && !pod->leaves_wall_ms && pod->sidecar != TD_SIDECAR_DOWN;
+}
+
+/* True if a drain could still do the pod any good. */
+static bool is_drainable(const struct td_pod *pod)
+{
+	if (!pod->ip[0] || pod->is_meant_to_end)
+		return false;
+	/* A terminating pod without a sidecar has no hook that would wait for the drain. */
+	return !pod->leaves_wall_ms || (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
+}
+
+/* True if the object needs no writer any more. A helper's result is provisional until it is marked. */
+static bool is_closed(const struct td_drain *object)
+{
+	bool is_provisional = object->report_of[0] && object->help == TD_HELP_GIVEN && !object->has_end_mark;
+
+	return object->is_over && !is_provisional;
+}
+
+static enum td_help_cause cause_with_helper(const struct td_help_input *input)
+{
+	if (td_drain_is_helped_by(input->object, input->self))
+		return TD_CAUSE_RESUME;
+	return input->helper && td_help_is_available(input->helper) ? TD_CAUSE_NONE : TD_CAUSE_HELPER_LOST;
+}
+
+/* status: what the object says about the running process, or NULL. */
+static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, const struct td_drain *status)
+{
+	if (input->pod->sidecar == TD_SIDECAR_NONE)
+		return TD_CAUSE_NO_SIDECAR;
+	if (status && status->help == TD_HELP_WANTED)
+		return TD_CAUSE_HELP_WANTED;
+	if (input->pod->is_node_lost)
+		return TD_CAUSE_NODE_LOST;
+	if (input->pod->sidecar == TD_SIDECAR_DOWN)
+		return TD_CAUSE_SIDECAR_DOWN;
+	if (!status || !status->is_answered)
+		return TD_CAUSE_NO_STATUS;
+	if (input->port == TD_PORT_CLOSED)
+		return TD_CAUSE_PORT_CLOSED;
+	return input->port == TD_PORT_NEVER_OPEN ? TD_CAUSE_PORT_NEVER_OPEN : TD_CAUSE_NONE;
+}
+
+enum td_help_cause td_help_cause(const struct td_help_input *input)
+{
+	const struct td_drain *object = input->object;
+	const struct td_drain *status = object && !td_drain_is_outdated(object, input->pod) ? object : NULL;
+
+	if (!is_drainable(input->pod) || (!object && !input->pod->leaves_wall_ms))
+		return TD_CAUSE_NONE;
+	if (status && is_closed(status))
+		return TD_CAUSE_NONE;
+	if (object && object->help == TD_HELP_GIVEN && !is_closed(object))
+		return cause_with_helper(input);
+	return cause_in_sidecar(input, status);
+}

@@ -1,0 +1,169 @@
+/* Keeps a list of the pods that still run after their final report. Their time is counted on this
+ * daemon's clock, and the API server confirms the pod before the Event is recorded. */
+#include "daemon/still_running.h"
+
+#include "api/drainrequest.h"
+#include "api/pod.h"
+#include "base/json.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+/* Even an ordinary stop takes some seconds, whatever the former grace period was. */
+#define PATIENCE_MIN_MS 5000
+#define RETRY_MS 10000
+
+struct lingering_pod {
+	LIST_ENTRY(lingering_pod) link;
+	struct td_still_running *watch;
+	char name[TD_NAME_MAX], uid[TD_UID_MAX];
+	int64_t since_ms;
+	int64_t due_ms; /* INT64_MAX while the pod is read, and after that */
+	struct td_kube_call *call;
+};
+
+struct td_still_running {
+	const struct td_context *context;
+	struct td_timer *timer;
+	LIST_HEAD(, lingering_pod) pods;
+};
+
+/* True if the kubelet is waiting for a container of this deleted pod. */
+static bool is_stopping(const struct td_pod *pod)
+{
+	return pod->leaves_wall_ms && !pod->is_terminal && !pod->is_node_lost;
+}
+
+/* True if the pod's own sidecar has released TiCDC's hook, and the pod has not ended. */
+static bool lingers(const struct td_context *context, const struct td_kube_object *pod)
+{
+	const struct td_kube_object *report;
+
+	if (!pod || !is_stopping(td_pod_of(pod)))
+		return false;
+	report = td_drain_find_report(context->drains, pod->name, pod->uid);
+	if (!report || td_drain_is_outdated(td_drain_of(report), td_pod_of(pod)))
+		return false;
+	return td_drain_of(report)->is_over && td_drain_of(report)->help == TD_HELP_NONE;
+}
+
+static void record(const struct lingering_pod *entry, const struct td_pod *pod)
+{
+	const struct td_context *context = entry->watch->context;
+	long long waited_s = (td_loop_now_ms(context->loop) - entry->since_ms) / 1000;
+	char message[TD_MESSAGE_MAX];
+
+	td_text_format(
+		message, sizeof(message),
+		"%s still runs %lld s after its drain, and Kubernetes kills it only when the grace period of %lld s is "
+		"over. TiCDC%s has not ended on SIGTERM. The usual cause is a start script that runs it in the background "
+		"or without exec, so that the signal reaches only the shell. Start it with exec, or pass the signal on",
+		entry->name, waited_s, (long long)pod->grace_ms / 1000,
+		pod->has_other_containers ? ", or another container of the pod," : "");
+	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
+	td_event_warn_once(context, &(struct td_event_subject){"v1", "Pod", entry->name, entry->uid}, "TiCDCStillRunning",
+			   message);
+}
+
+static void on_pod(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct lingering_pod *entry = userdata;
+	struct td_pod pod = {0};
+
+	entry->call = NULL;
+	if (err->code != TD_OK && err->http_status != 404) {
+		entry->due_ms = td_loop_now_ms(entry->watch->context->loop) + RETRY_MS;
+		td_still_running_enqueue(entry->watch);
+		return;
+	}
+	if (!td_json_is(object, "metadata.uid", entry->uid))
+		return;
+	td_pod_project(object, &pod);
+	if (is_stopping(&pod))
+		record(entry, &pod);
+}
+
+static void read_pod(struct lingering_pod *entry)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = entry->name};
+
+	entry->due_ms = INT64_MAX;
+	entry->call = td_kube_start(entry->watch->context->kube, &request, on_pod, entry);
+}
+
+static void add_if_new(struct td_still_running *watch, const struct td_kube_object *pod)
+{
+	int64_t patience_ms = td_pod_of(pod)->former_grace_ms;
+	struct lingering_pod *entry;
+
+	LIST_FOREACH (entry, &watch->pods, link)
+		if (strcmp(entry->uid, pod->uid) == 0)
+			return;
+	entry = td_alloc(sizeof(*entry));
+	entry->watch = watch;
+	(void)td_text_copy(entry->name, sizeof(entry->name), pod->name);
+	(void)td_text_copy(entry->uid, sizeof(entry->uid), pod->uid);
+	entry->since_ms = td_loop_now_ms(watch->context->loop);
+	entry->due_ms = entry->since_ms + (patience_ms > PATIENCE_MIN_MS ? patience_ms : PATIENCE_MIN_MS);
+	LIST_INSERT_HEAD(&watch->pods, entry, link);
+}
+
+static void remove_entry(struct lingering_pod *entry)
+{
+	LIST_REMOVE(entry, link);
+	td_kube_cancel(entry->call);
+	free(entry);
+}
+
+static void reconcile(void *userdata)
+{
+	struct td_still_running *watch = userdata;
+	const struct td_context *context = watch->context;
+	int64_t now_ms = td_loop_now_ms(context->loop);
+	int64_t wake_ms = INT64_MAX;
+	const struct td_kube_object *pod;
+
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
+		if (lingers(context, pod))
+			add_if_new(watch, pod);
+	for (struct lingering_pod *entry = LIST_FIRST(&watch->pods), *next; entry; entry = next) {
+		next = LIST_NEXT(entry, link);
+		if (!lingers(context, td_pod_find(context->pods, entry->name, entry->uid)))
+			remove_entry(entry);
+		else if (entry->due_ms <= now_ms)
+			read_pod(entry);
+		else if (entry->due_ms < wake_ms)
+			wake_ms = entry->due_ms;
+	}
+	if (wake_ms != INT64_MAX)
+		td_timer_arm(watch->timer, wake_ms - now_ms);
+}
+
+struct td_still_running *td_still_running_new(const struct td_context *context)
+{
+	struct td_still_running *watch = td_alloc(sizeof(*watch));
+
+	watch->context = context;
+	watch->timer = td_timer_new(context->loop, reconcile, watch);
+	return watch;
+}
+
+struct td_still_running *td_still_running_free(struct td_still_running *watch)
+{
+	for (struct lingering_pod *entry = LIST_FIRST(&watch->pods), *next; entry; entry = next) {
+		next = LIST_NEXT(entry, link);
+		remove_entry(entry);
+	}
+	td_timer_free(watch->timer);
+	free(watch);
+	return NULL;
+}
+
+void td_still_running_enqueue(struct td_still_running *watch)
+{
+	td_timer_arm(watch->timer, 0);
+}

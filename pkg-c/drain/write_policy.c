@@ -1,0 +1,117 @@
+/* The rules of write_policy.h. The pod's own sidecar has priority whenever TiCDC serves it. A
+ * helper takes only an object whose writer it has found absent, or that asks for help. */
+#include "drain/write_policy.h"
+
+/* After this time it is known whether TiCDC refuses a daemon. */
+#define FIRST_CONTACT_MS 15000
+
+enum writer {
+	WRITER_NONE, /* there is no status, or none about this stop of the pod */
+	WRITER_SIDECAR,
+	WRITER_WANTED,
+	WRITER_THIS_HELPER,
+	WRITER_OTHER_HELPER,
+};
+
+static enum writer named_writer(const struct td_write_input *input)
+{
+	const struct td_drain *object = input->object;
+
+	if (!object || !object->is_answered)
+		return WRITER_NONE;
+	if (object->help == TD_HELP_GIVEN)
+		return input->helper && td_drain_is_helped_by(object, input->helper) ? WRITER_THIS_HELPER
+										     : WRITER_OTHER_HELPER;
+	if (input->is_outdated)
+		return WRITER_NONE;
+	return object->help == TD_HELP_WANTED ? WRITER_WANTED : WRITER_SIDECAR;
+}
+
+/* True if the object has its last status, as far as this daemon is concerned. */
+static bool is_closed(const struct td_write_input *input)
+{
+	const struct td_drain *object = input->object;
+
+	if (!object || !object->is_over || input->is_outdated)
+		return false;
+	if (!object->report_of[0])
+		return true; /* a request never runs twice */
+	if (object->help == TD_HELP_GIVEN)
+		return input->helper && object->has_end_mark;
+	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens
+	 * its own report for a restarted TiCDC. */
+	return input->helper || !input->has_written;
+}
+
+static enum td_write write_as_writer(const struct td_write_input *input)
+{
+	bool wants_help = input->access == TD_ACCESS_REFUSED && input->finality == TD_IN_PROGRESS;
+
+	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
+}
+
+/* A call for help stays until a daemon can answer it, or has a result. */
+static enum td_write answer_call_for_help(const struct td_write_input *input)
+{
+	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
+		return TD_WRITE_STATUS;
+	return TD_WRITE_NOTHING;
+}
+
+static enum td_write decide_for_sidecar(const struct td_write_input *input, enum writer writer)
+{
+	if (writer == WRITER_WANTED)
+		return answer_call_for_help(input);
+	if (writer == WRITER_OTHER_HELPER)
+		return input->access == TD_ACCESS_WORKS ? TD_WRITE_STATUS : TD_WRITE_NOTHING;
+	return write_as_writer(input);
+}
+
+static enum td_write decide_for_helper(const struct td_write_input *input, enum writer writer)
+{
+	bool is_taken = writer == WRITER_SIDECAR || writer == WRITER_OTHER_HELPER;
+
+	if (writer == WRITER_WANTED)
+		return answer_call_for_help(input);
+	if (is_taken && !input->is_unchanged)
+		return TD_WRITE_STEP_BACK;
+	/* Knowing nothing yet, a helper would only replace a better status. */
+	if (input->access == TD_ACCESS_UNKNOWN && (is_taken || input->finality == TD_IN_PROGRESS))
+		return TD_WRITE_NOTHING;
+	return write_as_writer(input);
+}
+
+enum td_write td_write_decide(const struct td_write_input *input)
+{
+	if (is_closed(input))
+		return input->helper ? TD_WRITE_STEP_BACK : TD_WRITE_NOTHING;
+	if (input->helper)
+		return decide_for_helper(input, named_writer(input));
+	return decide_for_sidecar(input, named_writer(input));
+}
+
+static enum td_access works_if(bool condition)
+{
+	return condition ? TD_ACCESS_WORKS : TD_ACCESS_UNPROVEN;
+}
+
+enum td_access td_access_of(const struct td_core *core, const struct td_summary *summary, int64_t now_ms)
+{
+	const struct td_ask *drain_call = &core->asks[TD_ASK_DRAIN];
+	bool has_counts = core->asks[TD_ASK_COUNTS].fresh_ms != 0;
+	bool is_failing = drain_call->failing_ms != INT64_MAX;
+
+	if (summary->wants_help)
+		return TD_ACCESS_REFUSED;
+	if (core->state == TD_STATE_IDLE)
+		return TD_ACCESS_UNKNOWN;
+	if (core->state == TD_STATE_IDENTIFYING && core->nowhere_ms == INT64_MAX)
+		return now_ms - core->entered_ms < FIRST_CONTACT_MS ? TD_ACCESS_UNKNOWN : TD_ACCESS_UNPROVEN;
+	if (core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED)
+		return TD_ACCESS_WORKS;
+	if (td_state_is_end(core->state))
+		return works_if(has_counts);
+	if (core->state == TD_STATE_ASKING)
+		return works_if(drain_call->fresh_ms != 0 && !is_failing);
+	return works_if(!is_failing);
+}

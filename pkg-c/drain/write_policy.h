@@ -1,0 +1,65 @@
+/* Decides which daemon writes the status of a DrainRequest, and what it writes. Pure.
+ *
+ * The object names its writer in the condition Helped, which every released CRD stores:
+ *
+ *	no condition	the pod's own sidecar
+ *	True		the daemon of the pod that the condition's message names
+ *	False		help is wanted: TiCDC refuses the last writer
+ *
+ * Every write names its author in this way, and is conditional on the resourceVersion that the
+ * decision saw. So a takeover is an ordinary write, and the API server picks between rivals. */
+#ifndef TD_DRAIN_WRITE_POLICY_H
+#define TD_DRAIN_WRITE_POLICY_H
+
+#include "api/drainrequest.h"
+
+enum td_finality {
+	TD_IN_PROGRESS,
+	/* A remote drain has ended, but the pod still runs and may get work again. */
+	TD_PROVISIONAL,
+	/* Nothing more will happen to this TiCDC process. */
+	TD_FINAL,
+};
+
+/* How well TiCDC serves this daemon. */
+enum td_access {
+	/* The daemon has only begun to ask, and has nothing to report yet. */
+	TD_ACCESS_UNKNOWN,
+	/* The daemon has something to report, but has not shown that it can drain the pod. */
+	TD_ACCESS_UNPROVEN,
+	TD_ACCESS_WORKS,
+	/* TiCDC keeps refusing this daemon. Another daemon may have the right port or password. */
+	TD_ACCESS_REFUSED,
+};
+
+struct td_write_input {
+	/* The newest known copy of the object, or NULL if there is none. */
+	const struct td_drain *object;
+	/* The name of this daemon's pod in a remote drain. NULL in the drained pod's own sidecar. */
+	const char *helper;
+	enum td_access access;
+	enum td_finality finality;
+	/* The object is a report about an earlier TiCDC process in the pod. */
+	bool is_outdated;
+	/* This daemon has written the object before. */
+	bool has_written;
+	/* The object is still as it was when this daemon decided to help. */
+	bool is_unchanged;
+};
+
+enum td_write {
+	TD_WRITE_NOTHING,
+	/* Write the status, with this daemon as the writer. */
+	TD_WRITE_STATUS,
+	/* Write the status, and leave the object to a daemon that TiCDC serves. */
+	TD_WRITE_HELP_WANTED,
+	/* Write nothing, and end the remote drain. */
+	TD_WRITE_STEP_BACK,
+};
+
+enum td_write td_write_decide(const struct td_write_input *input);
+
+/* summary: the summary of this core. */
+enum td_access td_access_of(const struct td_core *core, const struct td_summary *summary, int64_t now_ms);
+
+#endif

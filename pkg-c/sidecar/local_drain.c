@@ -1,0 +1,176 @@
+/* Every change leads to the same reconcile, so nothing depends on the order of events. This is the
+ * only file that releases hooks, and it does so as prestop_policy.c decides. */
+#include "sidecar/local_drain.h"
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "sidecar/prestop_policy.h"
+
+#include <stdlib.h>
+
+#define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
+/* A hook can arrive before the watch shows the deletion. After this time it is probably alone. */
+#define PROBABLY_ALONE_MS 1000
+
+/* What TiCDC holds while its container is about to restart without a drain. */
+struct restart {
+	int64_t hook_ms; /* the arrival of the hook for which TiCDC was read */
+	struct td_ticdc_call *call;
+	bool has_counts;
+	struct td_counts counts;
+};
+
+struct td_local_drain {
+	struct td_local_drain_options options;
+	struct td_target *target;
+	struct td_timer *timer;
+	struct td_prestop prestop;
+	struct restart restart;
+};
+
+static int64_t earlier(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* ---- a restart of TiCDC's container ---- */
+
+static void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+{
+	struct restart *restart = userdata;
+
+	restart->call = NULL;
+	restart->has_counts = err->code == TD_OK;
+	if (restart->has_counts)
+		restart->counts = load->counts;
+}
+
+/* Reads TiCDC once while its hook waits alone. Returns when to call again. */
+static int64_t read_before_restart(struct td_local_drain *drain, const struct td_prestop_input *input)
+{
+	const struct td_context *context = drain->options.context;
+	struct restart *restart = &drain->restart;
+	int64_t hook_ms = input->waiting_since_ms[TD_HOOK_TICDC];
+
+	if (input->ending->ends || hook_ms == INT64_MAX || hook_ms == restart->hook_ms)
+		return INT64_MAX;
+	if (input->now_ms < hook_ms + PROBABLY_ALONE_MS)
+		return hook_ms + PROBABLY_ALONE_MS;
+	td_ticdc_cancel(restart->call);
+	*restart = (struct restart){.hook_ms = hook_ms};
+	if (input->core->status.id[0])
+		restart->call =
+			td_ticdc_get_load(context->ticdc, &context->process, input->core->status.id, on_load, restart);
+	return INT64_MAX;
+}
+
+static void record_restart(const struct td_local_drain *drain)
+{
+	const struct td_context *context = drain->options.context;
+	const struct restart *restart = &drain->restart;
+	char message[TD_MESSAGE_MAX];
+
+	if (restart->has_counts && !td_counts_hold_work(&restart->counts))
+		return;
+	td_summary_describe_restart(context->pod_name, *drain->options.family, restart->has_counts ? &restart->counts : NULL,
+				    message);
+	td_log(TD_LOG_WARN, "restarts_undrained", "pod", context->pod_name, "message", message, NULL);
+	td_context_record(context, "Warning", "RestartedUndrained", message);
+}
+
+/* ---- the hooks ---- */
+
+static void release_ticdc_hook(struct td_local_drain *drain)
+{
+	const struct td_summary *summary = td_target_summary(drain->target);
+
+	if (!drain->options.ending->ends) {
+		record_restart(drain);
+		td_gate_open(drain->options.gate, TD_HOOK_TICDC, RESTARTS);
+		return;
+	}
+	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod", drain->options.context->pod_name,
+	       "phase", summary->phase, "reason", summary->reason, "message", summary->message, NULL);
+	td_gate_open(drain->options.gate, TD_HOOK_TICDC, summary->message);
+}
+
+/* Releases the hooks that are due, and writes the status between them. Returns when to call again. */
+static int64_t release_hooks_and_report(struct td_local_drain *drain, const struct td_prestop_input *input)
+{
+	struct td_prestop_decision ticdc = td_prestop_decide_ticdc(&drain->prestop, input);
+	struct td_prestop_decision sidecar;
+
+	if (input->ending->ends)
+		td_gate_tell(drain->options.gate, td_target_summary(drain->target)->message);
+	if (ticdc.release)
+		release_ticdc_hook(drain);
+	td_target_sync_status(drain->target, td_prestop_is_final(&drain->prestop, input) ? TD_FINAL : TD_IN_PROGRESS);
+	sidecar = td_prestop_decide_sidecar(&drain->prestop, input, td_target_flush(drain->target) != TD_FLUSH_PENDING);
+	if (sidecar.release)
+		td_gate_open(drain->options.gate, TD_HOOK_SIDECAR, input->ending->ends ? "the drain is over" : RESTARTS);
+	return earlier(ticdc.wake_ms, sidecar.wake_ms);
+}
+
+static void reconcile(void *userdata)
+{
+	struct td_local_drain *drain = userdata;
+	const struct td_local_drain_options *options = &drain->options;
+	const struct td_context *context = options->context;
+	const struct td_kube_object *pod = td_pod_find(context->pods, context->pod_name, context->pod_uid);
+	int64_t ticdc_hook_ms = td_gate_waiting_since_ms(options->gate, TD_HOOK_TICDC);
+	int64_t sidecar_hook_ms = td_gate_waiting_since_ms(options->gate, TD_HOOK_SIDECAR);
+	const struct td_prestop_input input = {
+		.core = td_target_core(drain->target),
+		.ending = options->ending,
+		.waiting_since_ms = {[TD_HOOK_TICDC] = ticdc_hook_ms, [TD_HOOK_SIDECAR] = sidecar_hook_ms},
+		.probe_grace_ms = pod ? td_pod_of(pod)->probe_grace_ms : 0,
+		.now_ms = td_loop_now_ms(context->loop)};
+	int64_t wake_ms;
+
+	if (pod)
+		*options->network = td_pod_of(pod)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
+	td_ending_look(options->ending, pod, ticdc_hook_ms, sidecar_hook_ms, context->config, input.now_ms);
+	if (*options->family == TD_FAMILY_MANAGED)
+		td_target_enable_managed(drain->target);
+	td_target_reconcile(drain->target, options->ending, ticdc_hook_ms != INT64_MAX);
+	td_core_remember(input.core, options->process);
+	wake_ms = read_before_restart(drain, &input);
+	wake_ms = earlier(wake_ms, release_hooks_and_report(drain, &input));
+	if (wake_ms != INT64_MAX)
+		td_timer_arm(drain->timer, wake_ms - input.now_ms);
+}
+
+void td_local_drain_enqueue(struct td_local_drain *drain)
+{
+	td_timer_arm(drain->timer, 0);
+}
+
+static void on_target_changed(void *userdata)
+{
+	td_local_drain_enqueue(userdata);
+}
+
+const struct td_core *td_local_drain_core(const struct td_local_drain *drain)
+{
+	return td_target_core(drain->target);
+}
+
+struct td_local_drain *td_local_drain_new(const struct td_local_drain_options *options)
+{
+	struct td_local_drain *drain = td_alloc(sizeof(*drain));
+
+	drain->options = *options;
+	drain->timer = td_timer_new(options->context->loop, reconcile, drain);
+	drain->target = td_target_new(options->context, options->process, on_target_changed, drain);
+	return drain;
+}
+
+struct td_local_drain *td_local_drain_free(struct td_local_drain *drain)
+{
+	td_ticdc_cancel(drain->restart.call);
+	td_target_free(drain->target);
+	td_timer_free(drain->timer);
+	free(drain);
+	return NULL;
+}

@@ -1,0 +1,28 @@
+/* The drain of the sidecar's own pod: it joins the pod's termination, its target and the gate. */
+#ifndef TD_SIDECAR_LOCAL_DRAIN_H
+#define TD_SIDECAR_LOCAL_DRAIN_H
+
+#include "drain/target.h"
+#include "sidecar/prestop_server.h"
+
+struct td_local_drain;
+
+/* All is borrowed. The pointers to state lead into the memory that outlives a restart of the daemon. */
+struct td_local_drain_options {
+	const struct td_context *context;
+	struct td_gate *gate;
+	struct td_ending *ending;
+	struct td_memory *process;
+	enum td_network *network;     /* is set once the pod has been seen */
+	const enum td_family *family; /* as the readiness check has found it */
+};
+
+struct td_local_drain *td_local_drain_new(const struct td_local_drain_options *options);
+struct td_local_drain *td_local_drain_free(struct td_local_drain *drain); /* returns NULL */
+
+/* Call it when a pod, a DrainRequest or a hook has changed. */
+void td_local_drain_enqueue(struct td_local_drain *drain);
+
+const struct td_core *td_local_drain_core(const struct td_local_drain *drain);
+
+#endif

@@ -1,0 +1,212 @@
+/* When the preStop hooks are released. */
+#include "sidecar/prestop_policy.h"
+
+#include "base_test.h"
+
+#define START_MS 1000000
+
+struct test {
+	struct td_core core;
+	struct td_ending ending;
+	struct td_prestop prestop;
+	struct td_prestop_input input;
+	bool is_reported;
+	int64_t wake_ms; /* after START_MS */
+};
+
+static void start(struct test *test, bool is_terminating, enum td_state state)
+{
+	*test = (struct test){.core = {.state = state, .status.id = "c-1", .proof_ms = INT64_MIN / 2},
+			      .ending.ends = is_terminating};
+	test->input = (struct td_prestop_input){
+		.core = &test->core, .ending = &test->ending, .waiting_since_ms = {INT64_MAX, INT64_MAX}};
+}
+
+static void arrive(struct test *test, enum td_hook hook, int64_t at_ms)
+{
+	test->input.waiting_since_ms[hook] = START_MS + at_ms;
+}
+
+/* Decides as local_drain.c does. Returns the hooks that were released: "ticdc", "sidecar", "both" or "". */
+static const char *released_at(struct test *test, int64_t at_ms)
+{
+	static const char *const names[2][2] = {{"", "sidecar"}, {"ticdc", "both"}};
+	struct td_prestop_decision ticdc, sidecar;
+
+	test->input.now_ms = START_MS + at_ms;
+	test->core.goal.hook_waits = test->ending.ends && test->input.waiting_since_ms[TD_HOOK_TICDC] != INT64_MAX;
+	ticdc = td_prestop_decide_ticdc(&test->prestop, &test->input);
+	sidecar = td_prestop_decide_sidecar(&test->prestop, &test->input, test->is_reported);
+	if (ticdc.release)
+		test->input.waiting_since_ms[TD_HOOK_TICDC] = INT64_MAX;
+	if (sidecar.release)
+		test->input.waiting_since_ms[TD_HOOK_SIDECAR] = INT64_MAX;
+	test->wake_ms = (ticdc.wake_ms < sidecar.wake_ms ? ticdc.wake_ms : sidecar.wake_ms) - START_MS;
+	return names[ticdc.release][sidecar.release];
+}
+
+/* Nothing is released before at_ms, a timer is wanted for it, and then this hook is released. */
+static void assert_released_at(struct test *test, int64_t at_ms, const char *hook)
+{
+	assert_string_equal(released_at(test, at_ms - 1), "");
+	assert_int_equal(test->wake_ms, at_ms);
+	assert_string_equal(released_at(test, at_ms), hook);
+}
+
+static void start_with_both_hooks(struct test *test, enum td_state state)
+{
+	start(test, true, state);
+	arrive(test, TD_HOOK_TICDC, 0);
+	arrive(test, TD_HOOK_SIDECAR, 0);
+}
+
+static bool is_final(const struct test *test)
+{
+	return td_prestop_is_final(&test->prestop, &test->input);
+}
+
+static void without_a_proof_only_an_end_releases_the_hooks(void **state)
+{
+	(void)state;
+	for (int i = 0; i < TD_STATE_COUNT; i++) {
+		bool is_end = td_state_is_end((enum td_state)i);
+		struct test test;
+
+		start_with_both_hooks(&test, (enum td_state)i);
+		test.is_reported = true;
+		test.core.goal.is_down = true;
+		assert_string_equal(released_at(&test, 3600000), is_end ? "both" : "");
+		assert_int_equal(is_final(&test), is_end);
+	}
+}
+
+static void a_proof_releases_ticdc_only_while_it_is_valid(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start_with_both_hooks(&test, TD_STATE_EMPTY);
+	test.core.proof_ms = START_MS;
+	assert_string_equal(released_at(&test, TD_PROOF_LASTS_MS), "");
+	test.core.proof_ms = START_MS + 1;
+	assert_string_equal(released_at(&test, TD_PROOF_LASTS_MS), "ticdc");
+}
+
+static void the_sidecar_waits_for_the_final_status_but_not_for_long(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start_with_both_hooks(&test, TD_STATE_NOWHERE_TO_GO);
+	assert_string_equal(released_at(&test, 100), "ticdc");
+	test.is_reported = true;
+	assert_string_equal(released_at(&test, 101), "sidecar");
+
+	start_with_both_hooks(&test, TD_STATE_NOWHERE_TO_GO);
+	assert_string_equal(released_at(&test, 100), "ticdc");
+	assert_released_at(&test, 100 + TD_LAST_REPORT_MS, "sidecar");
+}
+
+static void hold_keeps_both_hooks_and_the_status_is_final(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start_with_both_hooks(&test, TD_STATE_TIMED_OUT);
+	test.ending.stays_shut = true;
+	test.is_reported = true;
+	assert_string_equal(released_at(&test, 600000), "");
+	assert_true(is_final(&test));
+	test.ending.stays_shut = false; /* the grace period was shortened */
+	assert_string_equal(released_at(&test, 600001), "both");
+}
+
+static void a_hook_in_a_pod_that_stays_waits_for_the_other_hook(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, false, TD_STATE_IDLE);
+	arrive(&test, TD_HOOK_SIDECAR, 0);
+	assert_released_at(&test, TD_HOOK_ALONE_MS, "sidecar");
+	arrive(&test, TD_HOOK_TICDC, 20000);
+	assert_released_at(&test, 20000 + TD_HOOK_ALONE_MS, "ticdc");
+	assert_false(is_final(&test));
+}
+
+/* The kubelet kills at the end of the probe's grace period, but no sooner than 2 s after the hook. */
+static void ticdcs_hook_does_not_delay_the_kill_after_a_failed_probe(void **state)
+{
+	static const int64_t cases[][2] = {{30000, 10000}, {12000, 10000}, {10000, 8000}, {4000, 2000}, {1000, 2000}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
+
+		start(&test, false, TD_STATE_IDLE);
+		test.input.probe_grace_ms = cases[i][0];
+		arrive(&test, TD_HOOK_TICDC, 0);
+		assert_released_at(&test, cases[i][1], "ticdc");
+	}
+}
+
+static void the_sidecar_stays_while_ticdcs_hook_may_still_come(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, true, TD_STATE_MOVING);
+	test.is_reported = true;
+	arrive(&test, TD_HOOK_SIDECAR, 0);
+	assert_string_equal(released_at(&test, 60000), "");
+
+	test.core.state = TD_STATE_DRAINED;
+	arrive(&test, TD_HOOK_SIDECAR, 60000);
+	assert_released_at(&test, 60000 + TD_HOOK_ALONE_MS, "sidecar");
+
+	start(&test, true, TD_STATE_DIED);
+	test.is_reported = true;
+	test.core.goal.is_down = true;
+	arrive(&test, TD_HOOK_SIDECAR, 0);
+	assert_released_at(&test, 5000, "sidecar");
+}
+
+static void a_restarted_ticdc_reopens_the_drain(void **state)
+{
+	(void)state;
+	for (int by_hook = 0; by_hook < 2; by_hook++) {
+		struct test test;
+
+		start(&test, true, TD_STATE_GONE);
+		test.is_reported = true;
+		test.core.goal.is_down = true;
+		arrive(&test, TD_HOOK_SIDECAR, 0);
+		assert_string_equal(released_at(&test, 100), "");
+		assert_true(is_final(&test));
+
+		test.core.state = TD_STATE_MOVING;
+		test.core.goal.is_down = false;
+		if (by_hook)
+			arrive(&test, TD_HOOK_TICDC, 2000);
+		else
+			(void)strcpy(test.core.status.id, "c-2");
+		assert_string_equal(released_at(&test, 20000), "");
+		assert_false(is_final(&test));
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(without_a_proof_only_an_end_releases_the_hooks),
+		cmocka_unit_test(a_proof_releases_ticdc_only_while_it_is_valid),
+		cmocka_unit_test(the_sidecar_waits_for_the_final_status_but_not_for_long),
+		cmocka_unit_test(hold_keeps_both_hooks_and_the_status_is_final),
+		cmocka_unit_test(a_hook_in_a_pod_that_stays_waits_for_the_other_hook),
+		cmocka_unit_test(ticdcs_hook_does_not_delay_the_kill_after_a_failed_probe),
+		cmocka_unit_test(the_sidecar_stays_while_ticdcs_hook_may_still_come),
+		cmocka_unit_test(a_restarted_ticdc_reopens_the_drain),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
