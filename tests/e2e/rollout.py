@@ -30,10 +30,11 @@ def ten_ports():
 
 
 class Rollout(Cluster):
-    """first: what release() is given before there are pods, which have their sidecars then. group: a TiCDCGroup makes them."""
+    """first: what release() is given before there are pods, which have their sidecars then. group: a TiCDCGroup makes them.
+    own_hook: the command of a preStop hook that TiCDC's container has without the sidecar."""
 
-    def __init__(self, family, pods=2, first=None, group=False, **options):
-        self._first, self._group = first, group
+    def __init__(self, family, pods=2, first=None, group=False, own_hook=None, **options):
+        self._first, self._group, self._own_hook = first, group, own_hook
         self._ports = ten_ports()
         self.made_with = "ticdc-drain/00000001.00000001"
         super().__init__(family, pods=pods, installed=False, **options)
@@ -71,6 +72,8 @@ class Rollout(Cluster):
 
     def _create_maker(self, app):
         template = {"metadata": {"labels": {"app": app}}, "spec": {"terminationGracePeriodSeconds": 30, "containers": [self._parts()[0]]}}
+        if self._own_hook:
+            template["spec"]["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": self._own_hook}}}
         spec = {"replicas": self.count, "template": template}
         if not self._group:
             self.kube("POST", STATEFULSETS, {"metadata": {"name": "ticdc"}, "spec": {**spec, "selector": {"matchLabels": {"app": app}}}})
