@@ -153,3 +153,29 @@ tests:
               runbook: docs/operations.md#settings
               summary: The sidecar of namespace=db pod=ticdc-0 does not take its new settings, and keeps those from before
               description: "The event WrongSettings says what is wrong: kubectl describe pod -n db ticdc-0"
+
+  - name: new pods would get no sidecar in minutes 2 to 4, while two controllers overlap
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_drain_protection_lost{namespace="db", pod="preflight-a"}', values: 0 0 1 1 stale}
+      - {series: 'ticdc_drain_protection_lost{namespace="db", pod="preflight-b"}', values: _ _ 0 1 1 0}
+      - {series: 'ticdc_drain_protection_lost{namespace="other", pod="preflight-c"}', values: 0x5}
+    alert_rule_test:
+      - {alertname: TicdcDrainProtectionLost, eval_time: 1m}
+      - alertname: TicdcDrainProtectionLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {namespace: db, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#the-rollout
+              summary: A new TiCDC pod of namespace=db would get no sidecar, and later stop undrained
+              description: "The cause, and its cure: kubectl ticdc-drain check -n db"
+      - alertname: TicdcDrainProtectionLost
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {namespace: db, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#the-rollout
+              summary: A new TiCDC pod of namespace=db would get no sidecar, and later stop undrained
+              description: "The cause, and its cure: kubectl ticdc-drain check -n db"
+      - {alertname: TicdcDrainProtectionLost, eval_time: 5m}

@@ -53,6 +53,15 @@ groups:
           summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}does not take its new settings, and keeps those from before"
           description: "The event WrongSettings says what is wrong: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
+      # The controller's gauge. The label pod is left out, because two controllers overlap during an upgrade.
+      - alert: TicdcDrainProtectionLost
+        expr: max without (container, endpoint, instance, job, pod) (ticdc_drain_protection_lost) == 1
+        labels: {severity: warning}
+        annotations:
+          runbook: docs/operations.md#the-rollout
+          summary: "A new TiCDC pod of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}would get no sidecar, and later stop undrained"
+          description: "The cause, and its cure: kubectl ticdc-drain check -n {{ $labels.namespace }}"
+
       # kube-state-metrics tells which containers run, also where Prometheus scrapes it without honorLabels: then the labels of the pods are called
       # exported_namespace and so on. If TiCDC's container has another name than ticdc, write that here and in the next alert; the chart does.
       - record: pod_container:kube_pod_container_status_running:max
