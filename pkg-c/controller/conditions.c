@@ -590,7 +590,7 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 				 "TiCDC has no other capture that takes work. A drained pod takes none until it restarts: "
 				 "kubectl get drains");
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
-		/* A running sidecar keeps a port that works, so only a new pod would reveal a wrong port. */
+		/* A running sidecar keeps a port that works, so only a new pod would fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "TiCDC's container does not name port %s. If TiCDC does not listen there, new pods do not "
 				 "become Ready",

@@ -23,7 +23,7 @@ struct td_dry_run {
 	/* The pod after admission. NULL: the request failed with err. */
 	const json_t *response;
 	const struct td_error *err;
-	/* The result of the control that td_dry_run_control() asks for. Both NULL: none was sent. */
+	/* The result of the control from td_dry_run_control(). Both NULL: none was sent. */
 	const json_t *control_response;
 	const struct td_error *control_err;
 	/* The LIST response of ResourceQuotas. NULL: they may not be listed. */
@@ -66,8 +66,7 @@ struct td_pods_found_input {
 	const json_t *pod;
 	/* The "host:port" at which the sidecars reach TiCDC. */
 	const char *ticdc_address;
-	/* The message of a dry-run DrainRequest that ended with NoAnswer, or "" if that is not known.
-	 * NULL: none ended so. */
+	/* Why TiCDC does not answer, or "" if that is not known. NULL: it does answer. */
 	const char *no_answer;
 	/* True if TiCDC has no second capture, neither in these pods nor elsewhere. */
 	bool has_one_capture;

@@ -2,6 +2,7 @@
 #include "controller/cure.h"
 
 #include "base/text.h"
+#include "api/message.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -9,20 +10,12 @@
 #include <string.h>
 
 #define CURE_MAX 512
-#define LOWER_ALNUM "abcdefghijklmnopqrstuvwxyz0123456789"
-#define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-
-/* The first character is checked because kubectl takes a leading dash for an option. */
-static bool is_dns_name(const char *name)
-{
-	size_t len = strspn(name, LOWER_ALNUM "-.");
-
-	return name[len] == '\0' && len < TD_NAME_MAX && strspn(name, LOWER_ALNUM) > 0;
-}
+/* The characters of labels, names and quantities, and the separators of helm's --set. */
+#define VALUE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._/=,\\"
 
 const char *td_name_for_command(const char *name)
 {
-	return name && is_dns_name(name) ? name : "NAME";
+	return td_message_argument(name ? name : "", "NAME");
 }
 
 void td_condition_set(struct td_condition *ret, enum td_condition_status status, const char *reason, const char *format, ...)
@@ -33,11 +26,9 @@ void td_condition_set(struct td_condition *ret, enum td_condition_status status,
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	for (char *c = text; *c; c++)
-		if ((unsigned char)*c < ' ' || *c == '\x7f')
-			*c = ' ';
+	td_message_sanitize(text);
 	*ret = (struct td_condition){.status = status, .reason = reason};
-	td_text_format(ret->message, sizeof(ret->message), "%s", text);
+	(void)td_text_copy(ret->message, sizeof(ret->message), text);
 }
 
 void td_cure(struct td_condition *condition, const char *cure)
@@ -67,6 +58,6 @@ void td_cure_values(struct td_condition *condition, const char *format, ...)
 	len = vsnprintf(values, sizeof(condition->set), format, args);
 	va_end(args);
 	/* A truncated text is shorter than len, so it fails this test, too. */
-	if (strspn(values, LOWER_ALNUM UPPER "-._/=,\\") != (size_t)len)
+	if (strspn(values, VALUE_CHARACTERS) != (size_t)len)
 		values[0] = '\0';
 }

@@ -190,30 +190,14 @@ static const json_t *find_stuck_container(const json_t *statuses)
 	return NULL;
 }
 
-static const json_t *find_condition(const json_t *object, const char *type)
+static void read_not_ready_reason(const json_t *object, const struct td_pod *pod, char into[TD_TEXT_MAX])
 {
-	return td_json_find(td_json_at(object, "status.conditions"), "type", type);
-}
-
-/* For a lost node, Kubernetes sets Ready to False and leaves ContainersReady as it was. A kubelet
- * lets the two differ only because of a readiness gate. */
-static bool is_node_lost(const json_t *object)
-{
-	const json_t *ready = find_condition(object, "Ready");
-
-	if (!td_json_is(ready, "status", "False") || td_json_is(ready, "reason", "ReadinessGatesNotReady"))
-		return false;
-	return td_json_is(find_condition(object, "ContainersReady"), "status", "True");
-}
-
-static void read_not_ready_reason(const json_t *object, char into[TD_TEXT_MAX])
-{
-	const json_t *scheduled = find_condition(object, "PodScheduled");
+	const json_t *scheduled = td_json_find(td_json_at(object, "status.conditions"), "type", "PodScheduled");
 	const json_t *stuck = find_stuck_container(td_json_at(object, "status.containerStatuses"));
 
 	if (!stuck)
 		stuck = find_stuck_container(td_json_at(object, "status.initContainerStatuses"));
-	if (is_node_lost(object))
+	if (pod->is_node_lost)
 		td_text_format(into, TD_TEXT_MAX,
 			       "its node %.128s does not respond. If the node is shut down, the taint "
 			       "node.kubernetes.io/out-of-service releases its pods",
@@ -246,7 +230,7 @@ void td_pod_info_from_json(const json_t *object, void *value)
 
 	td_pod_project(object, &ret->pod);
 	if (!ret->pod.ready)
-		read_not_ready_reason(object, ret->not_ready_reason);
+		read_not_ready_reason(object, &ret->pod, ret->not_ready_reason);
 	td_pod_workload_name(object, owner);
 	ret->owner = owner[0] ? td_drain_hash(owner) : 0;
 	td_hash_labels(td_json_at(object, "metadata.labels"), ret->labels);
@@ -255,7 +239,7 @@ void td_pod_info_from_json(const json_t *object, void *value)
 	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
 	ret->is_terminal = td_pod_is_over(object);
 	ret->meant_to_end = td_pod_is_meant_to_end(object);
-	ret->node_lost = is_node_lost(object);
+	ret->node_lost = ret->pod.is_node_lost;
 	ret->opted_out = td_pod_opts_out(object);
 	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
 	read_sidecar(object, ret);

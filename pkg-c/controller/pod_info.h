@@ -36,7 +36,7 @@ struct td_pod_info {
 
 	/* "": the pod has no such annotation. */
 	char made_with[TD_MADE_WITH_MAX];
-	/* For example "container ticdc: ErrImagePull". "": the pod is Ready, or no cause is known. */
+	/* For example "container ticdc: ErrImagePull". "": it is Ready, or no cause is known. */
 	char not_ready_reason[TD_TEXT_MAX];
 	/* The name of the pod's owner; for a ReplicaSet, the name of its Deployment. */
 	uint64_t owner;
@@ -71,7 +71,7 @@ const struct td_pod_info *td_pod_info_of(const struct td_kube_object *object);
 /* NULL: the pod has no container of this name. */
 const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod, const char *name);
 
-/* True if the pod belongs to the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name. */
+/* True if the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name owns the pod. */
 bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
 
 /* True if the pod has every entry of these arrays, which the functions below fill. */

@@ -21,7 +21,7 @@ static json_t *ensure_member(json_t *object, const char *name, json_t *empty)
 
 /* ---- the replacement of a running pod ---- */
 
-/* Removes the sidecar from a list of containers, or its volumes (ticdc-drain-*) from the volumes. */
+/* Removes the sidecar, or its volumes (ticdc-drain-*), from a list of the pod's spec. */
 static void remove_injected(json_t *list)
 {
 	for (size_t i = json_array_size(list); i-- > 0;) {
@@ -101,9 +101,15 @@ static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 
 static json_t *owner_references_new(const json_t *workload, enum td_workload_kind kind)
 {
-	const char *kind_name = kind == TD_WORKLOAD_STATEFULSETS ? "StatefulSet" : "Deployment";
-	json_t *reference = json_pack("{s:s, s:s, s:b}", "apiVersion", "apps/v1", "kind", kind_name, "controller", true);
+	static const char *const kinds[TD_WORKLOAD_KIND_COUNT] = {
+		[TD_WORKLOAD_STATEFULSETS] = "StatefulSet",
+		[TD_WORKLOAD_DEPLOYMENTS] = "Deployment",
+		[TD_WORKLOAD_GROUPS] = "TiCDCGroup",
+	};
+	const struct td_kube_resource *resource = &td_workload_resources[kind];
+	json_t *reference = json_pack("{s:s, s:b}", "kind", kinds[kind], "controller", true);
 
+	(void)json_object_set_new(reference, "apiVersion", json_sprintf("%s/%s", resource->group, resource->version));
 	(void)json_object_set(reference, "name", td_json_at(workload, "metadata.name"));
 	(void)json_object_set(reference, "uid", td_json_at(workload, "metadata.uid"));
 	return json_pack("[o]", reference);
@@ -113,13 +119,15 @@ static json_t *missing_pod_new(const struct td_workload_cache *cache, const stru
 {
 	struct td_workloads workloads;
 	const char *name;
+	json_t *template;
 
 	td_workloads_summarize(&workloads, cache, filter);
-	name = td_json_text(workloads.first, "metadata.name");
-	if (!name || workloads.first_kind == TD_WORKLOAD_GROUPS)
-		return NULL;
-	return pod_new(name, template_from_workload(workloads.first, name),
-		       owner_references_new(workloads.first, workloads.first_kind));
+	name = td_json_text_or(workloads.first, "metadata.name", "");
+	if (workloads.first_kind == TD_WORKLOAD_GROUPS)
+		template = td_workloads_group_template_new(workloads.first, filter->selector);
+	else
+		template = template_from_workload(workloads.first, name);
+	return template ? pod_new(name, template, owner_references_new(workloads.first, workloads.first_kind)) : NULL;
 }
 
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,

@@ -12,7 +12,7 @@
 
 /* The pod that would replace this pod, before admission. It is made from the owner's pod template
  * where that is known, else from the pod itself. If pod is NULL, it is a pod of the first workload;
- * the result is NULL if that has no pod template. */
+ * the result is NULL if no such pod can be guessed. */
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter);
 

@@ -264,7 +264,7 @@ static bool counts_pod(const json_t *quota, const json_t *pod, const char *prior
 const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod, const json_t *new_pod)
 {
 	const char *old_class = td_json_text_or(old_pod, "spec.priorityClassName", "");
-	/* The new pod has not been admitted yet, so it lacks the cluster's default PriorityClass. */
+	/* Before admission, the new pod lacks the cluster's default PriorityClass. */
 	const char *new_class = td_json_text_or(new_pod, "spec.priorityClassName", old_class);
 	bool counts_old_pod = counts_pod(quota, old_pod, old_class);
 	const char *resource;

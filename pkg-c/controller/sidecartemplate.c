@@ -194,7 +194,7 @@ unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, con
 	if (has_other_spec(template, pod))
 		drift |= TD_DRIFT_SPEC;
 	/* A running pod cannot get a pull Secret, and the kubelet stops the old container before it
-	 * pulls the new image. Without the Secret, the update would leave the pod with no sidecar. */
+	 * pulls the new image. Without the Secret, the pod would be left with no sidecar. */
 	if (has_other_image(template, pod))
 		drift |= td_pod_info_has_pull_secrets(pod, template->pull_secrets) ? TD_DRIFT_IMAGE : TD_DRIFT_SPEC;
 	return drift;

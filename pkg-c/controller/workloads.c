@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define GROUP_OVERLAY "spec.template.spec.overlay.pod"
+
 const struct td_kube_resource td_workload_resources[TD_WORKLOAD_KIND_COUNT] = {
 	[TD_WORKLOAD_STATEFULSETS] = {"apps", "v1", "statefulsets"},
 	[TD_WORKLOAD_DEPLOYMENTS] = {"apps", "v1", "deployments"},
@@ -26,16 +28,15 @@ enum match {
 	MATCH_YES,
 };
 
-/* The value that the pods of a TiCDCGroup are known to get for this label. NULL: not known. The
- * labels of the group's template do not reach its pods. Those of its overlay override all others. */
-static const char *group_pod_label(const json_t *group, const char *key)
+/* The labels that the pods of a TiCDCGroup are known to get. The labels of the group's template do
+ * not reach its pods. Those of its overlay override all others. */
+static json_t *group_pod_labels_new(const json_t *group)
 {
 	const char *cluster = td_json_text(group, "spec.cluster.name");
-	const char *overlay = td_json_text_of(group, "spec.template.spec.overlay.pod.metadata.labels", key);
 	const struct {
 		const char *key;
 		const char *value;
-	} labels[] = {
+	} known[] = {
 		{"pingcap.com/managed-by", "tidb-operator"},
 		{"pingcap.com/component", "ticdc"},
 		{"pingcap.com/cluster", cluster},
@@ -45,15 +46,16 @@ static const char *group_pod_label(const json_t *group, const char *key)
 		{"app.kubernetes.io/component", "ticdc"},
 		{"app.kubernetes.io/instance", cluster},
 	};
+	json_t *labels = json_object();
 
-	for (size_t i = 0; !overlay && i < sizeof(labels) / sizeof(labels[0]); i++)
-		if (strcmp(labels[i].key, key) == 0)
-			return labels[i].value;
-	return overlay;
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+		(void)json_object_set_new(labels, known[i].key, json_string(known[i].value));
+	(void)json_object_update(labels, td_json_at(group, GROUP_OVERLAY ".metadata.labels"));
+	return labels;
 }
 
-/* term: a selector from this term on. */
-static enum match match_term(const json_t *workload, enum td_workload_kind kind, const char *term)
+/* term: a selector from this term on. if_absent: the result if the labels lack the term's key. */
+static enum match match_term(const json_t *labels, const char *term, enum match if_absent)
 {
 	char key[318];
 	char wanted[64] = "";
@@ -63,13 +65,34 @@ static enum match match_term(const json_t *workload, enum td_workload_kind kind,
 	if (sscanf(term, "%317[^=!, ]=%n", key, &len) != 1 || len == 0)
 		return MATCH_YES;
 	(void)sscanf(term + len + strspn(term + len, "="), "%63[^,]", wanted);
-	if (kind == TD_WORKLOAD_GROUPS)
-		value = group_pod_label(workload, key);
-	else
-		value = td_json_text_of(workload, "spec.template.metadata.labels", key);
+	value = json_string_value(json_object_get(labels, key));
 	if (!value)
-		return kind == TD_WORKLOAD_GROUPS ? MATCH_MAYBE : MATCH_NO;
+		return if_absent;
 	return strcmp(value, wanted) == 0 ? MATCH_YES : MATCH_NO;
+}
+
+static enum match match_selector(const json_t *labels, const char *selector, enum match if_absent)
+{
+	enum match weakest = MATCH_YES;
+
+	while (*selector) {
+		enum match result = match_term(labels, selector, if_absent);
+
+		if (result < weakest)
+			weakest = result;
+		selector += strcspn(selector, ",");
+		selector += strspn(selector, ",");
+	}
+	return weakest;
+}
+
+static enum match match_group(const json_t *group, const char *selector)
+{
+	json_t *labels = group_pod_labels_new(group);
+	enum match result = match_selector(labels, selector, MATCH_MAYBE);
+
+	json_decref(labels);
+	return result;
 }
 
 static bool has_container(const json_t *workload, const char *container)
@@ -79,21 +102,12 @@ static bool has_container(const json_t *workload, const char *container)
 
 static enum match match(const json_t *workload, enum td_workload_kind kind, const struct td_workload_filter *filter)
 {
-	enum match weakest = MATCH_YES;
-	const char *term = filter->selector;
-
+	if (kind == TD_WORKLOAD_GROUPS)
+		return match_group(workload, filter->selector);
 	/* Other workloads may have TiCDC's labels, too: an exporter, for example. */
-	if (kind != TD_WORKLOAD_GROUPS && !has_container(workload, filter->container))
+	if (!has_container(workload, filter->container))
 		return MATCH_NO;
-	while (*term) {
-		enum match result = match_term(workload, kind, term);
-
-		if (result < weakest)
-			weakest = result;
-		term += strcspn(term, ",");
-		term += strspn(term, ",");
-	}
-	return weakest;
+	return match_selector(td_json_at(workload, "spec.template.metadata.labels"), filter->selector, MATCH_NO);
 }
 
 /* ---- the cache ---- */
@@ -216,6 +230,39 @@ const char *td_workloads_cluster_name(const struct td_workload_cache *cache, con
 		return td_json_text_of(pod, "metadata.labels", "pingcap.com/cluster");
 	td_workloads_summarize(&workloads, cache, filter);
 	return td_json_text(workloads.first, "spec.cluster.name");
+}
+
+/* ---- the pods of a TiCDCGroup ---- */
+
+/* The operator uses the group's resources as both requests and limits. */
+static json_t *group_container_new(const json_t *group)
+{
+	const char *image = td_json_text_or(group, "spec.template.spec.image", "pingcap/ticdc");
+	const char *version = td_json_text_or(group, "spec.template.spec.version", "latest");
+	bool has_tag = strchr(basename(image), ':') != NULL;
+	json_t *limits = json_deep_copy(td_json_at(group, "spec.template.spec.resources"));
+	json_t *container = json_pack("{s:s, s:{s:o*}}", "name", "ticdc", "resources", "limits", limits);
+
+	(void)json_object_set_new(container, "image", has_tag ? json_string(image) : json_sprintf("%s:%s", image, version));
+	return container;
+}
+
+json_t *td_workloads_group_template_new(const json_t *group, const char *selector)
+{
+	json_t *overlay = td_json_at(group, GROUP_OVERLAY);
+	json_t *template;
+	json_t *container;
+
+	if (match_group(group, selector) != MATCH_YES)
+		return NULL;
+	container = group_container_new(group);
+	(void)json_object_update_recursive(container, td_json_named(td_json_at(overlay, "spec.containers"), "ticdc"));
+	template = json_pack("{s:{s:o}, s:{}}", "metadata", "labels", group_pod_labels_new(group), "spec");
+	(void)json_object_update_recursive(template, overlay);
+	(void)json_object_set_new(td_json_at(template, "spec"), "containers", json_pack("[o]", container));
+	/* These entries may be incomplete, because they are merged into the operator's own. */
+	(void)json_object_del(td_json_at(template, "spec"), "initContainers");
+	return template;
 }
 
 /* ---- a pod's owner ---- */

@@ -25,7 +25,7 @@ struct td_workload_filter {
 struct td_workload_cache {
 	/* Arrays that td_workloads_keep() has filled. NULL: the kind could not be listed. */
 	json_t *lists[TD_WORKLOAD_KIND_COUNT];
-	/* The Cluster that td_workloads_cluster_name() names. NULL: there is none, or it is unread. */
+	/* The Cluster that td_workloads_cluster_name() names. NULL: none was read. */
 	json_t *cluster;
 };
 void td_workload_cache_done(struct td_workload_cache *cache);
@@ -55,6 +55,10 @@ void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_c
 
 /* The matchLabels of a workload whose pods have TiCDC's container. NULL: there is none. */
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container);
+
+/* An approximate pod template for a TiCDCGroup: TiCDC's container, and the group's overlay. NULL:
+ * the selector has a label whose value only the operator knows. */
+json_t *td_workloads_group_template_new(const json_t *group, const char *selector);
 
 /* The workload from whose current pod template this pod would be replaced, borrowed from the
  * cache. NULL: it is not known, or it holds its update back. Then the pod is the best guess. */

@@ -25,7 +25,7 @@ def free_ports(count):
     return ports
 
 
-def metrics(**environment):
+def metrics(*options, **environment):
     """What a sidecar prints that reaches nobody."""
     port, gate, nobody = free_ports(3)
     with tempfile.TemporaryDirectory() as account:
@@ -33,7 +33,7 @@ def metrics(**environment):
             with open(os.path.join(account, name), "w", encoding="ascii") as out:
                 out.write("x")
         with subprocess.Popen([os.path.abspath(SIDECAR), f"--service-account={account}", "--pod-name=x", "--pod-uid=x",
-                               f"--listen=127.0.0.1:{port}", f"--gate-port={gate}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                               f"--listen=127.0.0.1:{port}", f"--gate-port={gate}", *options], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                               env={"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(nobody), **environment}) as sidecar:
             try:
                 for _ in range(100):
@@ -67,11 +67,13 @@ class Monitoring(unittest.TestCase):
         cls.metrics = metrics()
 
     def test_every_metric_is_there_and_used_and_documented(self):
-        printed = set(re.findall(r"^# TYPE (\S+)", self.metrics, re.M))
+        controller = metrics("--preflight")
+        printed = set(re.findall(r"^# TYPE (\S+)", self.metrics + controller, re.M))
         self.assertEqual(printed, names(read(*ALERTS) + read(*DASHBOARD)))
         self.assertEqual(printed, names(read("docs", "operations.md")))
-        done = run("promtool", "check", "metrics", text=self.metrics)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        for text in (self.metrics, controller):
+            done = run("promtool", "check", "metrics", text=text)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_alerts_lead_to_a_page(self):
         headings = [re.sub("[^a-z -]", "", title.lower()).replace(" ", "-") for title in re.findall("^## (.*)", read("docs", "operations.md"), re.M)]

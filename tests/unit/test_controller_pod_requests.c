@@ -59,6 +59,30 @@ static void a_replacement_is_the_pod_that_the_owner_would_create(void **state)
 	json_decref(old);
 }
 
+static void the_pod_of_a_group_is_guessed_if_none_exists(void **state)
+{
+	struct td_workload_cache cache = {0};
+
+	(void)state;
+	cache.lists[TD_WORKLOAD_GROUPS] = parse(
+		"[{'metadata': {'name': 'cdc', 'uid': 'g'}, 'spec': {'cluster': {'name': 'db'}, 'template': {'spec': {"
+		"'version': 'v8', 'image': 'registry:5000/ticdc', 'resources': {'cpu': '4'}, "
+		"'overlay': {'pod': {'metadata': {'labels': {'app': 'ticdc'}}, 'spec': {'priorityClassName': 'high', "
+		"'initContainers': [{'name': 'partial'}], 'containers': [{'name': 'ticdc', 'securityContext': {}}]}}}}}}}]");
+	assert_json(td_replacement_pod_new(NULL, &cache, &filter),
+		    "{'apiVersion': 'v1', 'kind': 'Pod', 'metadata': {'name': 'cdc-new', 'labels': {'app': 'ticdc', "
+		    "'pingcap.com/managed-by': 'tidb-operator', 'pingcap.com/component': 'ticdc', "
+		    "'pingcap.com/cluster': 'db', 'pingcap.com/group': 'cdc', "
+		    "'app.kubernetes.io/name': 'tidb-cluster', 'app.kubernetes.io/managed-by': 'tidb-operator', "
+		    "'app.kubernetes.io/component': 'ticdc', 'app.kubernetes.io/instance': 'db'}, "
+		    "'ownerReferences': [{'apiVersion': 'core.pingcap.com/v1alpha1', 'kind': 'TiCDCGroup', "
+		    "'name': 'cdc', 'uid': 'g', 'controller': true}]}, "
+		    "'spec': {'priorityClassName': 'high', 'containers': [{'name': 'ticdc', "
+		    "'image': 'registry:5000/ticdc:v8', 'resources': {'limits': {'cpu': '4'}}, 'securityContext': {}}]}}");
+	assert_null(td_replacement_pod_new(NULL, &cache, &(struct td_workload_filter){"cluster-id=7", "ticdc"}));
+	td_workload_cache_done(&cache);
+}
+
 static void a_control_differs_in_one_thing(void **state)
 {
 	json_t *pod = parse("{'metadata': {'labels': {'app': 'cdc'}}}");
@@ -119,6 +143,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_replacement_is_the_pod_that_the_owner_would_create),
+		cmocka_unit_test(the_pod_of_a_group_is_guessed_if_none_exists),
 		cmocka_unit_test(a_control_differs_in_one_thing),
 		cmocka_unit_test(an_eviction_is_for_one_uid),
 		cmocka_unit_test(a_running_sidecar_gets_a_new_image),
