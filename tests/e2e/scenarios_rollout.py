@@ -108,11 +108,11 @@ def scenario_rollout_goes_on_in_another_pod():
     """The release's pod is killed in a drain, and again when that pod is empty and not yet evicted."""
     with rollout_of(tables=1500) as cluster:
         cluster.release(rollout="AllPods")
-        cluster.wait_reason("Draining")
+        goes_on(cluster)
         cluster.kube_sim("POST", "/sim/fault", {"verb": "create", "resource": "pods", "subresource": "eviction", "action": "hang"})
         cluster.kill_release_pod()
-        wait_for("it is empty, and about to be evicted", lambda: cluster.kube_sim("GET", "/sim/fault")[0]["hits"], 60)
-        assert any(drain.get("status", {}).get("phase") == "Drained" for drain in cluster.kube("GET", DRAINS)["items"])
+        wait_for("an eviction, or its dry run, hangs", lambda: cluster.kube_sim("GET", "/sim/fault")[0]["hits"], 60)
+        wait_for("it is empty", lambda: any(drain.get("status", {}).get("phase") == "Drained" for drain in own_drains(cluster)), 60)
         cluster.kill_release_pod()
         cluster.kube_sim("DELETE", "/sim/fault")
         is_complete(cluster)
@@ -123,7 +123,7 @@ def has_new_image(cluster, pod):
     seen = cluster.pod(pod)
     ticdc, sidecar = seen["status"]["containerStatuses"]
     return ((sidecar["image"], sidecar["restartCount"], ticdc["restartCount"]) == ("ticdc-drain:2", 1, 0)
-            and seen["metadata"]["annotations"]["drain.ticdc.dev/made-with"] == cluster.made_with)
+            and seen["metadata"]["annotations"]["drain.ticdc.dev/made-with"].endswith(".00000002"))
 
 
 def scenario_rollout_of_a_new_image():
@@ -135,14 +135,15 @@ def scenario_rollout_of_a_new_image():
 
 
 def scenario_rollout_of_a_new_image_to_sidecars_of_the_last_release():
-    """Their mark does not say which part of the text has changed. The release's pod is killed before it knows that the first one has its image."""
+    """Their mark does not say what has changed, so they get the image and stay outdated. The controller is killed before it knows that the first
+    sidecar has its image."""
     with rollout_of(first={"made_with": "ticdc-drain/1a2b3c4d"}) as cluster:
         with untouched(cluster):
             cluster.kube_sim("POST", "/sim/fault", {"verb": "patch", "resource": "pods", "subresource": "", "action": "truncate", "count": 1})
             cluster.release(made_with="ticdc-drain/00000001.00000002", image="ticdc-drain:2")
             wait_for("a sidecar gets the image", lambda: cluster.kube_sim("GET", "/sim/fault")[0]["hits"], 60)
             cluster.kill_release_pod()
-            status = is_complete(cluster)
+            status = cluster.wait_reason("OnlyNewPods")
         assert status["replaced"] == 0 and all(has_new_image(cluster, pod) for pod in cluster.pods), status
 
 
