@@ -242,35 +242,37 @@ static bool can_try_default_label(const struct td_dry_run *dry_run)
 	return !has_default_label(dry_run->request) && !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
 }
 
-#define ADD_TO_PODS                                                                                                         \
-	"Add an entry to the value pods of the webhook's chart, and keep the entries that it has: for the label app=cdc, "  \
-	"--set 'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. The current entries: "                      \
-	"helm get values ticdc-drain-webhook -n ticdc-drain --all"
-
 static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
+	static const char add_to_pods[] =
+		"Add an entry to the value pods of the webhook's chart, and keep the entries that it has: "
+		"for the label app=cdc, --set 'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. "
+		"The current entries: helm get values ticdc-drain-webhook -n ticdc-drain --all";
+	bool default_label_works = td_pod_find_sidecar(dry_run->control_response) != NULL;
+	bool default_label_was_tried = has_default_label(dry_run->request) || dry_run->control_response;
+
 	if (!find_container(dry_run->request, dry_run->template->container)) {
 		describe_no_container(ret, dry_run->request, dry_run->template->container);
-	} else if (td_pod_find_sidecar(dry_run->control_response)) {
+	} else if (default_label_works) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecar",
 			"the webhook works, but does not cover pods with the labels %s, so a new pod gets no sidecar.",
 			dry_run->selector);
-		td_cure(ret, ADD_TO_PODS);
-	} else if (has_default_label(dry_run->request) || dry_run->control_response) {
+		td_cure(ret, add_to_pods);
+	} else if (default_label_was_tried) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecar",
-			"the API server adds no sidecar to a new pod: the webhook is not installed or does not answer. "
-			"From Kubernetes 1.36 on, apply the chart's folder cluster instead.");
-		td_cure(ret, "If the webhook's pods are Ready, check its value pods. To see them: kubectl -n ticdc-drain "
-			     "get pods");
+			"the API server adds no sidecar to a new pod: the webhook is not installed or does not answer.");
+		td_cure(ret, "Kubernetes 1.36 and later need the policies of the chart's folder cluster instead. "
+			     "If the webhook's pods are Ready, check its certificate and its value pods. "
+			     "To see its pods: kubectl -n ticdc-drain get pods");
 	} else {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecar",
 			"the API server adds no sidecar to a new pod. If the webhook is installed and its pods are Ready, "
 			"it does not cover pods with the labels %s.",
 			dry_run->selector);
-		td_cure(ret, ADD_TO_PODS);
+		td_cure(ret, add_to_pods);
 	}
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }

@@ -465,7 +465,8 @@ static void whether_the_pods_are_found(void **state)
 		{0, NULL, STATEFULSET("", "cdc"), .found = IS(FALSE, "NoPods", "", "podSelector=app=cdc\\,db=a")},
 		{0, NULL, STATEFULSET("", "cdc"), .has_other_templates = true, .found = IS(FALSE, "NoPods", "")},
 		{0, NULL, STATEFULSET("", "$(id)"), .found = IS(FALSE, "NoPods", "")},
-		/* TiCDC may have captures in other namespaces. */
+		/* TiCDC's captures count, not the pods: it may have captures in other namespaces. */
+		{3, BARE, .has_one_capture = true, .found = IS(FALSE, "NoOtherCapture", "")},
 		{1, BARE, .found = IS(TRUE, "Found", "")},
 		{1, BARE, .has_one_capture = true, .found = IS(FALSE, "OnlyOnePod", "run two")},
 		{1, BARE, STATEFULSET("", "ticdc"), .has_one_capture = true,
