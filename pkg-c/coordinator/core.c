@@ -43,7 +43,8 @@ static void forget_answers(struct td_core *core)
 	core->has_slot = false;
 	core->progress_ms = core->now_ms;
 	core->others_drain_ms = core->others_marked_ms = 0;
-	core->hand_off = (struct td_hand_off){0};
+	if (core->hand_off.goal_ms != core->goal.since_ms)
+		core->hand_off = (struct td_hand_off){.goal_ms = core->goal.since_ms};
 	core->first_zero_ms = INT64_MAX;
 	core->peer_loss.seen_ms = core->now_ms; /* a loss concerns no goal, and ages by itself */
 	core->moved_ms = INT64_MIN;
@@ -62,6 +63,7 @@ static void forget_process(struct td_core *core)
 	core->goal.requested = false;
 	forget_answers(core);
 	td_peer_loss_reset(core);
+	core->hand_off = (struct td_hand_off){.goal_ms = core->goal.since_ms};
 	td_core_become(core, TD_STATE_IDLE);
 }
 
@@ -78,6 +80,9 @@ void td_core_init(struct td_core *core, const struct td_memory *memory, int64_t 
 	core->initial_known = memory->is_marked;
 	if (memory->has_lost_peers)
 		core->peer_loss = memory->peer_loss;
+	/* Which tables an interrupted round has moved is not remembered, so it counts as complete. */
+	core->hand_off = memory->hand_off;
+	core->hand_off.rounds = core->hand_off.begun;
 }
 
 void td_core_remember(const struct td_core *core, struct td_memory *ret)
@@ -90,6 +95,7 @@ void td_core_remember(const struct td_core *core, struct td_memory *ret)
 		ret->initial = core->initial;
 	ret->has_lost_peers = core->peer_loss.since_ms != INT64_MAX;
 	ret->peer_loss = core->peer_loss;
+	ret->hand_off = core->hand_off;
 }
 
 void td_core_restarted(struct td_core *core, int64_t now_ms)
@@ -409,8 +415,10 @@ static void ask(struct td_core *core, enum td_question_kind kind, struct td_ques
 	}
 	*ret = (struct td_question){.kind = kind, .family = core->family, .detour = ask->detour};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
-	if (core->state == TD_STATE_HANDING_OFF)
-		ret->round = core->hand_off.rounds + 1;
+	if (kind == TD_ASK_MOVE && core->state == TD_STATE_HANDING_OFF) {
+		core->hand_off.begun = core->hand_off.rounds + 1;
+		ret->round = core->hand_off.begun;
+	}
 }
 
 bool td_core_next(struct td_core *core, int64_t now_ms, struct td_question *ret)

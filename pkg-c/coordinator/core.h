@@ -149,7 +149,9 @@ struct td_peer_loss {
 
 /* A round of a hand-off requests one move of each table that the local process holds. */
 struct td_hand_off {
-	unsigned rounds;  /* that are complete */
+	int64_t goal_ms;  /* since_ms of the goal that this hand-off is for */
+	unsigned begun;	  /* rounds that have begun */
+	unsigned rounds;  /* rounds that are complete */
 	int64_t began_ms; /* when the last pass of the last round began */
 	int64_t ended_ms; /* when it had sent all its requests */
 	/* Tables that TiCDC has put back since the first move. A lower bound: a table that comes
@@ -229,8 +231,9 @@ struct td_memory {
 	int64_t answered_ms; /* 0: never */
 	bool is_marked;	     /* a drain of it has begun; then also */
 	struct td_counts initial;
-	bool has_lost_peers; /* and then: */
-	struct td_peer_loss peer_loss;
+	bool has_lost_peers;
+	struct td_peer_loss peer_loss; /* if has_lost_peers */
+	struct td_hand_off hand_off;
 };
 
 void td_core_init(struct td_core *core, const struct td_memory *memory, int64_t now_ms); /* memory: NULL for nothing */

@@ -430,7 +430,7 @@ static bool is_refilling(const struct td_core *core)
 static void move_in_rounds(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
-	bool is_in_round = !hand_off->rounds || core->asks[TD_ASK_MOVE].asked_ms > hand_off->ended_ms;
+	bool is_in_round = !hand_off->rounds || hand_off->begun > hand_off->rounds;
 	int64_t quiet_ms = core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
 	/* The pod should stop at the lowest count, which lasts only a moment. */

@@ -180,6 +180,18 @@ static void a_draining_capture_waits_for_a_starting_pod_only_within_the_bound(vo
 	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS), 12000, 19000);
 }
 
+/* A managed TiCDC does not know of the drain, so the capture can still coordinate. */
+static void a_managed_capture_waits_for_a_pod_that_is_starting(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_drain(&s, TD_FAMILY_MANAGED);
+	s.others = (struct td_others){.registered = true, .coordinator = "mine", .starting = 1};
+	s.peers = (struct td_peer_probe){.starting = true};
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 80000), 60000, 80000);
+}
+
 static void work_that_leaves_shows_a_live_peer(void **state)
 {
 	struct script s;
@@ -232,7 +244,8 @@ static void a_pause_of_the_machine_is_no_time_without_peers(void **state)
 	(void)state;
 	begin_drain(&s, TD_FAMILY_NATIVE);
 	lose_peers(&s);
-	script_pass(&s, 10000);
+	for (; s.counts.dispatchers > 2; s.counts.dispatchers--) /* only this keeps the gate shut */
+		script_pass(&s, 3000);
 	s.now_ms += 60000;
 	script_pass(&s, 10000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
@@ -306,6 +319,7 @@ int main(void)
 		cmocka_unit_test(a_remote_drain_concludes_nothing_while_it_is_cut_off),
 		cmocka_unit_test(a_remote_drain_with_a_network_gives_up_on_a_silent_process),
 		cmocka_unit_test(the_gate_needs_no_api_server),
+		cmocka_unit_test(a_managed_capture_waits_for_a_pod_that_is_starting),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -318,6 +318,21 @@ static void tables_that_follow_the_first_zero_are_seen(void **state)
 	}
 }
 
+/* A table may have been on its way to the capture when its drain began. */
+static void a_draining_classic_process_is_read_twice_too(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_empty(&s, TD_FAMILY_CLASSIC, 0);
+	script_until(&s, TD_STATE_PROVING, 2000);
+	s.counts.dispatchers = 1;
+	for (int i = 0; i < 200; i++) {
+		script_pass(&s, 10);
+		assert_false(script_is_empty(&s));
+	}
+}
+
 static void classic_zero_without_an_empty_read_proves_nothing(void **state)
 {
 	struct script s;
@@ -440,6 +455,7 @@ int main(void)
 		cmocka_unit_test(an_old_proof_opens_nothing_for_a_hook_that_comes_later),
 		cmocka_unit_test(metrics_that_take_eleven_seconds_are_read_all_the_same),
 		cmocka_unit_test(tables_that_follow_the_first_zero_are_seen),
+		cmocka_unit_test(a_draining_classic_process_is_read_twice_too),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1312,6 +1312,26 @@ static void a_round_of_a_hand_off_can_take_several_passes(void **state)
 	assert_int_equal(s.last[TD_ASK_MOVE].round, 1);
 }
 
+static void a_restart_of_the_sidecar_adds_no_round(void **state)
+{
+	struct td_memory memory;
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	td_core_remember(&s.core, &memory);
+	td_core_init(&s.core, &memory, s.now_ms);
+	script_want(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 20000);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+
+	s.goal = (struct td_goal){0}; /* the pod was only assumed to stop */
+	script_want(&s);
+	script_delete(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 20000);
+	assert_int_equal(s.asked[TD_ASK_MOVE], 4);
+}
+
 static void another_coordinator_may_be_able_to_drain(void **state)
 {
 	struct script s;
@@ -1517,6 +1537,7 @@ int main(void)
 		cmocka_unit_test(a_hand_off_ends_after_two_rounds_and_counts_what_came_back),
 		cmocka_unit_test(slow_moves_of_a_hand_off_are_waited_for_without_a_third_request),
 		cmocka_unit_test(a_round_of_a_hand_off_can_take_several_passes),
+		cmocka_unit_test(a_restart_of_the_sidecar_adds_no_round),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
