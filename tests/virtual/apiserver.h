@@ -32,6 +32,9 @@ struct api_link {
  * and comes back in each api_request. name is for the trace, and is copied. */
 struct td_kube_client *api_client_new(struct td_loop *loop, const char *name, const struct api_link *link, void *owner);
 
+/* How many of its watches the server has accepted and not ended. */
+size_t api_client_watch_count(const struct td_kube_client *client);
+
 /* ---- the world's part ---- */
 
 struct api_request {

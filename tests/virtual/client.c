@@ -245,6 +245,16 @@ void client_wake_watches(const char *plural)
 	}
 }
 
+size_t api_client_watch_count(const struct td_kube_client *client)
+{
+	const struct td_kube_call *call;
+	size_t count = 0;
+
+	LIST_FOREACH (call, &calls, entry)
+		count += call->client == client && call->is_watching;
+	return count;
+}
+
 static bool is_blocked(const struct td_kube_call *call)
 {
 	const struct api_link *link = call->client->link;
@@ -393,6 +403,30 @@ static const char *keep(char *into, size_t size, const char *text)
 	return memcpy(into, text ? text : "", len + 1);
 }
 
+static bool shares_containers(json_t *node)
+{
+	json_t *child;
+	size_t i;
+
+	if (!json_is_object(node) && !json_is_array(node))
+		return false;
+	if (node->refcount > 1)
+		return true;
+	for (void *member = json_object_iter(node); member; member = json_object_iter_next(node, member))
+		if (shares_containers(json_object_iter_value(member)))
+			return true;
+	json_array_foreach (node, i, child)
+		if (shares_containers(child))
+			return true;
+	return false;
+}
+
+/* A new reference to a tree that the sender cannot change any more. Most bodies need no copy. */
+static json_t *unshared(json_t *body)
+{
+	return shares_containers(body) ? json_deep_copy(body) : json_incref(body);
+}
+
 #define KEEP(field, text) keep(exchange->field, sizeof(exchange->field), text)
 
 static struct exchange *exchange_new(const struct td_kube_client *client, const struct td_kube_request *request)
@@ -410,7 +444,7 @@ static struct exchange *exchange_new(const struct td_kube_client *client, const 
 		.field_selector = KEEP(field_selector, query_value(request, "fieldSelector")),
 		.is_dry_run = *query_value(request, "dryRun") != '\0',
 		.has_foreign_token = request->token != NULL,
-		.body = json_deep_copy(request->body),
+		.body = request->body ? unshared(request->body) : NULL,
 		.sent_ms = sim_now_ms(),
 	};
 	(void)KEEP(client, client->name);

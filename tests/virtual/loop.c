@@ -126,6 +126,11 @@ struct td_loop *td_loop_free(struct td_loop *loop)
 	return NULL;
 }
 
+void sim_share_clock(struct td_loop *loop, const struct td_loop *other)
+{
+	loop->origin_ms = other->origin_ms;
+}
+
 int64_t td_loop_now_ms(struct td_loop *loop)
 {
 	return loop->origin_ms + now_ms;

@@ -14,12 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define WORKERS 2
 #define TALLIES_MAX 256
 #define FAILURES_MAX 5
+#define LIFE_CPU_S 10
 #define LIVES_FOR_REQUIRED_COUNTS 1000
 
 /* How often something happened. Workers are forks, so `what` is valid in each of them. */
@@ -224,6 +226,13 @@ static bool print_results(const struct simulation *simulation, struct results *a
 
 /* ---- lives ---- */
 
+/* A life that hangs is ended by SIGVTALRM. That counts CPU time, so a busy machine fails no life. */
+static void live_with_limit(const struct simulation *simulation)
+{
+	(void)setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = LIFE_CPU_S}, NULL);
+	simulation->live();
+}
+
 static void live_in_fork(const struct simulation *simulation)
 {
 	pid_t life = fork();
@@ -232,12 +241,12 @@ static void live_in_fork(const struct simulation *simulation)
 	if (life < 0)
 		abort();
 	if (life == 0) {
-		simulation->live();
+		live_with_limit(simulation);
 		_exit(0);
 	}
 	(void)waitpid(life, &status, 0);
 	if (status != 0)
-		sim_fail("the life crashed");
+		sim_fail("the life crashed or hung");
 }
 
 static void live(const struct simulation *simulation, uint64_t seed)
@@ -251,7 +260,7 @@ static void live(const struct simulation *simulation, uint64_t seed)
 		live_in_fork(simulation);
 		return;
 	}
-	simulation->live();
+	live_with_limit(simulation);
 	if (simulation->forks_lives)
 		_Exit(has_failed); /* without the leak check */
 	client_reset();
@@ -287,7 +296,7 @@ static bool run_workers(const struct simulation *simulation, const struct option
 		(void)waitpid(workers[worker], &status, 0);
 		has_failed = false;
 		if (status != 0)
-			sim_fail("the worker crashed in this life, or leaked memory in an earlier life");
+			sim_fail("the worker crashed or hung in this life, or leaked memory in an earlier life");
 		all->lives += results->lives;
 		all->failed_lives += results->failed_lives;
 		add_tallies(&all->counts, &results->counts);

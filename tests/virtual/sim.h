@@ -34,6 +34,9 @@ bool sim_step(int64_t until_ms);
 /* Calls fn once, on behalf of the world. It cannot be cancelled: use a td_timer on a loop for that. */
 void sim_after(int64_t delay_ms, td_timer_fn fn, void *userdata);
 
+/* Gives a new process the monotonic clock of another process, as on one machine. */
+void sim_share_clock(struct td_loop *loop, const struct td_loop *other);
+
 /* Names the process in the trace. The name is copied. */
 void sim_name_process(struct td_loop *loop, const char *name);
 
