@@ -29,6 +29,7 @@ TOKEN = "demo-token"
 DRAINS = f"/apis/drain.ticdc.dev/v1alpha1/namespaces/{NAMESPACE}/drainrequests"
 PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 PEERS = "ticdc-peer.tidb.svc"  # the Service by whose names captures are known, if they are; here nobody resolves them
+FIRST_VERSION = 100  # kube-sim's first resourceVersion
 FINAL = ("Drained", "Undrained", "DryRun", "Failed")
 
 
@@ -93,15 +94,18 @@ class Cluster:
     installed: False: the pods have neither sidecar nor hook, and there is a preflight pod.
     native: the sidecars are native ones, which outlive TiCDC's container.
     hook_args: more of them for TiCDC's hook.
-    odd: options of the last pod's sidecar alone, in which $(NET) begins all pods' IPs. It need not be ready."""
+    odd: options of the last pod's sidecar alone, in which $(NET) begins all pods' IPs. It need not be ready.
+    builds: {pod: folder} of the pods whose sidecar is of another build."""
 
     def __init__(self, family, pods=3, changefeeds=30, tables=600, grace=60, mode=None, sidecar_args=(), sim_args=(), kube_args=(),
-                 wrapper=(), tls=False, password=None, names=False, loopback=False, installed=True, odd=(), native=False, hook_args=()):
+                 wrapper=(), tls=False, password=None, names=False, loopback=False, installed=True, odd=(), native=False, hook_args=(),
+                 builds=None):
         self.family, self.count, self.grace = family, pods, grace
         self.pods = [f"ticdc-{index}" for index in range(pods)]
         self.native, self.hook_args = native, hook_args
         self.odd = {self.pods[-1]: odd} if odd else {}
         self.build = os.path.join(ROOT, "build", mode or os.environ.get("MODE", "release"))
+        self.builds = builds or {}
         self.dir = tempfile.mkdtemp(prefix="ticdc-drain-")
         self.sidecar_args, self.wrapper, self.installed = list(sidecar_args), list(wrapper), installed
         self.logs, self.settings = os.path.join(self.dir, "logs"), os.path.join(self.dir, "settings")
@@ -215,7 +219,8 @@ class Cluster:
             if variable in os.environ:
                 env.append({"name": variable, "value": os.environ[variable]})
         capture = ["/usr/bin/python3", "-m", "ticdc_sim", "capture", "--control", self.control, "--listen", "$(POD_IP):8300"]
-        sidecar = [*self.wrapper, os.path.join(self.build, "ticdc-drain-sidecar"), "--service-account",
+        program = os.path.join(self.builds.get(name, self.build), "ticdc-drain-sidecar")
+        sidecar = [*self.wrapper, program, "--service-account",
                    self.service_account, "--ticdc-address", "$(POD_IP):8300", "--listen", "$(POD_IP):8320", "--gate-port", port,
                    "--pod-selector", f"app={app}", "--shutdown-reserve-seconds", "5", "--log-level", "debug", *self.sidecar_args]
         if self.names:
@@ -227,7 +232,7 @@ class Cluster:
             sidecar += ["--ticdc-ca", self.tls["ca"], "--ticdc-cert", self.tls["client"][0], "--ticdc-key", self.tls["client"][1]]
         if name == "preflight":
             sidecar += ["--preflight", "--pod-selector", "app=ticdc"]
-        own_hook = [os.path.join(self.build, "ticdc-drain-sidecar"), "wait", port]
+        own_hook = [program, "wait", port]
         # The container starts in vain, and ends again, while this file is there: see break_sidecar.
         sidecar = ["sh", "-c", '[ ! -e "$0" ] && exec "$@"; sleep 0.3; exit 1', self._broken(name), *sidecar]
         return ({"name": "ticdc", "command": capture, "env": env, "lifecycle": {"preStop": {"exec": {"command": [*hook(port), *self.hook_args]}}}},
@@ -248,7 +253,8 @@ class Cluster:
         return self.kube("POST", PODS, {
             "apiVersion": "v1", "kind": "Pod",
             "metadata": {"name": name, "labels": {"app": app}, "annotations": {"kube-sim/recreate": str(recreate).lower()}},
-            "spec": {"terminationGracePeriodSeconds": self.grace, "initContainers": natives, "containers": containers}})
+            "spec": {"nodeName": f"node-of-{name}", "terminationGracePeriodSeconds": self.grace,
+                     "initContainers": natives, "containers": containers}})
 
     def set_settings(self, text):
         """Of all sidecars, as the kubelet changes a mounted ConfigMap: a new folder, and the link to it is replaced."""
@@ -359,6 +365,15 @@ class Cluster:
 
     def status(self, name):
         return (self.drain(name) or {}).get("status", {})
+
+    def statuses(self, name):
+        """Every status that this DrainRequest has had, oldest first."""
+        query = f"watch=1&resourceVersion={FIRST_VERSION}&timeoutSeconds=1&fieldSelector=metadata.name={name}"
+        request = urllib.request.Request(f"{self.kube_url}{DRAINS}?{query}",
+                                         headers={"Authorization": f"Bearer {TOKEN}"})
+        with urllib.request.urlopen(request, timeout=30, context=self.kube_tls) as events:
+            objects = [json.loads(line)["object"] for line in events]
+        return [item["status"] for item in objects if "status" in item]
 
     def wait_phase(self, name, *phases, timeout=60):
         """Waits for one of the phases and returns the status; another final phase is an error at once."""

@@ -660,6 +660,17 @@ class PodTest(PodCase):
         self.first("removed")
         self.assertEqual(self.timeline("prestop-begin", "sigterm"), [])
 
+    def test_last_phase_is_written_before_the_pod_is_removed(self):
+        for code, phase in ((0, "Succeeded"), (3, "Failed")):
+            pod = self.pod([container("cdc", f"trap 'exit {code}' TERM; echo {phase}; while :; do sleep 0.05; done")])
+            self.eventually(lambda: phase in self.log("cdc"), "trap is set")
+            with self.kube.watch(self.path(PODS), resourceVersion=pod["metadata"]["resourceVersion"]) as watch:
+                self.delete()
+                phases = []
+                while (event := watch.next())["type"] != "DELETED":
+                    phases.append(event["object"]["status"]["phase"])
+            self.assertEqual((phases[0], phases[-1]), ("Running", phase))
+
     def test_failed_hook_is_an_event_and_the_stop_goes_on(self):
         self.pod([container("cdc", hook="echo no; exit 3")])
         self.delete()

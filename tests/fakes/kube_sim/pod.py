@@ -5,7 +5,8 @@ Claims:
 - at deletion the kill routines of all containers start at once. Native sidecars get SIGTERM after all main containers have ended, in
   reverse order, within the same grace period. A container that ends while its pod terminates stays down, unless the control API starts it.
 - a shorter grace period counts from its arrival, as the kubelet takes it, and never puts the deadline off.
-- phase, conditions, podIP and container statuses follow; the object is removed when no process is left.
+- phase, conditions, podIP and container statuses follow; when no process is left, the phase becomes Succeeded or
+  Failed, and the object is removed a moment later (seen in a 1.34 kubelet).
 - a pod that terminates has the status of that moment until all its containers have ended: one that ends earlier is still called running (seen in a
   1.37 kubelet).
 
@@ -15,12 +16,12 @@ Claims:
 - of a pod whose node is lost, the node controller sets Ready to False. The rest of its status stays, and so does the
   object, until it is deleted without grace.
 
-Leaves out readiness (running is ready), pod phases Succeeded and Failed, and that packets to a lost node vanish: its
-ports refuse.
+Leaves out readiness (running is ready), and that packets to a lost node vanish: its ports refuse.
 """
 
 import os
 import threading
+import time
 import uuid
 
 from .container import AT_ONCE, Container
@@ -29,6 +30,7 @@ from .resources import EVENTS, PODS
 from .store import rfc3339
 
 RECREATE = "kube-sim/recreate"
+TEARDOWN_SECONDS = 0.2  # of real time, between the last phase and the removal: sandbox and volumes go meanwhile
 
 
 class Pod:
@@ -52,6 +54,7 @@ class Pod:
         self._deadline = float("inf")
         self._started_at = rfc3339(self.clock.time())
         self._is_ending = False  # the status stays what it is
+        self._has_ended = False
         self._node_is_lost = False
         self._status_lock = threading.Lock()
 
@@ -105,7 +108,9 @@ class Pod:
         self._is_ending = True
         self._stop_containers()
         self._is_ending = False
+        self._has_ended = True
         self.post_status()
+        time.sleep(0 if self.removed.is_set() else TEARDOWN_SECONDS)
         self._remove()
 
     def update(self, obj):
@@ -234,6 +239,8 @@ class Pod:
                   "conditions": [{"type": name, "status": str(value), "lastTransitionTime": now} for name, value in conditions.items()],
                   "hostIP": self._kubelet.host_ip, "podIP": self.ip, "podIPs": [{"ip": self.ip}], "startTime": self._started_at,
                   "qosClass": "BestEffort", "containerStatuses": [c.status() for c in self.mains]}
+        if self._has_ended:
+            status["phase"] = "Succeeded" if all(c.exit_code == 0 for c in self.mains) else "Failed"
         if self.inits:
             status["initContainerStatuses"] = [c.status() for c in self.inits]
         return status
