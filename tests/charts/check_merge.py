@@ -47,6 +47,13 @@ class Check(Plugin):
         self.assertEqual((done.returncode, "one-more" in done.stderr), (1, True), done)
         self.assertNotIn("WRONG", self.both_ways("check", "--release", "other"))
 
+    def test_status_of_the_oldest_release(self):
+        """Its ConfigMap has only the text that is merged."""
+        self.install()
+        release = self.api.objects["configmaps"][0]
+        release["data"] = {"pod.yaml": release["data"]["pod.yaml"]}
+        self.assertIn("ticdc-1", self.both_ways("status"))
+
     def test_nothing_there(self):
         self.install(merged=False)
         self.api.objects["configmaps"].clear()

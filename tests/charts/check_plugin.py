@@ -702,6 +702,8 @@ class Explain(Managed):
             self.assertNotRegex(said, "undrained|end the hook")
         self.event("TiCDCStillRunning", "by the node's clock it is over")
         self.assertIn("former grace period of 120 s", self.explain())
+        self.api.objects["pods"][0]["status"]["containerStatuses"][1]["state"] = {"terminated": {"exitCode": 0}}
+        self.assertIn("TiCDC has ended. The pod waits for these containers: log-shipper", self.explain())
 
     def test_a_refused_password(self):
         """The event has it, while the report of the drain says that TiCDC is looked at."""
