@@ -95,6 +95,6 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	(void)td_text_copy(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
 	/* Before the response, because a request whose response is lost may still take effect. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
-		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action == TD_ACTION_EVICT);
+		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
 	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);
 }

@@ -15,6 +15,10 @@
 #define GRACE_MS 15000
 #define DRY_RUN_GRACE_MS 40000
 
+#define TRANSIENT_PATIENCE_MS 30000
+#define DENIAL_PATIENCE_MS 15000
+#define URGENT_PATIENCE_MS 3000
+
 struct row {
 	/* The period in seconds, for each pace. */
 	int idle_s;
@@ -109,11 +113,13 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
 	return due_ms;
 }
 
-int64_t td_error_patience_ms(const struct td_error *err)
+int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent)
 {
 	bool lacks_right = err->http_status == 403 && strstr(err->text, " cannot ") && strstr(err->text, " resource ");
 
+	if (is_urgent && strstr(err->text, "failed calling webhook"))
+		return URGENT_PATIENCE_MS;
 	if (td_error_is_transient(err))
-		return 30000;
-	return lacks_right || err->http_status == 401 ? 15000 : 0;
+		return TRANSIENT_PATIENCE_MS;
+	return lacks_right || err->http_status == 401 ? DENIAL_PATIENCE_MS : 0;
 }

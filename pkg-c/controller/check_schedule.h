@@ -68,7 +68,7 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
 			  const struct td_check_demand *demand);
 
 /* For how long errors like this must last before they count. 0: the error is an answer at once.
- * An API server that is starting responds 401 or 403 to everything. */
-int64_t td_error_patience_ms(const struct td_error *err);
+ * An API server that is starting responds 401 or 403 to everything. is_urgent: a drained pod waits. */
+int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

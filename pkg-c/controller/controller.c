@@ -13,17 +13,13 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "controller/actions.h"
-#include "controller/dry_runs.h"
-#include "controller/protection.h"
-#include "controller/templates.h"
+#include "controller/alarm.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* An API server that is starting denies everything for less time than this. */
 #define DENIED_MS 20000
-/* A SidecarTemplate that is deleted and created again is back within this time. */
-#define TEMPLATE_ABSENT_MS 30000
 
 struct td_controller {
 	struct td_queue queue;
@@ -38,19 +34,13 @@ struct td_controller {
 	struct td_observer observer;
 	struct td_status_writer status;
 	struct td_actions actions;
+	struct td_alarm alarm;
 
 	/* The API server has denied each list and watch of the SidecarTemplates, the last at denied_ms. */
 	struct td_streak denials;
 	int64_t denied_ms;
 	struct td_error denial;
 	bool denial_is_reported;
-
-	struct td_streak template_absent;
-	/* The mode of the SidecarTemplate, also after it was deleted. */
-	enum td_rollout_mode last_mode;
-	/* The condition NewPodsProtected, and the reason that its last Event had. */
-	struct td_condition protection;
-	const char *reported_loss;
 };
 
 static bool is_synced(const struct td_informer *informer)
@@ -109,56 +99,6 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	controller->denial_is_reported = denial != NULL;
 }
 
-/* ---- the protection of new pods ---- */
-
-/* As in struct td_protection_input. template NULL: there is none. */
-static size_t count_exposed_pods(const struct td_controller *controller, const struct td_kube_object *template)
-{
-	const struct td_kube_object *object;
-	size_t count = 0;
-
-	for (size_t i = 0; (object = td_informer_at(controller->queue.context->pods, i)); i++) {
-		const struct td_pod_info *pod = td_pod_info_of(object);
-		const struct td_kube_object *source = td_template_of_sidecar(controller->templates, pod);
-
-		if (!pod->made_with[0] || pod->pod.sidecar == TD_SIDECAR_NONE || pod->is_terminal || pod->opted_out)
-			continue;
-		if ((!source || source == template) && !td_template_injecting(controller->templates, pod, template))
-			count++;
-	}
-	return count;
-}
-
-/* template, snapshot: both NULL if there is no SidecarTemplate. */
-static void assess_protection(struct td_controller *controller, const struct td_kube_object *template,
-			      const struct td_snapshot *snapshot)
-{
-	struct td_condition *protection = &controller->protection;
-	struct td_protection_input input = {.snapshot = snapshot};
-	struct td_event_subject subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", controller->template_name, ""};
-	bool has_stopped_injecting =
-		snapshot ? snapshot->mode == TD_ROLLOUT_LOOK : controller->last_mode != TD_ROLLOUT_REMOVE;
-	const char *loss;
-
-	if (has_stopped_injecting)
-		input.exposed_pods = count_exposed_pods(controller, td_informer_get(controller->templates, subject.name));
-	if (!td_protection_assess(&input, protection))
-		return;
-	loss = protection->status == TD_STATUS_FALSE ? protection->reason : "";
-	if (loss[0] && strcmp(loss, controller->reported_loss) != 0) {
-		subject.uid = template ? template->uid : "";
-		td_log(TD_LOG_WARN, "protection_lost", "reason", loss, "message", protection->message, NULL);
-		td_events_record(&controller->events, template ? &subject : NULL, "Warning", "ProtectionLost",
-				 protection->message);
-	}
-	controller->reported_loss = loss;
-}
-
-bool td_controller_protection_lost(const struct td_controller *controller)
-{
-	return controller->reported_loss[0] != '\0';
-}
-
 /* ---- the reconcile ---- */
 
 static void reconcile_template(struct td_controller *controller, const struct td_kube_object *template,
@@ -166,25 +106,21 @@ static void reconcile_template(struct td_controller *controller, const struct td
 {
 	struct td_observer *observer = &controller->observer;
 	struct td_snapshot *snapshot = &observer->snapshot;
-	uint64_t previous_spec = observer->spec_key;
 	struct td_status_report report;
 	enum td_status_sync sync;
 	struct td_plan plan;
 
 	td_observe(observer, template, td_status_stored(&controller->status, template), clock);
-	snapshot->may_act = td_actions_ready_or_wake(&controller->actions, clock);
-	if (observer->spec_key != previous_spec)
-		controller->protection = (struct td_condition){.status = TD_STATUS_UNSET};
-	controller->last_mode = snapshot->mode;
-	assess_protection(controller, template, snapshot);
-	snapshot->checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED] = &controller->protection;
+	snapshot->may_act = td_actions_ready_or_wake(&controller->actions, clock) && !controller->status.failures;
+	td_alarm_assess(&controller->alarm, template, snapshot, clock);
+	snapshot->checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED] = &controller->alarm.protection;
 
 	plan = td_plan_next_action(snapshot);
 	report = (struct td_status_report){
 		.snapshot = snapshot,
 		.plan = &plan,
 		.checks = td_prechecks_conditions(controller->prechecks),
-		.protection = &controller->protection,
+		.protection = &controller->alarm.protection,
 		.replaced = observer->ledger.replaced,
 	};
 	sync = td_status_sync(&controller->status, template, &report, clock);
@@ -205,9 +141,8 @@ static bool reconcile_rollout(struct td_controller *controller, struct td_clock 
 	bool is_absent = crd_is_gone || (!template && is_synced(controller->templates));
 
 	report_denial(controller, denial);
-	td_streak_update(&controller->template_absent, is_absent, clock->now_ms);
-	if (td_streak_lasts_or_wake(&controller->template_absent, TEMPLATE_ABSENT_MS, clock))
-		assess_protection(controller, NULL, NULL);
+	if (is_absent)
+		td_alarm_assess(&controller->alarm, NULL, NULL, clock);
 	if (is_absent || !template)
 		return is_absent;
 	reconcile_template(controller, template, clock);
@@ -231,6 +166,11 @@ static void reconcile(struct td_clock *clock, void *userdata)
 void td_controller_enqueue(struct td_controller *controller)
 {
 	td_queue_add(&controller->queue);
+}
+
+bool td_controller_protection_lost(const struct td_controller *controller)
+{
+	return controller->alarm.reason != NULL;
 }
 
 /* ---- putting it together ---- */
@@ -275,7 +215,12 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	};
 	controller->status = (struct td_status_writer){.queue = queue, .events = &controller->events};
 	controller->actions = (struct td_actions){.queue = queue, .observer = &controller->observer};
-	controller->reported_loss = "";
+	controller->alarm = (struct td_alarm){
+		.queue = queue,
+		.events = &controller->events,
+		.templates = controller->templates,
+		.template_name = controller->template_name,
+	};
 	return controller;
 }
 
@@ -283,6 +228,7 @@ struct td_controller *td_controller_free(struct td_controller *controller)
 {
 	td_queue_cancel(&controller->actions.call);
 	td_queue_cancel(&controller->status.call);
+	td_queue_cancel(&controller->alarm.call);
 	td_queue_cancel(&controller->dry_runs.call);
 	td_events_done(&controller->events);
 	td_observer_done(&controller->observer);

@@ -11,8 +11,9 @@
 #define MISSING_MS 60000
 /* If all wanted pods are there this long after the target has gone, it gets no replacement. */
 #define SCALED_IN_MS 30000
-#define FUTILE_RETRY_FIRST_MS 30000
-#define FUTILE_RETRY_MAX_MS 60000
+#define FIRST_RETRY_MS 30000
+/* The last attempt must not be spent on the same short outage as the others. */
+#define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
 {
@@ -33,9 +34,11 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 		ledger->most_pods = record->pods;
 	if (old.uid[0] && !old.has_left) {
 		set_target(ledger, old.name, old.uid);
+		ledger->target.drain_asked = old.drain_asked;
 		return;
 	}
 	set_target(ledger, record->target_name, record->target_uid);
+	ledger->target.drain_asked = record->target_drain_asked;
 	ledger->target.drain_wall_ms = record->target_drain_wall_ms;
 	ledger->target.after_wall_ms = record->target_drain_wall_ms - 1;
 	ledger->target.evicted = record->target_uid[0] != '\0';
@@ -60,7 +63,7 @@ static void count_replacement(struct td_ledger *ledger)
 }
 
 void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-		      bool evicted)
+		      enum td_action action)
 {
 	struct td_ledger_target *target = &ledger->target;
 
@@ -72,7 +75,10 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 	target->after_wall_ms = find_newest(snapshot)->created_wall_ms;
 	if (pod->drain.phase != TD_DRAIN_NONE)
 		target->drain_wall_ms = pod->drain.created_wall_ms;
-	target->evicted = target->evicted || evicted;
+	if (action == TD_ACTION_DRAIN || action == TD_ACTION_DELETE_REQUEST)
+		target->drain_asked = true;
+	if (action == TD_ACTION_EVICT)
+		target->evicted = true;
 }
 
 /* A StatefulSet's pod has the target's name. Other owners' pods are only known to be newer. */
@@ -98,7 +104,7 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 	ledger->futile_ms = now_ms;
 	set_target(ledger, "", "");
 	if (is_futile)
-		td_ledger_commit(ledger, snapshot, replacement, false);
+		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
 static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot, bool all_are_there,
@@ -112,6 +118,11 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
+	/* The drain has not begun, or its process has ended. A later mark is not the controller's. */
+	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
+		target->drain_asked = false;
+	if (pod && pod->drift == TD_DRIFT_NONE)
+		ledger->futile = 0;
 	if (pod)
 		return;
 	replacement = find_replacement(ledger, snapshot, all_are_there);
@@ -143,14 +154,16 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot, st
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->target.uid[0])
 		follow_target(ledger, snapshot, replicas_are_current && staying >= snapshot->expected, clock);
-	for (size_t i = 0; i < snapshot->count; i++)
+	for (size_t i = 0; i < snapshot->count; i++) {
 		pods[i].is_target = strcmp(pods[i].uid, ledger->target.uid) == 0;
+		pods[i].drain_asked = pods[i].is_target && ledger->target.drain_asked;
+	}
 
 	td_streak_update(&ledger->missing, (int64_t)snapshot->count < snapshot->expected, clock->now_ms);
 	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
 	snapshot->replaced_pod = ledger->target.has_left ? ledger->target.name : "";
 	snapshot->replaced_uid = ledger->target.has_left ? ledger->target.uid : "";
 	snapshot->futile_replacements = ledger->futile;
-	retry_ms = td_backoff_ms(ledger->futile, FUTILE_RETRY_FIRST_MS, FUTILE_RETRY_MAX_MS);
+	retry_ms = ledger->futile > 1 ? LAST_RETRY_MS : FIRST_RETRY_MS;
 	snapshot->futile_backoff_over = ledger->futile && td_clock_reached_or_wake(clock, ledger->futile_ms + retry_ms);
 }

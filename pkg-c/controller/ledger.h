@@ -5,7 +5,7 @@
 #define TD_CONTROLLER_LEDGER_H
 
 #include "controller/clock.h"
-#include "controller/snapshot.h"
+#include "controller/plan.h"
 
 /* The pod that is being replaced. */
 struct td_ledger_target {
@@ -19,7 +19,8 @@ struct td_ledger_target {
 	/* The counts before it. Two controllers that both count this pod get the same sums. */
 	int64_t replaced_before;
 	unsigned futile_before;
-	/* True if the controller has asked for its eviction. */
+	/* True if the controller has asked for its drain, and for its eviction. */
+	bool drain_asked;
 	bool evicted;
 	bool has_left;
 	struct td_streak gone;
@@ -47,6 +48,7 @@ struct td_ledger_record {
 	/* Both "": no pod was being replaced. */
 	const char *target_name;
 	const char *target_uid;
+	bool target_drain_asked;
 	int64_t target_drain_wall_ms;
 	int64_t drain_wall_ms;
 };
@@ -54,9 +56,9 @@ struct td_ledger_record {
 /* Begins the account of a generation. A target that is still there stays the target. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record, int64_t now_ms);
 
-/* Makes the pod the target. evicted: its eviction is being sent. */
+/* Makes the pod the target of an action that is being sent, or of a drain that was seen. */
 void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-		      bool evicted);
+		      enum td_action action);
 
 /* Follows the pods, sets their is_target, and completes the snapshot. pods: those of the snapshot.
  * replicas: what the owners want, or -1. replicas_are_current: they were read since the pods changed. */

@@ -167,7 +167,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.node_lost = pod->node_lost,
 		.ticdc_down = !pod->pod.ip[0] || is_reported_down,
 		.process = process.state,
-		.is_target = strcmp(object->uid, observer->ledger.target.uid) == 0,
+
 	};
 	if (template->mode == TD_ROLLOUT_REMOVE && belongs_to_other_release(observer, template_object, pod))
 		ret->drift = TD_DRIFT_NONE;
@@ -217,6 +217,8 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	if (request || stored->names_target) {
 		record.target_name = status->pod;
 		record.target_uid = status->pod_uid;
+		record.target_drain_asked =
+			request || strcmp(status->reason, td_situation_reason(TD_SITUATION_DRAINING)) == 0;
 		record.target_drain_wall_ms = request ? td_drain_of(request)->created_wall_ms : 0;
 	}
 	td_ledger_open(&observer->ledger, &record, now_ms);
@@ -267,6 +269,7 @@ static void set_probe_scope(struct td_observer *observer, const struct td_pod_sn
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
 		scope->survey_key = td_key_add(scope->survey_key, (uint64_t)observer->history.pods[i].ready_since_ms);
+		scope->survey_key = td_key_add(scope->survey_key, pod->stable);
 		scope->survey_key = td_key_add(scope->survey_key, pod->ticdc_down);
 		if (pod == subject)
 			scope->survey_key = td_key_add(scope->survey_key, observer->history.pods[i].drain_key);
@@ -369,7 +372,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 	/* Another controller may have started this replacement, and may have counted others. */
 	subject = td_plan_subject(snapshot);
 	if (subject && !subject->terminating && td_replacement_started(subject) && !snapshot->replaced_pod[0])
-		td_ledger_commit(&observer->ledger, snapshot, subject, false);
+		td_ledger_commit(&observer->ledger, snapshot, subject, TD_ACTION_DRAIN);
 	if (stored->template.replaced > observer->ledger.replaced)
 		observer->ledger.replaced = stored->template.replaced;
 

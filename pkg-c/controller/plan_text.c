@@ -188,7 +188,7 @@ static void describe_futile(const struct td_snapshot *snapshot, const char *pod,
 	append(message, "Was the webhook away, or does a policy or another release change new pods? ");
 	append(message, "kubectl get pod %s -o yaml. ", pod);
 	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX)
-		append(message, "It is replaced again within a minute");
+		append(message, "It is replaced again after %s", snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
 	else
 		append(message, "It was replaced %d times. When the cause is fixed, set rollout to Look, and back to %s",
 		       TD_REPLACEMENTS_MAX, td_rollout_mode_name(snapshot->mode));
@@ -250,6 +250,17 @@ static void describe_only_new_pods(const struct td_snapshot *snapshot, char *mes
 			return;
 		}
 	}
+}
+
+static void describe_kept_sidecar(const struct td_pod_snapshot *pod, char *message)
+{
+	append(message, "%s still has the sidecar: ", pod->name);
+	if (pod->is_merged)
+		append(message, "it is a part of the owner's pod template. Take it out there (docs/merge.md)");
+	else if (pod->opted_out)
+		append(message, "it opts out, so it is left alone. Remove its annotation " TD_INJECT);
+	else
+		append(message, "rolloutOnly names another owner. Clear that value");
 }
 
 static void describe_complete(const struct td_snapshot *snapshot, char *message)
@@ -379,9 +390,7 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		describe_look(snapshot, into);
 		break;
 	case TD_SITUATION_NOT_REMOVED:
-		append(into, "%s still has the sidecar: %s", pod->name,
-		       pod->is_merged ? "it is a part of the owner's pod template. Take it out there (docs/merge.md)"
-				      : "rolloutOnly names another owner. Clear that value");
+		describe_kept_sidecar(pod, into);
 		break;
 	case TD_SITUATION_ONLY_NEW_PODS:
 		describe_only_new_pods(snapshot, into);

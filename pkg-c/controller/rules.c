@@ -128,7 +128,7 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 	if (has_own_request && pod->drain.is_open)
 		return true;
 	/* TiCDC keeps its mark when the request fails or is deleted. */
-	return (has_own_request || pod->is_target) && pod->process == TD_PROCESS_MARKED;
+	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_MARKED;
 }
 
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)

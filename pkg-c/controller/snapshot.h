@@ -100,6 +100,8 @@ struct td_pod_snapshot {
 	enum td_dry_drain dry_drain;
 	/* True if this is the pod that the controller has last asked to drain, or must replace again. */
 	bool is_target;
+	/* True if the controller has asked to drain the TiCDC process that runs in the pod now. */
+	bool drain_asked;
 	/* Why the last actions on this pod have failed, if that has lasted. Otherwise "". */
 	const char *action_error;
 };

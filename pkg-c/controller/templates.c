@@ -5,6 +5,13 @@
 
 #include <string.h>
 
+bool td_made_with_names(const char *made_with, const char *template_name)
+{
+	size_t len = strlen(template_name);
+
+	return strncmp(made_with, template_name, len) == 0 && made_with[len] == '/';
+}
+
 const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates, const struct td_pod_info *pod)
 {
 	char name[TD_MADE_WITH_MAX];

@@ -4,6 +4,9 @@
 
 #include "controller/sidecartemplate.h"
 
+/* True if this made-with annotation is from the SidecarTemplate of this name. */
+bool td_made_with_names(const char *made_with, const char *template_name);
+
 /* The SidecarTemplate that has added the pod's sidecar. NULL: none, or it is gone. */
 const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates, const struct td_pod_info *pod);
 

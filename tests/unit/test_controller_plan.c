@@ -99,6 +99,7 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		.image_update_pending = has(words, "restarts-sidecar"),
 		.image_refusal = has(words, "image-refused") ? "a policy" : "",
 		.is_target = has(words, "target"),
+		.drain_asked = has(words, "asked"),
 		.action_error = has(words, "action-fails") ? "403" : "",
 	};
 	if (has(words, "bare") || has(words, "old"))
@@ -271,9 +272,9 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"of two, the pod with the slot", ALL, "bare marked draining | bare draining", "", "Draining", WAIT, "ticdc-0"},
 		{"a budget is reported at once", ALL, "bare | bare draining", "budget unchecked", "Refused!", WAIT, "kubectl delete pod ticdc-1"},
 		{"a marked pod whose drain failed", NEW, "unready | bare marked failed retry-due", "", "Draining", DELETE, ""},
-		{"or whose request is gone", NEW, "unready | bare marked target", "", "Draining", DRAIN, "ticdc-1"},
+		{"or whose request is gone", NEW, "unready | bare marked asked", "", "Draining", DRAIN, "ticdc-1"},
 		{"an unmarked pod has not begun", NEW, "- | bare failed retry-due", "", "OnlyNewPods+", WAIT, ""},
-		{"nor has a user's drain", NEW, "- | bare marked drained by-user", "", "OnlyNewPods+", WAIT, ""},
+		{"nor has a user's drain", NEW, "- | bare target marked drained by-user", "", "OnlyNewPods+", WAIT, ""},
 		{"no coordinator, no other capture", ALL, "node-lost | bare marked draining", "headless", "Replacing", EVICT, "no coordinator"},
 		{"also after the drain has failed", ALL, "bare marked failed", "missing headless no-webhook no-token", "Replacing", EVICT, ""},
 		{"not during an election", ALL, "node-lost | bare marked draining", "election", "Draining", WAIT, ""},
@@ -340,6 +341,7 @@ static void the_status_is_true_now(void **state)
 		{"unless it is too old to stop", REMOVE, "- | -", "old-webhook", "TooOld!", WAIT, ""},
 		{"a merged sidecar stays", REMOVE, "- | merged", "", "NotRemoved!", WAIT, "docs/merge.md"},
 		{"so does an excluded pod's", REMOVE, "- | old excluded", "only", "NotRemoved!", WAIT, "rolloutOnly"},
+		{"and that of a pod that opts out", REMOVE, "- | opted-out", "", "NotRemoved!", WAIT, "annotation"},
 		{"old pods stay with NewPods", NEW, "bare | -", "", "OnlyNewPods+", WAIT, "AllPods"},
 		{"and outside rolloutOnly", ALL, "old excluded | -", "only", "OnlyNewPods+", WAIT, "zone-a"},
 		{"rolloutOnly names no owner", ALL, "old excluded", "only", "NoPods!", WAIT, "zone-a"},

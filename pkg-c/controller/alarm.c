@@ -1,0 +1,106 @@
+/* Counts the pods that would lose their sidecar, lets protection.c judge, and reports each new loss. */
+#include "controller/alarm.h"
+
+#include "base/log.h"
+#include "controller/protection.h"
+#include "controller/templates.h"
+
+#include <string.h>
+
+/* A SidecarTemplate that is deleted and created again is back within this time. */
+#define TEMPLATE_ABSENT_MS 30000
+#define SEARCH_PERIOD_MS 60000
+
+/* True if the pod has an injected sidecar that no other release would give its replacement. */
+static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *pod)
+{
+	const struct td_kube_object *own = td_informer_get(alarm->templates, alarm->template_name);
+	const struct td_kube_object *source = td_template_of_sidecar(alarm->templates, pod);
+	bool is_injected = pod->made_with[0] && pod->pod.sidecar != TD_SIDECAR_NONE;
+
+	if (!is_injected || pod->is_terminal || pod->meant_to_end || pod->opted_out)
+		return false;
+	return (!source || source == own) && !td_template_injecting(alarm->templates, pod, own);
+}
+
+static void on_pod(json_t *object, void *userdata)
+{
+	struct td_alarm *alarm = userdata;
+	struct td_pod_info pod = {0};
+
+	td_pod_info_from_json(object, &pod);
+	if (td_made_with_names(pod.made_with, alarm->template_name) && is_exposed(alarm, &pod))
+		alarm->strays_so_far++;
+}
+
+static void on_searched(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_alarm *alarm = userdata;
+
+	(void)object;
+	if (err->code == TD_OK)
+		alarm->stray_sidecars = alarm->strays_so_far;
+}
+
+static void search_namespace(struct td_alarm *alarm, struct td_clock *clock)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_LIST, .resource = &td_pods};
+
+	if (td_queue_is_busy(&alarm->call) || !td_clock_reached_or_wake(clock, alarm->search_ms))
+		return;
+	alarm->search_ms = clock->now_ms + SEARCH_PERIOD_MS;
+	alarm->strays_so_far = 0;
+	td_queue_list(alarm->queue, &alarm->call, &request, on_pod, on_searched, alarm);
+}
+
+static size_t count_exposed_pods(struct td_alarm *alarm, struct td_clock *clock)
+{
+	const struct td_informer *pods = alarm->queue->context->pods;
+	const struct td_kube_object *pod;
+	size_t count = 0;
+
+	if (!td_informer_at(pods, 0)) {
+		search_namespace(alarm, clock);
+		return alarm->stray_sidecars;
+	}
+	alarm->stray_sidecars = 0;
+	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
+		count += is_exposed(alarm, td_pod_info_of(pod));
+	return count;
+}
+
+static void report_loss(const struct td_alarm *alarm, const struct td_kube_object *template)
+{
+	const struct td_condition *loss = &alarm->protection;
+	const struct td_event_subject subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", alarm->template_name,
+						 template ? template->uid : ""};
+
+	td_log(TD_LOG_WARN, "protection_lost", "reason", loss->reason, "message", loss->message, NULL);
+	td_events_record(alarm->events, template ? &subject : NULL, "Warning", "ProtectionLost", loss->message);
+}
+
+void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template, const struct td_snapshot *snapshot,
+		     struct td_clock *clock)
+{
+	int64_t generation = template ? td_sidecartemplate_of(template)->generation : 0;
+	struct td_protection_input input = {.snapshot = snapshot};
+	const char *reason;
+
+	if (generation != alarm->generation)
+		alarm->protection = (struct td_condition){.status = TD_STATUS_UNSET};
+	alarm->generation = generation;
+	td_streak_update(&alarm->template_absent, !snapshot, clock->now_ms);
+	if (snapshot)
+		alarm->last_mode = snapshot->mode;
+	else if (!td_streak_lasts_or_wake(&alarm->template_absent, TEMPLATE_ABSENT_MS, clock))
+		return;
+
+	if (snapshot ? snapshot->mode == TD_ROLLOUT_LOOK : alarm->last_mode != TD_ROLLOUT_REMOVE)
+		input.exposed_pods = count_exposed_pods(alarm, clock);
+	if (!td_protection_assess(&input, &alarm->protection))
+		return;
+	reason = alarm->protection.status == TD_STATUS_FALSE ? alarm->protection.reason : NULL;
+	if (reason && (!alarm->reason || strcmp(reason, alarm->reason) != 0))
+		report_loss(alarm, template);
+	alarm->reason = reason;
+}

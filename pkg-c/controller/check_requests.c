@@ -1,0 +1,284 @@
+/* Sends the request of each check, and decides whether its response is an answer. An error that may
+ * pass becomes an answer only when it has lasted while other requests have succeeded. So an API
+ * server that is down or starting refuses nothing, and a webhook that fails closed does. */
+#include "controller/prechecks_internal.h"
+
+#include "base/file.h"
+#include "base/json.h"
+#include "controller/templates.h"
+
+#include <string.h>
+
+/* Longer than the API server waits for a webhook, so that its error arrives and names the webhook. */
+#define DRY_RUN_TIMEOUT_MS 35000
+
+static const struct td_kube_resource services = {"", "v1", "services"};
+static const struct td_kube_resource quotas = {"", "v1", "resourcequotas"};
+
+static void replace_json(json_t **into, json_t *object)
+{
+	json_incref(object);
+	json_decref(*into);
+	*into = object;
+}
+
+/* ---- responses ---- */
+
+static void on_pod(json_t *pod, void *userdata)
+{
+	struct check *check = userdata;
+	const char *uid = td_json_text_or(pod, "metadata.uid", "");
+
+	check->harvest.versions += version_key(uid, td_json_text_or(pod, "metadata.resourceVersion", ""));
+	if (strcmp(uid, check->prechecks->pod_uid) == 0)
+		replace_json(&check->harvest.kept, pod);
+}
+
+static void on_any_pod(json_t *pod, void *userdata)
+{
+	struct check *check = userdata;
+	const struct td_prechecks *prechecks = check->prechecks;
+	const char *made_with = td_json_text_of(pod, "metadata.annotations", TD_MADE_WITH);
+	bool has_sidecar = made_with && td_made_with_names(made_with, prechecks->template_name);
+	bool has_container = td_json_named(td_json_at(pod, "spec.containers"), prechecks->template.container);
+
+	if (!td_pod_is_over(pod) && !td_pod_is_meant_to_end(pod))
+		check->harvest.stray_pods += has_sidecar || has_container;
+}
+
+static void on_workload(json_t *workload, void *userdata)
+{
+	struct check *check = userdata;
+	json_t *page = json_pack("{s:[O]}", "items", workload);
+
+	td_workloads_keep(check->harvest.kept, kind_of(check->id), page, &check->prechecks->filter);
+	json_decref(page);
+}
+
+bool td_check_is_dispensable(const struct check *check, const struct td_error *err)
+{
+	bool is_denied = !td_error_is_transient(err);
+
+	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS || check->id == TD_CHECK_NAMESPACE)
+		return false;
+	/* Without these answers the rollout would miss that an owner is paused or scaled. */
+	if (check->id == TD_CHECK_CLUSTER)
+		return is_denied;
+	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
+}
+
+/* True if the error is a "no" that needs no confirmation. */
+static bool is_definite(const struct check *check, const struct td_error *err)
+{
+	bool needs_optional_right = lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER ||
+				    check->id == TD_CHECK_SERVICE || check->id == TD_CHECK_QUOTAS;
+
+	if (check->id == TD_CHECK_EVICTION && err->http_status == 404)
+		return false; /* The pod is gone, which the watch will report. */
+	if (needs_optional_right && err->http_status == 403 && !check->answer.kept && check->has_witness)
+		return true;
+	return td_error_patience_ms(err, false) == 0;
+}
+
+static void store_answer(struct check *check, const struct td_error *err, int64_t now_ms)
+{
+	struct td_prechecks *prechecks = check->prechecks;
+
+	json_decref(check->answer.kept);
+	check->answer = check->harvest;
+	check->harvest = (struct harvest){0};
+	check->answer_err = *err;
+	check->result.kind = TD_RESULT_ANSWERED;
+	check->result.key = check->sent_key;
+	td_query_answered(&check->result.time, check->sent_ms, now_ms);
+	/* td_check_schedule() extends this, as far as the pace allows. */
+	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
+	if (check->id == TD_CHECK_PODS && check->answer.kept)
+		replace_json(&prechecks->pod, check->answer.kept);
+	if (check->id == TD_CHECK_PODS)
+		td_streak_update(&prechecks->watch_lag, true, now_ms); /* until the watch has matched */
+	if (check->id == TD_CHECK_ADMISSION)
+		replace_json(&prechecks->answered_pod, prechecks->sent_pod);
+	if (lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER)
+		td_checks_evaluate_owners(prechecks);
+	prechecks->is_evaluated = false;
+}
+
+static void handle_error(struct check *check, const struct td_error *err, int64_t now_ms)
+{
+	struct td_check_result *result = &check->result;
+	int64_t patience_ms = td_error_patience_ms(err, check->prechecks->pod_is_drained);
+	bool is_answer = is_definite(check, err);
+
+	json_decref(check->harvest.kept);
+	check->harvest = (struct harvest){0};
+	if (is_answer && td_check_is_dispensable(check, err)) {
+		td_streak_update(&result->errors, false, now_ms);
+		store_answer(check, err, now_ms);
+		return;
+	}
+	td_streak_update(&result->errors, true, now_ms);
+	result->error_ms = now_ms;
+	check->err = *err;
+	check->err_lasts = check->has_witness && check->sent_ms - result->errors.since_ms >= patience_ms;
+	if (check->err_lasts && td_check_is_dispensable(check, err) && err->http_status != 404)
+		store_answer(check, err, now_ms);
+}
+
+static void on_response(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct check *check = userdata;
+	int64_t now_ms = td_loop_now_ms(check->prechecks->queue->context->loop);
+	int64_t generation = 0;
+	struct td_error result = *err;
+
+	(void)td_json_int(object, "metadata.generation", &generation);
+	if (object && check->id == TD_CHECK_TEMPLATE && generation != check->prechecks->template.generation)
+		(void)td_error_set(&result, TD_ERR_PROTOCOL, "the watch of the SidecarTemplate lags behind");
+	if (result.code != TD_OK) {
+		handle_error(check, &result, now_ms);
+		return;
+	}
+	if (object)
+		replace_json(&check->harvest.kept, object);
+	td_streak_update(&check->result.errors, false, now_ms);
+	store_answer(check, err, now_ms);
+}
+
+/* ---- requests ---- */
+
+static void list(struct check *check, const struct td_kube_resource *resource, const char *const *query,
+		 td_queue_item_fn on_item)
+{
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_LIST, .resource = resource, .query = query, .timeout_ms = DRY_RUN_TIMEOUT_MS};
+
+	td_queue_list(check->prechecks->queue, &check->call, &request, on_item, on_response, check);
+}
+
+static void get(struct check *check, const struct td_kube_resource *resource, const char *name)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = resource, .name = name};
+
+	if (name && name[0])
+		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
+}
+
+/* Takes the pod, which may be NULL. */
+static void dry_run_pod(struct check *check, json_t *pod)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
+						.resource = &td_pods,
+						.query = td_kube_dry_run,
+						.body = pod,
+						.timeout_ms = DRY_RUN_TIMEOUT_MS};
+
+	if (pod)
+		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
+}
+
+static void dry_run_eviction(struct check *check)
+{
+	const struct td_prechecks *prechecks = check->prechecks;
+	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
+						.resource = &td_pods,
+						.name = prechecks->pod_name,
+						.subresource = "eviction",
+						.query = td_kube_dry_run,
+						.body = td_eviction_new(prechecks->pod_name, prechecks->pod_uid)};
+
+	td_queue_send(prechecks->queue, &check->call, &request, on_response, check);
+}
+
+/* Without a token the answer is there at once, as the error TD_ERR_INVALID. */
+static void try_token(struct check *check)
+{
+	static const char *const query[] = {"limit", "1", NULL};
+	struct td_error err;
+	char *token = td_file_read(check->prechecks->token_file, &err);
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_LIST, .resource = &td_drainrequests, .query = query, .token = token};
+
+	if (token && token[0]) {
+		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
+	} else {
+		(void)td_error_set(&err, TD_ERR_INVALID, "no token");
+		store_answer(check, &err, check->sent_ms);
+	}
+	td_file_free(token);
+}
+
+/* Sends nothing if there is nothing to ask. */
+static void send_request(struct check *check)
+{
+	struct td_prechecks *prechecks = check->prechecks;
+	const char *const selector[] = {"labelSelector", prechecks->filter.selector, NULL};
+
+	switch (check->id) {
+	case TD_CHECK_TEMPLATE:
+		get(check, &td_sidecartemplates, prechecks->template_name);
+		break;
+	case TD_CHECK_PODS:
+		list(check, &td_pods, selector, on_pod);
+		break;
+	case TD_CHECK_STATEFULSETS:
+	case TD_CHECK_DEPLOYMENTS:
+	case TD_CHECK_GROUPS:
+		check->harvest.kept = json_array();
+		list(check, &td_workload_resources[kind_of(check->id)], NULL, on_workload);
+		break;
+	case TD_CHECK_NAMESPACE:
+		if (!prechecks->pod_uid[0])
+			list(check, &td_pods, NULL, on_any_pod);
+		break;
+	case TD_CHECK_TOKEN:
+		if (prechecks->token_file[0])
+			try_token(check);
+		break;
+	case TD_CHECK_EVICTION:
+		if (prechecks->pod_uid[0] && !prechecks->pod_is_terminating)
+			dry_run_eviction(check);
+		break;
+	case TD_CHECK_CLUSTER:
+		get(check, &td_operator_clusters,
+		    td_workloads_cluster_name(&prechecks->cache, &prechecks->filter, prechecks->pod));
+		break;
+	case TD_CHECK_SERVICE:
+		get(check, &services, td_json_text(prechecks->pod, "spec.subdomain"));
+		break;
+	case TD_CHECK_ADMISSION:
+		json_decref(prechecks->sent_pod);
+		prechecks->sent_pod = td_replacement_pod_new(prechecks->pod, &prechecks->cache, &prechecks->filter);
+		dry_run_pod(check, json_incref(prechecks->sent_pod));
+		break;
+	case TD_CHECK_QUOTAS:
+		if (prechecks->checks[TD_CHECK_ADMISSION].answer_err.code != TD_OK)
+			list(check, &quotas, NULL, NULL);
+		break;
+	case TD_CHECK_CONTROL:
+		if (prechecks->control != TD_CONTROL_NONE)
+			dry_run_pod(check, td_control_pod_new(prechecks->answered_pod, prechecks->control));
+		break;
+	case TD_CHECK_COUNT:
+		break;
+	}
+}
+
+void td_check_start(struct check *check, struct td_clock *clock)
+{
+	struct td_prechecks *prechecks = check->prechecks;
+	const struct td_streak *errors = &check->result.errors;
+	int64_t doubt_since_ms = errors->is_running ? errors->since_ms : clock->now_ms - TD_FRESH_CHECK_MS;
+
+	check->sent_key = td_check_key(prechecks, check->id);
+	check->sent_ms = clock->now_ms;
+	check->has_witness = prechecks->queue->success_ms > doubt_since_ms;
+	send_request(check);
+	if (td_queue_is_busy(&check->call))
+		return;
+	if (check->id != TD_CHECK_TOKEN || !prechecks->token_file[0]) {
+		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
+		check->result = (struct td_check_result){.kind = TD_RESULT_SKIPPED, .key = check->sent_key};
+	}
+	clock->wake_ms = clock->now_ms;
+}

@@ -1,0 +1,123 @@
+/* The inside of prechecks.h. prechecks.c decides which results are valid and which checks are due,
+ * check_requests.c gets the answers, and check_findings.c turns them into conditions. */
+#ifndef TD_CONTROLLER_PRECHECKS_INTERNAL_H
+#define TD_CONTROLLER_PRECHECKS_INTERNAL_H
+
+#include "controller/check_schedule.h"
+#include "controller/prechecks.h"
+
+/* What a streamed list has yielded. */
+struct harvest {
+	/* The subject pod, or the array of the kept workloads. */
+	json_t *kept;
+	/* A key of all pods and their versions. */
+	uint64_t versions;
+	int64_t stray_pods;
+};
+
+struct check {
+	struct td_prechecks *prechecks;
+	enum td_check id;
+	struct td_check_result result;
+	/* The last answer: the response, or the error that counts as an answer. */
+	struct harvest answer;
+	struct td_error answer_err;
+	/* The last error that did not count as an answer, and whether such errors have lasted. */
+	struct td_error err;
+	bool err_lasts;
+
+	/* The request in flight. */
+	struct td_queue_call call;
+	uint64_t sent_key;
+	int64_t sent_ms;
+	/* True if another request succeeded between this check's first error and this request. */
+	bool has_witness;
+	struct harvest harvest;
+};
+
+struct td_prechecks {
+	struct td_queue *queue;
+	const char *token_file;
+	struct check checks[TD_CHECK_COUNT];
+	int64_t action_ms;
+
+	/* What the checks are about. */
+	char template_name[TD_NAME_MAX];
+	struct td_sidecartemplate template;
+	struct td_workload_filter filter;
+	uint64_t spec_key;
+	int64_t spec_since_ms;
+	uint64_t membership;
+	/* Both "": there is no pod. */
+	char pod_name[TD_NAME_MAX];
+	char pod_uid[TD_UID_MAX];
+	uint64_t pod_key;
+	bool pod_is_terminating;
+	bool pod_is_drained;
+	bool pod_is_missing;
+
+	/* The last subject pod that was listed. It stays when all pods are gone. */
+	json_t *pod;
+	/* The pod of the last dry run that was sent, and of the last that was answered. */
+	json_t *sent_pod;
+	json_t *answered_pod;
+	/* The lists of the pods have differed from the watch. */
+	struct td_streak watch_lag;
+
+	/* Derived from the answers. */
+	bool is_evaluated;
+	uint64_t evaluated_key;
+	/* Its members are borrowed from the answers. */
+	struct td_workload_cache cache;
+	struct td_workloads workloads;
+	uint64_t owners_key;
+	enum td_control control;
+	struct td_streak sidecar_refusals;
+	bool admission_is_unconfirmed;
+	struct td_condition conditions[TD_CONDITION_COUNT];
+};
+
+static inline bool lists_workloads(enum td_check id)
+{
+	return id >= TD_CHECK_STATEFULSETS && id <= TD_CHECK_GROUPS;
+}
+
+static inline enum td_workload_kind kind_of(enum td_check id)
+{
+	return (enum td_workload_kind)(id - TD_CHECK_STATEFULSETS);
+}
+
+static inline uint64_t version_key(const char *uid, const char *version)
+{
+	return td_key_add_text(td_key_add_text(0, uid), version);
+}
+
+/* ---- prechecks.c ---- */
+
+/* Identifies all that the check's result depends on. */
+uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);
+
+/* True if the checks from first to last all have a valid result. */
+bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first, enum td_check last, int64_t now_ms);
+
+/* True if the check has an answer for its present key, however old. */
+bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id);
+
+/* ---- check_requests.c ---- */
+
+/* Sends the check's request. If none is needed, stores the result and asks for another reconcile. */
+void td_check_start(struct check *check, struct td_clock *clock);
+
+/* True if the rollout can do without what the check would have said, had it not failed with err. */
+bool td_check_is_dispensable(const struct check *check, const struct td_error *err);
+
+/* ---- check_findings.c ---- */
+
+/* Updates cache, workloads and owners_key. Call it whenever an answer that they borrow is replaced. */
+void td_checks_evaluate_owners(struct td_prechecks *prechecks);
+
+/* Recomputes each condition whose checks are valid. The others keep their last value. */
+void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms);
+void td_checks_evaluate_pods_found(struct td_prechecks *prechecks, const struct td_pods_found_input *given);
+
+#endif
