@@ -148,6 +148,16 @@ static int64_t read_probe_grace_ms(const json_t *object)
 	return liveness_ms;
 }
 
+/* A container that waits for its restart has its end in lastState. */
+static int64_t read_ended_wall_ms(const json_t *container)
+{
+	const char *state = td_json_at(container, "state.waiting") ? "lastState" : "state";
+	int64_t wall_ms = 0;
+
+	(void)td_time_parse(td_json_text(td_json_at(container, state), "terminated.finishedAt"), &wall_ms);
+	return wall_ms;
+}
+
 static uint16_t read_sidecar_port(const json_t *object)
 {
 	const json_t *port = td_json_named(td_json_at(td_pod_find_sidecar(object), "ports"), "drain");
@@ -201,7 +211,7 @@ void td_pod_project(const json_t *object, void *value)
 	pod->ready = td_json_is(find_condition(object, "Ready"), "status", "True");
 	pod->sidecar = read_sidecar(object);
 	pod->is_down = td_json_at(ticdc, "state.waiting") || td_json_at(ticdc, "state.terminated");
-	(void)td_time_parse(td_json_text(ticdc, "state.terminated.finishedAt"), &pod->ended_wall_ms);
+	pod->ended_wall_ms = read_ended_wall_ms(ticdc);
 	pod->on_host_network = json_is_true(td_json_at(object, "spec.hostNetwork"));
 	pod->is_terminal = td_pod_is_over(object);
 	pod->is_meant_to_end = strcmp(td_json_text_or(object, "spec.restartPolicy", "Always"), "Always") != 0;

@@ -22,11 +22,11 @@ enum td_sidecar {
 struct td_pod {
 	int64_t leaves_wall_ms; /* the deletionTimestamp, as the API server wrote it: for the order among pods, never compared with a
 				 * clock of ours. 0: it stays */
-	int64_t grace_ms; /* granted with the deletion; else what its spec says */
-	int64_t restarts; /* of TiCDC's container; -1: the kubelet does not say, or it is not known which one that is */
-	bool ready;	  /* its condition Ready is True */
-	bool is_down;	  /* the kubelet says that TiCDC's container does not run */
-	int64_t ended_wall_ms; /* the same, and when it has ended, by its node's clock and in whole seconds. 0: it waits to be started */
+	int64_t grace_ms;      /* granted with the deletion; else what its spec says */
+	int64_t restarts;      /* of TiCDC's container; -1: the kubelet does not say, or it is not known which one that is */
+	bool ready;	       /* its condition Ready is True */
+	bool is_down;	       /* the kubelet says that TiCDC's container does not run */
+	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 if it never ran */
 	bool on_host_network;
 	enum td_sidecar sidecar;
 	char ip[46]; /* "" while it has none, and when it has ended */

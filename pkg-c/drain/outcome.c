@@ -175,11 +175,14 @@ static void add_advice(const struct td_outcome_input *input, struct td_summary *
 
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)
 {
+	/* The duration in a message stops growing when the drain has ended. */
+	int64_t until_ms = td_state_is_end(input->core->state) ? input->core->entered_ms : input->now_ms;
+
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
 	if (!has_counts(input->core))
 		ret->core.initial_known = false; /* remembered totals do not say how much has moved */
-	td_summary_make(&ret->core, input->pod_name, input->changefeeds, input->now_ms, &ret->summary);
+	td_summary_make(&ret->core, input->pod_name, input->changefeeds, until_ms, &ret->summary);
 	correct_verdict(input, &ret->summary);
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);

@@ -27,6 +27,8 @@ struct active_request {
 	char drained_capture[TD_ID_MAX];	 /* the process that it has drained, or "" */
 };
 
+enum presence { POD_NEVER_SEEN, POD_PRESENT, POD_REMOVED };
+
 struct td_target {
 	const struct td_context *context;
 	struct td_driver *driver; /* NULL once the target is stopped */
@@ -36,7 +38,8 @@ struct td_target {
 
 	struct td_ending ending;
 	struct td_pod pod; /* as it was seen last; zeros before that */
-	int64_t restarts;  /* of TiCDC's container; -1 if unknown */
+	enum presence presence;
+	int64_t restarts; /* of TiCDC's container; -1 if unknown */
 
 	struct td_outcome outcome; /* as of the last reconcile */
 	struct td_outcome shown;   /* what the objects are to say */
@@ -161,8 +164,8 @@ static void add_request_to_goal(const struct td_target *target, struct td_goal *
 }
 
 /* True if the kubelet says that TiCDC's container does not run. The container status can be stale:
- * `waiting` counts only if TiCDC has not responded since the pod began to terminate, and `terminated`
- * only if finishedAt is after TiCDC's last response. */
+ * an end counts only if it is after TiCDC's last response, and a container that has never run only if
+ * TiCDC has not responded since the pod began to terminate. */
 static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -179,7 +182,7 @@ static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 
 /* The kubelet reports nothing new about a terminating pod until all of its containers have ended. But
  * TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
-static void add_process_to_goal(const struct td_target *target, bool is_pod_seen, int64_t now_ms, struct td_goal *goal)
+static void add_process_to_goal(const struct td_target *target, int64_t now_ms, struct td_goal *goal)
 {
 	const struct td_pod *pod = &target->pod;
 	const struct td_ending *ending = &target->ending;
@@ -192,13 +195,14 @@ static void add_process_to_goal(const struct td_target *target, bool is_pod_seen
 		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (ending->alone_ms && now_ms - ending->alone_ms >= TD_HOOK_ALONE_MS) {
 		goal->is_down = true;
-		goal->has_ended = is_pod_seen && !pod->is_down;
+		goal->has_ended = target->presence == POD_PRESENT && !pod->is_down;
 	}
 }
 
 static void observe_pod(struct td_target *target, const struct td_pod *pod)
 {
 	target->pod = *pod;
+	target->presence = POD_PRESENT;
 	if (pod->restarts < 0)
 		return;
 	if (target->restarts >= 0 && pod->restarts > target->restarts)
@@ -206,7 +210,7 @@ static void observe_pod(struct td_target *target, const struct td_pod *pod)
 	target->restarts = pod->restarts;
 }
 
-static void set_goal(struct td_target *target, bool is_pod_seen, bool hook_waits)
+static void set_goal(struct td_target *target, bool hook_waits)
 {
 	const struct td_context *context = target->context;
 	const struct td_core *core = td_target_core(target);
@@ -220,7 +224,7 @@ static void set_goal(struct td_target *target, bool is_pod_seen, bool hook_waits
 			       .deadline_ms = target->ending.until_ms,
 			       .others_leave = td_pod_count_leaving(context->pods, context->pod_uid)};
 
-	add_process_to_goal(target, is_pod_seen, td_loop_now_ms(context->loop), &goal);
+	add_process_to_goal(target, td_loop_now_ms(context->loop), &goal);
 	add_request_to_goal(target, &goal);
 	if (goal.pod_leaves && !core->goal.pod_leaves)
 		td_context_record(context, "Normal", "Draining",
@@ -268,10 +272,12 @@ void td_target_reconcile(struct td_target *target, const struct td_ending *endin
 	target->ending = *ending;
 	if (pod)
 		observe_pod(target, td_pod_of(pod));
+	else if (target->presence == POD_PRESENT)
+		target->presence = POD_REMOVED;
 	if (ending->ends)
 		select_report(target);
 	select_request(target);
-	set_goal(target, pod != NULL, hook_waits);
+	set_goal(target, hook_waits);
 	compute_outcome(target, false);
 	log_state(target);
 }
@@ -311,6 +317,7 @@ static enum td_write sync_object(struct td_target *target, struct td_status_writ
 	input.helper = context->is_remote ? context->config->pod_name : NULL;
 	input.finality = update.finality;
 	input.has_written = td_status_writer_has_written(writer);
+	input.is_pod_gone = target->presence == POD_REMOVED;
 	decision = td_write_decide(&input);
 
 	summary.wants_help = decision == TD_WRITE_HELP_WANTED;

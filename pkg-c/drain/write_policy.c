@@ -38,9 +38,11 @@ static bool is_closed(const struct td_write_input *input)
 		return true; /* a request never runs twice */
 	if (object->help == TD_HELP_GIVEN)
 		return input->helper && object->has_end_mark;
-	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens
-	 * its own report for a restarted TiCDC. */
-	return input->helper || !input->has_written;
+	if (input->helper || !input->has_written)
+		return true;
+	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens its
+	 * report for a restarted TiCDC. But an open report of a removed pod would be closed again. */
+	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
 static enum td_write write_as_writer(const struct td_write_input *input)
@@ -58,13 +60,23 @@ static enum td_write answer_call_for_help(const struct td_write_input *input)
 	return TD_WRITE_NOTHING;
 }
 
+static bool reports_empty_pod(const struct td_write_input *input)
+{
+	return input->object && input->object->is_over && input->object->is_drained && !input->is_outdated;
+}
+
 static enum td_write decide_for_sidecar(const struct td_write_input *input, enum writer writer)
 {
 	if (writer == WRITER_WANTED)
 		return answer_call_for_help(input);
-	if (writer == WRITER_OTHER_HELPER)
-		return input->access == TD_ACCESS_WORKS ? TD_WRITE_STATUS : TD_WRITE_NOTHING;
-	return write_as_writer(input);
+	if (writer != WRITER_OTHER_HELPER)
+		return write_as_writer(input);
+	if (input->access != TD_ACCESS_WORKS)
+		return TD_WRITE_NOTHING;
+	/* The helper has emptied the terminating pod, and the sidecar only proves that again. */
+	if (reports_empty_pod(input) && input->finality != TD_FINAL)
+		return TD_WRITE_NOTHING;
+	return TD_WRITE_STATUS;
 }
 
 static enum td_write decide_for_helper(const struct td_write_input *input, enum writer writer)

@@ -45,6 +45,8 @@ struct td_write_input {
 	bool has_written;
 	/* The object is still as it was when this daemon decided to help. */
 	bool is_unchanged;
+	/* The pod was removed. After a forced deletion its sidecar runs on for a moment. */
+	bool is_pod_gone;
 };
 
 enum td_write {

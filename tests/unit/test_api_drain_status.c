@@ -280,8 +280,9 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	core.counts.dispatchers = 3;
 	summary = words_for(&core, POD);
 	td_summary_when_gone(&core, POD, &summary);
-	assert_string_equal(summary.message, "ticdc-1 has stopped UNDRAINED: its own sidecar could not drain it, and "
-					     "another one had no time to finish, 0 changefeeds and 3 tables were not moved");
+	assert_string_equal(summary.message,
+			    "ticdc-1 has stopped before another pod's sidecar could finish its drain, so it is probably "
+			    "UNDRAINED. When it was last asked, 0 changefeeds and 3 tables were not moved");
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */

@@ -20,6 +20,7 @@ static void start(struct test *test, enum td_state state)
 	*test = (struct test){.core = {.state = state,
 				       .status.id = "c-1",
 				       .goal = {.pod_leaves = true, .since_ms = 30000},
+				       .entered_ms = 80000,
 				       .nowhere_ms = INT64_MAX,
 				       .unmovable_ms = INT64_MAX},
 			      .ending = {.ends = true, .grace_ms = 600000},
@@ -162,6 +163,7 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
 	read_tables(&test, 3, 40);
+	assert_non_null(strstr(summary(&test)->message, "50 s were not enough"));
 	assert_ends_with(&test, "were not moved. Set a longer terminationGracePeriodSeconds");
 	test.ending.grace_ms = 30000;
 	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod 30 s (nodeShutdownSeconds)");

@@ -146,6 +146,7 @@ static void the_time_of_a_request_goes_on_after_a_restart_of_the_sidecar(void **
 }
 
 #define TICDC(state) POD(0, TERMINATING, "'restartCount':0,'state':{" state "}", RUNS, READY)
+#define RESTARTS(at) TICDC("'waiting':{}},'lastState':{'terminated':{'finishedAt':'2026-01-01T" at "Z'}")
 #define ENDED(at) TICDC("'terminated':{'finishedAt':'2026-01-01T" at "Z'}")
 
 static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **state)
@@ -160,6 +161,8 @@ static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **sta
 		{TICDC("'waiting':{}"), true, true, false},
 		{ENDED("09:59:58"), false, true, false}, /* before the pod was deleted */
 		{ENDED("10:00:05"), false, true, true},
+		{RESTARTS("09:59:58"), false, true, false},
+		{RESTARTS("10:00:05"), false, true, true},
 		{"", true, true, false}, /* it was never seen */
 	};
 

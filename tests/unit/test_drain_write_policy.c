@@ -22,7 +22,17 @@ enum object {
 };
 
 /* What else is so. Without a flag the object is a report, and the drain is in progress. */
-enum { REQUEST = 1, OUTDATED = 2, HAS_WRITTEN = 4, UNCHANGED = 8, PROVISIONAL = 16, FINAL = 32, FLAGS_END = 64 };
+enum {
+	REQUEST = 1,
+	OUTDATED = 2,
+	HAS_WRITTEN = 4,
+	UNCHANGED = 8,
+	PROVISIONAL = 16,
+	FINAL = 32,
+	GONE = 64,
+	DRAINED = 128,
+	FLAGS_END = 256
+};
 
 struct row {
 	const char *what;
@@ -48,6 +58,7 @@ static enum td_write decide(const char *helper, enum object kind, enum td_access
 		[BY_OTHER_FINAL] = {TD_HELP_GIVEN, OTHER, true, true},
 	};
 	struct td_drain object = {.is_answered = kind != NO_STATUS,
+				  .is_drained = flags & DRAINED,
 				  .help = objects[kind].help,
 				  .helper = objects[kind].helper ? td_drain_hash(objects[kind].helper) : 0,
 				  .is_over = objects[kind].is_over,
@@ -57,7 +68,8 @@ static enum td_write decide(const char *helper, enum object kind, enum td_access
 				       .access = access,
 				       .is_outdated = flags & OUTDATED,
 				       .has_written = flags & HAS_WRITTEN,
-				       .is_unchanged = flags & UNCHANGED};
+				       .is_unchanged = flags & UNCHANGED,
+				       .is_pod_gone = flags & GONE};
 
 	if (!(flags & REQUEST))
 		(void)strcpy(object.report_of, "uid");
@@ -88,10 +100,15 @@ static void the_pods_own_sidecar(void **state)
 		{"also after its restart", BY_OTHER, TD_ACCESS_UNKNOWN, 0, TD_WRITE_NOTHING},
 		{"also at the end, if it knows less", BY_OTHER_PROVISIONAL, TD_ACCESS_UNPROVEN, FINAL, TD_WRITE_NOTHING},
 		{"takes the report back", BY_OTHER, TD_ACCESS_WORKS, 0, TD_WRITE_STATUS},
-		{"also after a helper's result", BY_OTHER_PROVISIONAL, TD_ACCESS_WORKS, 0, TD_WRITE_STATUS},
+		{"also after a helper's failure", BY_OTHER_PROVISIONAL, TD_ACCESS_WORKS, 0, TD_WRITE_STATUS},
+		{"but keeps a helper's proof", BY_OTHER_PROVISIONAL, TD_ACCESS_WORKS, DRAINED, TD_WRITE_NOTHING},
+		{"until it has its own", BY_OTHER_PROVISIONAL, TD_ACCESS_WORKS, DRAINED | FINAL, TD_WRITE_STATUS},
 		{"keeps what it closed before its restart", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, 0, TD_WRITE_NOTHING},
 		{"reopens it for a later process", BY_SIDECAR_CLOSED, TD_ACCESS_UNKNOWN, OUTDATED, TD_WRITE_STATUS},
 		{"corrects a closure during its drain", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN, TD_WRITE_STATUS},
+		{"but not after a forced deletion", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN | GONE,
+		 TD_WRITE_NOTHING},
+		{"until it is done", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN | GONE | FINAL, TD_WRITE_STATUS},
 		{"never reopens a request", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, REQUEST | HAS_WRITTEN, TD_WRITE_NOTHING},
 		{"nor a helper's request", BY_OTHER_PROVISIONAL, TD_ACCESS_WORKS, REQUEST, TD_WRITE_NOTHING},
 	};
