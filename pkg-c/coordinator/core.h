@@ -40,7 +40,8 @@ enum td_state {
 	TD_STATE_EMPTY,		   /* proven, this moment */
 	TD_STATE_DRAINED, /* was proven, or nobody wants it any more, and the process stays: TiCDC must go on thinking of it */
 	TD_STATE_HANDING_OFF, /* cannot be drained: what can move does so right before the pod stops */
-	/* Ends: nothing more is asked. What comes next is up to the goal. All but the first let a hook go by policy, without a proof. */
+	/* Ends. Nothing more is asked, except for the counts of a remote pod that has not stopped yet.
+	 * The goal decides what comes next. All but the first release a hook without a proof. */
 	TD_STATE_DRY_RUN,
 	TD_STATE_GONE,		/* TiCDC does not know this capture: it has none, or has given its work to others */
 	TD_STATE_DIED,		/* the process has ended before it was proven empty */
@@ -267,7 +268,7 @@ bool td_core_fails(const struct td_core *core, enum td_question_kind kind, int64
 /* Maintainers, tables or triggers. The event broker's entries are looked at when these are gone. */
 bool td_counts_hold_work(const struct td_counts *counts);
 
-bool td_state_is_end(enum td_state state); /* one of the ends above, in which nothing is asked */
+bool td_state_is_end(enum td_state state); /* one of the ends above */
 
 /* Names as they stand in status fields, events, logs and metrics. Never NULL. */
 const char *td_state_name(enum td_state state); /* "MovingOwnership" */

@@ -553,10 +553,22 @@ static bool may_go_on(struct td_core *core)
 	return false;
 }
 
+/* True if a remote drain has given up on a terminating pod that still runs. Its hook keeps it for
+ * up to a minute, and its last status needs the work that it holds then. */
+static bool outlives_remote_drain(const struct td_core *core)
+{
+	bool has_given_up = core->state == TD_STATE_UNDRAINABLE || core->state == TD_STATE_TIMED_OUT ||
+			    core->state == TD_STATE_NOWHERE_TO_GO;
+
+	return has_given_up && core->goal.is_remote && core->goal.pod_leaves && core->status.id[0];
+}
+
 void td_core_run_state(struct td_core *core)
 {
 	if (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || may_go_on(core))
 		states[core->state].run(core);
+	if (outlives_remote_drain(core))
+		td_core_ask(core, TD_ASK_COUNTS, LEAVING_MS);
 	if (td_core_gives_way(core))
 		td_core_ask(core, TD_ASK_CAPTURES, REMIND_MS);
 }

@@ -102,6 +102,16 @@ static void on_load(const struct td_load *load, const struct td_error *err, void
 	take(driver, &answer);
 }
 
+/* TiCDC never takes a drain back, so a silent capture keeps the liveness that it reported last. In
+ * the managed family the Lease has the liveness. */
+static void recall_liveness(const struct td_driver *driver, struct td_seen *seen)
+{
+	const struct td_node *before = td_node_find(driver->nodes.at, driver->nodes.count, seen->capture.id);
+
+	if (before && seen->how == TD_SEEN_SILENT && !driver->managed)
+		seen->status.liveness = (int)before->reported;
+}
+
 static void on_survey(struct td_seen *seen, size_t count, const struct td_texts *maintained, const struct td_error *err,
 		      void *userdata)
 {
@@ -111,8 +121,10 @@ static void on_survey(struct td_seen *seen, size_t count, const struct td_texts 
 	struct td_nodes nodes = {.at = td_alloc(count * sizeof(*nodes.at))};
 
 	driver->survey = NULL;
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
+		recall_liveness(driver, &seen[i]);
 		judge(driver, seen[i].capture.id, &seen[i].status);
+	}
 	if (td_others_see(driver->context, driver->core.status.id, seen, count, err, &nodes, others))
 		answer.why = NULL;
 	if (!answer.why && !others->registered && driver->surveys_by_detour)

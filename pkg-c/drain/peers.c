@@ -71,6 +71,7 @@ static void look_at(const struct view *view, const struct td_seen *seen, bool is
 	struct td_node *node = &nodes->at[nodes->count];
 
 	*node = (struct td_node){.liveness = (enum td_liveness)seen->status.liveness,
+				 .reported = (enum td_liveness)seen->status.liveness,
 				 .leaves = pod && td_pod_leaves(pod),
 				 .load = {says ? seen->counts.maintainers : HEAVY, says ? seen->counts.dispatchers : HEAVY}};
 	(void)td_text_copy(node->id, sizeof(node->id), seen->capture.id);

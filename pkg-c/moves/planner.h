@@ -27,7 +27,8 @@
 struct td_node {
 	char id[TD_ID_MAX], address[TD_ADDRESS_MAX];
 	enum td_liveness liveness;
-	bool leaves; /* its pod ends */
+	enum td_liveness reported; /* by the capture itself; liveness also reflects its pod */
+	bool leaves;		   /* its pod ends */
 	uint32_t load[TD_WORK_COUNT];
 };
 

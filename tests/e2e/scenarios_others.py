@@ -136,7 +136,9 @@ def scenario_coordinator_waits_for_a_drained_pod_that_has_not_stopped():
         cluster.break_sidecar(follower.pod)
         follower.delete()
         wait_for("a helper has drained it", lambda: liveness_of(cluster, follower.id) == 2, 40)
-        coordinator.delete().hold(14)
+        coordinator.delete().hold(3)
+        cluster.fault("http", capture=follower.address, path_prefix="/", action="hang")  # that does not undo its drain
+        coordinator.hold(14)
         assert cluster.judge()["resigns"] == 0 and not holds(follower.truth()), follower.truth()
         follower.delete(grace=0)
         coordinator.drained(60)

@@ -1437,6 +1437,23 @@ static void a_process_that_never_said_who_it_is_is_let_go_after_30_seconds(void 
 	assert_in_range(script_until(&s, TD_STATE_UNRESPONSIVE, 40000), 29000, 33000);
 }
 
+static void a_remote_drain_that_gave_up_keeps_the_counts_current(void **state)
+{
+	(void)state;
+	for (int is_remote = 0; is_remote < 2; is_remote++) {
+		struct script s;
+
+		script_begin(&s, TD_FAMILY_NATIVE);
+		s.goal.is_remote = is_remote;
+		s.goal.deadline_ms = s.now_ms + 10000;
+		script_drain(&s);
+		script_until(&s, TD_STATE_TIMED_OUT, 10000);
+		s.counts.dispatchers = 30;
+		script_pass(&s, 3100);
+		assert_int_equal(s.core.counts.dispatchers, is_remote ? 30 : 10);
+	}
+}
+
 static void the_deadline_ends_it(void **state)
 {
 	struct script s;
@@ -1538,6 +1555,7 @@ int main(void)
 		cmocka_unit_test(slow_moves_of_a_hand_off_are_waited_for_without_a_third_request),
 		cmocka_unit_test(a_round_of_a_hand_off_can_take_several_passes),
 		cmocka_unit_test(a_restart_of_the_sidecar_adds_no_round),
+		cmocka_unit_test(a_remote_drain_that_gave_up_keeps_the_counts_current),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
