@@ -32,7 +32,8 @@ void td_summary_when_gone(const struct td_core *core, const char *pod, struct td
 /* The same for a request about a process that has since been replaced by another process. */
 void td_summary_when_restarted(bool is_dry_run, bool was_drained, struct td_summary *ret);
 
-/* The message for a TiCDC container that restarts without a drain. counts: NULL if it is not known. */
+/* The message for a TiCDC container that restarts without a drain. counts: NULL if it is not
+ * known. */
 void td_summary_describe_restart(const char *pod, enum td_family family, const struct td_counts *counts,
 				 char into[TD_MESSAGE_MAX]);
 

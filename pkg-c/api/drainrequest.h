@@ -67,8 +67,9 @@ const struct td_kube_object *td_drain_choose(const struct td_informer *drains, c
 void td_drain_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX]);
 const struct td_kube_object *td_drain_find_report(const struct td_informer *drains, const char *pod, const char *pod_uid);
 
-/* True if this is a report about an earlier TiCDC process than the process that runs in the pod. That
- * happens when the kubelet stops all containers and starts them again, as for a new sandbox. */
+/* True if this is a report about an earlier TiCDC process than the process that runs in the pod.
+ * That happens when the kubelet stops all containers and starts them again, as for a new
+ * sandbox. */
 bool td_drain_is_outdated(const struct td_drain *drain, const struct td_pod *pod);
 
 /* True if the daemon in this pod writes the object in a remote drain. */
@@ -112,8 +113,8 @@ struct td_drain_facts {
 /* A new merge patch for the status. */
 json_t *td_drain_status(const struct td_drain_facts *facts);
 
-/* The same for an annotation that outlives the status in a backup: the request has ended and does not run again.
- * A phase of NULL removes it from a report that is reopened. */
+/* The same for an annotation that outlives the status in a backup: the request has ended and does
+ * not run again. A phase of NULL removes it from a report that is reopened. */
 json_t *td_drain_end_mark(const char *phase);
 
 /* Makes the API server reject this patch unless the object has this resourceVersion. */

@@ -31,16 +31,17 @@ static bool is_between(unsigned char byte, unsigned char first, unsigned char la
 	return byte >= first && byte <= last;
 }
 
-/* Returns the length of the UTF-8 control character that text begins with, or 0. */
+/* Returns the length in UTF-8 of the control character that text begins with, or 0. Beyond ASCII
+ * these are U+0080 to U+009F, U+2028 to U+202E, and U+2066 to U+2069. */
 static size_t control_length(const unsigned char *text)
 {
 	if (text[0] < 0x20 || text[0] == 0x7f)
 		return 1;
-	if (text[0] == 0xc2 && is_between(text[1], 0x80, 0x9f)) /* U+0080 to U+009F */
+	if (text[0] == 0xc2 && is_between(text[1], 0x80, 0x9f))
 		return 2;
-	if (text[0] == 0xe2 && text[1] == 0x80 && is_between(text[2], 0xa8, 0xae)) /* U+2028 to U+202E */
+	if (text[0] == 0xe2 && text[1] == 0x80 && is_between(text[2], 0xa8, 0xae))
 		return 3;
-	if (text[0] == 0xe2 && text[1] == 0x81 && is_between(text[2], 0xa6, 0xa9)) /* U+2066 to U+2069 */
+	if (text[0] == 0xe2 && text[1] == 0x81 && is_between(text[2], 0xa6, 0xa9))
 		return 3;
 	return 0;
 }

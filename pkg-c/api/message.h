@@ -6,7 +6,8 @@
 #include <stdbool.h>
 
 /* True if name could be a Kubernetes object's: at most 253 lower-case letters, digits, '-' and '.',
- * with a letter or digit first. Neither a shell nor kubectl reads anything else into such a word. */
+ * with a letter or digit first. Neither a shell nor kubectl reads anything else into such a
+ * word. */
 bool td_is_dns_name(const char *name);
 
 /* Returns name if it may stand in a printed command, otherwise the placeholder ("POD"). */
@@ -16,8 +17,9 @@ const char *td_message_argument(const char *name, const char *placeholder);
  * line separators and its direction overrides. Text from TiCDC or from objects may contain them. */
 void td_message_sanitize(char *text);
 
-/* A new, sanitized string in which each kubectl command names the namespace. People copy these commands, and their current namespace may have a pod of
- * the same name. A command that names one already stays as it is. */
+/* A new, sanitized string in which each kubectl command names the namespace. People copy these
+ * commands, and their current namespace may have a pod of the same name. A command that names one
+ * already stays as it is. */
 json_t *td_message_new(const char *text, const char *namespace_);
 
 #endif

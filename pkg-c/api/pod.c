@@ -172,9 +172,9 @@ static const json_t *find_condition(const json_t *object, const char *type)
 	return td_json_find(td_json_at(object, "status.conditions"), "type", type);
 }
 
-/* True if the control plane, and not the kubelet, has marked the pod. The node controller sets Ready
- * to False and leaves ContainersReady alone; a kubelet does that only for a readiness gate. The pod
- * garbage collector deletes the pods of a node that is gone or out of service. */
+/* True if the control plane, and not the kubelet, has marked the pod. The node controller sets
+ * Ready to False and leaves ContainersReady alone; a kubelet does that only for a readiness gate.
+ * The pod garbage collector deletes the pods of a node that is gone or out of service. */
 static bool is_node_lost(const json_t *object)
 {
 	const json_t *ready = find_condition(object, "Ready");
@@ -270,7 +270,7 @@ void td_pod_endpoint(const struct td_config *config, const struct td_kube_object
 			       local_pod + strlen(config->pod_name));
 	else if (name[0])
 		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, name);
-	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0) /* a certificate for loopback */
+	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0) /* made for loopback */
 		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, config->ticdc_address);
 	else
 		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, ret_address);

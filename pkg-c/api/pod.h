@@ -26,7 +26,7 @@ struct td_pod {
 	int64_t restarts;      /* of TiCDC's container; -1: the kubelet does not say, or it is not known which one that is */
 	bool ready;	       /* its condition Ready is True */
 	bool is_down;	       /* the kubelet says that TiCDC's container does not run */
-	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 if it never ran */
+	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 */
 	bool on_host_network;
 	enum td_sidecar sidecar;
 	char ip[46]; /* "" while it has none, and when it has ended */
@@ -43,13 +43,15 @@ struct td_pod {
 	bool is_node_lost;
 	/* The name of that lost node. It is "" otherwise, and if the name does not fit. */
 	char lost_node[96];
-	/* The sidecar's container port for probes and metrics, or 0 if the spec does not name it. */
+	/* The sidecar's container port for probes and metrics, or 0 if the spec does not name
+	 * it. */
 	uint16_t sidecar_port;
 	/* When the running TiCDC container started, by its node's clock, or 0. */
 	int64_t started_wall_ms;
 	/* The grace period that the pod had before it got the sidecar. */
 	int64_t former_grace_ms;
-	/* The shortest grace period after a failed probe of TiCDC's container, or 0 if none is set. */
+	/* The shortest grace period after a failed probe of TiCDC's container, or 0 if none is
+	 * set. */
 	int64_t probe_grace_ms;
 };
 
@@ -79,7 +81,8 @@ bool td_pod_has_hook(const json_t *object, const char *containers, const char *w
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
 /* Finds the TiCDC of another pod. It listens on the same port as the configured TiCDC, and its
- * certificate has the same form. ret_name is the name to verify, ret_address the "IP:port" to dial. */
+ * certificate has the same form. ret_name is the name to verify, ret_address the "IP:port" to
+ * dial. */
 void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod, char ret_name[TD_ADDRESS_MAX],
 		     char ret_address[TD_ADDRESS_MAX]);
 

@@ -1,5 +1,5 @@
-/* Puts the daemon's parts together. Every change of a pod, a DrainRequest or a hook is passed to all
- * parts, and each part reconciles by itself. So nothing depends on which event came first. */
+/* Puts the daemon's parts together. Every change of a pod, a DrainRequest or a hook is passed to
+ * all parts, and each part reconciles by itself. So nothing depends on which event came first. */
 #include "daemon/app.h"
 
 #include "base/log.h"

@@ -11,7 +11,8 @@ static const struct {
 	[TD_CAUSE_HELPER_LOST] = {"helper_lost", 0},
 	[TD_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
 	[TD_CAUSE_HELP_WANTED] = {"help_wanted", 0},
-	/* Only the kubelet may be lost. A sidecar that still drains writes its progress every second. */
+	/* Only the kubelet may be lost. A sidecar that still drains writes its progress every
+	 * second. */
 	[TD_CAUSE_NODE_LOST] = {"node_lost", 3000},
 	/* The kubelet may restart the container. */
 	[TD_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
@@ -46,7 +47,8 @@ static bool is_drainable(const struct td_pod *pod)
 	return !pod->leaves_wall_ms || (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
 
-/* True if the object needs no writer any more. A helper's result is provisional until it is marked. */
+/* True if the object needs no writer any more. A helper's result is provisional until it is
+ * marked. */
 static bool is_closed(const struct td_drain *object)
 {
 	bool is_provisional = object->report_of[0] && object->help == TD_HELP_GIVEN && !object->has_end_mark;

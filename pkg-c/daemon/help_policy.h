@@ -1,5 +1,5 @@
-/* Decides whether a pod needs a remote drain, and how long its own sidecar gets first. Pure. The same
- * rules judge the cached objects and, before help begins, freshly read objects. */
+/* Decides whether a pod needs a remote drain, and how long its own sidecar gets first. Pure. The
+ * same rules judge the cached objects and, before help begins, freshly read objects. */
 #ifndef TD_DAEMON_HELP_POLICY_H
 #define TD_DAEMON_HELP_POLICY_H
 
@@ -23,7 +23,8 @@ enum td_help_cause {
 
 struct td_help_input {
 	const struct td_pod *pod;
-	/* The report of a terminating pod, or the request of a pod that stays. NULL if there is none. */
+	/* The report of a terminating pod, or the request of a pod that stays. NULL if there is
+	 * none. */
 	const struct td_drain *object;
 	/* The name of this daemon's pod. */
 	const char *self;

@@ -33,7 +33,8 @@ static void finish(struct td_live_read *read, bool is_complete)
 	td_live_read_cancel(read);
 }
 
-/* Stores the response in *into. Returns false unless it is an object, or says that there is none. */
+/* Stores the response in *into. Returns false unless it is an object, or says that there is
+ * none. */
 static bool store(const json_t *json, const struct td_error *err, size_t value_size,
 		  void (*project)(const json_t *object, void *value), struct td_kube_object **into)
 {

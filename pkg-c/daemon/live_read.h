@@ -1,6 +1,6 @@
 /* Reads from the API server, past the caches, all that decides about a remote drain: the pod, its
- * DrainRequest, and the pod of the helper that the DrainRequest names. A watch can be minutes behind
- * without any sign of it. */
+ * DrainRequest, and the pod of the helper that the DrainRequest names. A watch can be minutes
+ * behind without any sign of it. */
 #ifndef TD_DAEMON_LIVE_READ_H
 #define TD_DAEMON_LIVE_READ_H
 
@@ -8,7 +8,8 @@
 
 struct td_live_read;
 
-/* An object that does not exist is NULL. The pods hold a struct td_pod, the request a struct td_drain. */
+/* An object that does not exist is NULL. The pods hold a struct td_pod, the request a struct
+ * td_drain. */
 struct td_live_objects {
 	struct td_kube_object *pod, *request, *helper;
 };
@@ -18,6 +19,8 @@ typedef void (*td_live_read_fn)(const struct td_live_objects *objects, void *use
 
 struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod, const char *request,
 					td_live_read_fn done, void *userdata);
-struct td_live_read *td_live_read_cancel(struct td_live_read *read); /* NULL is fine; returns NULL */
+
+/* NULL is fine; returns NULL. */
+struct td_live_read *td_live_read_cancel(struct td_live_read *read);
 
 #endif

@@ -3,8 +3,8 @@
  *	WATCHING -> HELPING -> STOPPING -> WATCHING	while the pod runs
  *	any state -> CLOSING -> CLOSED			when all of its containers have ended
  *
- * One stay in HELPING is about one object, one address and one TiCDC process. If any of them changes,
- * the help stops, and begins again only after another live read. */
+ * One stay in HELPING is about one object, one address and one TiCDC process. If any of them
+ * changes, the help stops, and begins again only after another live read. */
 #include "daemon/remote_drain.h"
 
 #include "base/log.h"
@@ -20,9 +20,10 @@
 #include <sys/queue.h>
 
 #define TURN_MS 10000 /* each daemon gets this time before the next daemon tries, too */
-/* The controller's last turn. The sidecars have their password from one Secret, and it may have another. */
+/* The controller's turn comes early, because only it may have a different password. */
 #define CONTROLLER_RANK_MAX 2
 #define FRESH_MS 10000	  /* so long a live read, or a failure, counts as current */
+#define RESTART_MS 1000	  /* between two stays in HELPING */
 #define RETRY_MS 3000	  /* after a live read that has failed */
 #define BACKOFF_MS 10000  /* after a suspicion that was wrong */
 #define CLOSING_MS 300000 /* so long a final status is retried */
@@ -73,7 +74,7 @@ struct td_remote_drain {
 	const struct td_context *context;
 	struct td_timer *timer;
 	int64_t wake_ms; /* collected during a reconcile */
-	LIST_HEAD(, entry) entries;
+	LIST_HEAD(entries, entry) entries;
 };
 
 static int64_t now(const struct entry *entry)
@@ -176,7 +177,7 @@ static bool is_same_suspicion(const struct suspicion *a, const struct suspicion 
 	return a->object == b->object && strcmp(a->version, b->version) == 0;
 }
 
-/* One daemon is enough to probe a sidecar. If TiCDC refuses that daemon, it calls for the others. */
+/* Only the first daemon probes a sidecar. If TiCDC refuses that daemon, it calls for help. */
 static void start_probe_if_due(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
@@ -270,7 +271,7 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 	return !td_pod_leaves(live->pod) && object && live->request && strcmp(object->uid, live->request->uid) == 0;
 }
 
-/* True if the live objects confirm a suspicion that has lasted long enough. Remembers what they say. */
+/* True if the live objects confirm a suspicion that has lasted. Stores what they suggest. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
 	struct suspicion suspicion = suspect(entry, td_pod_of(live->pod), live->request, live->helper);
@@ -392,7 +393,7 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 	enum td_finality finality = TD_IN_PROGRESS;
 
 	if (change) {
-		stop_help(entry, change, 0);
+		stop_help(entry, change, RESTART_MS);
 		return;
 	}
 	td_ending_look(&entry->ending, pod, INT64_MAX, INT64_MAX, entry->remote->context->config, now(entry));
@@ -427,9 +428,9 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* Two reports are closed although this daemon has not helped: a report that no daemon has begun, and
- * the report of a pod whose node was lost, because request_gc.c would not know the node. Returns true
- * if there is a target for that now. */
+/* Two reports are closed although this daemon has not helped: a report that no daemon has begun,
+ * and the report of a pod whose node was lost, because request_gc.c would not know the node.
+ * Returns true if there is a target for that now. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;

@@ -1,4 +1,5 @@
-/* Sends TiCDC's status request to the sidecar's port. A sidecar rejects it, which is a sign of life. */
+/* Sends TiCDC's status request to the sidecar's port. A sidecar rejects it, which is a sign of
+ * life. */
 #include "daemon/sidecar_probe.h"
 
 #include "base/memory.h"

@@ -11,7 +11,7 @@ struct td_sidecar_probe;
 enum td_sidecar_port {
 	TD_PORT_OPEN, /* or it is not known: only a refusal counts against a sidecar */
 	TD_PORT_CLOSED,
-	TD_PORT_NEVER_OPEN, /* it refuses, but neither this probe nor the kubelet's has ever reached it */
+	TD_PORT_NEVER_OPEN, /* it refuses, and no probe has ever reached it */
 };
 
 /* changed is called when the state of the port has changed. */

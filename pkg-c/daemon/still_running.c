@@ -29,7 +29,7 @@ struct lingering_pod {
 struct td_still_running {
 	const struct td_context *context;
 	struct td_timer *timer;
-	LIST_HEAD(, lingering_pod) pods;
+	LIST_HEAD(lingering_pods, lingering_pod) pods;
 };
 
 /* True if the kubelet is waiting for a container of this deleted pod. */

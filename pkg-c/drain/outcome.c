@@ -48,8 +48,8 @@ static bool reports_work(const struct td_drain *previous)
 	return previous && previous->process[0] && !previous->is_drained && td_counts_hold_work(&previous->initial);
 }
 
-/* True if the kubelet has restarted TiCDC's container in the middle of this drain. A classic capture
- * also gets a new ID without a restart, so there the ID proves nothing. */
+/* True if the kubelet has restarted TiCDC's container in the middle of this drain. A classic
+ * capture also gets a new ID without a restart, so there the ID proves nothing. */
 static bool was_replaced(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->family == TD_FAMILY_CLASSIC || !reports_work(input->previous))
@@ -180,8 +180,9 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
+	/* Remembered totals do not say how much has moved. */
 	if (!has_counts(input->core))
-		ret->core.initial_known = false; /* remembered totals do not say how much has moved */
+		ret->core.initial_known = false;
 	td_summary_make(&ret->core, input->pod_name, input->changefeeds, until_ms, &ret->summary);
 	correct_verdict(input, &ret->summary);
 	if (was_replaced(input))

@@ -14,7 +14,7 @@ struct td_outcome_input {
 	const struct td_drain *previous; /* what the object says about this drain so far, or NULL */
 	const char *const *changefeeds;	 /* see td_summary_make() */
 	bool is_gone;			 /* all containers of the pod have ended */
-	bool slot_pod_was_requested;	 /* a DrainRequest has drained the pod that holds the drain slot */
+	bool slot_pod_was_requested;	 /* a DrainRequest has drained core->others.slot_pod */
 	int64_t now_ms;
 };
 

@@ -85,7 +85,8 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 	selected->must_read = false;
 }
 
-/* Each cached version is offered once: after a restore of etcd the cache may look newer than it is. */
+/* Each cached version is offered once: after a restore of etcd the cache may look newer than it
+ * is. */
 static void observe_cache(struct td_status_writer *writer)
 {
 	struct selection *selected = &writer->selected;

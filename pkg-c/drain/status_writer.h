@@ -29,7 +29,9 @@ enum td_flush {
  * td_status_writer_sync() again. */
 struct td_status_writer *td_status_writer_new(const struct td_context *context, void (*changed)(void *userdata),
 					      void *userdata);
-struct td_status_writer *td_status_writer_free(struct td_status_writer *writer); /* cancels its request; returns NULL */
+
+/* Cancels its request; returns NULL. */
+struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
 /* Selects the object, and takes its cached copy if that is newer. A name of "" selects no object. A
  * uid of NULL selects the report of the context's pod, which is created if it is missing. Returns

@@ -1,8 +1,8 @@
 /* Joins the parts behind target.h: the goal goes to the driver, outcome.c turns the core into a
  * status, write_policy.c decides whether this daemon writes it, and status_writer.c sends it.
  *
- * The main object of a target is the report while its pod terminates, and otherwise its request. The
- * writer of the main object also answers the pod's other requests. */
+ * The main object of a target is the report while its pod terminates, and otherwise its request.
+ * The writer of the main object also answers the pod's other requests. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -16,7 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A request that is taken up after its deadline gets this time, because the pod may be empty by now. */
+/* A request that is taken up after its deadline gets this time, because the pod may be empty by
+ * now. */
 #define LATE_PROOF_MS 10000
 
 /* The request that the target serves. */
@@ -157,15 +158,16 @@ static void add_request_to_goal(const struct td_target *target, struct td_goal *
 	goal->since_ms = target->active.since_ms;
 	/* Work that comes back to a drained pod is moved without a deadline. */
 	goal->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
-	/* A request that has drained a process waits until it is known whether that process still runs. */
+	/* A request that has drained a process waits until it is known whether that process still
+	 * runs. */
 	if (request->dry_run || (was_drained && !is_identified))
 		return;
 	goal->requested = !has_outlived_its_process(target, request);
 }
 
 /* True if the kubelet says that TiCDC's container does not run. The container status can be stale:
- * an end counts only if it is after TiCDC's last response, and a container that has never run only if
- * TiCDC has not responded since the pod began to terminate. */
+ * an end counts only if it is after TiCDC's last response, and a container that has never run only
+ * if TiCDC has not responded since the pod began to terminate. */
 static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -180,8 +182,8 @@ static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 	return pod->ended_wall_ms + 1000 > td_loop_wall_ms(target->context->loop) - (now_ms - answered_ms);
 }
 
-/* The kubelet reports nothing new about a terminating pod until all of its containers have ended. But
- * TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
+/* The kubelet reports nothing new about a terminating pod until all of its containers have ended.
+ * But TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
 static void add_process_to_goal(const struct td_target *target, int64_t now_ms, struct td_goal *goal)
 {
 	const struct td_pod *pod = &target->pod;
@@ -191,7 +193,8 @@ static void add_process_to_goal(const struct td_target *target, int64_t now_ms, 
 		return;
 	if (kubelet_says_down(target, now_ms)) {
 		goal->is_down = true;
-		/* A process that ended before the deletion has already lost its work to other captures. */
+		/* A process that ended before the deletion has already lost its work to other
+		 * captures. */
 		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (ending->alone_ms && now_ms - ending->alone_ms >= TD_HOOK_ALONE_MS) {
 		goal->is_down = true;
@@ -409,8 +412,8 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 			  (struct td_status_update){.summary = &summary, .finality = TD_FINAL});
 }
 
-/* Records how the pod's stop has ended. A helper first waits until the API server has accepted it as
- * the writer. */
+/* Records how the pod's stop has ended. A helper first waits until the API server has accepted it
+ * as the writer. */
 static void record_end(struct td_target *target)
 {
 	const struct td_summary *summary = &target->shown.summary;

@@ -1,6 +1,6 @@
-/* One pod's capture and its drain: what is wanted of it, the core that does it, and the objects that
- * report it. A sidecar has a target for its own pod, and a daemon has a target for each remote drain
- * (daemon/remote_drain.h). */
+/* One pod's capture and its drain: what is wanted of it, the core that does it, and the objects
+ * that report it. A sidecar has a target for its own pod, and a daemon has a target for each remote
+ * drain (daemon/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
 
@@ -11,10 +11,13 @@
 
 struct td_target;
 
-/* memory: see td_core_init(). changed is called from the loop when the target needs to be reconciled. */
+/* memory: see td_core_init(). changed is called from the loop when the target needs to be
+ * reconciled. */
 struct td_target *td_target_new(const struct td_context *context, const struct td_memory *memory,
 				void (*changed)(void *userdata), void *userdata);
-struct td_target *td_target_free(struct td_target *target); /* cancels all requests; NULL is fine; returns NULL */
+
+/* Cancels all requests; NULL is fine; returns NULL. */
+struct td_target *td_target_free(struct td_target *target);
 
 /* Gives the core what the pod's termination and its open request want now. hook_waits: TiCDC's
  * preStop hook waits at the gate. */
@@ -31,7 +34,9 @@ enum td_flush td_target_flush(const struct td_target *target);
 void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
-const struct td_summary *td_target_summary(const struct td_target *target); /* as of the last reconcile */
+
+/* As of the last reconcile. */
+const struct td_summary *td_target_summary(const struct td_target *target);
 
 /* ---- only for a remote drain ---- */
 

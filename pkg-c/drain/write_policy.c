@@ -40,8 +40,9 @@ static bool is_closed(const struct td_write_input *input)
 		return input->helper && object->has_end_mark;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens its
-	 * report for a restarted TiCDC. But an open report of a removed pod would be closed again. */
+	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens
+	 * its report for a restarted TiCDC. But an open report of a removed pod would be closed
+	 * again. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 

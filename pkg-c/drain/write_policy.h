@@ -35,7 +35,8 @@ enum td_access {
 struct td_write_input {
 	/* The newest known copy of the object, or NULL if there is none. */
 	const struct td_drain *object;
-	/* The name of this daemon's pod in a remote drain. NULL in the drained pod's own sidecar. */
+	/* The name of this daemon's pod in a remote drain. NULL in the drained pod's own
+	 * sidecar. */
 	const char *helper;
 	enum td_access access;
 	enum td_finality finality;

@@ -95,7 +95,8 @@ static void release_ticdc_hook(struct td_local_drain *drain)
 	td_gate_open(drain->options.gate, TD_HOOK_TICDC, summary->message);
 }
 
-/* Releases the hooks that are due, and writes the status between them. Returns when to call again. */
+/* Releases the hooks that are due, and writes the status between them. Returns when to call
+ * again. */
 static int64_t release_hooks_and_report(struct td_local_drain *drain, const struct td_prestop_input *input)
 {
 	struct td_prestop_decision ticdc = td_prestop_decide_ticdc(&drain->prestop, input);

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
-/* The sidecar stays this long for the hook of a container that has ended, because it may restart. */
+/* The sidecar stays this long for the hook of a container that has ended, because it may
+ * restart. */
 #define RESTART_MS 5000
-/* The kubelet waits at least this long between SIGTERM and SIGKILL, whatever the hook has used up. */
+/* The kubelet waits at least this long between SIGTERM and SIGKILL, whatever the hook has used
+ * up. */
 #define KUBELET_MIN_GRACE_MS 2000
 /* Two hooks that the kubelet starts together arrive within this time, unless the node is slow. */
 #define HOOK_ALONE_MIN_MS 2000
@@ -58,7 +60,8 @@ static void finish(struct td_prestop *prestop, const struct td_prestop_input *in
 	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
-/* True if there is something to drain again: TiCDC's hook has come again, or another process runs. */
+/* True if there is something to drain again: TiCDC's hook has come again, or another process
+ * runs. */
 static bool begins_again(const struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const char *running = input->core->status.id;
@@ -66,8 +69,8 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	return waits(input, TD_HOOK_TICDC) || (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* Finishes a drain without TiCDC's hook, once that can no longer be expected: its container has ended.
- * Returns when to decide again. */
+/* Finishes a drain without TiCDC's hook, once that can no longer be expected: its container has
+ * ended. Returns when to decide again. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;

@@ -1,8 +1,9 @@
 /* Decides when the preStop hooks that wait at the gate are released. Pure.
  *
- * While the pod terminates, TiCDC's hook is released only by a valid proof or by an end of the drain.
- * The sidecar's hook follows, so that the sidecar outlives the drain and writes the final status. In
- * a pod that stays, a hook belongs to a container that restarts, and is released without a drain. */
+ * While the pod terminates, TiCDC's hook is released only by a valid proof or by an end of the
+ * drain. The sidecar's hook follows, so that the sidecar outlives the drain and writes the final
+ * status. In a pod that stays, a hook belongs to a container that restarts, and is released without
+ * a drain. */
 #ifndef TD_SIDECAR_PRESTOP_POLICY_H
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
@@ -39,7 +40,8 @@ struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, c
 struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop, const struct td_prestop_input *input,
 						     bool is_reported);
 
-/* True if the status is final: the drain is over, or TiCDC's hook is held until the kubelet kills it. */
+/* True if the status is final: the drain is over, or TiCDC's hook is held until the kubelet kills
+ * it. */
 bool td_prestop_is_final(const struct td_prestop *prestop, const struct td_prestop_input *input);
 
 #endif

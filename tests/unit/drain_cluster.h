@@ -1,5 +1,5 @@
-/* An API server with pods and DrainRequests that checks resourceVersions, and a TiCDC that only says
- * who it is. The watches never report a change, so each cache stays as it was listed. */
+/* An API server with pods and DrainRequests that checks resourceVersions, and a TiCDC that only
+ * says who it is. The watches never report a change, so each cache stays as it was listed. */
 #ifndef DRAIN_CLUSTER_H
 #define DRAIN_CLUSTER_H
 
@@ -22,7 +22,7 @@ struct cluster {
 	const char *api_refusal; /* their message */
 	const char *capture;	 /* TiCDC's ID; NULL: it refuses that request, too */
 	int ticdc_requests;
-	struct td_buf writes; /* that were accepted: "new; PHASE MESSAGE; PHASE MESSAGE, over; mark PHASE; " */
+	struct td_buf writes; /* as in "new; PHASE MESSAGE, over; mark PHASE; " */
 };
 
 /* Stores the object in cluster->pods or ->drains under a new resourceVersion. */
@@ -159,7 +159,7 @@ static inline void cluster_on_request(struct peer *peer, const struct peer_reque
 		peer_reply_json(request, 200,
 				json_pack("{s:s, s:b, s:i}", "id", cluster->capture, "is_owner", false, "liveness", 0));
 	} else {
-		peer_reply(request, cluster->ticdc_requests++ % 2 ? 503 : 403, ""); /* the error changes each time */
+		peer_reply(request, cluster->ticdc_requests++ % 2 ? 503 : 403, ""); /* the error varies */
 	}
 }
 

@@ -1,4 +1,5 @@
-/* Pods and DrainRequests for drain_cluster.h. The daemon's own pod is ticdc-0, and ticdc-1 may need it. */
+/* Pods and DrainRequests for drain_cluster.h. The daemon's own pod is ticdc-0, and ticdc-1 may need
+ * it. */
 #ifndef DRAIN_OBJECTS_H
 #define DRAIN_OBJECTS_H
 

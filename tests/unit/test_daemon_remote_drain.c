@@ -1,4 +1,5 @@
-/* Which pods a daemon helps, and what it writes for them. The caches are as stale as the test wants. */
+/* Which pods a daemon helps, and what it writes for them. The caches are as stale as the test
+ * wants. */
 #include "drain_cluster.h"
 #include "drain_objects.h"
 

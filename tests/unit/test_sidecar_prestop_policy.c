@@ -27,7 +27,8 @@ static void arrive(struct test *test, enum td_hook hook, int64_t at_ms)
 	test->input.waiting_since_ms[hook] = START_MS + at_ms;
 }
 
-/* Decides as local_drain.c does. Returns the hooks that were released: "ticdc", "sidecar", "both" or "". */
+/* Decides as local_drain.c does. Returns the hooks that were released: "ticdc", "sidecar", "both"
+ * or "". */
 static const char *released_at(struct test *test, int64_t at_ms)
 {
 	static const char *const names[2][2] = {{"", "sidecar"}, {"ticdc", "both"}};
@@ -134,7 +135,8 @@ static void a_hook_in_a_pod_that_stays_waits_for_the_other_hook(void **state)
 	assert_false(is_final(&test));
 }
 
-/* The kubelet kills at the end of the probe's grace period, but no sooner than 2 s after the hook. */
+/* The kubelet kills at the end of the probe's grace period, but no sooner than 2 s after the
+ * hook. */
 static void ticdcs_hook_does_not_delay_the_kill_after_a_failed_probe(void **state)
 {
 	static const int64_t cases[][2] = {{30000, 10000}, {12000, 10000}, {10000, 8000}, {4000, 2000}, {1000, 2000}};
