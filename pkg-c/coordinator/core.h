@@ -40,7 +40,7 @@ enum td_state {
 	TD_STATE_EMPTY,		   /* proven, this moment */
 	TD_STATE_DRAINED, /* was proven, or nobody wants it any more, and the process stays: TiCDC must go on thinking of it */
 	TD_STATE_HANDING_OFF, /* cannot be drained: what can move does so right before the pod stops */
-	/* Ends. Nothing more is asked, except for the counts of a remote pod that has not stopped yet.
+	/* Ends. Nothing more is asked, except about a remote pod that has not stopped yet.
 	 * The goal decides what comes next. All but the first release a hook without a proof. */
 	TD_STATE_DRY_RUN,
 	TD_STATE_GONE,		/* TiCDC does not know this capture: it has none, or has given its work to others */

@@ -563,10 +563,23 @@ static bool outlives_remote_drain(const struct td_core *core)
 	return has_given_up && core->goal.is_remote && core->goal.pod_leaves && core->status.id[0];
 }
 
+/* A process that had not joined TiCDC may still do so, and get work, while the hook of a dead
+ * sidecar keeps its terminating pod. */
+static void watch_for_registration(struct td_core *core)
+{
+	if (!core->goal.is_remote || !core->goal.pod_leaves || does_not_run(core))
+		return;
+	td_core_ask(core, TD_ASK_CAPTURES, LEAVING_MS);
+	if (td_core_is_fresh(core, TD_ASK_CAPTURES) && core->others.registered && core->others.coordinator[0])
+		td_core_become(core, TD_STATE_IDENTIFYING);
+}
+
 void td_core_run_state(struct td_core *core)
 {
 	if (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || may_go_on(core))
 		states[core->state].run(core);
+	if (core->state == TD_STATE_GONE)
+		watch_for_registration(core);
 	if (outlives_remote_drain(core))
 		td_core_ask(core, TD_ASK_COUNTS, LEAVING_MS);
 	if (td_core_gives_way(core))

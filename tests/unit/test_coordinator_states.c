@@ -1454,6 +1454,26 @@ static void a_remote_drain_that_gave_up_keeps_the_counts_current(void **state)
 	}
 }
 
+static void a_remote_drain_begins_again_when_the_process_registers_late(void **state)
+{
+	(void)state;
+	for (int is_remote = 0; is_remote < 2; is_remote++) {
+		struct script s;
+
+		script_begin(&s, TD_FAMILY_NATIVE);
+		s.goal.is_remote = is_remote;
+		s.others.registered = false;
+		s.counts = (struct td_counts){0};
+		script_delete(&s);
+		script_pass(&s, 10000);
+		assert_int_equal(s.core.state, TD_STATE_GONE);
+		s.others.registered = true;
+		s.counts.dispatchers = 10;
+		script_pass(&s, 4000);
+		assert_int_equal(s.core.state, is_remote ? TD_STATE_MOVING : TD_STATE_GONE);
+	}
+}
+
 static void the_deadline_ends_it(void **state)
 {
 	struct script s;
@@ -1556,6 +1576,7 @@ int main(void)
 		cmocka_unit_test(a_round_of_a_hand_off_can_take_several_passes),
 		cmocka_unit_test(a_restart_of_the_sidecar_adds_no_round),
 		cmocka_unit_test(a_remote_drain_that_gave_up_keeps_the_counts_current),
+		cmocka_unit_test(a_remote_drain_begins_again_when_the_process_registers_late),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
