@@ -805,7 +805,6 @@ replace_old() {
     look_around
   done
   [ -z "$gone" ] || say "$gone: $outcome"
-  [ "$revision" ] || for_each_pod "$(pods_where "$(targeted_pods)" pod_opts_out)" report_opt_out
   [ "$changed$revision" != 0 ] || say "All $meant pods are as they should be."
 }
 
@@ -1009,7 +1008,10 @@ begin() {
   old_look
   trap 'say "Interrupted: the same command again goes on." >&2; exit 130' INT TERM
   [ "$remove" ] || [ "$template_text$merge" ] || die "The release $release has no text any more: helm install $helm_release $chart$helm_options"
+  for_each_pod "$(pods_where "$(targeted_pods)" pod_is_left_alone)" report_opt_out
 }
+# The annotation does not apply to a sidecar that is merged into a StatefulSet.
+pod_is_left_alone() { pod_opts_out && { ! pod_has_sidecar || [ "$pod_made_with" ]; }; }
 must_be_well() { [ "$bad" = 0 ] || [ "$force" ] || die "Fix that first, or go on with --force"; }
 
 old_rollout() {

@@ -564,6 +564,9 @@ class Check(Managed):
         self.api.objects["statefulsets"].clear()
         done = self.run_plugin("check")
         self.assertEqual((done.returncode, "NOTE   there are no TiCDC pods yet" in done.stdout), (0, True), done)
+        self.tell(("PodsFound", "False", "no pod has the labels a=b"), ("Ready", "True", "x"), reason="NoPods")
+        self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
+        self.assertRegex(self.run_plugin("check").stdout, "^NOTE   there are no TiCDC pods yet: .*\nNEXT   there is nothing to do")
         self.api.forbidden = {"pods"}
         self.assertRegex(self.run_plugin("check").stderr, "pods is forbidden")
 
