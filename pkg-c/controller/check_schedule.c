@@ -1,5 +1,5 @@
 /* The controller's load on the API server is set by this table. In Complete it adds up to at most
- * 30 requests in 10 minutes: 8 dry runs of a pod, 8 lists of the owners, and 2 for each other row. */
+ * 30 requests in 10 minutes: 8 dry runs of a pod, 8 lists of the owners, and the rest. */
 #include "controller/check_schedule.h"
 
 #include "controller/conditions.h"

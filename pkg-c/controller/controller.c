@@ -41,6 +41,7 @@ struct td_controller {
 	int64_t denied_ms;
 	struct td_error denial;
 	bool denial_is_reported;
+	bool abandoned_drain_is_reported;
 };
 
 static bool is_synced(const struct td_informer *informer)
@@ -99,6 +100,22 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	controller->denial_is_reported = denial != NULL;
 }
 
+/* Without a SidecarTemplate there is no status, and so no eviction. */
+static void report_abandoned_drain(struct td_controller *controller, bool template_is_absent)
+{
+	const struct td_kube_object *pod = template_is_absent ? td_find_drained_pod(controller->queue.context) : NULL;
+	char message[TD_PLAN_MESSAGE_MAX];
+
+	if (pod && !controller->abandoned_drain_is_reported) {
+		td_text_format(message, sizeof(message),
+			       "the SidecarTemplate was deleted during the drain of %s, which gets no work until it "
+			       "restarts. When kubectl get drains shows it as Drained: kubectl delete pod %s",
+			       pod->name, pod->name);
+		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible", message);
+	}
+	controller->abandoned_drain_is_reported = pod != NULL;
+}
+
 /* ---- the reconcile ---- */
 
 static void reconcile_template(struct td_controller *controller, const struct td_kube_object *template,
@@ -141,6 +158,7 @@ static bool reconcile_rollout(struct td_controller *controller, struct td_clock 
 	bool is_absent = crd_is_gone || (!template && is_synced(controller->templates));
 
 	report_denial(controller, denial);
+	report_abandoned_drain(controller, is_absent);
 	if (is_absent)
 		td_alarm_assess(&controller->alarm, NULL, NULL, clock);
 	if (is_absent || !template)

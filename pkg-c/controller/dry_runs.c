@@ -40,7 +40,7 @@ const struct td_drain *td_dry_runs_find(const struct td_dry_runs *dry_runs, cons
 static bool needs_dry_run(const struct td_kube_object *object)
 {
 	const struct td_pod_info *pod = td_pod_info_of(object);
-	bool is_left_alone = pod->opted_out || pod->meant_to_end || pod->is_terminal;
+	bool is_left_alone = pod->opted_out || pod->pod.is_meant_to_end || pod->pod.is_terminal;
 
 	return pod->pod.sidecar == TD_SIDECAR_NONE && !is_left_alone;
 }

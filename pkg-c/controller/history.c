@@ -103,7 +103,7 @@ static void follow_readiness(struct td_pod_history *history, bool ready, int64_t
 
 static const char *find_trouble(const struct td_pod_history *history, const struct td_pod_info *pod, struct td_clock *clock)
 {
-	if (pod->node_lost)
+	if (pod->pod.is_node_lost)
 		return pod->not_ready_reason;
 	if (history->terminating.is_running) {
 		bool is_overdue = td_streak_lasts_or_wake(&history->terminating, pod->pod.grace_ms + OVERTIME_MS, clock);

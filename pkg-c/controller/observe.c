@@ -23,7 +23,7 @@
 
 static bool is_selected(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
 {
-	return !pod->is_terminal && !pod->meant_to_end && td_sidecartemplate_selects(template, pod);
+	return !pod->pod.is_terminal && !pod->pod.is_meant_to_end && td_sidecartemplate_selects(template, pod);
 }
 
 static void reserve(struct td_observer *observer, size_t count)
@@ -113,6 +113,19 @@ static void read_request(const struct td_informer *drains, const struct td_kube_
 	ret->is_served_locally = drain->help == TD_HELP_NONE;
 }
 
+const struct td_kube_object *td_find_drained_pod(const struct td_context *context)
+{
+	const struct td_kube_object *pod;
+	struct td_drain_snapshot drain;
+
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
+		read_request(context->drains, pod, &drain);
+		if (drain.is_open && !drain.is_external && !td_pod_leaves(pod))
+			return pod;
+	}
+	return NULL;
+}
+
 /* A proof is new each time that the request becomes Drained. */
 static uint64_t proof_key(const struct td_pod_history *history)
 {
@@ -153,7 +166,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 	const struct td_process process = td_ticdc_probe_process(observer->probe, object->uid);
 	struct td_pod_history *history = &observer->history.pods[index];
 	struct td_pod_snapshot *ret = &observer->pods[index];
-	bool is_reported_down = ticdc && ticdc->is_down && !pod->pod.ready && !pod->node_lost;
+	bool is_reported_down = ticdc && ticdc->is_down && !pod->pod.ready && !pod->pod.is_node_lost;
 
 	*ret = (struct td_pod_snapshot){
 		.name = object->name,
@@ -164,7 +177,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.opted_out = pod->opted_out,
 		.sidecar = pod->pod.sidecar,
 		.is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0],
-		.node_lost = pod->node_lost,
+		.node_lost = pod->pod.is_node_lost,
 		.ticdc_down = !pod->pod.ip[0] || is_reported_down,
 		.process = process.state,
 

@@ -131,6 +131,8 @@ static void describe_failed_check(const struct td_snapshot *snapshot, const stru
 	bool would_be_recreated = is_budget || plan->check->cause == TD_CAUSE_NO_SIDECAR;
 
 	describe_refusal(plan->pod, plan->check->message, message);
+	if (plan->pod && is_budget && td_pod_is_broken(plan->pod) && !td_replacement_started(plan->pod))
+		append(message, ". To replace this broken pod undrained: kubectl delete pod %s", plan->pod->name);
 	if (!plan->pod || !td_replacement_started(plan->pod))
 		return;
 	if (td_only_restart_helps(snapshot, plan->pod))

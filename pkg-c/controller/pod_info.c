@@ -237,9 +237,6 @@ void td_pod_info_from_json(const json_t *object, void *value)
 	td_hash_pull_secrets(td_json_at(object, "spec.imagePullSecrets"), ret->pull_secrets);
 	read_containers(object, ret);
 	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
-	ret->is_terminal = td_pod_is_over(object);
-	ret->meant_to_end = td_pod_is_meant_to_end(object);
-	ret->node_lost = ret->pod.is_node_lost;
 	ret->opted_out = td_pod_opts_out(object);
 	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
 	read_sidecar(object, ret);

@@ -46,12 +46,6 @@ struct td_pod_info {
 	/* By the API server's clock. */
 	int64_t created_wall_ms;
 
-	/* True if the pod's phase is Succeeded or Failed. */
-	bool is_terminal;
-	/* True if restartPolicy is not Always, as in a Job's pod. Such a pod is no TiCDC server. */
-	bool meant_to_end;
-	/* True if the pod is not Ready because its kubelet has stopped reporting. */
-	bool node_lost;
 	bool opted_out;
 	bool sidecar_left_out;
 

@@ -93,7 +93,7 @@ static int64_t view_due_ms(const struct td_prechecks *prechecks, bool needs_view
 	const struct td_check_result *result = &prechecks->checks[TD_CHECK_PODS].result;
 
 	if (result->errors.is_running)
-		return INT64_MAX;
+		return td_streak_retry_ms(&result->errors, result->error_ms);
 	if (prechecks->watch_lag.is_running)
 		return td_streak_retry_ms(&prechecks->watch_lag, result->time.observed_ms);
 	if (needs_view)

@@ -15,9 +15,9 @@
 struct td_progress_entry {
 	char *name;
 	int64_t checkpoint_wall_ms;
-	/* The checkpoint last moved after the first time, and before the second. */
+	/* The checkpoint has moved since the sample of this time. */
 	int64_t moved_after_ms;
-	int64_t moved_before_wall_ms;
+	int64_t moved_after_wall_ms;
 	/* A sample at this time did not have the changefeed yet. */
 	int64_t absent_wall_ms;
 };
@@ -35,14 +35,13 @@ static int compare_name(const void *name, const void *entry)
 	return strcmp(name, ((const struct td_progress_entry *)entry)->name);
 }
 
-static struct td_progress_entry next_entry(const struct td_progress *progress, const struct td_changefeed *changefeed,
-					   int64_t wall_ms)
+static struct td_progress_entry next_entry(const struct td_progress *progress, const struct td_changefeed *changefeed)
 {
 	const struct td_progress_entry *known = NULL;
 	struct td_progress_entry entry = {
 		.checkpoint_wall_ms = changefeed->checkpoint_wall_ms,
 		.moved_after_ms = TD_NEVER_MS,
-		.moved_before_wall_ms = TD_NEVER_MS,
+		.moved_after_wall_ms = TD_NEVER_MS,
 		.absent_wall_ms = progress->has_sample ? progress->sample_wall_ms : TD_NEVER_MS,
 	};
 
@@ -53,7 +52,7 @@ static struct td_progress_entry next_entry(const struct td_progress *progress, c
 	if (changefeed->checkpoint_wall_ms > entry.checkpoint_wall_ms) {
 		entry.checkpoint_wall_ms = changefeed->checkpoint_wall_ms;
 		entry.moved_after_ms = progress->sample_ms;
-		entry.moved_before_wall_ms = wall_ms;
+		entry.moved_after_wall_ms = progress->sample_wall_ms;
 	}
 	entry.name = td_copy_text(changefeed->name);
 	return entry;
@@ -65,7 +64,7 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 	struct td_progress_entry *entries = td_alloc((count + 1) * sizeof(*entries));
 
 	for (size_t i = 0; i < count; i++)
-		entries[i] = next_entry(progress, &changefeeds[i], wall_ms);
+		entries[i] = next_entry(progress, &changefeeds[i]);
 	td_progress_done(progress);
 	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
 }
@@ -75,7 +74,7 @@ static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms
 {
 	if (entry->absent_wall_ms > wall_ms)
 		return false;
-	return entry->checkpoint_wall_ms >= wall_ms - RECENT_MS || entry->moved_before_wall_ms >= wall_ms - RECENT_MS;
+	return entry->checkpoint_wall_ms >= wall_ms - RECENT_MS || entry->moved_after_wall_ms >= wall_ms - RECENT_MS;
 }
 
 void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms, int64_t since_ms,

@@ -308,6 +308,7 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
 		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
 		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
+		{"a budget may hold a broken pod", ALL, "old crashes | old crashes", "budget", "Refused!", WAIT, "delete pod ticdc-0"},
 		{"a pod without TiCDC may go then", ALL, "old crashes down no-process", "missing one-capture", "Replacing", EVICT, ""},
 		{"sidecars restart one at a time", NEW, "old-image | restarts-sidecar", "", "NewImage", WAIT, "ticdc-1"},
 		{"and not beside a missing pod", NEW, "old-image | old-image", "missing", "WaitingForPod", WAIT, ""},

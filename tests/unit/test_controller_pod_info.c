@@ -29,7 +29,7 @@ static void pods_that_get_no_sidecar(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct td_pod_info pod = read_pod(cases[i].metadata, cases[i].spec, "");
 
-		if (pod.opted_out != cases[i].opted_out || pod.meant_to_end != cases[i].meant_to_end)
+		if (pod.opted_out != cases[i].opted_out || pod.pod.is_meant_to_end != cases[i].meant_to_end)
 			fail_msg("case %zu", i);
 	}
 }
@@ -105,7 +105,7 @@ static void a_pod_says_why_it_is_not_ready(void **state)
 		struct td_pod_info pod = read_pod("", "'nodeName': 'n1'", cases[i].status);
 
 		assert_string_equal(pod.not_ready_reason, cases[i].reason);
-		assert_int_equal(pod.node_lost, cases[i].node_lost);
+		assert_int_equal(pod.pod.is_node_lost, cases[i].node_lost);
 	}
 }
 

@@ -31,6 +31,8 @@ struct test {
 	struct td_core core;
 	const char *not_ready;
 	bool settings_are_right;
+	bool is_controller;
+	bool protection_lost;
 	int status; /* of the answer */
 	struct td_buf answer;
 };
@@ -75,6 +77,8 @@ static void look(struct td_endpoints_state *ret, void *userdata)
 					   .core = &test->core,
 					   .drains = &test->drains,
 					   .wall_ms = 11100000, /* 03:05:00 */
+					   .is_controller = test->is_controller,
+					   .protection_lost = test->protection_lost,
 					   .settings_are_right = test->settings_are_right};
 }
 
@@ -197,6 +201,21 @@ static void metrics_tell_whether_the_settings_are_right(void **state)
 	run(tell_of_settings);
 }
 
+static void report_protection(struct test *test)
+{
+	assert_null(strstr(get(test, "/metrics"), "ticdc_drain_protection_lost"));
+	test->is_controller = true;
+	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_protection_lost 0\n"));
+	test->protection_lost = true;
+	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_protection_lost 1\n"));
+}
+
+static void only_the_controller_reports_lost_protection(void **state)
+{
+	(void)state;
+	run(report_protection);
+}
+
 static void both_tell_whether_it_is_ready(void **state)
 {
 	(void)state;
@@ -209,6 +228,7 @@ int main(void)
 		cmocka_unit_test(metrics_tell_how_pods_stopped),
 		cmocka_unit_test(what_was_never_read_is_no_zero),
 		cmocka_unit_test(both_tell_whether_it_is_ready),
+		cmocka_unit_test(only_the_controller_reports_lost_protection),
 		cmocka_unit_test(metrics_tell_whether_the_settings_are_right),
 	};
 
