@@ -69,6 +69,7 @@ void td_history_align(struct td_history *history, const struct td_kube_object *c
 		(void)td_text_copy(aligned[i].uid, sizeof(aligned[i].uid), pods[i]->uid);
 		aligned[i].ready = td_pod_of(pods[i])->ready;
 		aligned[i].ready_since_ms = now_ms;
+		aligned[i].ready_changed_wall_ms = td_pod_info_of(pods[i])->ready_changed_wall_ms;
 		aligned[i].image_updated_ms = TD_NEVER_MS;
 	}
 	td_history_done(history);
@@ -90,13 +91,15 @@ void td_history_forget_attempts(struct td_history *history)
 
 /* ---- the pod ---- */
 
-static void follow_readiness(struct td_pod_history *history, bool ready, int64_t now_ms)
+static void follow_readiness(struct td_pod_history *history, const struct td_pod_info *pod, int64_t now_ms)
 {
 	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
 		history->ready_changes = 0;
-	if (history->ready == ready)
+	/* After an absence, only the date shows that the pod was not Ready in between. */
+	if (history->ready == pod->pod.ready && history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
 		return;
-	history->ready = ready;
+	history->ready = pod->pod.ready;
+	history->ready_changed_wall_ms = pod->ready_changed_wall_ms;
 	history->ready_since_ms = now_ms;
 	history->ready_changes++;
 }
@@ -141,7 +144,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 {
 	bool is_flapping;
 
-	follow_readiness(history, pod->pod.ready, clock->now_ms);
+	follow_readiness(history, pod, clock->now_ms);
 	is_flapping = history->ready_changes >= FLAPPING_CHANGES;
 	ret->terminating = pod->pod.leaves_wall_ms != 0 || history->evicted;
 	td_streak_update(&history->terminating, ret->terminating, clock->now_ms);

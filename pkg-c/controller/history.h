@@ -12,6 +12,7 @@ struct td_pod_history {
 
 	bool ready;
 	int64_t ready_since_ms;
+	int64_t ready_changed_wall_ms;
 	/* How often ready has changed since the pod was last Ready for 10 s. */
 	unsigned ready_changes;
 	struct td_streak terminating;

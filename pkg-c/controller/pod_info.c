@@ -225,6 +225,7 @@ bool td_pod_is_meant_to_end(const json_t *object)
 
 void td_pod_info_from_json(const json_t *object, void *value)
 {
+	const json_t *ready = td_json_find(td_json_at(object, "status.conditions"), "type", "Ready");
 	struct td_pod_info *ret = value;
 	char owner[TD_NAME_MAX];
 
@@ -237,6 +238,7 @@ void td_pod_info_from_json(const json_t *object, void *value)
 	td_hash_pull_secrets(td_json_at(object, "spec.imagePullSecrets"), ret->pull_secrets);
 	read_containers(object, ret);
 	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	(void)td_time_parse(td_json_text(ready, "lastTransitionTime"), &ret->ready_changed_wall_ms);
 	ret->opted_out = td_pod_opts_out(object);
 	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
 	read_sidecar(object, ret);

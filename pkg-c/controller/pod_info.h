@@ -45,6 +45,8 @@ struct td_pod_info {
 	struct td_container_info containers[TD_CONTAINERS_MAX];
 	/* By the API server's clock. */
 	int64_t created_wall_ms;
+	/* When Ready last changed, by the node's clock. It is only compared with itself. */
+	int64_t ready_changed_wall_ms;
 
 	bool opted_out;
 	bool sidecar_left_out;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CONFIRMATION_PERIOD_MS 2000
 #define WATCH_LAG_MS 10000
 /* While a check fails, the pods are listed this often to show that the API server itself works. */
 #define WITNESS_PERIOD_MS 10000
@@ -115,6 +116,13 @@ static bool watch_matches(const struct td_prechecks *prechecks)
 	return check->result.kind == TD_RESULT_ANSWERED && versions == check->answer.versions;
 }
 
+/* True if a refusal does not count until it is repeated. A backoff would delay its report. */
+static bool awaits_confirmation(const struct check *check)
+{
+	return check->id == TD_CHECK_ADMISSION && check->prechecks->admission_is_unconfirmed &&
+	       !check->result.errors.is_running;
+}
+
 void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view, struct td_clock *clock)
 {
 	int64_t view_ms = view_due_ms(prechecks, needs_view || pace == TD_PACE_ACTING, watch_matches(prechecks));
@@ -126,6 +134,8 @@ void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool ne
 
 		if (id == TD_CHECK_PODS && view_ms < due_ms)
 			due_ms = view_ms;
+		if (awaits_confirmation(check) && check->result.time.observed_ms + CONFIRMATION_PERIOD_MS < due_ms)
+			due_ms = check->result.time.observed_ms + CONFIRMATION_PERIOD_MS;
 		if (td_queue_is_busy(&check->call) || !inputs_are_valid(prechecks, id, clock->now_ms))
 			continue;
 		if (td_clock_reached_or_wake(clock, due_ms))

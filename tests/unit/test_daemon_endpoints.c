@@ -24,6 +24,14 @@ const struct td_kube_object *td_informer_at(const struct td_informer *informer, 
 	return index < COUNT(informer->drains) ? &informer->drains[index] : NULL;
 }
 
+/* The linker asks for it, and the endpoints never do. */
+const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name)
+{
+	(void)informer;
+	fail_msg("%s is looked up", name);
+	return NULL;
+}
+
 struct test {
 	struct peer peer;
 	struct td_informer drains;
