@@ -1,0 +1,152 @@
+/* What must hold at the end of a life, when all faults have long been over.
+ *
+ *  - Each terminated pod has a closed report that agrees with what the pod held.
+ *  - The sidecar that was in charge has written its last status, with current numbers.
+ *  - No request is left unserved, or stays open for a process that has ended.
+ *
+ * Each exception is a named condition that says why the rule cannot hold. */
+#include "truth.h"
+
+#include "base/json.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* True if the status is about the pod's last TiCDC process. */
+static bool is_about_last_process(const struct pod *pod, const json_t *status)
+{
+	char capture[TD_ID_MAX];
+
+	(void)snprintf(capture, sizeof(capture), "capture-%d", pod->capture);
+	return td_json_is(status, "captureID", capture);
+}
+
+/* ---- reports ---- */
+
+static void judge_numbers(const struct pod *pod, const struct ending *ending, const json_t *status)
+{
+	int moved = 0, total = 0;
+
+	if (sscanf(td_json_text_or(status, "tables", ""), "%d/%d", &moved, &total) != 2)
+		return;
+	sim_count("report: its numbers were checked");
+	if (total - moved < ending->tables_min || total - moved > ending->tables_max)
+		sim_fail("the report of %s has old numbers: %d/%d, but it held %d to %d tables in its last seconds",
+			 pod->name, moved, total, ending->tables_min, ending->tables_max);
+}
+
+static void count_report(const struct record *report, bool says_drained)
+{
+	if (report->writer == report->subject)
+		sim_count(says_drained ? "report: Drained, by the pod's own sidecar"
+				       : "report: Undrained, by the pod's own sidecar");
+	else
+		sim_count(says_drained ? "report: Drained, by a helper" : "report: Undrained, by a helper");
+}
+
+/* True if the report says that the pod's end was not seen. */
+static bool is_guess(const char *message)
+{
+	return strstr(message, "without a last report") || strstr(message, "at its last report");
+}
+
+static bool states_work_was_left(const char *message)
+{
+	return strstr(message, "were not moved") && !strstr(message, "When it was last asked");
+}
+
+/* True if a helper's deadline has passed just after the last work had left. It cannot tell a TiCDC
+ * that has stopped from a TiCDC that is slow to respond, and reports its last read. */
+static bool timed_out_on_last_read(const struct pod *pod, const struct record *report)
+{
+	return report->writer != pod && td_json_is(report->object, "status.reason", "TimedOut") &&
+	       truth_of(pod)->ending.tables_max > 0;
+}
+
+static void judge_witnessed_report(const struct pod *pod, const struct record *report, bool says_drained)
+{
+	const struct ending *ending = &truth_of(pod)->ending;
+	const json_t *status = td_json_at(report->object, "status");
+	const char *message = td_json_text_or(status, "message", "");
+	/* A helper that has never read TiCDC can only say so. */
+	bool could_not_read = !ending->was_readable && strstr(message, "could read its TiCDC");
+
+	if (is_guess(message) && !could_not_read)
+		sim_fail("%s has not written the last status of %s: %s", ending->witness->name, pod->name, message);
+	if (!says_drained && ending->was_proven && ending->witness == pod)
+		sim_fail("%s was proven empty, and its own sidecar says Undrained: %s", pod->name, message);
+	/* A report stays about an earlier process that has lost its work during the same stop. */
+	if (ending->was_readable && is_about_last_process(pod, status))
+		judge_numbers(pod, ending, status);
+	count_report(report, says_drained);
+}
+
+static void judge_report(const struct pod *pod)
+{
+	const struct ending *ending = &truth_of(pod)->ending;
+	const struct record *report = report_of(pod);
+	const json_t *status = report ? td_json_at(report->object, "status") : NULL;
+	const char *message = td_json_text_or(status, "message", "");
+	bool says_drained = td_json_is(status, "phase", "Drained");
+	/* Work cannot be known if it arrived after the last read, or while TiCDC did not respond. */
+	bool held_known_work = ending->held_work && ending->known_ms > READ_MS;
+
+	if (!status) {
+		if (ending->witness)
+			sim_fail("%s has no report, although %s was able to write it", pod->name, ending->witness->name);
+		sim_count("report: none, for lack of a witness");
+		return;
+	}
+	if (!td_json_at(status, "completionTime") || !(says_drained || td_json_is(status, "phase", "Undrained")))
+		sim_fail("the report of %s is not closed: %s", pod->name, message);
+	/* A pod whose TiCDC had ended before the deletion held nothing while it stopped. */
+	if (ending->at_ms < pod->deleted_ms)
+		return;
+	if (says_drained && held_known_work && ending->witness)
+		sim_fail("%s stopped with work, and its report says Drained: %s", pod->name, message);
+	if (says_drained && held_known_work && !is_guess(message))
+		sim_fail("%s stopped with work and without a witness, and its report says Drained: %s", pod->name, message);
+	if (ending->was_proven && states_work_was_left(message) && !timed_out_on_last_read(pod, report))
+		sim_fail("%s was proven empty, and its report says that work was left: %s", pod->name, message);
+	if (ending->witness)
+		judge_witnessed_report(pod, report, says_drained);
+	else
+		sim_count("report: closed without a witness");
+}
+
+/* ---- requests ---- */
+
+/* True if a sidecar runs that could serve a request for this pod. */
+static bool can_be_served(const struct pod *subject)
+{
+	FOR_EACH_POD (pod)
+		if (pod->daemon && (pod == subject || pod->is_ready))
+			return true;
+	return false;
+}
+
+static void judge_request(const struct record *request)
+{
+	const json_t *status = td_json_at(request->object, "status");
+	const char *name = td_json_text(request->object, "metadata.name");
+	const struct pod *pod = request->subject;
+
+	if (td_json_at(status, "completionTime") || !can_be_served(pod))
+		return;
+	if (!td_json_is(status, "phase", "Drained"))
+		sim_fail("%s is not served: %s", name, td_json_text_or(status, "message", "it has no status"));
+	else if (pod->ended_ms != NEVER || !is_about_last_process(pod, status))
+		sim_fail("%s is open and says Drained of a process that has ended", name);
+}
+
+void judge_end(void)
+{
+	const struct record *record;
+
+	FOR_EACH_POD (pod)
+		if (pod->deleted_ms != NEVER && truth_of(pod)->ending.at_ms != NEVER)
+			judge_report(pod);
+	for (int i = 0; (record = record_at(i)); i++)
+		if (record->subject && !is_report(record->object))
+			judge_request(record);
+}

@@ -1,0 +1,286 @@
+/* The kubelets and the StatefulSet controller. They behave as tests/fakes/kube_sim describes it:
+ * hook, SIGTERM and deadline for each container; no restart and no new status while a pod stops;
+ * then the last phase, and only then the removal of the object. */
+#include "truth.h"
+
+#include "base/json.h"
+#include "base/text.h"
+
+#include <stdio.h>
+
+#define HOOK_TRIES 60
+#define HOOK_SILENCE_MS (15 * SECOND)
+#define PROBE_MS SECOND
+#define PROBE_FAILURES 3
+#define NODE_MONITOR_MS (40 * SECOND)
+
+static void post_status(const struct pod *pod)
+{
+	bool is_frozen_status = pod->is_stopping && pod->ended_ms == NEVER;
+
+	if (!pod->is_removed && !is_frozen_status && pod->node_lost_ms == NEVER)
+		(void)api_patch("pods", pod->name, pod_status_patch(pod));
+}
+
+/* ---- containers ---- */
+
+static bool is_alive(const struct container *container)
+{
+	return is_serving(container) || container->state == CONTAINER_STOPPING;
+}
+
+static void start_container(struct pod *pod, struct container *container)
+{
+	container->state = CONTAINER_RUNNING;
+	container->started_wall_ms = sim_wall_ms();
+	container->starts++;
+	if (container == &pod->sidecar) {
+		sidecar_start(pod);
+	} else if (world.ticdc.capture_count == CAPTURES_MAX) {
+		sim_fail("the model has no room for another capture");
+	} else {
+		pod->capture = ticdc_start(&world.ticdc, false);
+		pod->trouble_until_ms[TROUBLE_TICDC_HUNG] = 0;
+		world.capture_pods[pod->capture] = pod;
+		sim_trace(pod->name, "* TiCDC starts as capture-%d", pod->capture);
+	}
+	post_status(pod);
+}
+
+static void end_process(struct pod *pod, struct container *container, bool is_killed)
+{
+	container->hook.exchange = exchange_close(container->hook.exchange);
+	if (container == &pod->sidecar) {
+		sim_trace(pod->name, "* the sidecar %s", is_killed ? "is killed" : "gets SIGTERM");
+		sidecar_stop(pod);
+	} else {
+		truth_note_ticdc_ends(pod, is_killed);
+		ticdc_stop(&world.ticdc, pod->capture, is_killed);
+	}
+}
+
+static void exit_container(struct pod *pod, struct container *container)
+{
+	container->state = pod->is_stopping ? CONTAINER_TERMINATED : CONTAINER_WAITING;
+	container->last_started_wall_ms = container->started_wall_ms;
+	container->last_finished_wall_ms = sim_wall_ms();
+	container->due_ms = sim_now_ms() + sim_range(200, container->starts > 1 ? 10 * SECOND : 2 * SECOND);
+	pod->is_ready = false;
+	post_status(pod);
+}
+
+void container_kill(struct pod *pod, struct container *container)
+{
+	if (is_serving(container))
+		end_process(pod, container, true);
+	if (is_alive(container))
+		exit_container(pod, container);
+}
+
+static void send_sigterm(struct pod *pod, struct container *container)
+{
+	end_process(pod, container, false);
+	container->state = CONTAINER_STOPPING;
+	container->due_ms = sim_now_ms() + (container == &pod->ticdc ? sim_range(100, 3 * SECOND) : 0);
+}
+
+static void begin_to_stop(struct pod *pod, struct container *container, int64_t grace_ms)
+{
+	bool has_hook = pod->sidecar.name && pod->ticdc.name;
+	int64_t deadline_ms = sim_now_ms() + grace_ms;
+
+	if (container->state == CONTAINER_IN_HOOK && deadline_ms < container->deadline_ms)
+		container->deadline_ms = deadline_ms;
+	if (container->state != CONTAINER_RUNNING)
+		return;
+	container->state = CONTAINER_IN_HOOK;
+	container->deadline_ms = has_hook ? deadline_ms : sim_now_ms();
+	container->hook = (struct hook){.retry_ms = sim_now_ms() + sim_range(0, 300)};
+}
+
+void container_restart(struct pod *pod, struct container *container)
+{
+	begin_to_stop(pod, container, world.grace_s * SECOND);
+}
+
+/* True if the hook has ended, whether it has succeeded or given up. */
+static bool run_hook(struct pod *pod, struct container *container)
+{
+	struct hook *hook = &container->hook;
+	bool is_ticdc = container == &pod->ticdc;
+
+	if (!hook->exchange) {
+		if (sim_now_ms() < hook->retry_ms)
+			return false;
+		hook->exchange = exchange_open(pod->daemon, GATE_PORT, is_ticdc ? "/stop" : "/stop/sidecar",
+					       is_ticdc ? judge_gate_opened : NULL);
+	}
+	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_SUCCEEDED) {
+		pod->is_sidecar_released |= !is_ticdc && pod->is_stopping;
+		return true;
+	}
+	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_OPEN &&
+	    exchange_silence_ms(hook->exchange) < HOOK_SILENCE_MS)
+		return false;
+	hook->exchange = exchange_close(hook->exchange);
+	hook->retry_ms = sim_now_ms() + SECOND;
+	return ++hook->tries > HOOK_TRIES;
+}
+
+static void run_container(struct pod *pod, struct container *container)
+{
+	bool is_crash_looping = container == &pod->sidecar && has_trouble(pod, TROUBLE_CRASH_LOOP);
+
+	if (!container->name)
+		return;
+	switch (container->state) {
+	case CONTAINER_WAITING:
+		if (!pod->is_stopping && !is_crash_looping && sim_now_ms() >= container->due_ms)
+			start_container(pod, container);
+		break;
+	case CONTAINER_IN_HOOK:
+		if (sim_now_ms() >= container->deadline_ms || run_hook(pod, container))
+			send_sigterm(pod, container);
+		break;
+	case CONTAINER_STOPPING:
+		if (sim_now_ms() >= container->due_ms)
+			exit_container(pod, container);
+		break;
+	case CONTAINER_RUNNING:
+	case CONTAINER_TERMINATED:
+		break;
+	}
+}
+
+/* ---- readiness ---- */
+
+static void probe_readiness(struct pod *pod)
+{
+	bool was_ready = pod->is_ready;
+	bool has_passed = !pod->sidecar.name || (pod->probe && exchange_state(pod->probe) == EXCHANGE_SUCCEEDED);
+	bool all_run = (!pod->ticdc.name || is_alive(&pod->ticdc)) && (!pod->sidecar.name || is_alive(&pod->sidecar));
+
+	pod->probe_failures = has_passed ? 0 : pod->probe_failures + 1;
+	pod->is_ready = all_run && (has_passed || (was_ready && pod->probe_failures < PROBE_FAILURES));
+	if (pod->is_ready != was_ready)
+		post_status(pod);
+	exchange_close(pod->probe);
+	pod->probe = exchange_open(pod->daemon, metrics_port(pod), "/readyz", NULL);
+}
+
+/* ---- pods ---- */
+
+struct pod *pod_create(int ordinal, bool has_sidecar, enum flaw flaw)
+{
+	struct pod *pod = &world.pods[world.pod_count++];
+	bool is_controller = ordinal < 0;
+
+	*pod = (struct pod){.ordinal = ordinal, .flaw = flaw, .capture = NOBODY};
+	pod->deleted_ms = pod->noticed_ms = pod->ended_ms = pod->removal_ms = NEVER;
+	pod->node_lost_ms = pod->daemon_due_ms = NEVER;
+	pod->ticdc =
+		(struct container){.name = is_controller ? NULL : "ticdc", .due_ms = sim_now_ms() + sim_range(500, 3000)};
+	pod->sidecar = (struct container){.name = has_sidecar ? "ticdc-drain" : NULL, .due_ms = pod->ticdc.due_ms};
+	if (is_controller)
+		(void)td_text_copy(pod->name, sizeof(pod->name), "controller");
+	else
+		(void)snprintf(pod->name, sizeof(pod->name), "ticdc-%c", '0' + ordinal);
+	(void)snprintf(pod->ip, sizeof(pod->ip), "10.0.0.%d", (unsigned char)world.pod_count);
+	(void)td_text_copy(pod->uid, sizeof(pod->uid),
+			   td_json_text(api_create("pods", pod_object_new(pod)), "metadata.uid"));
+	sim_trace(pod->name, "* is created: uid %s, IP %s%s", pod->uid, pod->ip, has_sidecar ? "" : ", no sidecar");
+	post_status(pod);
+	truth_note_new_pod();
+	return pod;
+}
+
+static void remove_object(struct pod *pod)
+{
+	if (pod->is_removed)
+		return;
+	sim_trace(pod->name, "* is removed");
+	pod->is_removed = true;
+	pod->removed_ms = sim_now_ms();
+	(void)api_delete("pods", pod->name);
+}
+
+void pod_delete(struct pod *pod, int64_t grace_s)
+{
+	if (pod->is_removed || (pod->deleted_ms != NEVER && grace_s * SECOND >= pod->grace_ms))
+		return;
+	sim_trace(pod->name, "* is deleted with a grace period of %lld s", (long long)grace_s);
+	if (pod->deleted_ms == NEVER)
+		pod->deleted_ms = sim_now_ms();
+	pod->grace_ms = grace_s * SECOND;
+	pod->noticed_ms = sim_now_ms() + sim_range(0, sim_chance(100) ? 8 * SECOND : SECOND);
+	if (grace_s)
+		(void)api_patch("pods", pod->name, pod_deletion_patch(pod));
+	else
+		remove_object(pod);
+}
+
+/* The object stays until the node gets the taint node.kubernetes.io/out-of-service. */
+void pod_lose_node(struct pod *pod)
+{
+	pod->node_lost_ms = sim_now_ms();
+	pod->is_stopping = true;
+	container_kill(pod, &pod->ticdc);
+	container_kill(pod, &pod->sidecar);
+	pod->ended_ms = sim_now_ms();
+	pod->removal_ms = sim_now_ms() + NODE_MONITOR_MS + sim_range(5 * SECOND, 60 * SECOND);
+}
+
+/* A pod's address is free once the pod is gone, and its successor often gets it. */
+static void create_successor(struct pod *pod)
+{
+	struct pod *successor;
+
+	pod->has_successor = true;
+	if (world.pod_count == PODS_MAX)
+		return;
+	successor = pod_create(pod->ordinal, true, FLAW_NONE);
+	if (sim_chance(300)) {
+		(void)td_text_copy(successor->ip, sizeof(successor->ip), pod->ip);
+		post_status(successor);
+	}
+}
+
+static void stop_pod(struct pod *pod)
+{
+	pod->noticed_ms = NEVER;
+	pod->is_stopping = true;
+	begin_to_stop(pod, &pod->ticdc, pod->grace_ms);
+	begin_to_stop(pod, &pod->sidecar, pod->grace_ms);
+}
+
+static void run_pod(struct pod *pod)
+{
+	if (sim_now_ms() >= pod->noticed_ms)
+		stop_pod(pod);
+	sidecar_tick(pod);
+	run_container(pod, &pod->ticdc);
+	run_container(pod, &pod->sidecar);
+	if (!pod->is_stopping && sim_now_ms() % PROBE_MS == 0)
+		probe_readiness(pod);
+	if (pod->is_stopping && !is_alive(&pod->ticdc) && !is_alive(&pod->sidecar)) {
+		pod->ended_ms = sim_now_ms();
+		pod->removal_ms = sim_now_ms() + sim_range(100, 2 * SECOND);
+		post_status(pod);
+	}
+}
+
+void kubelet_tick(void)
+{
+	FOR_EACH_POD (pod) {
+		int64_t lost_for_ms = pod->node_lost_ms == NEVER ? 0 : sim_now_ms() - pod->node_lost_ms;
+
+		if (pod->ended_ms == NEVER) {
+			run_pod(pod);
+		} else if (sim_now_ms() >= pod->removal_ms && !pod->has_successor) {
+			remove_object(pod);
+			create_successor(pod);
+		} else if (lost_for_ms / TICK_MS == NODE_MONITOR_MS / TICK_MS && !pod->is_removed) {
+			(void)api_patch("pods", pod->name, pod_not_ready_patch(pod));
+		}
+	}
+}

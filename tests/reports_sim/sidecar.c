@@ -1,0 +1,159 @@
+/* The sidecar's container: a supervisor that behaves like cmd/ticdc-drain-sidecar/supervise.c, and
+ * the real daemon. Below them are the parts of net/ and kube/ that would read the container's
+ * environment and files. */
+#include "world.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "base/watchdog.h"
+#include "net/file_watch.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define RESTART_MS 200
+
+/* ---- the supervisor ---- */
+
+static void load_options(const struct pod *pod, struct td_config *ret)
+{
+	char *argv[] = {td_copy_text("ticdc-drain-sidecar"),
+			td_format("--pod-name=%s", pod->name),
+			td_format("--pod-uid=%s", pod->uid),
+			td_copy_text("--pod-selector=app=ticdc"),
+			td_format("--ticdc-address=127.0.0.1:%d", pod->flaw == FLAW_TICDC_PORT ? 1 : TICDC_PORT),
+			td_format("--listen=0.0.0.0:%d", metrics_port(pod)),
+			td_format("--preflight=%s", pod->ticdc.name ? "false" : "true")};
+	const int argc = sizeof(argv) / sizeof(argv[0]);
+	bool show_help, show_version;
+	struct td_error err;
+
+	if (td_config_load(ret, argc, argv, &show_help, &show_version, &err) != TD_OK)
+		sim_fail("the sidecar's options are refused: %s", err.text);
+}
+
+static void start_daemon(struct pod *pod)
+{
+	struct daemon *daemon = td_alloc(sizeof(*daemon));
+	struct td_error err;
+
+	*daemon = (struct daemon){.pod = pod, .loop = td_loop_new()};
+	pod->daemon = daemon;
+	pod->daemon_due_ms = NEVER;
+	if (!pod->first_loop)
+		pod->first_loop = daemon->loop;
+	sim_share_clock(daemon->loop, pod->first_loop);
+	sim_name_process(daemon->loop, pod->name);
+	load_options(pod, &daemon->options);
+	if (!td_app_start(daemon->loop, &daemon->options, "simulated", pod->kept, &err))
+		sim_fail("a daemon does not start: %s", err.text);
+}
+
+void sidecar_kill_daemon(struct pod *pod)
+{
+	if (!pod->daemon)
+		return;
+	pod->daemon->is_dead = true;
+	sim_kill(pod->daemon->loop);
+	pod->daemon = NULL;
+	pod->daemon_due_ms = sim_now_ms() + RESTART_MS;
+}
+
+void sidecar_freeze(struct pod *pod, int64_t until_ms)
+{
+	if (!pod->daemon || is_frozen(pod->daemon))
+		return;
+	pod->daemon->frozen_until_ms = until_ms;
+	sim_freeze(pod->daemon->loop, until_ms);
+	if (!has_trouble(pod, TROUBLE_SIDECAR_HUNG) && until_ms > sim_now_ms() + TD_HANGS_MS)
+		pod->daemon_due_ms = sim_now_ms() + TD_HANGS_MS;
+}
+
+void sidecar_start(struct pod *pod)
+{
+	pod->kept = td_alloc(sizeof(*pod->kept));
+	pod->trouble_until_ms[TROUBLE_SIDECAR_HUNG] = 0;
+	start_daemon(pod);
+}
+
+void sidecar_stop(struct pod *pod)
+{
+	sidecar_kill_daemon(pod);
+	pod->daemon_due_ms = NEVER;
+}
+
+void sidecar_tick(struct pod *pod)
+{
+	if (sim_now_ms() < pod->daemon_due_ms || has_trouble(pod, TROUBLE_SIDECAR_HUNG))
+		return;
+	if (pod->daemon) {
+		sim_trace(pod->name, "* the supervisor kills the hung daemon");
+		sidecar_kill_daemon(pod);
+	} else {
+		start_daemon(pod);
+	}
+}
+
+/* ---- the daemon's surroundings ---- */
+
+struct daemon *daemon_of_loop(const struct td_loop *loop)
+{
+	FOR_EACH_POD (pod)
+		if (pod->daemon && pod->daemon->loop == loop)
+			return pod->daemon;
+	abort();
+}
+
+/* The fake clients need no HTTP client, so the handle only carries the daemon. */
+struct td_http_client *td_http_client_new(struct td_loop *loop)
+{
+	return (struct td_http_client *)daemon_of_loop(loop);
+}
+
+struct daemon *daemon_of_http_client(struct td_http_client *http)
+{
+	return (struct daemon *)http;
+}
+
+struct td_kube_client *td_kube_client_new(struct td_http_client *http, const struct td_kube_config *config,
+					  const char *user_agent)
+{
+	struct daemon *daemon = daemon_of_http_client(http);
+
+	(void)config;
+	(void)user_agent;
+	return api_client_new(daemon->loop, daemon->pod->name, &daemon->pod->link, daemon);
+}
+
+enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder, char namespace_[TD_NAMESPACE_MAX],
+				       struct td_error *err)
+{
+	(void)folder;
+	(void)err;
+	(void)td_text_copy(namespace_, TD_NAMESPACE_MAX, API_NAMESPACE);
+	*ret = (struct td_kube_config){.namespace_ = namespace_};
+	return TD_OK;
+}
+
+enum td_error_code td_kube_config_find_account(struct td_kube_config *config, struct td_error *err)
+{
+	(void)config;
+	td_error_clear(err);
+	return TD_OK;
+}
+
+/* No daemon has a settings file, so none watches a file. */
+struct td_watch *td_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
+{
+	(void)loop;
+	(void)path;
+	(void)changed;
+	(void)userdata;
+	abort();
+}
+
+struct td_watch *td_watch_free(struct td_watch *watch)
+{
+	assert(!watch);
+	return watch;
+}

@@ -1,0 +1,612 @@
+/* ticdc/client.h on the model of tests/simulation/ticdc.h. A request travels, is served from the
+ * truth of that moment, and its response travels back. A request that was cancelled, or whose
+ * daemon has died, still takes effect. Timeouts and errors are those of pkg-c/ticdc/call.c. */
+#include "world.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "ticdc/client.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CONNECT_TIMEOUT_MS (2 * SECOND)
+#define TIMEOUT_MS (5 * SECOND)
+#define METRICS_TIMEOUT_MS (60 * SECOND)
+
+static const char *const changefeed_names[FEEDS] = {"default/a", "default/b", "default/c", "default/d"};
+
+/* How far a request has to get. */
+enum reach { REACH_PROCESS, REACH_COORDINATOR, REACH_COORDINATOR_WITH_PASSWORD };
+
+struct endpoint {
+	enum reach reach;
+	void (*serve)(struct td_ticdc_call *call, int capture); /* capture: of the process that was dialled */
+	void (*deliver)(struct td_ticdc_call *call);
+};
+
+struct td_ticdc_call {
+	struct daemon *daemon;
+	const struct endpoint *endpoint;
+	char address[TD_ADDRESS_MAX];
+	struct td_timer *timer; /* delivers the response or the timeout; NULL once the caller has let go */
+	int64_t deadline_ms;
+	bool has_arrived;
+	union {
+		td_ticdc_answer_fn answer;
+		td_ticdc_captures_fn captures;
+		td_ticdc_load_fn load;
+		td_ticdc_tables_fn tables;
+		td_ticdc_running_fn running;
+	} done;
+	void *userdata;
+
+	int capture, feed; /* arguments; NOBODY if TiCDC has never known the name */
+	int64_t table;
+
+	struct td_error err;
+	struct td_answer answer;
+	size_t count;
+	union {
+		struct td_capture *captures;
+		struct td_table tables[TABLES];
+		const char *changefeeds[TD_WORK_COUNT][FEEDS];
+	} items;
+	struct td_load load;
+};
+
+/* ---- names ---- */
+
+static int parse_capture(const char *id)
+{
+	int capture = NOBODY;
+
+	(void)sscanf(id, "capture-%d", &capture);
+	return capture;
+}
+
+static int parse_changefeed(const char *name)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (strcmp(changefeed_names[feed], name) == 0)
+			return feed;
+	return NOBODY;
+}
+
+/* Table 0 is the changefeed's maintainer. */
+static struct piece *piece_of(int feed, int64_t table)
+{
+	return &world.ticdc.pieces[feed * (1 + TABLES) + table];
+}
+
+/* ---- the network ---- */
+
+static void refuse(struct td_ticdc_call *call, int http_status, const char *text)
+{
+	(void)td_error_set(&call->err, TD_ERR_HTTP, "http://%s: %d: %s", call->address, http_status, text);
+	call->err.http_status = http_status;
+}
+
+static void refuse_connection(struct td_ticdc_call *call)
+{
+	(void)td_error_set(&call->err, TD_ERR_CONNECT, "http://%s: connection refused", call->address);
+	call->err.sys_errno = ECONNREFUSED;
+}
+
+static int port_of(const struct td_ticdc_call *call)
+{
+	return atoi(strchr(call->address, ':') + 1);
+}
+
+/* NULL if packets to the address vanish. */
+static struct pod *find_host(const struct td_ticdc_call *call)
+{
+	size_t len = strcspn(call->address, ":");
+
+	if (strncmp(call->address, "127.0.0.1:", 10) == 0)
+		return call->daemon->pod;
+	FOR_EACH_POD (pod)
+		if (pod->removal_ms > sim_now_ms() && pod->node_lost_ms == NEVER && strlen(pod->ip) == len &&
+		    memcmp(pod->ip, call->address, len) == 0)
+			return pod;
+	return NULL;
+}
+
+/* The process forwards the request. Returns false if no response comes. */
+static bool serve_through_coordinator(struct td_ticdc_call *call, int capture)
+{
+	const struct ticdc *ticdc = &world.ticdc;
+	const struct pod *coordinator = ticdc->coordinator == NOBODY ? NULL : world.capture_pods[ticdc->coordinator];
+
+	if (call->endpoint->reach == REACH_COORDINATOR_WITH_PASSWORD && call->daemon->pod->flaw == FLAW_PASSWORD)
+		refuse(call, 401, "CDC:ErrUnauthorized");
+	else if (!coordinator)
+		refuse(call, 500, "election: no leader");
+	else if (coordinator->node_lost_ms != NEVER || has_trouble(coordinator, TROUBLE_TICDC_HUNG))
+		return false;
+	else if (!ticdc->captures[ticdc->coordinator].runs)
+		refuse(call, 500, "dial tcp: connection refused");
+	else
+		call->endpoint->serve(call, capture);
+	return true;
+}
+
+/* Returns false if no response comes. */
+static bool serve_at(struct td_ticdc_call *call, const struct pod *host)
+{
+	int port = port_of(call);
+
+	if (daemon_listens(host->daemon, port)) {
+		refuse(call, 404, "not found");
+		return !is_frozen(host->daemon);
+	}
+	if (port != TICDC_PORT || !is_serving(&host->ticdc)) {
+		refuse_connection(call);
+		return true;
+	}
+	if (has_trouble(host, TROUBLE_TICDC_HUNG))
+		return false;
+	if (call->endpoint->reach != REACH_PROCESS)
+		return serve_through_coordinator(call, host->capture);
+	call->endpoint->serve(call, host->capture);
+	return true;
+}
+
+/* The time of a request or a response on its way. NEVER if it is lost. */
+static int64_t draw_delay_ms(const struct daemon *daemon)
+{
+	if (has_trouble(daemon->pod, TROUBLE_TICDC_LOSSY) && sim_chance(250))
+		return sim_chance(500) ? NEVER : sim_range(1, 4 * SECOND);
+	return sim_range(1, world.latency_ms);
+}
+
+static void time_out(struct td_ticdc_call *call)
+{
+	(void)td_error_set(&call->err, TD_ERR_TIMEOUT, "http://%s: timed out", call->address);
+}
+
+static bool waits_for_hung_process(const struct td_ticdc_call *call, const struct pod *host)
+{
+	bool is_hung = is_serving(&host->ticdc) && has_trouble(host, TROUBLE_TICDC_HUNG);
+
+	return is_hung && port_of(call) == TICDC_PORT && call->timer && sim_now_ms() < call->deadline_ms;
+}
+
+static void free_call(struct td_ticdc_call *call);
+
+static void arrive(void *userdata)
+{
+	struct td_ticdc_call *call = userdata;
+	const struct pod *host = find_host(call);
+	int64_t delay_ms = draw_delay_ms(call->daemon);
+	bool is_answered = true;
+
+	if (host && waits_for_hung_process(call, host)) {
+		sim_after(SECOND, arrive, call); /* a hung process serves its backlog when it goes on */
+		return;
+	}
+	td_error_clear(&call->err);
+	if (host) {
+		is_answered = serve_at(call, host);
+	} else {
+		(void)td_error_set(&call->err, TD_ERR_CONNECT, "http://%s: connection timed out", call->address);
+		call->err.sys_errno = ETIMEDOUT;
+		delay_ms = CONNECT_TIMEOUT_MS;
+	}
+	call->has_arrived = true;
+	if (!call->timer)
+		free_call(call);
+	else if (!is_answered || delay_ms > call->deadline_ms - sim_now_ms())
+		time_out(call);
+	else
+		td_timer_arm(call->timer, delay_ms);
+}
+
+static void deliver(void *userdata)
+{
+	struct td_ticdc_call *call = userdata;
+
+	call->endpoint->deliver(call);
+	td_ticdc_cancel(call);
+}
+
+/* The caller sets `done` and the arguments afterwards: the request arrives in a later turn. */
+static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					  const struct endpoint *endpoint, int64_t timeout_ms, void *userdata)
+{
+	struct td_ticdc_call *call = td_alloc(sizeof(*call));
+	int64_t delay_ms;
+
+	call->daemon = (struct daemon *)client;
+	call->endpoint = endpoint;
+	call->userdata = userdata;
+	call->deadline_ms = sim_now_ms() + timeout_ms;
+	(void)td_text_copy(call->address, sizeof(call->address), peer->connect_to ? peer->connect_to : peer->name);
+	time_out(call);
+	call->timer = td_timer_new(call->daemon->loop, deliver, call);
+	td_timer_arm(call->timer, timeout_ms);
+	delay_ms = draw_delay_ms(call->daemon);
+	if (delay_ms == NEVER)
+		call->has_arrived = true;
+	else
+		sim_after(delay_ms, arrive, call);
+	return call;
+}
+
+struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
+{
+	if (!call)
+		return NULL;
+	call->timer = td_timer_free(call->timer);
+	if (call->has_arrived)
+		free_call(call);
+	return NULL;
+}
+
+/* The handle only carries the daemon. */
+struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http, const struct td_ticdc_options *options)
+{
+	(void)options;
+	return (struct td_ticdc_client *)daemon_of_http_client(http);
+}
+
+/* ---- requests with a single value ---- */
+
+static void deliver_answer(struct td_ticdc_call *call)
+{
+	call->answer.why = call->err.code == TD_OK ? NULL : call->err.text;
+	call->answer.refused = call->err.sys_errno == ECONNREFUSED;
+	if (call->answer.why)
+		call->answer.family = TD_FAMILY_UNKNOWN;
+	call->answer.unknown_capture = strstr(call->err.text, "CDC:ErrCaptureNotExist") != NULL;
+	call->done.answer(&call->answer, &call->err, call->userdata);
+}
+
+static struct td_ticdc_call *send_simple(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					 const struct endpoint *endpoint, enum td_question_kind kind,
+					 td_ticdc_answer_fn done, void *userdata)
+{
+	struct td_ticdc_call *call = send_request(client, peer, endpoint, TIMEOUT_MS, userdata);
+
+	call->answer = (struct td_answer){.kind = kind, .left = -1};
+	call->done.answer = done;
+	return call;
+}
+
+static void serve_status(struct td_ticdc_call *call, int capture)
+{
+	struct td_status *status = &call->answer.status;
+
+	(void)snprintf(status->id, sizeof(status->id), "capture-%d", capture);
+	status->is_coordinator = world.ticdc.coordinator == capture;
+	status->liveness = world.ticdc.captures[capture].liveness;
+}
+
+struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					  td_ticdc_answer_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_PROCESS, serve_status, deliver_answer};
+
+	return send_simple(client, peer, &endpoint, TD_ASK_STATUS, done, userdata);
+}
+
+static void serve_sharing(struct td_ticdc_call *call, int capture)
+{
+	(void)capture;
+	if (world.ticdc.arch == CLASSIC)
+		refuse(call, 404, "page not found");
+	call->answer.shares_data = world.ticdc.shares_data;
+}
+
+struct td_ticdc_call *td_ticdc_get_sharing(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					   td_ticdc_answer_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_PROCESS, serve_sharing, deliver_answer};
+
+	return send_simple(client, peer, &endpoint, TD_ASK_SHARING, done, userdata);
+}
+
+static void serve_family(struct td_ticdc_call *call, int capture)
+{
+	static const enum td_family families[ARCH_COUNT] = {
+		[NATIVE] = TD_FAMILY_NATIVE, [CLASSIC] = TD_FAMILY_CLASSIC, [UNDRAINABLE] = TD_FAMILY_UNDRAINABLE};
+
+	(void)capture;
+	call->answer.family = families[world.ticdc.arch];
+}
+
+/* A classic process shows its family in its status. The others are probed with a drain call. */
+struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					     td_ticdc_answer_fn done, void *userdata)
+{
+	static const struct endpoint by_status = {REACH_PROCESS, serve_family, deliver_answer};
+	static const struct endpoint by_probe = {REACH_COORDINATOR_WITH_PASSWORD, serve_family, deliver_answer};
+
+	return send_simple(client, peer, world.ticdc.arch == CLASSIC ? &by_status : &by_probe, TD_ASK_FAMILY, done,
+			   userdata);
+}
+
+static void serve_drain(struct td_ticdc_call *call, int capture)
+{
+	int left = 0;
+
+	(void)capture;
+	switch (call->capture == NOBODY ? UNKNOWN_CAPTURE : ticdc_drain(&world.ticdc, call->capture, &left)) {
+	case ACCEPTED:
+		call->answer.left = left;
+		break;
+	case UNKNOWN_CAPTURE:
+		refuse(call, 400, "CDC:ErrCaptureNotExist");
+		break;
+	case REFUSED:
+		refuse(call, 400, "CDC:ErrSchedulerRequestFailed");
+		break;
+	}
+}
+
+struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					 const char *capture, td_ticdc_answer_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_drain, deliver_answer};
+	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_ASK_DRAIN, done, userdata);
+
+	call->capture = parse_capture(capture);
+	if (call->capture != NOBODY)
+		judge_drain_call(call->daemon, call->capture);
+	return call;
+}
+
+static void serve_resign(struct td_ticdc_call *call, int capture)
+{
+	(void)capture;
+	sim_trace("TiCDC", "* the coordinator, capture-%d, resigns for %s", world.ticdc.coordinator,
+		  call->daemon->pod->name);
+	ticdc_resign(&world.ticdc);
+}
+
+struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					   td_ticdc_answer_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_resign, deliver_answer};
+
+	return send_simple(client, peer, &endpoint, TD_ASK_RESIGN, done, userdata);
+}
+
+static bool has_maintainer(int feed)
+{
+	int at = piece_of(feed, 0)->at;
+
+	return world.ticdc.arch == CLASSIC || (at != NOBODY && world.ticdc.captures[at].runs);
+}
+
+static void serve_move(struct td_ticdc_call *call, int capture)
+{
+	struct piece *piece;
+
+	(void)capture;
+	if (call->feed == NOBODY || !has_maintainer(call->feed)) {
+		refuse(call, 400, "CDC:ErrMaintainerNotFounded");
+		return;
+	}
+	piece = piece_of(call->feed, call->table);
+	if (piece->to == NOBODY && piece->at != call->capture) {
+		piece->to = call->capture;
+		piece->move_ms = sim_now_ms() + sim_range(TICK_MS, world.ticdc.slowest_move_ms);
+	}
+}
+
+struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, enum td_family family,
+					       const struct td_ticdc_peer *peer, const char *changefeed,
+					       struct td_table table, const char *to_capture, td_ticdc_answer_fn done,
+					       void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_move, deliver_answer};
+	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_ASK_MOVE, done, userdata);
+
+	(void)family;
+	call->feed = parse_changefeed(changefeed);
+	call->table = table.id;
+	call->capture = parse_capture(to_capture);
+	return call;
+}
+
+/* Only the managed family has this route. */
+struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+						    const char *changefeed, const char *to_capture, td_ticdc_answer_fn done,
+						    void *userdata)
+{
+	(void)client;
+	(void)peer;
+	(void)changefeed;
+	(void)to_capture;
+	(void)done;
+	(void)userdata;
+	abort();
+}
+
+/* ---- captures ---- */
+
+static int compare_ids(const void *a, const void *b)
+{
+	return strcmp(((const struct td_capture *)a)->id, ((const struct td_capture *)b)->id);
+}
+
+static void serve_captures(struct td_ticdc_call *call, int capture)
+{
+	const struct ticdc *ticdc = &world.ticdc;
+
+	(void)capture;
+	for (int c = 0; c < ticdc->capture_count; c++)
+		call->count += ticdc->captures[c].listed;
+	call->items.captures = td_alloc(call->count * sizeof(struct td_capture));
+	for (int c = 0, i = 0; c < ticdc->capture_count; c++) {
+		struct td_capture *item = &call->items.captures[i];
+
+		if (!ticdc->captures[c].listed)
+			continue;
+		(void)snprintf(item->id, sizeof(item->id), "capture-%d", c);
+		(void)snprintf(item->address, sizeof(item->address), "%s:%d", world.capture_pods[c]->ip, TICDC_PORT);
+		item->is_coordinator = ticdc->coordinator == c;
+		i++;
+	}
+	qsort(call->items.captures, call->count, sizeof(struct td_capture), compare_ids);
+}
+
+static void deliver_captures(struct td_ticdc_call *call)
+{
+	bool is_ok = call->err.code == TD_OK;
+
+	call->done.captures(is_ok ? call->items.captures : NULL, is_ok ? call->count : 0, &call->err, call->userdata);
+}
+
+static const struct endpoint captures_endpoint = {REACH_COORDINATOR, serve_captures, deliver_captures};
+
+static void free_call(struct td_ticdc_call *call)
+{
+	if (call->endpoint == &captures_endpoint)
+		free(call->items.captures);
+	free(call);
+}
+
+struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					    td_ticdc_captures_fn done, void *userdata)
+{
+	struct td_ticdc_call *call = send_request(client, peer, &captures_endpoint, TIMEOUT_MS, userdata);
+
+	call->done.captures = done;
+	return call;
+}
+
+const struct td_capture *td_capture_find(const struct td_capture *captures, size_t count, const char *id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(captures[i].id, id) == 0)
+			return &captures[i];
+	return NULL;
+}
+
+/* ---- work ---- */
+
+static size_t list_tables(int feed, int capture, struct td_table ret[TABLES])
+{
+	size_t count = 0;
+
+	for (int64_t table = 1; table <= TABLES; table++)
+		if (piece_of(feed, table)->at == capture)
+			ret[count++] = (struct td_table){.id = table};
+	return count;
+}
+
+static void add_changefeed(struct td_ticdc_call *call, enum td_work work, int feed)
+{
+	call->items.changefeeds[work][call->load.changefeed_counts[work]++] = changefeed_names[feed];
+}
+
+static void serve_load(struct td_ticdc_call *call, int capture)
+{
+	struct holding holding = ticdc_holding(&world.ticdc, capture);
+	struct td_table tables[TABLES];
+
+	if (capture != call->capture) {
+		(void)td_error_set(&call->err, TD_ERR_PROTOCOL, "another process answers than before the metrics");
+		return;
+	}
+	serve_status(call, capture);
+	call->load.status = call->answer.status;
+	call->load.counts = (struct td_counts){.maintainers = (uint32_t)holding.maintainers,
+					       .dispatchers = (uint32_t)holding.tables,
+					       .triggers = (uint32_t)holding.triggers,
+					       .brokers = (uint32_t)world.ticdc.captures[capture].gauge};
+	for (int work = 0; work < TD_WORK_COUNT; work++)
+		call->load.changefeeds[work] = call->items.changefeeds[work];
+	for (int feed = 0; feed < FEEDS; feed++) {
+		if (piece_of(feed, 0)->at == capture)
+			add_changefeed(call, TD_WORK_MAINTAINERS, feed);
+		if (list_tables(feed, capture, tables))
+			add_changefeed(call, TD_WORK_DISPATCHERS, feed);
+	}
+}
+
+static void deliver_load(struct td_ticdc_call *call)
+{
+	call->done.load(call->err.code == TD_OK ? &call->load : NULL, &call->err, call->userdata);
+}
+
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, const char *id,
+					td_ticdc_load_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_PROCESS, serve_load, deliver_load};
+	struct td_ticdc_call *call = send_request(client, peer, &endpoint, METRICS_TIMEOUT_MS, userdata);
+
+	call->done.load = done;
+	call->capture = parse_capture(id);
+	return call;
+}
+
+static void serve_tables(struct td_ticdc_call *call, int capture)
+{
+	(void)capture;
+	if (has_maintainer(call->feed))
+		call->count = list_tables(call->feed, call->capture, call->items.tables);
+	else
+		refuse(call, 400, "CDC:ErrMaintainerNotFounded");
+}
+
+static void deliver_tables(struct td_ticdc_call *call)
+{
+	bool is_ok = call->err.code == TD_OK;
+	bool no_maintainer = strstr(call->err.text, "CDC:ErrMaintainerNotFounded") != NULL;
+
+	call->done.tables(is_ok ? call->items.tables : NULL, is_ok ? call->count : 0, no_maintainer, &call->err,
+			  call->userdata);
+}
+
+struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
+					  const struct td_ticdc_peer *peer, const char *changefeed, const char *capture,
+					  td_ticdc_tables_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_tables, deliver_tables};
+	struct td_ticdc_call *call = send_request(client, peer, &endpoint, TIMEOUT_MS, userdata);
+
+	(void)family;
+	call->done.tables = done;
+	call->feed = parse_changefeed(changefeed);
+	call->capture = parse_capture(capture);
+	return call;
+}
+
+/* The model has no data, so no changefeed lags. */
+static void serve_running(struct td_ticdc_call *call, int capture)
+{
+	(void)capture;
+	call->count = FEEDS;
+}
+
+static void deliver_running(struct td_ticdc_call *call)
+{
+	struct td_changefeed changefeeds[FEEDS];
+	bool is_ok = call->err.code == TD_OK;
+
+	for (int feed = 0; feed < FEEDS; feed++)
+		changefeeds[feed] = (struct td_changefeed){changefeed_names[feed], sim_wall_ms()};
+	call->done.running(is_ok ? changefeeds : NULL, is_ok ? call->count : 0, &call->err, call->userdata);
+}
+
+struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+					   td_ticdc_running_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_running, deliver_running};
+	struct td_ticdc_call *call = send_request(client, peer, &endpoint, TIMEOUT_MS, userdata);
+
+	call->done.running = done;
+	return call;
+}
+
+/* No changefeed of this world fails. */
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+						td_ticdc_running_fn done, void *userdata)
+{
+	return td_ticdc_get_running(client, peer, done, userdata);
+}

@@ -1,0 +1,291 @@
+/* See truth.h. */
+#include "truth.h"
+
+#include "base/json.h"
+#include "base/text.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define RECORDS_MAX 256
+/* A helper learns of a pod's end from its removal, and then has this time for the last status. */
+#define LAST_STATUS_MS (5 * SECOND)
+
+static struct truth truths[PODS_MAX];
+static struct record records[RECORDS_MAX];
+static int truth_count, record_count;
+
+struct truth *truth_of(const struct pod *pod)
+{
+	for (; truth_count < world.pod_count; truth_count++)
+		truths[truth_count] = (struct truth){.impaired_ms = sim_now_ms(),
+						     .stale_ms = LONG_AGO,
+						     .blind_ms = LONG_AGO,
+						     .asked_ms = LONG_AGO,
+						     .wanted_ms = NEVER,
+						     .ending.at_ms = NEVER};
+	return &truths[pod - world.pods];
+}
+
+bool is_recent(int64_t at_ms, int64_t span_ms)
+{
+	return at_ms >= sim_now_ms() - span_ms;
+}
+
+bool holds_work(const struct pod *pod)
+{
+	struct holding holding = ticdc_holding(&world.ticdc, pod->capture);
+
+	return holding.maintainers || holding.tables;
+}
+
+bool has_been_sound(const struct pod *pod, int64_t span_ms)
+{
+	return !is_recent(truth_of(pod)->impaired_ms, span_ms) && !is_recent(truth_of(pod)->stale_ms, span_ms);
+}
+
+/* ---- DrainRequests ---- */
+
+bool is_report(const json_t *object)
+{
+	return td_json_at(object, "spec.podUID") != NULL;
+}
+
+bool asks_for_help(const json_t *object)
+{
+	return td_json_is(td_json_find(td_json_at(object, "status.conditions"), "type", "Helped"), "status", "False");
+}
+
+struct record *record_at(int index)
+{
+	return index < record_count ? &records[index] : NULL;
+}
+
+static struct record *record_of(const json_t *object)
+{
+	const char *uid = td_json_text(object, "metadata.uid");
+	struct record *record;
+
+	for (int i = 0; (record = record_at(i)); i++)
+		if (strcmp(record->uid, uid) == 0)
+			return record;
+	assert(record_count < RECORDS_MAX);
+	record = &records[record_count++];
+	(void)td_text_copy(record->uid, sizeof(record->uid), uid);
+	return record;
+}
+
+/* The pod that a DrainRequest is about: by its uid, or else the newest pod of that name. */
+static struct pod *find_subject(const json_t *object)
+{
+	const char *uid = td_json_text_or(object, is_report(object) ? "spec.podUID" : "status.podUID", "");
+	struct pod *found = NULL;
+
+	FOR_EACH_POD (pod)
+		if (uid[0] ? strcmp(pod->uid, uid) == 0 : td_json_is(object, "spec.podName", pod->name))
+			found = pod;
+	return found;
+}
+
+static void note_wanted(const struct pod *pod)
+{
+	if (truth_of(pod)->wanted_ms == NEVER)
+		truth_of(pod)->wanted_ms = sim_now_ms();
+}
+
+/* A request that no pod has taken up passes on to the next pod of its name. */
+static void resolve(struct record *record)
+{
+	const json_t *object = record->object;
+
+	record->subject = object ? find_subject(object) : NULL;
+	if (!record->subject || is_report(object) || json_is_true(td_json_at(object, "spec.dryRun")))
+		return;
+	note_wanted(record->subject);
+	truth_of(record->subject)->is_requested = true;
+}
+
+void truth_note_new_pod(void)
+{
+	for (int i = 0; i < record_count; i++)
+		if (!td_json_at(records[i].object, "status"))
+			resolve(&records[i]);
+}
+
+struct record *record_update(const json_t *before, const json_t *after)
+{
+	struct record *record = record_of(after ? after : before);
+
+	record->object = after;
+	resolve(record);
+	return record;
+}
+
+struct record *report_of(const struct pod *pod)
+{
+	struct record *record;
+
+	for (int i = 0; (record = record_at(i)); i++)
+		if (record->subject == pod && record->object && is_report(record->object))
+			return record;
+	return NULL;
+}
+
+/* ---- witnesses ---- */
+
+/* True if the sidecar can write the pod's report now. A helper also needs its caches. */
+static bool is_able(const struct pod *witness, const struct pod *pod, int64_t span_ms)
+{
+	if (witness == pod)
+		return !is_recent(truth_of(pod)->impaired_ms, span_ms);
+	return has_been_sound(witness, span_ms) && !is_recent(truth_of(witness)->unfit_ms, span_ms);
+}
+
+static const struct pod *find_witness(const struct pod *pod)
+{
+	const struct record *report = report_of(pod);
+	const struct pod *writer = report && report->writer ? report->writer : pod;
+
+	/* After a forced deletion any daemon closes the report, before the pod has ended. */
+	if (pod->is_removed || (report && asks_for_help(report->object)))
+		return NULL;
+	return is_able(writer, pod, CAUSE_MS) ? writer : NULL;
+}
+
+/* A sidecar that fails before it could write the last status is no witness. The pod's own sidecar
+ * decides itself when it is done, by releasing its own hook. */
+static void check_witness(const struct pod *pod, struct ending *ending)
+{
+	bool is_done = ending->witness == pod ? pod->is_sidecar_released : !is_recent(pod->removal_ms, LAST_STATUS_MS);
+
+	if (ending->witness && !is_done && !is_able(ending->witness, pod, 0))
+		ending->witness = NULL;
+}
+
+void truth_note_writer(struct record *record, struct pod *writer)
+{
+	struct truth *truth = truth_of(record->subject);
+
+	/* A witness that steps back for a new writer has done right. */
+	if (is_report(record->object) && !record->subject->is_removed && writer != truth->ending.witness)
+		truth->ending.witness = NULL;
+	if (writer == record->subject)
+		truth->is_asking = asks_for_help(record->object);
+	record->writer = writer;
+}
+
+/* ---- observing ---- */
+
+static bool is_cut_from_api_server(const struct pod *pod)
+{
+	bool is_starting = sim_now_ms() < world.pods_served_ms || sim_now_ms() < world.requests_served_ms;
+
+	return is_starting || has_trouble(pod, TROUBLE_API_REFUSED) || has_trouble(pod, TROUBLE_API_SILENT) ||
+	       has_trouble(pod, TROUBLE_API_LOSSY);
+}
+
+/* NULL if the request is not an informer's. */
+static struct cache *cache_of(const struct api_request *request)
+{
+	struct truth *truth = truth_of(((struct daemon *)request->owner)->pod);
+
+	if (request->verb != TD_KUBE_LIST && request->verb != TD_KUBE_WATCH)
+		return NULL;
+	if (strcmp(request->plural, "pods") == 0)
+		return &truth->pods;
+	return strcmp(request->plural, "drainrequests") == 0 ? &truth->requests : NULL;
+}
+
+void truth_note_sent(const struct api_request *request)
+{
+	struct cache *cache = cache_of(request);
+
+	if (cache)
+		cache->is_watched = false;
+}
+
+/* A watch counts as open unless its response may be lost, or it gets 410 from a restarted server. */
+void truth_note_served(const struct api_request *request)
+{
+	struct cache *cache = cache_of(request);
+	const struct pod *pod = ((struct daemon *)request->owner)->pod;
+
+	if (cache && request->verb == TD_KUBE_LIST)
+		cache->listed_ms = sim_now_ms();
+	else if (cache)
+		cache->is_watched = cache->listed_ms >= world.api_started_ms && !is_cut_from_api_server(pod);
+}
+
+static void observe_sidecar(const struct pod *pod, struct truth *truth)
+{
+	int64_t now_ms = sim_now_ms();
+	bool runs = pod->daemon && !is_frozen(pod->daemon);
+
+	if (runs)
+		truth->running_ms = now_ms;
+	if (pod->link.is_refused || !pod->daemon)
+		truth->pods.is_watched = truth->requests.is_watched = false;
+	if (!runs || is_cut_from_api_server(pod) || !truth->pods.is_watched || has_trouble(pod, TROUBLE_STALE_PODS))
+		truth->impaired_ms = now_ms;
+	if (!truth->requests.is_watched || has_trouble(pod, TROUBLE_STALE_REQUESTS))
+		truth->stale_ms = now_ms;
+	if (truth->is_asking)
+		truth->asked_ms = now_ms;
+	if (!pod->is_ready || pod->deleted_ms != NEVER)
+		truth->unfit_ms = now_ms;
+	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) || pod->flaw == FLAW_TICDC_PORT)
+		truth->blind_ms = now_ms;
+}
+
+static void observe_ticdc(const struct pod *pod, struct truth *truth)
+{
+	struct holding holding = {0};
+
+	if (is_serving(&pod->ticdc)) {
+		holding = ticdc_holding(&world.ticdc, pod->capture);
+		truth->ending = (struct ending){.at_ms = NEVER};
+	}
+	if (!holding.maintainers && !holding.tables)
+		truth->empty_ms = truth->unknown_ms = sim_now_ms();
+	else if (has_trouble(pod, TROUBLE_TICDC_HUNG) && is_recent(truth->unknown_ms, READ_MS))
+		truth->unknown_ms = sim_now_ms();
+	truth->tables[sim_now_ms() / TICK_MS % HISTORY_TICKS] = (uint8_t)holding.tables;
+}
+
+void truth_tick(void)
+{
+	FOR_EACH_POD (pod) {
+		observe_sidecar(pod, truth_of(pod));
+		observe_ticdc(pod, truth_of(pod));
+		if (pod->deleted_ms != NEVER || pod->ticdc.state == CONTAINER_IN_HOOK)
+			note_wanted(pod);
+	}
+	FOR_EACH_POD (pod)
+		check_witness(pod, &truth_of(pod)->ending);
+}
+
+void truth_note_ticdc_ends(struct pod *pod, bool was_killed)
+{
+	struct truth *truth = truth_of(pod);
+	struct ending *ending = &truth->ending;
+	struct holding holding = ticdc_holding(&world.ticdc, pod->capture);
+
+	sim_trace(pod->name, "* TiCDC (capture-%d) %s with %d maintainers and %d tables", pod->capture,
+		  was_killed ? "is killed" : "gets SIGTERM", holding.maintainers, holding.tables);
+	*ending = (struct ending){.at_ms = sim_now_ms(),
+				  .held_work = holds_work(pod),
+				  .tables_min = holding.tables,
+				  .tables_max = holding.tables,
+				  .was_proven = truth->gate_said_empty,
+				  .witness = find_witness(pod)};
+	ending->known_ms = sim_now_ms() - truth->unknown_ms;
+	ending->was_readable = ending->witness && !is_recent(truth->blind_ms, 60 * SECOND) &&
+			       !is_recent(truth_of(ending->witness)->blind_ms, 60 * SECOND);
+	for (int i = 0; i < HISTORY_TICKS; i++) {
+		if (truth->tables[i] < ending->tables_min)
+			ending->tables_min = truth->tables[i];
+		if (truth->tables[i] > ending->tables_max)
+			ending->tables_max = truth->tables[i];
+	}
+	truth->gate_said_empty = false;
+}

@@ -1,0 +1,79 @@
+/* What was true of each pod, for the judge. No sidecar can see any of it. */
+#ifndef TD_REPORTS_SIM_TRUTH_H
+#define TD_REPORTS_SIM_TRUTH_H
+
+#include "world.h"
+
+/* A fault is a cause for help, and an excuse, for so long after it has ended. */
+#define CAUSE_MS (20 * SECOND)
+/* A drained process is read every 3 s, a waiting process every 5 s, and a status takes a second. */
+#define READ_MS (7 * SECOND)
+#define HISTORY_TICKS (READ_MS / TICK_MS)
+
+/* The end of a pod's last TiCDC process. */
+struct ending {
+	int64_t at_ms; /* NEVER while it runs */
+	bool held_work;
+	int64_t known_ms;	    /* for so long it had held work and had responded */
+	int tables_min, tables_max; /* in its last READ_MS */
+	bool was_proven;	    /* its gate had said that it is empty */
+	bool was_readable;	    /* the witness could read it in its last minute */
+	/* The pod whose sidecar was in charge of the report, and stayed able to write it. NULL if there
+	 * was no such sidecar. */
+	const struct pod *witness;
+};
+
+/* A daemon's informer. */
+struct cache {
+	int64_t listed_ms;
+	bool is_watched;
+};
+
+/* Each time is the last moment at which it was so. */
+struct truth {
+	int64_t running_ms;  /* its daemon ran, and was not frozen */
+	int64_t impaired_ms; /* it did not, or could not rely on the API server or on its cache of pods */
+	int64_t stale_ms;    /* its cache of DrainRequests may have been behind */
+	int64_t unfit_ms;    /* it was not Ready or was terminating, so it helped no other pod */
+	int64_t blind_ms;    /* its TiCDC did not respond, or its sidecar's requests to TiCDC were lost */
+	int64_t asked_ms;    /* it had asked for help, and had not written a status since */
+	int64_t empty_ms;
+	int64_t unknown_ms; /* it was empty, or had hung ever since then */
+	struct cache pods, requests;
+	uint8_t tables[HISTORY_TICKS];
+
+	int64_t wanted_ms; /* the first moment at which its drain was wanted; NEVER before */
+	bool is_requested; /* a user's DrainRequest has named it */
+	bool is_asking;
+	bool gate_said_empty;
+	struct ending ending;
+};
+
+/* A DrainRequest: a pod's report, or a user's request. */
+struct record {
+	char uid[40];
+	const json_t *object; /* NULL if it was deleted */
+	struct pod *subject;  /* NULL if it names no pod */
+	struct pod *writer;   /* of its last status; NULL before the first */
+};
+
+struct truth *truth_of(const struct pod *pod);
+void truth_tick(void);
+void truth_note_sent(const struct api_request *request);
+void truth_note_served(const struct api_request *request);
+void truth_note_new_pod(void);
+void truth_note_writer(struct record *record, struct pod *writer); /* after each write of a status */
+void truth_note_ticdc_ends(struct pod *pod, bool was_killed);	   /* before the process loses its work */
+
+bool is_recent(int64_t at_ms, int64_t span_ms);
+bool holds_work(const struct pod *pod);
+bool has_been_sound(const struct pod *pod, int64_t span_ms); /* true if neither impaired nor stale */
+
+struct record *record_update(const json_t *before, const json_t *after); /* as in api_hooks.changed */
+struct record *record_at(int index);					 /* NULL past the last */
+struct record *report_of(const struct pod *pod);			 /* NULL if there is none */
+
+bool is_report(const json_t *object);
+bool asks_for_help(const json_t *object);
+
+#endif
