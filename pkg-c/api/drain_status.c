@@ -327,9 +327,8 @@ void td_summary_when_gone(const struct td_core *core, const char *pod, struct td
 		    pod);
 	else
 		say(ret,
-		    "%s has stopped before another pod's sidecar could finish its drain, so it is probably UNDRAINED. "
-		    "When it was last asked, %s were not moved",
-		    pod, amount(core->family, &core->counts, left));
+		    "%s has stopped before another pod's sidecar could finish its drain, so it is probably UNDRAINED. %s",
+		    pod, last_known(core, left));
 }
 
 void td_summary_when_restarted(bool is_dry_run, bool was_drained, struct td_summary *ret)

@@ -179,6 +179,11 @@ bool td_drain_is_outdated(const struct td_drain *drain, const struct td_pod *pod
 	return !pod->leaves_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 
+bool td_drain_is_provisional(const struct td_drain *drain)
+{
+	return drain->report_of[0] && drain->is_over && drain->help == TD_HELP_GIVEN && !drain->has_end_mark;
+}
+
 bool td_drain_is_helped_by(const struct td_drain *drain, const char *pod)
 {
 	return drain->help == TD_HELP_GIVEN && drain->helper == td_drain_hash(pod);

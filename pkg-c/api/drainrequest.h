@@ -72,6 +72,9 @@ const struct td_kube_object *td_drain_find_report(const struct td_informer *drai
  * sandbox. */
 bool td_drain_is_outdated(const struct td_drain *drain, const struct td_pod *pod);
 
+/* True if a helper has closed this report, and has not confirmed that at the pod's end. */
+bool td_drain_is_provisional(const struct td_drain *drain);
+
 /* True if the daemon in this pod writes the object in a remote drain. */
 bool td_drain_is_helped_by(const struct td_drain *drain, const char *pod);
 

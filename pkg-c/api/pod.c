@@ -218,7 +218,8 @@ void td_pod_project(const json_t *object, void *value)
 	pod->has_other_containers = !find_only(object, false);
 	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
 	pod->sidecar_port = read_sidecar_port(object);
-	(void)td_time_parse(td_json_text(ticdc, "state.running.startedAt"), &pod->started_wall_ms);
+	if (!td_time_parse(td_json_text(ticdc, "state.running.startedAt"), &pod->started_wall_ms))
+		(void)td_time_parse(td_json_text(ticdc, "state.terminated.startedAt"), &pod->started_wall_ms);
 	pod->former_grace_ms = read_former_grace_ms(object);
 	pod->probe_grace_ms = read_probe_grace_ms(object);
 	read_node(object, pod);

@@ -46,7 +46,7 @@ struct td_pod {
 	/* The sidecar's container port for probes and metrics, or 0 if the spec does not name
 	 * it. */
 	uint16_t sidecar_port;
-	/* When the running TiCDC container started, by its node's clock, or 0. */
+	/* When TiCDC's current container started, by its node's clock, or 0. */
 	int64_t started_wall_ms;
 	/* The grace period that the pod had before it got the sidecar. */
 	int64_t former_grace_ms;

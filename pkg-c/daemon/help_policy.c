@@ -47,13 +47,10 @@ static bool is_drainable(const struct td_pod *pod)
 	return !pod->leaves_wall_ms || (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
 
-/* True if the object needs no writer any more. A helper's result is provisional until it is
- * marked. */
+/* True if the object needs no writer any more. */
 static bool is_closed(const struct td_drain *object)
 {
-	bool is_provisional = object->report_of[0] && object->help == TD_HELP_GIVEN && !object->has_end_mark;
-
-	return object->is_over && !is_provisional;
+	return object->is_over && !td_drain_is_provisional(object);
 }
 
 static enum td_help_cause cause_with_helper(const struct td_help_input *input)

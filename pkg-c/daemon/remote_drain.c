@@ -24,6 +24,7 @@
 #define CONTROLLER_RANK_MAX 2
 #define FRESH_MS 10000	  /* so long a live read, or a failure, counts as current */
 #define RESTART_MS 1000	  /* between two stays in HELPING */
+#define JOIN_MS 5000	  /* between two checks of a process that has not joined */
 #define RETRY_MS 3000	  /* after a live read that has failed */
 #define BACKOFF_MS 10000  /* after a suspicion that was wrong */
 #define CLOSING_MS 300000 /* so long a final status is retried */
@@ -342,6 +343,17 @@ static bool has_old_failure(const struct entry *entry)
 	return has_failed(core) && !entry->help.is_failure_written && now(entry) - core->entered_ms > FRESH_MS;
 }
 
+/* True if it is time to ask again about a process that had not joined TiCDC. It may have joined and
+ * got work since, because the hook of a dead sidecar keeps it running for a minute. */
+static bool may_have_joined(const struct entry *entry)
+{
+	const struct td_core *core = td_target_core(entry->help.target);
+
+	if (core->state != TD_STATE_GONE || !core->goal.pod_leaves || !td_core_looks_empty(core))
+		return false;
+	return elapsed_or_requeue(entry, core->entered_ms + JOIN_MS);
+}
+
 /* True if the help is still about the pod's current object. */
 static bool has_same_object(const struct entry *entry)
 {
@@ -382,6 +394,8 @@ static const char *find_change(struct entry *entry)
 		return "other_address";
 	if (has_old_failure(entry))
 		return "old_failure";
+	if (may_have_joined(entry))
+		return "not_registered";
 	return pin_process(entry) ? NULL : "other_process";
 }
 

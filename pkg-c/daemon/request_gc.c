@@ -22,6 +22,7 @@
 #define UNANSWERED_MS 10000
 #define STRANGER_MS 60000 /* so long another cluster has time for a pod of its own that has no sidecar yet */
 #define RETRY_MS 10000
+#define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
 struct td_housekeeping {
@@ -56,11 +57,20 @@ static bool is_ours(const struct td_housekeeping *housekeeping, const struct td_
 	return !drain->selector || drain->selector == td_drain_hash(housekeeping->context->config->pod_selector);
 }
 
+/* True if the object still needs its last status. A helper's proof does, because the pod may have got
+ * work again after the helper died. An old proof is history: earlier releases never confirm theirs. */
+static bool is_unfinished(const struct td_housekeeping *housekeeping, const struct td_drain *drain)
+{
+	int64_t age_ms = td_loop_wall_ms(housekeeping->context->loop) - drain->over_wall_ms;
+
+	return !drain->is_over || (td_drain_is_provisional(drain) && drain->is_drained && age_ms < PROVISIONAL_MS);
+}
+
 /* A report: its pod was let go without a last word; and then it is kept for a week. One that never had a word is nobody's. */
 static void look_at_report(const struct td_housekeeping *housekeeping, const struct td_drain *drain, int64_t wall_ms,
 			   struct chore *ret)
 {
-	if (drain->is_over) {
+	if (!is_unfinished(housekeeping, drain)) {
 		*ret = (struct chore){.due_wall_ms =
 					      drain->created_wall_ms + housekeeping->ahead_ms + TD_DRAIN_KEPT_S * 1000LL,
 				      .deletes = true};
@@ -203,7 +213,8 @@ static bool is_my_turn(struct td_housekeeping *housekeeping, const char *name, c
 {
 	const struct td_context *o = housekeeping->context;
 	int64_t now_ms = td_loop_now_ms(o->loop), left_ms;
-	int64_t turn = td_pod_turn(o->pods, o->pod_name) + (!drain->is_over && drain->help != TD_HELP_NONE);
+	bool awaits_helper = is_unfinished(housekeeping, drain) && drain->help != TD_HELP_NONE;
+	int64_t turn = td_pod_turn(o->pods, o->pod_name) + awaits_helper;
 
 	if (strcmp(housekeeping->waits_for, name) != 0) {
 		(void)td_text_copy(housekeeping->waits_for, sizeof(housekeeping->waits_for), name);

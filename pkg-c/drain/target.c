@@ -198,7 +198,7 @@ static void add_process_to_goal(const struct td_target *target, int64_t now_ms, 
 		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (ending->alone_ms && now_ms - ending->alone_ms >= TD_HOOK_ALONE_MS) {
 		goal->is_down = true;
-		goal->has_ended = target->presence == POD_PRESENT && !pod->is_down;
+		goal->has_ended = !pod->is_down;
 	}
 }
 
@@ -218,6 +218,7 @@ static void set_goal(struct td_target *target, bool hook_waits)
 	const struct td_context *context = target->context;
 	const struct td_core *core = td_target_core(target);
 	const struct td_drain *previous = previous_status(target);
+	bool is_announced = previous && previous->is_answered;
 	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_over;
 	struct td_goal goal = {.pod_leaves = target->ending.ends,
 			       .hook_waits = target->ending.ends && hook_waits,
@@ -229,7 +230,7 @@ static void set_goal(struct td_target *target, bool hook_waits)
 
 	add_process_to_goal(target, td_loop_now_ms(context->loop), &goal);
 	add_request_to_goal(target, &goal);
-	if (goal.pod_leaves && !core->goal.pod_leaves)
+	if (goal.pod_leaves && !core->goal.pod_leaves && !is_announced)
 		td_context_record(context, "Normal", "Draining",
 				  "TiCDC's work moves to other pods before this one stops: kubectl get drains");
 	if (!td_goal_is_same(&goal, &core->goal))
@@ -474,6 +475,8 @@ void td_target_take_over(struct td_target *target, const struct td_kube_object *
 	(void)td_status_writer_select(writer, object->name, is_report ? NULL : object->uid);
 	td_status_writer_observe(writer, object);
 	(void)td_text_copy(target->takeover_version, sizeof(target->takeover_version), object->version);
+	if (td_drain_is_provisional(td_drain_of(object)) && td_drain_of(object)->is_drained)
+		target->recorded_phase = "Drained";
 }
 
 bool td_target_must_step_back(const struct td_target *target)

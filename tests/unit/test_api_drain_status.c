@@ -282,7 +282,7 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	td_summary_when_gone(&core, POD, &summary);
 	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped before another pod's sidecar could finish its drain, so it is probably "
-			    "UNDRAINED. When it was last asked, 0 changefeeds and 3 tables were not moved");
+			    "UNDRAINED. When it was last asked it held 0 changefeeds and 3 tables");
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */

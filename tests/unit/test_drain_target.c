@@ -163,7 +163,7 @@ static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **sta
 		{ENDED("10:00:05"), false, true, true},
 		{RESTARTS("09:59:58"), false, true, false},
 		{RESTARTS("10:00:05"), false, true, true},
-		{"", true, true, false}, /* it was never seen */
+		{"", true, true, true}, /* the pod was never seen, so only the hook of a running TiCDC has shown its end */
 	};
 
 	(void)state;
