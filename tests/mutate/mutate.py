@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Mutations: the product is broken on purpose, one way at a time, and some test must notice.
 
-usage: mutate.py LIST [NAME ...]      (from the top of the tree, with everything built: make mutate and make mutate-rows do both)
+usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree, with everything built: make mutate and make mutate-rows do both)
        mutate.py --check LIST ...     whether all that they break is still there
 
 LIST says what is broken and how; the head of tests/mutate/mutations explains the form. Each mutation gets a copy of the tree with all
-that is built in it. The core's tests are linked and run there one by one, until one fails: that one has caught it. Where a mutation names
-its scenario, that one alone is run. Fails when one is missed, and when the list is not true any more."""
+that is built in it. The tests of the core or the controller are linked and run there one by one, until one fails: that one has caught it.
+Where a mutation names its scenario, that one alone is run. Fails when one is missed, and when the list is not true any more."""
 import concurrent.futures
 import glob
 import os
@@ -20,6 +20,7 @@ BUILD = "build/mutate"
 # Of CPU time, for each process. The core never waits, so what hangs uses it up, in a child too; and no test fails because the machine
 # is busy.
 SECONDS = 5
+CONTROLLER_LIVES = 3000
 SCENARIOS = 4  # at once: they mostly wait
 
 
@@ -31,7 +32,8 @@ class Mutation:
         """The text of the whole file when it is broken, or None: the original is not found exactly once."""
         with open(self.file, encoding="utf-8") as file:
             text = file.read()
-        places = list(re.finditer(r"\n[ \t]*".join(re.escape(line.strip()) for line in self.old), text))
+        tokens = re.findall(r"\w+|\S", "\n".join(self.old))  # white space does not count
+        places = list(re.finditer(r"\s*".join(map(re.escape, tokens)), text))
         return text[:places[0].start()] + "\n".join(self.new) + text[places[0].end():] if len(places) == 1 else None
 
 
@@ -81,16 +83,31 @@ def core_tests(path):
     return [(binary, ["prlimit", "--cpu=%d:" % SECONDS, *command]) for binary, command in commands]
 
 
+def controller_tests():
+    """[(binary, command)]: first the simulation, which ends at its first failures and limits the time of each life."""
+    simulate = BUILD + "/simulate-controller"
+    units = sorted(os.path.basename(unit)[:-2] for unit in glob.glob("tests/unit/test_controller_*.c"))
+    binaries = ["%s/unit/%s" % (BUILD, unit) for unit in units]
+    return [(simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])] + [
+        (binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
+
+
+def tests_of(mutation):
+    if mutation.scenario:
+        return [scenario_of(mutation)]
+    return controller_tests() if mutation.file.startswith("pkg-c/controller/") else core_tests(mutation.file)
+
+
 def first_failure(tree, mutation):
     """What notices it, or None."""
-    for binary, command in [scenario_of(mutation)] if mutation.scenario else core_tests(mutation.file):
+    for binary, command in tests_of(mutation):
         status, output = run(["make", "-s", "MODE=mutate", binary], tree)
         if status:
             sys.exit("mutate: %s does not build with a mutation of %s:\n%s" % (binary, mutation.file, output))
         status, output = run(command, tree)
         if status:
             begun = re.findall(r"^\[ RUN      \] (\w+)", output.partition("[  FAILED  ]")[0], re.M)
-            raised = re.findall(r"^[\w.]*Error\b.*", output, re.M)
+            raised = re.findall(r"^[\w.]*Error\b.*|SEED=\d+.*", output, re.M)
             return raised[-1][:150] if raised else " ".join([os.path.basename(binary)] + begun[-1:])
     return None
 
@@ -110,7 +127,7 @@ def main():
         for path in sys.argv[2:]:
             read_list(path)
         return
-    mutations = read_list(sys.argv[1])
+    mutations = {name: mutation for path in sys.argv[1].split(",") for name, mutation in read_list(path).items()}
     unknown = set(sys.argv[2:]) - set(mutations)
     if unknown:
         sys.exit("mutate: the list has no %s" % ", ".join(unknown))
@@ -118,9 +135,10 @@ def main():
     scenarios, unbroken = any(mutation.scenario for mutation in chosen), Mutation("")
     if scenarios:
         unbroken.scenario = "deleted_native"  # that all others pass as well, `make e2e` tells
-    caught = first_failure(".", unbroken)
-    if caught:
-        sys.exit("mutate: fails as it is, before any mutation: " + caught)
+    for unbroken.file in [""] if scenarios else {os.path.dirname(mutation.file) + "/" for mutation in chosen}:
+        caught = first_failure(".", unbroken)
+        if caught:
+            sys.exit("mutate: fails as it is, before any mutation: " + caught)
     missed = 0
     with concurrent.futures.ThreadPoolExecutor(SCENARIOS if scenarios else os.cpu_count()) as pool:
         for mutation, caught in zip(chosen, pool.map(judge, chosen)):

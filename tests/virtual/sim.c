@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +21,6 @@
 
 #define WORKERS 2
 #define TALLIES_MAX 256
-#define FAILURES_MAX 5
 #define LIFE_CPU_S 10
 #define LIVES_FOR_REQUIRED_COUNTS 1000
 
@@ -40,6 +40,7 @@ struct tallies {
 struct results {
 	uint64_t seed, lives, failed_lives;
 	struct tallies counts, failures;
+	atomic_bool is_stopped;
 };
 
 struct options {
@@ -202,7 +203,7 @@ static int compare_tallies(const void *a, const void *b)
 /* True if no life has failed, and everything that is required has happened. */
 static bool print_results(const struct simulation *simulation, struct results *all)
 {
-	bool is_required = all->lives >= LIVES_FOR_REQUIRED_COUNTS && simulation->required_counts;
+	bool is_required = all->lives >= LIVES_FOR_REQUIRED_COUNTS && !all->is_stopped && simulation->required_counts;
 	bool is_good = all->failed_lives == 0;
 
 	(void)printf("%" PRIu64 " lives, %" PRIu64 " failed\n", all->lives, all->failed_lives);
@@ -268,11 +269,14 @@ static void live(const struct simulation *simulation, uint64_t seed)
 	loop_reset();
 }
 
-static _Noreturn void work(const struct simulation *simulation, const struct options *options, uint64_t worker)
+static _Noreturn void work(const struct simulation *simulation, const struct options *options, uint64_t worker,
+			   atomic_bool *is_stopped)
 {
-	for (uint64_t i = worker; i < options->count; i += WORKERS)
-		if (options->wants_all_failures || results->failed_lives < FAILURES_MAX)
-			live(simulation, options->first + i);
+	for (uint64_t i = worker; i < options->count && !*is_stopped; i += WORKERS) {
+		live(simulation, options->first + i);
+		if (results->failed_lives && !options->wants_all_failures)
+			*is_stopped = true;
+	}
 	exit(0); /* not _exit: the leak check and the coverage counts need it */
 }
 
@@ -287,7 +291,7 @@ static bool run_workers(const struct simulation *simulation, const struct option
 		if (workers[worker] < 0)
 			abort();
 		if (workers[worker] == 0)
-			work(simulation, options, worker);
+			work(simulation, options, worker, &all->is_stopped);
 	}
 	for (uint64_t worker = 0; worker < WORKERS; worker++) {
 		int status = -1;

@@ -1,0 +1,304 @@
+/* What the judge knows, the load on the API server (rule 7), and the end of a life (rule 5). */
+#include "judge.h"
+
+#include <string.h>
+
+#define RECOVERY_MS SECONDS(35) /* the longest timeout of a request that was lost */
+#define REQUESTS_PER_MINUTE_MAX 240
+#define EVENTS_PER_MINUTE_MAX 20
+#define QUIET_REQUESTS_MAX 30
+
+const char *const sight_names[SIGHT_COUNT] = {
+	[SAW_EVICTION] = "judge: an empty pod was evicted",
+	[SAW_HEADLESS] = "judge: a pod was evicted because TiCDC had no coordinator",
+	[SAW_IMAGE] = "judge: a sidecar got a new image",
+	[SAW_STALL] = "judge: the rollout stalled",
+	[SAW_LOSS] = "judge: lost protection was reported",
+	[SAW_MARK] = "judge: the refusal mark was set",
+	[SAW_LOOK] = "judge: a first look ended",
+	[SAW_QUIET] = "judge: ten quiet minutes were counted",
+};
+
+struct judge judge;
+
+void judge_begin(void)
+{
+	memset(&judge, 0, sizeof(judge));
+	judge.claim.reason = "";
+}
+
+/* ---- time ---- */
+
+static bool is_current(const struct process *process)
+{
+	return process->version.text == world.release.version.text && process->version.image == world.release.version.image;
+}
+
+static bool has_one_watching_controller(void)
+{
+	const struct process *process = process_newest();
+
+	if (!process || !is_current(process) || !process_has_all_watches(process))
+		return false;
+	for (const struct process *older = world.processes; older < process; older++)
+		if (older->runs)
+			return false;
+	return true;
+}
+
+static bool is_cut_off(void)
+{
+	const struct process *process = process_newest();
+	bool is_frozen = process && process->frozen_until_ms > sim_now_ms();
+	bool is_network_bad = has_fault(FAULT_LOSSY_NETWORK) || world.link.is_silent || world.link.is_refused;
+	bool is_server_bad = sim_now_ms() < world.link.stale_until_ms || sim_now_ms() < world.api_starting_until_ms;
+
+	return is_frozen || is_network_bad || is_server_bad;
+}
+
+static void disturb(int64_t for_ms)
+{
+	if (judge.undisturbed_from_ms < sim_now_ms() + for_ms)
+		judge.undisturbed_from_ms = sim_now_ms() + for_ms;
+}
+
+bool is_undisturbed(void)
+{
+	return sim_now_ms() >= judge.undisturbed_from_ms;
+}
+
+bool outlasts(struct span *span, bool is_true, int64_t bound_ms)
+{
+	span->ms = is_true && is_undisturbed() ? span->ms + TICK_MS : 0;
+	return span->ms > bound_ms;
+}
+
+/* ---- the truth ---- */
+
+struct pod_record *record_of(const struct pod *pod)
+{
+	struct pod_record *record = &judge.pods[pod - world.pods];
+
+	if (is_equal(record->uid, pod->uid))
+		return record;
+	/* Until now there was no such pod that could have been in the way. */
+	*record = (struct pod_record){.last_hope_ms = LONG_AGO, .available_ms = sim_now_ms(), .matching_ms = sim_now_ms()};
+	(void)strcpy(record->uid, pod->uid);
+	judge.drifted_new_pods += pod->created_ms > 0 && has_drifted(pod);
+	return record;
+}
+
+bool is_in_scope(const struct pod *pod)
+{
+	bool is_excluded = world.traits.only_first_owner && pod->owner != &world.owners[0];
+
+	return !pod->owner->opts_out && !is_excluded;
+}
+
+bool has_drifted(const struct pod *pod)
+{
+	const struct release *release = &world.release;
+
+	if (!is_in_scope(pod) || pod_is_terminating(pod))
+		return false;
+	if (release->mode == MODE_REMOVE)
+		return pod_has_sidecar(pod);
+	return pod->version.text != release->version.text || pod->version.image != release->version.image;
+}
+
+bool is_available(const struct pod *pod)
+{
+	bool is_ready_long_enough = sim_now_ms() - pod->ready_since_ms >= SECONDS(world.traits.min_ready_s);
+
+	return pod->reported.is_ready && is_ready_long_enough && !pod_is_terminating(pod);
+}
+
+bool is_pod_missing(void)
+{
+	int count = 0;
+
+	FOR_EACH_POD (pod)
+		count += !pod_is_terminating(pod);
+	return count < wanted_pod_count();
+}
+
+bool is_taken_out(const struct pod *pod)
+{
+	if (!pod->capture || pod->capture->liveness == LIVENESS_ALIVE || pod_is_terminating(pod))
+		return false;
+	return record_of(pod)->requested_capture == pod->capture->number;
+}
+
+bool is_last_hope(const struct pod *pod)
+{
+	const struct capture *coordinator = world.ticdc.coordinator;
+
+	return !(coordinator && coordinator->runs) && is_taken_out(pod) && !ticdc_has_destination(pod->capture);
+}
+
+bool is_blocked(const struct pod *pod)
+{
+	return !budget_allows_eviction(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED);
+}
+
+bool is_injection_hidden(void)
+{
+	return quota_hides_admission() || has_fault(FAULT_PODS_REFUSED) || has_fault(FAULT_OTHER_WEBHOOK_FAILS);
+}
+
+static void note_if(bool is_true, int64_t *last_ms)
+{
+	if (is_true)
+		*last_ms = sim_now_ms();
+}
+
+void note_truth(void)
+{
+	note_if(world.release.template && mode_replaces(world.release.mode), &judge.replacing_mode_ms);
+	note_if(!has_fault(FAULT_PAUSED), &judge.unpaused_ms);
+	note_if(!is_pod_missing(), &judge.no_pod_missing_ms);
+	note_if(!has_fault(FAULT_WEBHOOK_AWAY) || is_injection_hidden(), &judge.injected_ms);
+	for (int i = 0; i < world.process_count; i++)
+		note_if(is_current(&world.processes[i]), &judge.processes[i].current_ms);
+	FOR_EACH_POD (pod) {
+		struct pod_record *record = record_of(pod);
+
+		note_if(!pod->capture || capture_is_drained(pod->capture), &record->empty_ms);
+		note_if(is_last_hope(pod), &record->last_hope_ms);
+		note_if(!admission_refuses_successor(pod), &record->admissible_ms);
+		note_if(is_available(pod), &record->available_ms);
+		note_if(!has_drifted(pod), &record->matching_ms);
+	}
+}
+
+/* ---- what happens ---- */
+
+void judge_step(void)
+{
+	if (is_cut_off())
+		disturb(RECOVERY_MS);
+	if (!has_one_watching_controller())
+		disturb(TICK_MS);
+	note_truth();
+	judge_begun_drains();
+	judge_status();
+}
+
+/* A new spec begins a new rollout. */
+static void note_new_spec(const json_t *template)
+{
+	memset(judge.evictions, 0, sizeof(judge.evictions));
+	judge.evicted_ms = 0;
+	judge.claim = read_claim(template);
+	if (template)
+		judge.template_mode = world.release.mode;
+	disturb(SECONDS(1));
+}
+
+static void note_new_request(const json_t *request, const struct api_request *cause)
+{
+	const char *name = text_at(request, "spec.podName");
+
+	if (json_is_true(node_at(request, "spec.dryRun")))
+		return;
+	if (pod_named(name))
+		judge_new_drain(pod_named(name), cause);
+	else if (api_get("pods", name))
+		sim_fail("scope: the controller drains the Job's pod");
+}
+
+void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause)
+{
+	if (is_equal(plural, "sidecartemplates") && cause)
+		judge_status_write(before, after, cause);
+	else if (is_equal(plural, "sidecartemplates"))
+		note_new_spec(after);
+	else if (is_equal(plural, "events") && after)
+		judge_event(after);
+	else if (is_equal(plural, "drainrequests") && cause && !before)
+		note_new_request(after, cause);
+}
+
+/* ---- rule 7 ---- */
+
+void judge_sent(const struct api_request *request)
+{
+	struct process_record *record = &judge.processes[(const struct process *)request->owner - world.processes];
+	const json_t *bystander = api_get("statefulsets", BYSTANDER);
+
+	if (sim_now_ms() - record->minute_ms >= SECONDS(60)) {
+		record->minute_ms = sim_now_ms();
+		record->requests = 0;
+		record->events = 0;
+	}
+	judge.quiet_requests += request->verb != TD_KUBE_WATCH;
+	if (bystander->refcount < judge.bystander_references)
+		judge.bystander_references = bystander->refcount;
+	if (++record->requests > REQUESTS_PER_MINUTE_MAX)
+		sim_fail("rule 7: more than %d requests in a minute", REQUESTS_PER_MINUTE_MAX);
+	if (is_equal(request->plural, "events") && ++record->events > EVENTS_PER_MINUTE_MAX)
+		sim_fail("rule 7: more than %d Events in a minute", EVENTS_PER_MINUTE_MAX);
+}
+
+void judge_begin_quiet_period(void)
+{
+	judge.quiet_requests = 0;
+	judge.bystander_references = SIZE_MAX;
+}
+
+void judge_end_quiet_period(void)
+{
+	if (judge_unfinished())
+		sim_fail("rule 5: nothing has happened, and yet %s", judge_unfinished());
+	if (judge.bystander_references > 1)
+		sim_fail("rule 7: the controller keeps a workload that is not TiCDC's");
+	if (!is_equal(judge.claim.reason, "Complete"))
+		return;
+	sim_count(sight_names[SAW_QUIET]);
+	if (judge.quiet_requests > QUIET_REQUESTS_MAX)
+		sim_fail("rule 7: %d requests in ten minutes of Complete", judge.quiet_requests);
+}
+
+/* ---- rule 5 ---- */
+
+static const char *find_unfinished_part(const struct pod *pod)
+{
+	enum mode mode = world.release.mode;
+	bool has_old_image = pod_has_sidecar(pod) && pod->version.image != world.release.version.image;
+
+	if (!is_available(pod))
+		return "a pod is not available";
+	if (pod->capture && pod->capture->liveness != LIVENESS_ALIVE)
+		return "a drained pod is still there";
+	if (mode_replaces(mode) && has_drifted(pod))
+		return "a pod does not match";
+	if (mode == MODE_NEW_PODS && is_in_scope(pod) && has_old_image && !world.traits.refuses_image_updates)
+		return "a sidecar has the old image";
+	return NULL;
+}
+
+/* True if three new pods did not match, and the status says that the rollout has given up. */
+static bool has_rightly_given_up(void)
+{
+	return judge.drifted_new_pods >= REPLACEMENTS_MAX && judge.claim.is_stalled && judge.claim.has_given_up;
+}
+
+const char *judge_unfinished(void)
+{
+	bool keeps_sidecars = false;
+
+	if (is_pod_missing())
+		return "a pod is missing";
+	if (has_rightly_given_up())
+		return NULL;
+	FOR_EACH_POD (pod) {
+		if (find_unfinished_part(pod))
+			return find_unfinished_part(pod);
+		keeps_sidecars |= pod_has_sidecar(pod) && world.release.mode == MODE_REMOVE;
+	}
+	if (keeps_sidecars)
+		return is_equal(judge.claim.reason, "NotRemoved") ? NULL : "the status does not say that a sidecar stays";
+	if (judge.claim.is_marked)
+		return "the refusal mark is set";
+	return judge.claim.is_ready ? NULL : "the status is not Ready";
+}

@@ -1,0 +1,142 @@
+/* The rules of the rollout, checked against the truth of the world.
+ *
+ *  1. It evicts only a pod that is empty now.                                  judge_actions.c
+ *  2. A drain that it has begun is finished first.                             judge_actions.c
+ *  3. The status is true now.                                                  judge_status.c
+ *  4. Protection is never lost in silence.                                     judge_status.c
+ *  5. It goes on by itself, and replaces no pod more than three times.         judge.c
+ *  6. It respects the other pods, its scope, and changefeeds that stand still. judge_actions.c
+ *  7. Its load on the API server has a bound.                                  judge.c
+ *
+ * No controller knows the present, so the rules make two allowances:
+ *  - An action may rest on facts that were true FRESH_MS before it was sent. It may rest on nothing
+ *    older, whatever has happened to the controller.
+ *  - A time limit runs only while the controller is undisturbed: it is the only controller, has the
+ *    release's version, its watches are open, and its network has been healthy for 35 s. */
+#ifndef TD_CONTROLLER_SIM_JUDGE_H
+#define TD_CONTROLLER_SIM_JUDGE_H
+
+#include "world.h"
+
+/* ---- for the world ---- */
+
+#define QUIET_MS SECONDS(600)
+
+enum sight { SAW_EVICTION, SAW_HEADLESS, SAW_IMAGE, SAW_STALL, SAW_LOSS, SAW_MARK, SAW_LOOK, SAW_QUIET, SIGHT_COUNT };
+
+/* What the judge must have seen in a long run. */
+extern const char *const sight_names[SIGHT_COUNT];
+
+void judge_begin(void);
+void judge_step(void);
+void judge_sent(const struct api_request *request);
+void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);
+void judge_eviction(const struct pod *pod, const struct api_request *request);
+void judge_image_update(const struct pod *pod, const struct api_request *request);
+
+/* What keeps the life from being over; NULL: nothing. */
+const char *judge_unfinished(void);
+
+/* Between these, QUIET_MS pass in which nothing happens. */
+void judge_begin_quiet_period(void);
+void judge_end_quiet_period(void);
+
+/* ---- among the judge's files ---- */
+
+#define FRESH_MS SECONDS(6)
+#define POLL_MS SECONDS(120) /* to notice what no watch shows */
+#define STALL_MS SECONDS(15)
+#define REPLACEMENTS_MAX 3
+#define LONG_AGO (-NEVER / 2)
+#define ORDINALS_MAX 4
+#define REASONS_MAX 32
+
+/* How long something has been true while the controller was undisturbed. */
+struct span {
+	int64_t ms;
+};
+
+struct pod_record {
+	char uid[40];
+	/* The last time at which each of these was true. */
+	int64_t empty_ms, last_hope_ms, admissible_ms, available_ms, matching_ms;
+	/* The process whose drain the controller has asked for. 0: none; -1: no process ran. */
+	int requested_capture;
+	bool has_met_obstacle;
+	struct span unreported, unfinished, headless, drifted;
+};
+
+struct process_record {
+	int64_t current_ms; /* the last time at which it had the release's version */
+	int64_t minute_ms;
+	int requests, events; /* since minute_ms */
+};
+
+/* The status of the SidecarTemplate, if it is about the current spec. */
+struct claim {
+	const char *reason;
+	bool is_ready, is_stalled, is_unprotected, is_marked, has_given_up;
+};
+
+struct warning {
+	const char *reason;
+	int64_t last_ms;
+};
+
+struct judge {
+	struct pod_record pods[PODS_MAX];
+	struct process_record processes[PROCESSES_MAX];
+	int64_t undisturbed_from_ms;
+	int drifted_new_pods;
+	int quiet_requests;
+	size_t bystander_references; /* the fewest, at any request of the quiet period */
+
+	/* The last time at which each of these was true. */
+	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms;
+
+	/* For the current spec. */
+	int evictions[OWNERS_MAX][ORDINALS_MAX];
+	int64_t evicted_ms;
+	struct span stalled_changefeed;
+
+	struct claim claim;
+	enum mode template_mode; /* also after the SidecarTemplate was deleted */
+	struct warning warnings[REASONS_MAX];
+	int warning_count;
+	int64_t stalled_since_ms, loss_unreported_ms;
+	bool sidecar_may_have_been_refused;
+	struct span missing, unreported_block, lost, protected, refused, admitted;
+};
+
+extern struct judge judge;
+
+bool is_undisturbed(void);
+/* Advances the span by a tick, or resets it. True if it is now longer than bound_ms. */
+bool outlasts(struct span *span, bool is_true, int64_t bound_ms);
+
+/* Brings all "last time" fields up to date. */
+void note_truth(void);
+struct pod_record *record_of(const struct pod *pod);
+
+bool is_in_scope(const struct pod *pod);
+/* True if the pod is not what the mode asks for, and the rollout may change that. */
+bool has_drifted(const struct pod *pod);
+bool is_available(const struct pod *pod);
+bool is_pod_missing(void);
+/* True if the controller's drain has taken the pod's process out of service. */
+bool is_taken_out(const struct pod *pod);
+/* True if only the restart of this pod gives TiCDC a coordinator again. */
+bool is_last_hope(const struct pod *pod);
+/* True if the API server or the owner would not let this pod be replaced. */
+bool is_blocked(const struct pod *pod);
+/* True if a dry run is refused for another reason, so that it does not show what it would have got. */
+bool is_injection_hidden(void);
+
+void judge_new_drain(const struct pod *target, const struct api_request *request);
+void judge_begun_drains(void);
+void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request);
+void judge_event(const json_t *event);
+void judge_status(void);
+struct claim read_claim(const json_t *template);
+
+#endif

@@ -1,0 +1,154 @@
+/* What the controller does to pods, and what it must not leave undone: rules 1, 2 and 6. */
+#include "judge.h"
+
+#include <string.h>
+
+#define RESUME_MS SECONDS(70)
+#define HEADLESS_MS SECONDS(60)
+
+/* True if what was last so at last_ms is recent enough for this request to rest on it. */
+static bool is_fresh(int64_t last_ms, const struct api_request *request)
+{
+	return last_ms >= request->sent_ms - FRESH_MS;
+}
+
+/* ---- beginning with a pod ---- */
+
+static void judge_scope(const struct pod *pod)
+{
+	if (pod->owner->opts_out)
+		sim_fail("scope: the controller touches %s, which has opted out", pod->name);
+	else if (!is_in_scope(pod))
+		sim_fail("scope: the controller touches %s, which rolloutOnly does not name", pod->name);
+}
+
+static void judge_disruption(const struct pod *target, const char *what, const struct api_request *request)
+{
+	if (!is_fresh(judge.processes[(const struct process *)request->owner - world.processes].current_ms, request))
+		sim_fail("rule 5: %s %s by a controller of another version", target->name, what);
+	if (!is_fresh(record_of(target)->available_ms, request))
+		return; /* the repair of a broken pod waits for no other pod */
+	FOR_EACH_POD (pod)
+		if (!is_fresh(record_of(pod)->available_ms, request))
+			sim_fail("rule 6: %s %s while %s is not available", target->name, what, pod->name);
+	if (!is_fresh(judge.no_pod_missing_ms, request))
+		sim_fail("rule 6: %s %s while a pod is missing", target->name, what);
+}
+
+void judge_image_update(const struct pod *pod, const struct api_request *request)
+{
+	note_truth();
+	sim_count(sight_names[SAW_IMAGE]);
+	judge_scope(pod);
+	judge_disruption(pod, "gets a new image", request);
+}
+
+static void judge_new_replacement(const struct pod *target, const char *what, const struct api_request *request)
+{
+	bool wants_sidecar = world.release.mode == MODE_ALL_PODS && sim_now_ms() - world.release.changed_ms > SECONDS(30);
+
+	judge_scope(target);
+	judge_disruption(target, what, request);
+	if (!is_fresh(judge.replacing_mode_ms, request))
+		sim_fail("rule 6: %s %s in the mode %s", target->name, what, mode_names[world.release.mode]);
+	if (!is_fresh(record_of(target)->admissible_ms, request) || !is_fresh(judge.unpaused_ms, request))
+		sim_fail("rule 6: %s %s, but could not be replaced", target->name, what);
+	if (wants_sidecar && !is_fresh(judge.injected_ms, request))
+		sim_fail("rule 5: %s %s, but its successor would get no sidecar", target->name, what);
+}
+
+void judge_new_drain(const struct pod *target, const struct api_request *request)
+{
+	struct pod_record *record = record_of(target);
+	bool is_repeated = record->requested_capture != 0;
+	bool has_stalled_changefeed = judge.stalled_changefeed.ms > FRESH_MS && has_fault(FAULT_CHANGEFEED_STALLS);
+
+	note_truth();
+	if (!is_taken_out(target))
+		record->requested_capture = target->capture ? target->capture->number : -1;
+	if (is_repeated)
+		return;
+	judge_new_replacement(target, "is drained", request);
+	if (!is_undisturbed() || !is_available(target))
+		return;
+	FOR_EACH_POD (pod)
+		if (pod != target && is_taken_out(pod))
+			sim_fail("rule 2: %s is drained while the drain of %s is not finished", target->name, pod->name);
+	if (has_stalled_changefeed && world.release.mode != MODE_REMOVE)
+		sim_fail("rule 6: %s is drained, but a changefeed has stood still since the last replacement", target->name);
+}
+
+/* ---- rule 1 ---- */
+
+static void judge_eviction_with_work(const struct pod *pod, const struct api_request *request)
+{
+	const struct pod_record *record = record_of(pod);
+
+	if (is_fresh(record->empty_ms, request)) {
+		sim_count("judge: a pod got tables between the last check and its eviction");
+	} else if (is_fresh(record->last_hope_ms, request)) {
+		sim_count(sight_names[SAW_HEADLESS]);
+		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
+			sim_fail("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
+	} else {
+		sim_fail("rule 1: %s is evicted with %d tables", pod->name, pod->capture->tables);
+	}
+}
+
+void judge_eviction(const struct pod *pod, const struct api_request *request)
+{
+	const struct pod_record *record = record_of(pod);
+	int tables = pod->capture ? pod->capture->tables : 0;
+
+	note_truth();
+	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
+	judge.evicted_ms = sim_now_ms();
+	if (!is_equal(text_at(request->body, "deleteOptions.preconditions.uid"), pod->uid))
+		sim_fail("rule 1: the eviction of %s names no uid, so it could hit the next pod", pod->name);
+	if (tables > 0)
+		judge_eviction_with_work(pod, request);
+	else
+		sim_count(sight_names[SAW_EVICTION]);
+	if (!is_fresh(record->admissible_ms, request))
+		sim_fail("rule 1: %s is evicted, but its successor would be refused", pod->name);
+	if (!is_fresh(judge.unpaused_ms, request))
+		sim_fail("rule 1: %s is evicted while its owner is paused", pod->name);
+	if (!record->requested_capture)
+		judge_new_replacement(pod, "is evicted", request);
+	if (++judge.evictions[pod->owner - world.owners][pod->ordinal] > REPLACEMENTS_MAX)
+		sim_fail("rule 5: %s is replaced more than %d times for one spec", pod->name, REPLACEMENTS_MAX);
+}
+
+/* ---- rule 2 ---- */
+
+/* True if a check may refuse: the replacement is forbidden or useless, or nothing says what it is. */
+static bool may_be_blocked(const struct pod *pod)
+{
+	bool loses_sidecar = has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_QUOTA_CUT);
+
+	return is_blocked(pod) || loses_sidecar || !world.release.template;
+}
+
+static void judge_begun_drain(const struct pod *pod)
+{
+	struct pod_record *record = record_of(pod);
+	bool is_drained = is_taken_out(pod) && capture_is_drained(pod->capture) && requests_report_drained(pod);
+	bool is_reported = judge.claim.is_stalled || !world.release.template;
+	bool has_obstacle = is_taken_out(pod) && may_be_blocked(pod);
+	int64_t eviction_ms = record->has_met_obstacle ? RESUME_MS : STALL_MS;
+
+	record->has_met_obstacle |= is_taken_out(pod) && (has_obstacle || !is_undisturbed());
+	if (outlasts(&record->unreported, is_drained && !is_reported, STALL_MS))
+		sim_fail("rule 2: %s is drained, and is neither evicted nor is the rollout Stalled", pod->name);
+	if (outlasts(&record->unfinished, is_drained && !has_obstacle, eviction_ms))
+		sim_fail("rule 2: %s is drained, and nothing forbids its eviction", pod->name);
+	if (outlasts(&record->headless, is_last_hope(pod) && !(has_obstacle && is_reported), HEADLESS_MS))
+		sim_fail("rule 2: TiCDC has no coordinator until %s restarts", pod->name);
+}
+
+void judge_begun_drains(void)
+{
+	(void)outlasts(&judge.stalled_changefeed, world.ticdc.stalled_since_ms == judge.evicted_ms, NEVER);
+	FOR_EACH_POD (pod)
+		judge_begun_drain(pod);
+}

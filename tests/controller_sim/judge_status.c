@@ -1,0 +1,256 @@
+/* What the controller says: its status and Events (rule 3), lost protection (rule 4), the refusal
+ * mark, and what the first look shows (rule 6). */
+#include "judge.h"
+
+#include <string.h>
+
+#define REPEAT_MS SECONDS(180) /* a stall that comes back this soon needs no second Event */
+#define NOTICE_MS SECONDS(10)  /* to report what a watch shows */
+
+static bool has_condition(const json_t *template, const char *type, const char *status)
+{
+	return is_equal(text_at(item_with(node_at(template, "status.conditions"), "type", type), "status"), status);
+}
+
+static long long number_at(const json_t *object, const char *path)
+{
+	return json_integer_value(node_at(object, path));
+}
+
+struct claim read_claim(const json_t *template)
+{
+	if (!template || number_at(template, "status.observedGeneration") != number_at(template, "metadata.generation"))
+		return (struct claim){.reason = ""};
+	return (struct claim){
+		.reason = text_at(template, "status.reason"),
+		.is_ready = has_condition(template, "Ready", "True"),
+		.is_stalled = has_condition(template, "Stalled", "True"),
+		.is_unprotected = has_condition(template, "NewPodsProtected", "False"),
+		.is_marked = is_marked_refused(template),
+		.has_given_up = item_with(node_at(template, "status.conditions"), "reason", "GaveUp") != NULL,
+	};
+}
+
+/* ---- Events ---- */
+
+static struct warning *find_warning(const char *reason)
+{
+	for (int i = 0; i < judge.warning_count; i++)
+		if (is_equal(judge.warnings[i].reason, reason))
+			return &judge.warnings[i];
+	return NULL;
+}
+
+static bool has_warning_since(const char *reason, int64_t since_ms)
+{
+	const struct warning *warning = find_warning(reason);
+
+	return warning && warning->last_ms >= since_ms;
+}
+
+void judge_event(const json_t *event)
+{
+	const char *reason = text_at(event, "reason");
+	/* These follow from the mode and the traits alone. */
+	bool needs_no_fault =
+		is_equal(reason, "NoSidecar") || is_equal(reason, "ProtectionLost") || is_equal(reason, "NotRemoved");
+	struct warning *warning = find_warning(reason);
+
+	sim_trace("event", "%s %s: %s", text_at(event, "type"), reason, text_at(event, "message"));
+	if (!is_equal(text_at(event, "type"), "Warning"))
+		return;
+	if (!warning && judge.warning_count < REASONS_MAX)
+		warning = &judge.warnings[judge.warning_count++];
+	if (warning)
+		*warning = (struct warning){reason, sim_now_ms()};
+	if (faults_were_only_api_restarts() && !needs_no_fault && !world.traits.refuses_image_updates)
+		sim_fail("rule 3: a Warning %s, but nothing is wrong: %s", reason, text_at(event, "message"));
+}
+
+/* ---- when the status is written ---- */
+
+static void judge_first_look(const json_t *template)
+{
+	bool has_pod_template = world.owners[0].kind != OWNER_GROUP;
+	bool replaces_pods = false;
+
+	sim_count(sight_names[SAW_LOOK]);
+	FOR_EACH_POD (pod) {
+		if (pod->created_ms > 0 || !pod->reported.is_ready || !has_drifted(pod))
+			continue;
+		if (!pod_has_sidecar(pod) && !pod->was_examined && pod->ready_since_ms < world.release.changed_ms)
+			sim_fail("rule 3: Looking, before TiCDC in %s has been examined", pod->name);
+		replaces_pods |= pod->version.text != world.release.version.text;
+	}
+	if (!replaces_pods || !faults_were_only_api_restarts() || is_injection_hidden())
+		return;
+	if (world.traits.cuts_grace_periods && !has_condition(template, "GracePeriodKept", "False"))
+		sim_fail("rule 6: the first look does not show that the grace period is cut");
+	if (world.traits.has_staged_ticdc && has_pod_template && !has_condition(template, "TiCDCUnchanged", "False"))
+		sim_fail("rule 6: the first look does not show that TiCDC would change");
+}
+
+static void judge_completion(const struct api_request *request)
+{
+	note_truth();
+	FOR_EACH_POD (pod)
+		if (record_of(pod)->matching_ms < request->sent_ms - FRESH_MS)
+			sim_fail("rule 3: the status becomes Complete while %s does not match", pod->name);
+	if (judge.missing.ms > NOTICE_MS && is_pod_missing())
+		sim_fail("rule 3: the status becomes Complete while a pod is missing");
+}
+
+static void judge_new_reason(const json_t *template, const struct api_request *request)
+{
+	const char *reason = judge.claim.reason;
+
+	if (is_equal(reason, "Looking"))
+		judge_first_look(template);
+	if (is_equal(reason, "Complete"))
+		judge_completion(request);
+	if (is_equal(reason, "NoProgress") && !strstr(text_at(template, "status.message"), "default/"))
+		sim_fail("rule 6: NoProgress names no changefeed");
+	if (is_equal(reason, "NoProgress") && world.traits.has_stuck_changefeed &&
+	    strstr(text_at(template, "status.message"), "default/users"))
+		sim_fail("rule 6: the rollout waits for a changefeed that has never replicated");
+}
+
+void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request)
+{
+	const struct claim former = judge.claim, claim = read_claim(after);
+	bool is_new_reason = !is_equal(claim.reason, former.reason);
+
+	judge.claim = claim;
+	if (sim_is_tracing())
+		sim_trace("status", "generation %lld%s%s%s%s, %s: %s", number_at(after, "status.observedGeneration"),
+			  claim.is_ready ? ", Ready" : "", claim.is_stalled ? ", STALLED" : "",
+			  claim.is_unprotected ? ", UNPROTECTED" : "", claim.is_marked ? ", MARKED" : "",
+			  text_at(after, "status.reason"), text_at(after, "status.message"));
+	if (number_at(after, "status.observedGeneration") < number_at(before, "status.observedGeneration"))
+		sim_fail("rule 5: the status of an older spec is written over that of a newer spec");
+	if (claim.is_ready && claim.is_stalled)
+		sim_fail("rule 3: the status is both Ready and Stalled");
+	if (is_new_reason)
+		judge_new_reason(after, request);
+	if (claim.is_stalled && (!former.is_stalled || is_new_reason)) {
+		sim_count(sight_names[SAW_STALL]);
+		judge.stalled_since_ms = sim_now_ms();
+	}
+	if (claim.is_unprotected && !former.is_unprotected)
+		sim_count(sight_names[SAW_LOSS]);
+	if (claim.is_marked && !former.is_marked)
+		sim_count(sight_names[SAW_MARK]);
+	if (claim.is_marked && !judge.sidecar_may_have_been_refused)
+		sim_fail("mark: it is set, but no pod was ever refused");
+}
+
+/* ---- at every tick ---- */
+
+static void judge_complete(void)
+{
+	bool is_complete = is_equal(judge.claim.reason, "Complete");
+
+	FOR_EACH_POD (pod)
+		if (outlasts(&record_of(pod)->drifted, is_complete && has_drifted(pod), NOTICE_MS))
+			sim_fail("rule 3: Complete, but %s does not match", pod->name);
+	if (outlasts(&judge.missing, is_pod_missing(), POLL_MS) && is_complete)
+		sim_fail("rule 3: Complete, but a pod has been missing for two minutes");
+}
+
+/* True if a pod is to be replaced, nothing else is waited for, and no pod could be replaced. */
+static bool is_rollout_blocked(void)
+{
+	enum mode mode = world.release.mode;
+	bool has_work = false;
+
+	if (!world.release.template || mode == MODE_NEW_PODS || is_pod_missing())
+		return false;
+	FOR_EACH_POD (pod) {
+		if (!is_available(pod) || !is_blocked(pod))
+			return false;
+		has_work |= has_drifted(pod) && (mode == MODE_REMOVE || pod->version.text != world.release.version.text);
+	}
+	return has_work;
+}
+
+static void judge_stall(void)
+{
+	const struct claim *claim = &judge.claim;
+	bool is_event_due = claim->is_stalled && sim_now_ms() - judge.stalled_since_ms > STALL_MS;
+	bool was_undisturbed = judge.undisturbed_from_ms <= judge.stalled_since_ms;
+
+	if (outlasts(&judge.unreported_block, !claim->is_stalled && is_rollout_blocked(), POLL_MS))
+		sim_fail("rule 3: no pod could be replaced, but the status is %s and not Stalled", claim->reason);
+	if (is_event_due && was_undisturbed && !has_warning_since(claim->reason, judge.stalled_since_ms - REPEAT_MS))
+		sim_fail("rule 3: the stall %s has no Warning Event", claim->reason);
+}
+
+static bool is_injecting(void)
+{
+	return world.release.template && mode_injects(world.release.mode);
+}
+
+static bool is_protection_expected(void)
+{
+	if (is_injecting())
+		return true;
+	FOR_EACH_POD (pod)
+		if (pod_has_sidecar(pod) && !pod_is_terminating(pod))
+			return judge.template_mode != MODE_REMOVE;
+	return false;
+}
+
+/* True if nothing at all is wrong with the admission of pods. */
+static bool is_admission_healthy(void)
+{
+	static const enum fault faults[] = {FAULT_WEBHOOK_AWAY, FAULT_SIDECAR_REFUSED, FAULT_QUOTA_CUT, FAULT_PODS_REFUSED,
+					    FAULT_OTHER_WEBHOOK_FAILS};
+
+	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
+		if (has_fault(faults[i]))
+			return false;
+	return true;
+}
+
+static void judge_protection(void)
+{
+	const struct process *process = process_newest();
+	bool is_gauge_set = process && process_reports_protection_lost(process);
+	bool loses_sidecar = has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED);
+	bool is_lost = is_protection_expected() && (!is_injecting() || (loses_sidecar && !is_injection_hidden()));
+	bool is_fine = is_injecting() ? is_admission_healthy() : world.release.template && !is_protection_expected();
+
+	if (!is_gauge_set && is_undisturbed())
+		judge.loss_unreported_ms = sim_now_ms();
+	if (outlasts(&judge.lost, is_lost, POLL_MS)) {
+		if (world.release.template && !judge.claim.is_unprotected)
+			sim_fail("rule 4: a new pod would get no sidecar, and no condition says so");
+		if (!is_gauge_set)
+			sim_fail("rule 4: a new pod would get no sidecar, and the metric does not say so");
+		if (!has_warning_since("ProtectionLost", judge.loss_unreported_ms))
+			sim_fail("rule 4: a new pod would get no sidecar, and no Event says so");
+	}
+	if (outlasts(&judge.protected, is_fine, POLL_MS) && (judge.claim.is_unprotected || is_gauge_set))
+		sim_fail("rule 4: protection is reported as lost, but it is not");
+}
+
+static void judge_refusal_mark(void)
+{
+	bool is_refused = has_fault(FAULT_SIDECAR_REFUSED) && !has_fault(FAULT_WEBHOOK_AWAY) && !is_injection_hidden();
+	bool can_mark = is_injecting() && !world.traits.has_old_crd;
+
+	/* Two dry runs are two moments, so any refusal that ends between them looks like the sidecar's. */
+	judge.sidecar_may_have_been_refused |= has_fault(FAULT_SIDECAR_REFUSED) || is_injection_hidden();
+	if (outlasts(&judge.refused, can_mark && is_refused, POLL_MS) && !judge.claim.is_marked)
+		sim_fail("mark: pods are refused for their sidecar, and it is not set");
+	if (outlasts(&judge.admitted, is_admission_healthy(), POLL_MS) && judge.claim.is_marked)
+		sim_fail("mark: pods are admitted with their sidecar, and it is still set");
+}
+
+void judge_status(void)
+{
+	judge_complete();
+	judge_stall();
+	judge_protection();
+	judge_refusal_mark();
+}

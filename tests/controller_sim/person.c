@@ -1,0 +1,50 @@
+/* The exceptions to rule 5: all that a person does for the rollout after the last fault. Each needs
+ * a pod that a broken release has left behind. */
+#include "judge.h"
+
+#include <string.h>
+
+/* The rollout may not replace these pods, so their broken sidecar is for a person to remove. */
+static void delete_broken_pods_out_of_reach(void)
+{
+	FOR_EACH_POD (pod)
+		if (pod_is_broken(pod) && (!is_in_scope(pod) || !mode_replaces(world.release.mode)))
+			pod_delete(pod);
+}
+
+/* A broken pod uses up what a budget allows, so no other pod may be evicted. The rollout overrides
+ * no budget. If it is Stalled for that reason, a person deletes the pod that the status names. */
+static void delete_pod_behind_budget(void)
+{
+	struct pod *held = judge.claim.is_stalled ? pod_named(text_at(world.release.template, "status.pod")) : NULL;
+
+	if (!held || budget_allows_eviction(held) || !strstr(text_at(world.release.template, "status.message"), "budget"))
+		return;
+	FOR_EACH_POD (pod)
+		if (pod != held && pod_is_broken(pod) && !pod_is_terminating(held)) {
+			sim_count("person: deleted a pod that a budget held beside a broken pod");
+			pod_delete(held);
+		}
+}
+
+/* An ordered StatefulSet creates no pod behind a broken pod, and the rollout takes no running TiCDC
+ * away while a pod is missing. If it is Stalled for that reason, a person follows its advice. */
+static void delete_broken_pod_before_missing_pod(void)
+{
+	const char *advice =
+		judge.claim.is_stalled ? strstr(text_at(world.release.template, "status.message"), "delete pod ") : NULL;
+	struct pod *broken = advice ? pod_named(advice + strlen("delete pod ")) : NULL;
+
+	if (broken && pod_is_broken(broken) && !pod_is_terminating(broken) && world.owners[0].kind == OWNER_STATEFULSET &&
+	    is_pod_missing()) {
+		sim_count("person: deleted a broken pod that held back a missing pod");
+		pod_delete(broken);
+	}
+}
+
+void person_step(void)
+{
+	delete_broken_pods_out_of_reach();
+	delete_pod_behind_budget();
+	delete_broken_pod_before_missing_pod();
+}
