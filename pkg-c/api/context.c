@@ -24,14 +24,14 @@ static void on_written(json_t *object, const struct td_error *err, void *userdat
 		td_log(TD_LOG_WARN, "event_not_written", "error", err->text, NULL);
 }
 
-static json_t *new_event(const struct td_context *context, const struct td_event_subject *subject, uint64_t id,
+static json_t *new_event(const struct td_context *context, const struct td_object_reference *subject, uint64_t id,
 			 const char *type, const char *reason, const char *message)
 {
 	char name[254], now[TD_TIME_TEXT_MAX], text[MESSAGE_MAX + 1];
-	json_t *whole = td_message_new(message, context->namespace_);
+	json_t *whole = td_message_with_namespace(message, context->namespace_);
 
 	(void)snprintf(name, sizeof(name), "%.236s.%016" PRIx64, subject->name, id);
-	(void)td_text_copy(text, sizeof(text), json_string_value(whole));
+	(void)td_strlcpy_utf8(text, sizeof(text), json_string_value(whole));
 	json_decref(whole);
 	td_time_format(td_loop_wall_ms(context->loop), now);
 	return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s, s:s, s:s},"
@@ -44,7 +44,7 @@ static json_t *new_event(const struct td_context *context, const struct td_event
 			 "lastTimestamp", now, "count", 1);
 }
 
-json_t *td_event_new(const struct td_context *context, const struct td_event_subject *subject, const char *type,
+json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject, const char *type,
 		     const char *reason, const char *message)
 {
 	uint64_t id = (uint64_t)arc4random() << 32 | arc4random();
@@ -59,22 +59,22 @@ static void create(const struct td_context *context, json_t *event)
 	(void)td_kube_start(context->kube, &request, on_written, NULL);
 }
 
-void td_event_warn_once(const struct td_context *context, const struct td_event_subject *subject, const char *reason,
+void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject, const char *reason,
 			const char *message)
 {
-	uint64_t id = td_drain_hash(subject->uid) ^ td_drain_hash(reason);
+	uint64_t id = td_hash_string(subject->uid) ^ td_hash_string(reason);
 
 	create(context, new_event(context, subject, id, "Warning", reason, message));
 }
 
-void td_context_record_of(const struct td_context *context, const struct td_event_subject *subject, const char *type,
+void td_event_record_for(const struct td_context *context, const struct td_object_reference *subject, const char *type,
 			  const char *reason, const char *message)
 {
 	create(context, td_event_new(context, subject, type, reason, message));
 }
 
-void td_context_record(const struct td_context *context, const char *type, const char *reason, const char *message)
+void td_event_record(const struct td_context *context, const char *type, const char *reason, const char *message)
 {
-	td_context_record_of(context, &(struct td_event_subject){"v1", "Pod", context->pod_name, context->pod_uid}, type,
+	td_event_record_for(context, &(struct td_object_reference){"v1", "Pod", context->pod_name, context->pod_uid}, type,
 			     reason, message);
 }

@@ -30,10 +30,10 @@ static const struct {
 	[TD_STATE_TIMED_OUT] = {"Undrained", "TimedOut"},
 };
 
-#define say(summary, ...) td_text_format((summary)->message, sizeof((summary)->message), __VA_ARGS__)
+#define say(summary, ...) td_snprintf_utf8((summary)->message, sizeof((summary)->message), __VA_ARGS__)
 
 /* "2 changefeeds and 40 tables"; the classic family has tables alone. A dispatcher of schema changes may be the last to leave. */
-static const char *amount(enum td_family family, const struct td_counts *counts, char into[64])
+static const char *amount(enum td_family family, const struct td_work_counts *counts, char into[64])
 {
 	int len = 0;
 
@@ -49,11 +49,11 @@ static const char *amount(enum td_family family, const struct td_counts *counts,
 }
 
 /* Nobody can take the work now, and somebody may soon. */
-static void say_nowhere(const struct td_core *core, const char *pod, struct td_summary *ret)
+static void say_nowhere(const struct td_core *core, const char *pod, struct td_drain_status *ret)
 {
-	const char *drained = core->others.slot_pod;
+	const char *drained = core->peers.slot_pod;
 
-	if (core->others.slot_pod_stays && !core->others.draining) {
+	if (core->peers.slot_pod_stays && !core->peers.has_draining) {
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		say(ret, "%s was drained and must restart before it can take the work of %s", drained, pod);
 	} else {
@@ -64,12 +64,12 @@ static void say_nowhere(const struct td_core *core, const char *pod, struct td_s
 /* Errors that pass have passed by then: TiCDC's coordinator changes, its process starts. */
 #define LASTS_MS 5000
 
-static void say_asking(const struct td_core *core, const char *pod, struct td_summary *ret)
+static void say_asking(const struct td_core *core, const char *pod, struct td_drain_status *ret)
 {
-	const struct td_others *others = &core->others;
+	const struct td_peers *others = &core->peers;
 
-	if (ret->wants_help || td_core_fails(core, TD_ASK_DRAIN, LASTS_MS)) {
-		say(ret, "TiCDC does not accept the drain of %s: %s", pod, core->why);
+	if (ret->wants_help || td_core_failing_for(core, TD_REQUEST_DRAIN, LASTS_MS)) {
+		say(ret, "TiCDC does not accept the drain of %s: %s", pod, core->last_error);
 	} else if (others->slot_pod[0] && others->slot_pod_stays) {
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
@@ -77,7 +77,7 @@ static void say_asking(const struct td_core *core, const char *pod, struct td_su
 	} else if (others->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		say(ret, "waits for %s, which TiCDC drains first", others->slot_pod);
-	} else if (td_core_is_blocked(core)) {
+	} else if (td_core_waits_for_slot(core)) {
 		ret->reason = "WaitingForSlot";
 		say(ret, "%s waits for its turn: TiCDC drains one capture at a time", pod);
 	} else {
@@ -90,7 +90,7 @@ static const char *rest(const struct td_core *core, char into[96])
 {
 	char left[64];
 
-	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
+	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		return "How much work it holds is not known";
 	(void)snprintf(into, 96, "%s were not moved", amount(core->family, &core->counts, left));
 	into[0] = (char)toupper((unsigned char)into[0]);
@@ -99,25 +99,25 @@ static const char *rest(const struct td_core *core, char into[96])
 
 static bool holds_work(const struct td_core *core)
 {
-	return core->asks[TD_ASK_COUNTS].fresh_ms && td_counts_hold_work(&core->counts);
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms && td_work_counts_nonzero(&core->counts);
 }
 
 /* TiCDC does not let itself be asked. What a process that is known does not answer itself, others are asked for. While nobody coordinates TiCDC, all
  * sidecars get errors: that passes, and no other one could do better. */
 static bool is_refused(const struct td_core *core)
 {
-	bool is_headed = core->others.coordinator[0] && core->asks[TD_ASK_CAPTURES].failing_ms == INT64_MAX;
+	bool is_headed = core->peers.coordinator[0] && core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
 	int64_t span_ms = LASTS_MS + (is_headed ? 0 : TD_ELECTION_MS);
 
-	return td_core_fails(core, TD_ASK_FAMILY, span_ms) || td_core_fails(core, TD_ASK_DRAIN, span_ms) ||
-	       (!core->status.id[0] && td_core_fails(core, TD_ASK_STATUS, LASTS_MS));
+	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) || td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
+	       (!core->status.id[0] && td_core_failing_for(core, TD_REQUEST_STATUS, LASTS_MS));
 }
 
 static const char *last_known(const struct td_core *core, char into[96])
 {
 	char work[64];
 
-	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
+	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		return "How much work it held is not known";
 	if (td_core_looks_empty(core))
 		return "It looked empty, which was not proven yet";
@@ -126,7 +126,7 @@ static const char *last_known(const struct td_core *core, char into[96])
 }
 
 static void say_out_of_time(const struct td_core *core, const char *pod, const char *what, long long seconds,
-			    struct td_summary *ret)
+			    struct td_drain_status *ret)
 {
 	char left[96];
 
@@ -135,26 +135,26 @@ static void say_out_of_time(const struct td_core *core, const char *pod, const c
 }
 
 /* Work was left behind: that must never sound like progress. */
-static void say_undrained(const struct td_core *core, const char *pod, int64_t now_ms, struct td_summary *ret)
+static void say_undrained(const struct td_core *core, const char *pod, int64_t now_ms, struct td_drain_status *ret)
 {
-	const char *what = core->goal.pod_leaves ? "stops UNDRAINED" : "was NOT drained";
-	long long seconds = (long long)(now_ms - core->goal.since_ms) / 1000;
-	bool is_refusal = is_refused(core) || td_core_fails(core, TD_ASK_MOVE, LASTS_MS);
+	const char *what = core->desired.pod_terminating ? "stops UNDRAINED" : "was NOT drained";
+	long long seconds = (long long)(now_ms - core->desired.since_ms) / 1000;
+	bool is_refusal = is_refused(core) || td_core_failing_for(core, TD_REQUEST_MOVE, LASTS_MS);
 	char left[96];
 
 	if (core->state == TD_STATE_UNRESPONSIVE && td_core_looks_empty(core))
-		say(ret, "%s looked empty, but its TiCDC stopped answering before that was proven: %s", pod, core->why);
+		say(ret, "%s looked empty, but its TiCDC stopped answering before that was proven: %s", pod, core->last_error);
 	else if (core->state == TD_STATE_UNRESPONSIVE && holds_work(core))
 		say(ret, "%s %s: its TiCDC does not answer any more. %s. Its last error: %s", pod, what,
-		    last_known(core, left), core->why);
+		    last_known(core, left), core->last_error);
 	else if (core->state == TD_STATE_UNRESPONSIVE)
-		say(ret, "%s %s: its TiCDC does not answer: %s", pod, what, core->why);
+		say(ret, "%s %s: its TiCDC does not answer: %s", pod, what, core->last_error);
 	else if (core->state == TD_STATE_DIED)
 		say(ret, "%s %s: its TiCDC has ended before it was drained. %s", pod, what, last_known(core, left));
 	else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core))
 		say(ret, "%s looked empty, but %lld s were not enough to make sure", pod, seconds);
 	else if (core->state == TD_STATE_TIMED_OUT && is_refusal)
-		say(ret, "%s %s after %lld s. %s. The last error: %s", pod, what, seconds, rest(core, left), core->why);
+		say(ret, "%s %s after %lld s. %s. The last error: %s", pod, what, seconds, rest(core, left), core->last_error);
 	else if (core->state == TD_STATE_TIMED_OUT)
 		say_out_of_time(core, pod, what, seconds, ret);
 	else if (td_core_looks_empty(core))
@@ -163,7 +163,7 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 							  : "TiCDC could not confirm it");
 	else if (is_refusal)
 		say(ret, "%s %s: TiCDC refuses to move its work. %s. The last error: %s", pod, what, rest(core, left),
-		    core->why);
+		    core->last_error);
 	else if (core->family == TD_FAMILY_UNDRAINABLE)
 		say(ret, "%s %s: this version of TiCDC cannot be drained. %s. Upgrade TiCDC", pod, what, rest(core, left));
 	else
@@ -171,22 +171,22 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 }
 
 /* A dry run that found nothing out: no drain was asked for, so none is left undone. */
-static void say_unseen(const struct td_core *core, const char *pod, int64_t now_ms, struct td_summary *ret)
+static void say_unseen(const struct td_core *core, const char *pod, int64_t now_ms, struct td_drain_status *ret)
 {
 	ret->phase = "Failed";
 	ret->is_fault = true;
 	if (core->state == TD_STATE_GONE)
 		say(ret, "could not look at %s: TiCDC has no capture in this pod", pod);
 	else if (core->state == TD_STATE_TIMED_OUT)
-		say(ret, "could not look at %s within %lld s%s%s", pod, (long long)(now_ms - core->goal.since_ms) / 1000,
-		    core->why[0] ? ": " : "", core->why);
+		say(ret, "could not look at %s within %lld s%s%s", pod, (long long)(now_ms - core->desired.since_ms) / 1000,
+		    core->last_error[0] ? ": " : "", core->last_error);
 	else
 		say(ret, "could not look at %s: its TiCDC does not answer (are ticdc.port and ticdc.tls right?): %s", pod,
-		    core->why);
+		    core->last_error);
 }
 
 /* Appends as many whole names as fit into the first half of the message. The rest is for advice. */
-static void name_changefeeds(const char *const *changefeeds, struct td_summary *ret)
+static void name_changefeeds(const char *const *changefeeds, struct td_drain_status *ret)
 {
 	size_t used = strlen(ret->message);
 
@@ -203,7 +203,7 @@ static void name_changefeeds(const char *const *changefeeds, struct td_summary *
 	}
 }
 
-static void add_what_came_back(const struct td_core *core, struct td_summary *ret)
+static void add_what_came_back(const struct td_core *core, struct td_drain_status *ret)
 {
 	uint32_t returned = core->hand_off.returned;
 
@@ -212,37 +212,37 @@ static void add_what_came_back(const struct td_core *core, struct td_summary *re
 		    returned, returned == 1 ? "" : "s");
 }
 
-static void say_no_other_capture(const struct td_core *core, const char *pod, struct td_summary *ret)
+static void say_no_other_capture(const struct td_core *core, const char *pod, struct td_drain_status *ret)
 {
 	bool are_lost = core->peer_loss.since_ms != INT64_MAX;
 
 	say(ret, "no other TiCDC capture can take the work of %s%s%s", pod,
 	    are_lost ? " (the other captures do not respond)" : "",
-	    core->goal.pod_leaves ? ": replication continues from its checkpoint when one is back"
+	    core->desired.pod_terminating ? ": replication continues from its checkpoint when one is back"
 				  : ", so the pod keeps it");
 }
 
-void td_summary_make(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
-		     struct td_summary *ret)
+void td_drain_status_compute(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
+		     struct td_drain_status *ret)
 {
 	char left[64], all[64], rested[96];
 
-	*ret = (struct td_summary){.phase = states[core->state].phase, .reason = states[core->state].reason};
-	if (core->goal.dry_run && td_state_is_end(core->state) && core->state != TD_STATE_DRY_RUN) {
+	*ret = (struct td_drain_status){.phase = states[core->state].phase, .reason = states[core->state].reason};
+	if (core->desired.dry_run && td_state_is_terminal(core->state) && core->state != TD_STATE_DRY_RUN) {
 		say_unseen(core, pod, now_ms, ret);
 		return;
 	}
-	ret->wants_help = is_refused(core) && strcmp(ret->phase, "Drained") != 0 && !td_state_is_end(core->state);
+	ret->wants_help = is_refused(core) && strcmp(ret->phase, "Drained") != 0 && !td_state_is_terminal(core->state);
 	if (core->state == TD_STATE_GONE && holds_work(core))
 		ret->phase = "Undrained";
 	ret->is_fault = strcmp(ret->phase, "Undrained") == 0 && core->state != TD_STATE_NOWHERE_TO_GO;
 	switch (core->state) {
 	case TD_STATE_IDLE:
 	case TD_STATE_IDENTIFYING:
-		if (core->nowhere_ms != INT64_MAX)
+		if (core->no_destination_ms != INT64_MAX)
 			say_nowhere(core, pod, ret);
 		else if (ret->wants_help)
-			say(ret, "the TiCDC of %s cannot be asked: %s", pod, core->why);
+			say(ret, "the TiCDC of %s cannot be asked: %s", pod, core->last_error);
 		else
 			say(ret, "looking at TiCDC");
 		break;
@@ -265,21 +265,21 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 		break;
 	case TD_STATE_EMPTY:
 	case TD_STATE_DRAINED:
-		if (!core->goal.pod_leaves) /* whoever asked for it may have gone in the middle */
+		if (!core->desired.pod_terminating) /* whoever asked for it may have gone in the middle */
 			say(ret, "%s %s. TiCDC makes full use of it again only after a restart: kubectl delete pod %s", pod,
-			    core->goal.requested ? "is empty" : "has begun to drain", td_message_argument(pod, "POD"));
+			    core->desired.requested ? "is empty" : "has begun to drain", td_message_argument(pod, "POD"));
 		else if (core->initial.maintainers || core->initial.dispatchers)
 			say(ret, "%s is empty: %s were moved", pod, amount(core->family, &core->initial, all));
 		else /* or others have moved it before anybody looked */
 			say(ret, "%s is empty", pod);
 		break;
 	case TD_STATE_DRY_RUN:
-		if (!td_counts_hold_work(&core->counts))
+		if (!td_work_counts_nonzero(&core->counts))
 			say(ret, "%s holds no work: a drain would move nothing", pod);
 		else if (core->family == TD_FAMILY_UNDRAINABLE)
 			say(ret, "this version of TiCDC cannot be drained: %s would be left in %s",
 			    amount(core->family, &core->counts, left), pod);
-		else if (!core->others.able)
+		else if (!core->peers.available)
 			say(ret, "no other TiCDC capture could take the %s of %s", amount(core->family, &core->counts, left),
 			    pod);
 		else
@@ -308,14 +308,14 @@ void td_summary_make(const struct td_core *core, const char *pod, const char *co
 	}
 }
 
-void td_summary_when_gone(const struct td_core *core, const char *pod, struct td_summary *ret)
+void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod, struct td_drain_status *ret)
 {
 	char left[96];
 
 	if (strcmp(ret->phase, "Pending") != 0 && strcmp(ret->phase, "Draining") != 0)
 		return;
-	*ret = (struct td_summary){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
-	if (!core->asks[TD_ASK_COUNTS].fresh_ms)
+	*ret = (struct td_drain_status){.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
+	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		say(ret,
 		    "%s stopped without a last report, and no other sidecar could read its TiCDC. It may have stopped "
 		    "undrained",
@@ -331,9 +331,9 @@ void td_summary_when_gone(const struct td_core *core, const char *pod, struct td
 		    pod, last_known(core, left));
 }
 
-void td_summary_when_restarted(bool is_dry_run, bool was_drained, struct td_summary *ret)
+void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained, struct td_drain_status *ret)
 {
-	*ret = (struct td_summary){.reason = "CaptureGone"};
+	*ret = (struct td_drain_status){.reason = "CaptureGone"};
 	if (is_dry_run) {
 		ret->phase = "Failed";
 		say(ret, "TiCDC restarted before the dry run had an answer");
@@ -346,12 +346,12 @@ void td_summary_when_restarted(bool is_dry_run, bool was_drained, struct td_summ
 	}
 }
 
-void td_summary_describe_restart(const char *pod, enum td_family family, const struct td_counts *counts,
+void td_drain_status_describe_restart(const char *pod, enum td_family family, const struct td_work_counts *counts,
 				 char into[TD_MESSAGE_MAX])
 {
 	char work[64];
 
-	td_text_format(into, TD_MESSAGE_MAX,
+	td_snprintf_utf8(into, TD_MESSAGE_MAX,
 		       "TiCDC restarts in %s and was NOT drained: it held %s. Only a pod that stops is drained, and not a "
 		       "container that restarts for a new image or a failed probe. To change TiCDC's image, replace the pod",
 		       pod, counts ? amount(family, counts, work) : "an unknown amount of work");

@@ -13,7 +13,7 @@ enum td_obstacle {
 	TD_OBSTACLE_SLOT_POD, /* a drained pod that stays is in the way */
 };
 
-struct td_summary {
+struct td_drain_status {
 	const char *phase;  /* Pending, Draining, Drained, Undrained, DryRun */
 	const char *reason; /* one word for why, in CamelCase */
 	bool is_fault;	    /* work was left behind, and others could have taken it */
@@ -23,18 +23,18 @@ struct td_summary {
 };
 
 /* pod: the name of my pod. changefeeds: that have tables here, ended by NULL; named where nobody can move them. */
-void td_summary_make(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
-		     struct td_summary *ret);
+void td_drain_status_compute(const struct td_core *core, const char *pod, const char *const *changefeeds, int64_t now_ms,
+		     struct td_drain_status *ret);
 
 /* The same for a pod that is gone, from what was said of it last. */
-void td_summary_when_gone(const struct td_core *core, const char *pod, struct td_summary *ret);
+void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod, struct td_drain_status *ret);
 
 /* The same for a request about a process that has since been replaced by another process. */
-void td_summary_when_restarted(bool is_dry_run, bool was_drained, struct td_summary *ret);
+void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained, struct td_drain_status *ret);
 
 /* The message for a TiCDC container that restarts without a drain. counts: NULL if it is not
  * known. */
-void td_summary_describe_restart(const char *pod, enum td_family family, const struct td_counts *counts,
+void td_drain_status_describe_restart(const char *pod, enum td_family family, const struct td_work_counts *counts,
 				 char into[TD_MESSAGE_MAX]);
 
 #endif

@@ -21,30 +21,30 @@ const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1",
 
 /* Only the first complaint is kept: one clear sentence is worth more than five. */
 #define complain(drain, ...)                                                                                                \
-	((drain)->invalid[0] ? (void)0 : td_text_format((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
+	((drain)->invalid[0] ? (void)0 : td_snprintf_utf8((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
 
 /* What stands there, as JSON; as much as leaves room for the rest of a complaint, because half a character could not be written back. */
 static const char *show(const json_t *value, char into[56])
 {
 	char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(6));
 
-	(void)td_text_copy(into, 56, json ? json : "the value");
+	(void)td_strlcpy_utf8(into, 56, json ? json : "the value");
 	free(json);
 	return into;
 }
 
-static void read_text(struct td_drain *drain, const json_t *spec, const char *field, char *into, size_t size)
+static void read_text(struct td_drainrequest *drain, const json_t *spec, const char *field, char *into, size_t size)
 {
-	const json_t *value = td_json_at(spec, field);
+	const json_t *value = td_json_get_path(spec, field);
 	char shown[56];
 
-	if (value && (json_string_length(value) == 0 || !td_text_copy(into, size, json_string_value(value))))
+	if (value && (json_string_length(value) == 0 || !td_strlcpy_utf8(into, size, json_string_value(value))))
 		complain(drain, "spec.%s: %s is not a text of 1 to %zu characters", field, show(value, shown), size - 1);
 }
 
-static int64_t read_number(struct td_drain *drain, const json_t *spec, const char *field, int64_t min, int64_t absent)
+static int64_t read_number(struct td_drainrequest *drain, const json_t *spec, const char *field, int64_t min, int64_t absent)
 {
-	const json_t *value = td_json_at(spec, field);
+	const json_t *value = td_json_get_path(spec, field);
 	int64_t number = json_integer_value(value);
 	char shown[56];
 
@@ -57,9 +57,9 @@ static int64_t read_number(struct td_drain *drain, const json_t *spec, const cha
 	return absent;
 }
 
-static void read_spec(struct td_drain *drain, const json_t *spec)
+static void read_spec(struct td_drainrequest *drain, const json_t *spec)
 {
-	const json_t *dry_run = td_json_at(spec, "dryRun");
+	const json_t *dry_run = td_json_get_path(spec, "dryRun");
 	char shown[56], other[56];
 
 	read_text(drain, spec, "podName", drain->pod, sizeof(drain->pod));
@@ -72,7 +72,7 @@ static void read_spec(struct td_drain *drain, const json_t *spec)
 		complain(drain, "spec.dryRun: %s is neither true nor false", show(dry_run, shown));
 	if (drain->pod[0] && drain->capture[0])
 		complain(drain, "spec.podName and spec.captureID are both given (%s, %s): give exactly one",
-			 show(td_json_at(spec, "podName"), shown), show(td_json_at(spec, "captureID"), other));
+			 show(td_json_get_path(spec, "podName"), shown), show(td_json_get_path(spec, "captureID"), other));
 	if (!drain->pod[0] && !drain->capture[0])
 		complain(drain, "spec.podName or spec.captureID is missing: give exactly one");
 }
@@ -80,7 +80,7 @@ static void read_spec(struct td_drain *drain, const json_t *spec)
 /* One word, as ours are; another text counts as not there. */
 static void read_word(const json_t *object, const char *path, char *into, size_t size)
 {
-	const char *text = td_json_text(object, path);
+	const char *text = td_json_get_string(object, path);
 	size_t len = 0;
 
 	while (text && isalpha((unsigned char)text[len]))
@@ -90,7 +90,7 @@ static void read_word(const json_t *object, const char *path, char *into, size_t
 }
 
 /* FNV-1a. */
-uint64_t td_drain_hash(const char *text)
+uint64_t td_hash_string(const char *text)
 {
 	uint64_t hash = 0xcbf29ce484222325;
 
@@ -102,112 +102,112 @@ uint64_t td_drain_hash(const char *text)
 /* 40 of "24/40". */
 static uint32_t read_total(const json_t *object, const char *path)
 {
-	const char *text = td_json_text(object, path), *slash = text ? strchr(text, '/') : NULL;
+	const char *text = td_json_get_string(object, path), *slash = text ? strchr(text, '/') : NULL;
 	int64_t total = 0;
 
 	if (slash)
-		(void)td_text_to_int64(slash + 1, 0, UINT32_MAX, &total);
+		(void)td_parse_int64(slash + 1, 0, UINT32_MAX, &total);
 	return (uint32_t)total;
 }
 
 static const json_t *find_helped(const json_t *object)
 {
-	return td_json_find(td_json_at(object, "status.conditions"), "type", "Helped");
+	return td_json_find(td_json_get_path(object, "status.conditions"), "type", "Helped");
 }
 
-const char *td_drain_helper_name(const json_t *object)
+const char *td_drainrequest_helper_name(const json_t *object)
 {
 	const json_t *helped = find_helped(object);
 
-	return td_json_is(helped, "status", "True") ? td_json_text_or(helped, "message", "") : "";
+	return td_json_string_equals(helped, "status", "True") ? td_json_get_string_or(helped, "message", "") : "";
 }
 
-void td_drain_project(const json_t *object, void *value)
+void td_drainrequest_from_json(const json_t *object, void *value)
 {
-	struct td_drain *ret = value;
-	const json_t *status = td_json_at(object, "status");
+	struct td_drainrequest *ret = value;
+	const json_t *status = td_json_get_path(object, "status");
 	const json_t *helped = find_helped(object);
-	const char *selector = td_json_text(status, "selector");
+	const char *selector = td_json_get_string(status, "selector");
 
-	read_spec(ret, td_json_at(object, "spec"));
-	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
-	(void)td_time_parse(td_json_text(status, "startTime"), &ret->began_wall_ms);
-	(void)td_time_parse(td_json_text(status, "completionTime"), &ret->over_wall_ms);
-	ret->is_answered = td_json_text(status, "phase") != NULL;
-	ret->is_drained = td_json_is(status, "phase", "Drained");
-	ret->is_dry_run = td_json_is(status, "phase", "DryRun");
-	ret->is_silent = td_json_is(status, "reason", "NoAnswer");
-	ret->has_end_mark = json_object_get(td_json_at(object, "metadata.annotations"), END_MARK) != NULL;
+	read_spec(ret, td_json_get_path(object, "spec"));
+	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	(void)td_time_parse(td_json_get_string(status, "startTime"), &ret->began_wall_ms);
+	(void)td_time_parse(td_json_get_string(status, "completionTime"), &ret->finished_wall_ms);
+	ret->has_status = td_json_get_string(status, "phase") != NULL;
+	ret->is_drained = td_json_string_equals(status, "phase", "Drained");
+	ret->is_dry_run = td_json_string_equals(status, "phase", "DryRun");
+	ret->is_unresponsive = td_json_string_equals(status, "reason", "NoAnswer");
+	ret->has_finished_annotation = json_object_get(td_json_get_path(object, "metadata.annotations"), END_MARK) != NULL;
 	/* A report that was reopened loses its mark only with a second write. */
-	if (ret->report_of[0] && ret->is_answered)
-		ret->is_over = ret->over_wall_ms != 0;
+	if (ret->report_of[0] && ret->has_status)
+		ret->is_finished = ret->finished_wall_ms != 0;
 	else
-		ret->is_over = ret->over_wall_ms != 0 || ret->has_end_mark;
-	if (td_json_text(helped, "status")) {
-		ret->help = td_json_is(helped, "status", "True") ? TD_HELP_GIVEN : TD_HELP_WANTED;
-		ret->helper = td_drain_hash(td_json_text_or(helped, "message", ""));
+		ret->is_finished = ret->finished_wall_ms != 0 || ret->has_finished_annotation;
+	if (td_json_get_string(helped, "status")) {
+		ret->help = td_json_string_equals(helped, "status", "True") ? TD_HELP_GIVEN : TD_HELP_WANTED;
+		ret->helper = td_hash_string(td_json_get_string_or(helped, "message", ""));
 	}
-	ret->initial = (struct td_counts){.maintainers = read_total(object, "status.changefeeds"),
+	ret->initial = (struct td_work_counts){.maintainers = read_total(object, "status.changefeeds"),
 					  .dispatchers = read_total(object, "status.tables")};
-	(void)td_text_copy(ret->process, sizeof(ret->process), td_json_text(status, "captureID"));
+	(void)td_strlcpy_utf8(ret->process, sizeof(ret->process), td_json_get_string(status, "captureID"));
 	if (ret->is_drained && !ret->capture[0])
 		memcpy(ret->capture, ret->process, sizeof(ret->capture));
-	(void)td_text_copy(ret->taken_by, sizeof(ret->taken_by), td_json_text(status, "podUID"));
-	if (td_json_text(status, "podUID") && !ret->pod[0])
-		(void)td_text_copy(ret->pod, sizeof(ret->pod), td_json_text(status, "podName"));
-	ret->selector = selector ? td_drain_hash(selector) : 0;
-	if (ret->report_of[0] && ret->over_wall_ms) {
+	(void)td_strlcpy_utf8(ret->taken_by, sizeof(ret->taken_by), td_json_get_string(status, "podUID"));
+	if (td_json_get_string(status, "podUID") && !ret->pod[0])
+		(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod), td_json_get_string(status, "podName"));
+	ret->selector = selector ? td_hash_string(selector) : 0;
+	if (ret->report_of[0] && ret->finished_wall_ms) {
 		read_word(object, "status.phase", ret->phase, sizeof(ret->phase));
 		read_word(object, "status.reason", ret->reason, sizeof(ret->reason));
 	}
 }
 
-const struct td_drain *td_drain_of(const struct td_kube_object *object)
+const struct td_drainrequest *td_drainrequest_of(const struct td_kube_object *object)
 {
 	return object->value;
 }
 
-bool td_drain_is_outdated(const struct td_drain *drain, const struct td_pod *pod)
+bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod)
 {
 	int64_t started_wall_ms = pod->started_wall_ms;
 
 	if (!drain->report_of[0] || !drain->began_wall_ms || started_wall_ms <= drain->began_wall_ms)
 		return false;
-	if (drain->is_over)
-		return started_wall_ms >= drain->over_wall_ms;
+	if (drain->is_finished)
+		return started_wall_ms >= drain->finished_wall_ms;
 	/* An open report goes on if TiCDC has restarted during this termination. */
-	return !pod->leaves_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
+	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 
-bool td_drain_is_provisional(const struct td_drain *drain)
+bool td_drain_is_provisional(const struct td_drainrequest *drain)
 {
-	return drain->report_of[0] && drain->is_over && drain->help == TD_HELP_GIVEN && !drain->has_end_mark;
+	return drain->report_of[0] && drain->is_finished && drain->help == TD_HELP_GIVEN && !drain->has_finished_annotation;
 }
 
-bool td_drain_is_helped_by(const struct td_drain *drain, const char *pod)
+bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod)
 {
-	return drain->help == TD_HELP_GIVEN && drain->helper == td_drain_hash(pod);
+	return drain->help == TD_HELP_GIVEN && drain->helper == td_hash_string(pod);
 }
 
-bool td_drain_has_same_status(const struct td_drain *a, const struct td_drain *b)
+bool td_drainrequest_has_same_status(const struct td_drainrequest *a, const struct td_drainrequest *b)
 {
 	if (a->help != b->help || a->helper != b->helper || strcmp(a->process, b->process) != 0)
 		return false;
-	return a->is_answered == b->is_answered && a->is_drained == b->is_drained && a->over_wall_ms == b->over_wall_ms;
+	return a->has_status == b->has_status && a->is_drained == b->is_drained && a->finished_wall_ms == b->finished_wall_ms;
 }
 
 /* ---- choosing ---- */
 
-static bool is_about(const struct td_drain *drain, const char *pod, const char *pod_uid, const char *capture)
+static bool is_about(const struct td_drainrequest *drain, const char *pod, const char *pod_uid, const char *capture)
 {
-	if (drain->is_over || drain->invalid[0] || drain->report_of[0])
+	if (drain->is_finished || drain->invalid[0] || drain->report_of[0])
 		return false;
 	if (drain->taken_by[0])
 		return strcmp(drain->taken_by, pod_uid) == 0;
 	return drain->pod[0] ? strcmp(drain->pod, pod) == 0 : capture[0] && strcmp(drain->capture, capture) == 0;
 }
 
-static bool comes_before(const struct td_drain *a, const struct td_drain *b)
+static bool comes_before(const struct td_drainrequest *a, const struct td_drainrequest *b)
 {
 	if (a->dry_run != b->dry_run)
 		return b->dry_run;
@@ -216,16 +216,16 @@ static bool comes_before(const struct td_drain *a, const struct td_drain *b)
 							: a->taken_by[0] && !b->taken_by[0];
 }
 
-const struct td_kube_object *td_drain_choose(const struct td_informer *drains, const char *pod, const char *pod_uid,
+const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod, const char *pod_uid,
 					     const char *capture, const struct td_kube_object **ret_other)
 {
 	const struct td_kube_object *object, *chosen = NULL;
 
 	*ret_other = NULL;
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		if (!is_about(td_drain_of(object), pod, pod_uid, capture))
+		if (!is_about(td_drainrequest_of(object), pod, pod_uid, capture))
 			continue;
-		if (chosen && !comes_before(td_drain_of(object), td_drain_of(chosen))) {
+		if (chosen && !comes_before(td_drainrequest_of(object), td_drainrequest_of(chosen))) {
 			*ret_other = object;
 			continue;
 		}
@@ -235,28 +235,28 @@ const struct td_kube_object *td_drain_choose(const struct td_informer *drains, c
 	return chosen;
 }
 
-void td_drain_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX])
+void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX])
 {
 	(void)snprintf(into, TD_NAME_MAX, "%.200s-%.8s", pod, pod_uid);
 }
 
-const struct td_kube_object *td_drain_find_report(const struct td_informer *drains, const char *pod, const char *pod_uid)
+const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_informer *drains, const char *pod, const char *pod_uid)
 {
 	const struct td_kube_object *report;
 	char name[TD_NAME_MAX];
 
-	td_drain_report_name(pod, pod_uid, name);
+	td_drainrequest_report_name(pod, pod_uid, name);
 	report = td_informer_get(drains, name);
-	return report && strcmp(td_drain_of(report)->report_of, pod_uid) == 0 ? report : NULL;
+	return report && strcmp(td_drainrequest_of(report)->report_of, pod_uid) == 0 ? report : NULL;
 }
 
-bool td_drain_has_drained(const struct td_informer *drains, const char *pod)
+bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod)
 {
 	const struct td_kube_object *object;
 
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
-		bool is_open_request = !drain->report_of[0] && !drain->is_over;
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
+		bool is_open_request = !drain->report_of[0] && !drain->is_finished;
 
 		if (is_open_request && drain->is_drained && strcmp(drain->pod, pod) == 0)
 			return true;
@@ -264,13 +264,13 @@ bool td_drain_has_drained(const struct td_informer *drains, const char *pod)
 	return false;
 }
 
-int64_t td_drain_predecessor_left_wall_ms(const struct td_informer *drains, const char *pod, const char *pod_uid)
+int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *drains, const char *pod, const char *pod_uid)
 {
 	const struct td_kube_object *object;
 	int64_t last_ms = 0;
 
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
 		if (drain->report_of[0] && strcmp(drain->report_of, pod_uid) != 0 && strcmp(drain->pod, pod) == 0 &&
 		    drain->began_wall_ms > last_ms)
@@ -287,35 +287,35 @@ static json_t *new_object(const char *name, json_t *spec)
 			 "metadata", "name", name, "spec", spec);
 }
 
-json_t *td_drain_new_report(const char *name, const char *pod, const char *pod_uid)
+json_t *td_drainrequest_new_report(const char *name, const char *pod, const char *pod_uid)
 {
 	return new_object(name, json_pack("{s:s, s:s, s:s}", "podName", pod, "podUID", pod_uid, "reason", "the pod stops"));
 }
 
-json_t *td_drain_new_request(const char *name, const char *capture)
+json_t *td_drainrequest_new(const char *name, const char *capture)
 {
 	return new_object(name, json_pack("{s:s, s:i, s:s}", "captureID", capture, "ttlSecondsAfterFinished",
-					  TD_DRAIN_KEPT_S, "reason", "asked for through the drain API"));
+					  TD_DRAINREQUEST_TTL_S, "reason", "asked for through the drain API"));
 }
 
-json_t *td_drain_new_dry_run(const char *name, const char *pod, int ttl_s)
+json_t *td_drainrequest_new_dry_run(const char *name, const char *pod, int ttl_s)
 {
 	return new_object(name, json_pack("{s:s, s:b, s:i, s:s}", "podName", pod, "dryRun", true, "ttlSecondsAfterFinished",
 					  ttl_s, "reason", "what would a drain move?"));
 }
 
-json_t *td_drain_new_rollout(const char *name, const char *pod, int64_t timeout_s, int ttl_s)
+json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64_t timeout_s, int ttl_s)
 {
 	return new_object(name, json_pack("{s:s, s:I, s:i, s:s}", "podName", pod, "timeoutSeconds", (json_int_t)timeout_s,
 					  "ttlSecondsAfterFinished", ttl_s, "reason", "the pod is to be replaced"));
 }
 
-json_t *td_drain_end_mark(const char *phase)
+json_t *td_drainrequest_finished_patch(const char *phase)
 {
 	return json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", END_MARK, phase);
 }
 
-void td_drain_require_version(json_t *patch, const char *version)
+void td_drainrequest_require_version(json_t *patch, const char *version)
 {
 	if (!json_object_get(patch, "metadata"))
 		(void)json_object_set_new(patch, "metadata", json_object());
@@ -330,7 +330,7 @@ static json_t *moved(const struct td_core *core, uint32_t now, uint32_t initial)
 	return json_sprintf("%u/%u", now < initial ? initial - now : 0, initial);
 }
 
-static json_t *date(const struct td_drain_facts *facts, int64_t at_ms)
+static json_t *date(const struct td_drainrequest_status_input *facts, int64_t at_ms)
 {
 	char text[TD_TIME_TEXT_MAX];
 
@@ -340,35 +340,35 @@ static json_t *date(const struct td_drain_facts *facts, int64_t at_ms)
 	return json_string(text);
 }
 
-static bool is_progressing(const struct td_summary *summary)
+static bool is_progressing(const struct td_drain_status *summary)
 {
 	return strcmp(summary->phase, "Pending") == 0 || strcmp(summary->phase, "Draining") == 0;
 }
 
 /* Progressing and Drained change when the drain ends, and not before. */
-static json_t *condition(const struct td_drain_facts *facts, const char *type, bool is_true, const char *message)
+static json_t *condition(const struct td_drainrequest_status_input *facts, const char *type, bool is_true, const char *message)
 {
-	bool has_begun = is_progressing(facts->summary) && facts->core && facts->core->goal.since_ms;
+	bool has_begun = is_progressing(facts->status) && facts->core && facts->core->desired.since_ms;
 
 	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False", "reason",
-			 facts->summary->reason, "message", td_message_new(message, facts->namespace_), "lastTransitionTime",
-			 date(facts, has_begun ? facts->core->goal.since_ms : facts->now_ms));
+			 facts->status->reason, "message", td_message_with_namespace(message, facts->namespace_), "lastTransitionTime",
+			 date(facts, has_begun ? facts->core->desired.since_ms : facts->now_ms));
 }
 
 /* A helper that TiCDC refuses, too, wants another one. NULL: the pod's own sidecar drains it. */
-static json_t *helped(const struct td_drain_facts *facts)
+static json_t *helped(const struct td_drainrequest_status_input *facts)
 {
-	if (facts->summary->wants_help)
-		return condition(facts, "Helped", false, facts->summary->message);
+	if (facts->status->wants_help)
+		return condition(facts, "Helped", false, facts->status->message);
 	return facts->helper ? condition(facts, "Helped", true, facts->helper) : NULL;
 }
 
-static void add_core(json_t *status, const struct td_drain_facts *facts)
+static void add_core(json_t *status, const struct td_drainrequest_status_input *facts)
 {
 	const struct td_core *core = facts->core;
 
-	(void)json_object_set_new(status, "startTime", date(facts, core->goal.since_ms));
-	(void)json_object_set_new(status, "deadline", date(facts, core->goal.deadline_ms));
+	(void)json_object_set_new(status, "startTime", date(facts, core->desired.since_ms));
+	(void)json_object_set_new(status, "deadline", date(facts, core->desired.deadline_ms));
 	if (core->status.id[0]) /* else a sidecar that has just started again would forget whose totals these are */
 		(void)json_object_set_new(status, "captureID", json_string(core->status.id));
 	(void)json_object_set_new(status, "family", json_string(td_family_name(core->family)));
@@ -381,14 +381,14 @@ static void add_core(json_t *status, const struct td_drain_facts *facts)
 	(void)json_object_set_new(status, "tables", moved(core, core->counts.dispatchers, core->initial.dispatchers));
 }
 
-json_t *td_drain_status(const struct td_drain_facts *facts)
+json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *facts)
 {
-	const struct td_summary *summary = facts->summary;
+	const struct td_drain_status *summary = facts->status;
 	json_t *status = json_pack(
 		"{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase, "reason", summary->reason,
-		"message", td_message_new(summary->message, facts->namespace_), "podName", facts->pod[0] ? facts->pod : NULL,
+		"message", td_message_with_namespace(summary->message, facts->namespace_), "podName", facts->pod[0] ? facts->pod : NULL,
 		"podUID", facts->pod_uid, "selector", facts->selector, "completionTime",
-		facts->is_over ? date(facts, facts->now_ms) : json_null(), "conditions",
+		facts->is_finished ? date(facts, facts->now_ms) : json_null(), "conditions",
 		condition(facts, "Progressing", is_progressing(summary), summary->message),
 		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message), helped(facts));
 

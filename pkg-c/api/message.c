@@ -52,12 +52,12 @@ void td_message_sanitize(char *text)
 		memset(text, ' ', control_length((const unsigned char *)text));
 }
 
-json_t *td_message_new(const char *text, const char *namespace_)
+json_t *td_message_with_namespace(const char *text, const char *namespace_)
 {
 	/* A plugin takes options only behind its name. */
 	static const char kubectl[] = "kubectl ", plugin[] = "kubectl ticdc-drain ";
 	struct td_buf out;
-	char *clean = td_copy_text(text);
+	char *clean = td_strdup(text);
 	json_t *message;
 
 	td_message_sanitize(clean);
@@ -69,8 +69,8 @@ json_t *td_message_new(const char *text, const char *namespace_)
 		if (strncmp(at, "-n ", 3) != 0)
 			(void)td_buf_append_format(&out, "-n %s ", td_message_argument(namespace_, "NAMESPACE"));
 	}
-	(void)td_buf_append_text(&out, text);
-	message = td_json_string(td_buf_text(&out));
+	(void)td_buf_append_str(&out, text);
+	message = td_json_string(td_buf_str(&out));
 	td_buf_done(&out);
 	free(clean);
 	return message;

@@ -20,6 +20,6 @@ void td_message_sanitize(char *text);
 /* A new, sanitized string in which each kubectl command names the namespace. People copy these
  * commands, and their current namespace may have a pod of the same name. A command that names one
  * already stays as it is. */
-json_t *td_message_new(const char *text, const char *namespace_);
+json_t *td_message_with_namespace(const char *text, const char *namespace_);
 
 #endif

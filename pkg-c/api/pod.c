@@ -17,9 +17,9 @@ const struct td_kube_resource td_pods = {"", "v1", "pods"};
 /* The sidecar is an init container where its text was merged in that style. */
 static const json_t *find_sidecar(const json_t *object, const char *containers, const char *init_containers)
 {
-	const json_t *sidecar = td_json_named(td_json_at(object, containers), TD_SIDECAR_NAME);
+	const json_t *sidecar = td_json_find_by_name(td_json_get_path(object, containers), TD_SIDECAR_NAME);
 
-	return sidecar ? sidecar : td_json_named(td_json_at(object, init_containers), TD_SIDECAR_NAME);
+	return sidecar ? sidecar : td_json_find_by_name(td_json_get_path(object, init_containers), TD_SIDECAR_NAME);
 }
 
 const json_t *td_pod_find_sidecar(const json_t *object)
@@ -32,24 +32,24 @@ static const json_t *find_sidecar_status(const json_t *object)
 	return find_sidecar(object, "status.containerStatuses", "status.initContainerStatuses");
 }
 
-static enum td_sidecar read_sidecar(const json_t *object)
+static enum td_sidecar_state read_sidecar(const json_t *object)
 {
 	if (!td_pod_find_sidecar(object))
 		return TD_SIDECAR_NONE;
-	return td_json_at(find_sidecar_status(object), "state.running") ? TD_SIDECAR_RUNS : TD_SIDECAR_DOWN;
+	return td_json_get_path(find_sidecar_status(object), "state.running") ? TD_SIDECAR_RUNS : TD_SIDECAR_DOWN;
 }
 
 int64_t td_pod_sidecar_restarts(const json_t *object)
 {
 	int64_t count = 0;
 
-	(void)td_json_int(find_sidecar_status(object), "restartCount", &count);
+	(void)td_json_get_int(find_sidecar_status(object), "restartCount", &count);
 	return count;
 }
 
-bool td_pod_is_over(const json_t *object)
+bool td_pod_is_terminal(const json_t *object)
 {
-	return td_json_is(object, "status.phase", "Succeeded") || td_json_is(object, "status.phase", "Failed");
+	return td_json_string_equals(object, "status.phase", "Succeeded") || td_json_string_equals(object, "status.phase", "Failed");
 }
 
 static bool has_hook(const json_t *container, const char *wanted)
@@ -57,7 +57,7 @@ static bool has_hook(const json_t *container, const char *wanted)
 	const json_t *word;
 	size_t i;
 
-	json_array_foreach (td_json_at(container, "lifecycle.preStop.exec.command"), i, word) {
+	json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), i, word) {
 		if (json_is_string(word) && strstr(json_string_value(word), wanted))
 			return true;
 	}
@@ -70,7 +70,7 @@ static bool waits_at_the_gate(const json_t *container)
 	const json_t *word;
 	size_t i;
 
-	json_array_foreach (td_json_at(container, "lifecycle.preStop.exec.command"), i, word) {
+	json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), i, word) {
 		for (const char *port = json_string_value(word); port && (port = strchr(port, ':')); port++) {
 			const char *path = port + 1 + strspn(port + 1, "0123456789");
 
@@ -88,8 +88,8 @@ static const char *find_only(const json_t *object, bool at_the_gate)
 	const json_t *container;
 	size_t i;
 
-	json_array_foreach (td_json_at(object, "spec.containers"), i, container) {
-		const char *name = td_json_text(container, "name");
+	json_array_foreach (td_json_get_path(object, "spec.containers"), i, container) {
+		const char *name = td_json_get_string(container, "name");
 
 		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0 || (at_the_gate && !waits_at_the_gate(container)))
 			continue;
@@ -100,7 +100,7 @@ static const char *find_only(const json_t *object, bool at_the_gate)
 	return found;
 }
 
-bool td_pod_is_start(const char *waiting_reason)
+bool td_waiting_reason_is_startup(const char *waiting_reason)
 {
 	return strcmp(waiting_reason, "ContainerCreating") == 0 || strcmp(waiting_reason, "PodInitializing") == 0;
 }
@@ -114,14 +114,14 @@ static const char *find_ticdc_name(const json_t *object)
 
 const json_t *td_pod_find_ticdc(const json_t *object)
 {
-	return td_json_named(td_json_at(object, "status.containerStatuses"), find_ticdc_name(object));
+	return td_json_find_by_name(td_json_get_path(object, "status.containerStatuses"), find_ticdc_name(object));
 }
 
 static int64_t grace_ms(const json_t *object, const char *path)
 {
 	int64_t seconds = 0;
 
-	(void)td_json_int(object, path, &seconds);
+	(void)td_json_get_int(object, path, &seconds);
 	if (seconds < 0)
 		seconds = 0;
 	return (seconds < GRACE_MAX_S ? seconds : GRACE_MAX_S) * 1000;
@@ -129,17 +129,17 @@ static int64_t grace_ms(const json_t *object, const char *path)
 
 static int64_t read_former_grace_ms(const json_t *object)
 {
-	const char *text = td_json_text_of(object, "metadata.annotations", FORMER_GRACE);
+	const char *text = td_json_get_map_value(object, "metadata.annotations", FORMER_GRACE);
 	int64_t seconds = DEFAULT_GRACE_S;
 
 	if (text)
-		(void)td_text_to_int64(text, 0, GRACE_MAX_S, &seconds);
+		(void)td_parse_int64(text, 0, GRACE_MAX_S, &seconds);
 	return seconds * 1000;
 }
 
 static int64_t read_probe_grace_ms(const json_t *object)
 {
-	const json_t *ticdc = td_json_named(td_json_at(object, "spec.containers"), find_ticdc_name(object));
+	const json_t *ticdc = td_json_find_by_name(td_json_get_path(object, "spec.containers"), find_ticdc_name(object));
 	int64_t liveness_ms = grace_ms(ticdc, "livenessProbe.terminationGracePeriodSeconds");
 	int64_t startup_ms = grace_ms(ticdc, "startupProbe.terminationGracePeriodSeconds");
 
@@ -151,25 +151,25 @@ static int64_t read_probe_grace_ms(const json_t *object)
 /* A container that waits for its restart has its end in lastState. */
 static int64_t read_ended_wall_ms(const json_t *container)
 {
-	const char *state = td_json_at(container, "state.waiting") ? "lastState" : "state";
+	const char *state = td_json_get_path(container, "state.waiting") ? "lastState" : "state";
 	int64_t wall_ms = 0;
 
-	(void)td_time_parse(td_json_text(td_json_at(container, state), "terminated.finishedAt"), &wall_ms);
+	(void)td_time_parse(td_json_get_string(td_json_get_path(container, state), "terminated.finishedAt"), &wall_ms);
 	return wall_ms;
 }
 
 static uint16_t read_sidecar_port(const json_t *object)
 {
-	const json_t *port = td_json_named(td_json_at(td_pod_find_sidecar(object), "ports"), "drain");
+	const json_t *port = td_json_find_by_name(td_json_get_path(td_pod_find_sidecar(object), "ports"), "drain");
 	int64_t number = 0;
 
-	(void)td_json_int(port, "containerPort", &number);
+	(void)td_json_get_int(port, "containerPort", &number);
 	return number > 0 && number <= UINT16_MAX ? (uint16_t)number : 0;
 }
 
 static const json_t *find_condition(const json_t *object, const char *type)
 {
-	return td_json_find(td_json_at(object, "status.conditions"), "type", type);
+	return td_json_find(td_json_get_path(object, "status.conditions"), "type", type);
 }
 
 /* True if the control plane, and not the kubelet, has marked the pod. The node controller sets
@@ -179,52 +179,52 @@ static bool is_node_lost(const json_t *object)
 {
 	const json_t *ready = find_condition(object, "Ready");
 
-	if (td_json_is(find_condition(object, "DisruptionTarget"), "reason", "DeletionByPodGC"))
+	if (td_json_string_equals(find_condition(object, "DisruptionTarget"), "reason", "DeletionByPodGC"))
 		return true;
-	if (td_json_is(ready, "reason", "ReadinessGatesNotReady"))
+	if (td_json_string_equals(ready, "reason", "ReadinessGatesNotReady"))
 		return false;
-	return td_json_is(ready, "status", "False") &&
-	       td_json_is(find_condition(object, "ContainersReady"), "status", "True");
+	return td_json_string_equals(ready, "status", "False") &&
+	       td_json_string_equals(find_condition(object, "ContainersReady"), "status", "True");
 }
 
 static void read_node(const json_t *object, struct td_pod *pod)
 {
-	const char *name = td_json_text_or(object, "spec.nodeName", "");
+	const char *name = td_json_get_string_or(object, "spec.nodeName", "");
 
 	pod->is_node_lost = is_node_lost(object);
 	if (pod->is_node_lost && strlen(name) < sizeof(pod->lost_node))
-		(void)td_text_copy(pod->lost_node, sizeof(pod->lost_node), name);
+		(void)td_strlcpy_utf8(pod->lost_node, sizeof(pod->lost_node), name);
 }
 
-void td_pod_project(const json_t *object, void *value)
+void td_pod_from_json(const json_t *object, void *value)
 {
-	const char *leaves = td_json_text(object, "metadata.deletionTimestamp");
+	const char *leaves = td_json_get_string(object, "metadata.deletionTimestamp");
 	const json_t *ticdc = td_pod_find_ticdc(object);
 	struct td_pod *pod = value;
 
-	if (leaves && !td_time_parse(leaves, &pod->leaves_wall_ms))
-		pod->leaves_wall_ms = INT64_MAX; /* it leaves, nobody knows when: last */
+	if (leaves && !td_time_parse(leaves, &pod->deletion_deadline_wall_ms))
+		pod->deletion_deadline_wall_ms = INT64_MAX; /* it leaves, nobody knows when: last */
 	pod->grace_ms =
 		grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds" : "spec.terminationGracePeriodSeconds");
 	pod->restarts = -1;
-	(void)td_json_int(ticdc, "restartCount", &pod->restarts);
-	pod->ready = td_json_is(find_condition(object, "Ready"), "status", "True");
+	(void)td_json_get_int(ticdc, "restartCount", &pod->restarts);
+	pod->ready = td_json_string_equals(find_condition(object, "Ready"), "status", "True");
 	pod->sidecar = read_sidecar(object);
-	pod->is_down = td_json_at(ticdc, "state.waiting") || td_json_at(ticdc, "state.terminated");
+	pod->is_down = td_json_get_path(ticdc, "state.waiting") || td_json_get_path(ticdc, "state.terminated");
 	pod->ended_wall_ms = read_ended_wall_ms(ticdc);
-	pod->on_host_network = json_is_true(td_json_at(object, "spec.hostNetwork"));
-	pod->is_terminal = td_pod_is_over(object);
-	pod->is_meant_to_end = strcmp(td_json_text_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
+	pod->on_host_network = json_is_true(td_json_get_path(object, "spec.hostNetwork"));
+	pod->is_terminal = td_pod_is_terminal(object);
+	pod->is_meant_to_end = strcmp(td_json_get_string_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
 	pod->has_other_containers = !find_only(object, false);
 	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
 	pod->sidecar_port = read_sidecar_port(object);
-	if (!td_time_parse(td_json_text(ticdc, "state.running.startedAt"), &pod->started_wall_ms))
-		(void)td_time_parse(td_json_text(ticdc, "state.terminated.startedAt"), &pod->started_wall_ms);
+	if (!td_time_parse(td_json_get_string(ticdc, "state.running.startedAt"), &pod->started_wall_ms))
+		(void)td_time_parse(td_json_get_string(ticdc, "state.terminated.startedAt"), &pod->started_wall_ms);
 	pod->former_grace_ms = read_former_grace_ms(object);
 	pod->probe_grace_ms = read_probe_grace_ms(object);
 	read_node(object, pod);
 	if (!pod->is_terminal) /* else the address may be another pod's by now */
-		(void)td_text_copy(pod->ip, sizeof(pod->ip), td_json_text(object, "status.podIP"));
+		(void)td_strlcpy_utf8(pod->ip, sizeof(pod->ip), td_json_get_string(object, "status.podIP"));
 }
 
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted)
@@ -232,7 +232,7 @@ bool td_pod_has_hook(const json_t *object, const char *containers, const char *w
 	const json_t *container;
 	size_t i;
 
-	json_array_foreach (td_json_at(object, containers), i, container) {
+	json_array_foreach (td_json_get_path(object, containers), i, container) {
 		if (has_hook(container, wanted))
 			return true;
 	}
@@ -244,14 +244,14 @@ const struct td_pod *td_pod_of(const struct td_kube_object *object)
 	return object->value;
 }
 
-bool td_pod_leaves(const struct td_kube_object *object)
+bool td_pod_is_terminating(const struct td_kube_object *object)
 {
-	return td_pod_of(object)->leaves_wall_ms != 0;
+	return td_pod_of(object)->deletion_deadline_wall_ms != 0;
 }
 
 int64_t td_pod_deleted_wall_ms(const struct td_pod *pod)
 {
-	return pod->leaves_wall_ms - pod->grace_ms;
+	return pod->deletion_deadline_wall_ms - pod->grace_ms;
 }
 
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX])
@@ -270,11 +270,11 @@ void td_pod_endpoint(const struct td_config *config, const struct td_kube_object
 		(void)snprintf(ret_name, TD_ADDRESS_MAX, "%.*s%s%s", (int)(local_pod - name), name, pod->name,
 			       local_pod + strlen(config->pod_name));
 	else if (name[0])
-		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, name);
+		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, name);
 	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0) /* made for loopback */
-		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, config->ticdc_address);
+		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, config->ticdc_address);
 	else
-		(void)td_text_copy(ret_name, TD_ADDRESS_MAX, ret_address);
+		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, ret_address);
 }
 
 /* ".ns.svc:8300" of "ticdc-0.ticdc-peer.ns.svc:8300". */
@@ -311,7 +311,7 @@ bool td_pod_has_address(const struct td_kube_object *pod, const char *address, c
 	       is_near(address, own);
 }
 
-const struct td_kube_object *td_pod_at(const struct td_informer *pods, const char *address, const char *own)
+const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address, const char *own)
 {
 	const struct td_kube_object *pod;
 	size_t i = 0;
@@ -321,7 +321,7 @@ const struct td_kube_object *td_pod_at(const struct td_informer *pods, const cha
 	return pod;
 }
 
-bool td_pod_is_there(const struct td_informer *pods, const char *uid)
+bool td_pod_exists(const struct td_informer *pods, const char *uid)
 {
 	const struct td_kube_object *pod;
 	size_t i = 0;
@@ -331,19 +331,19 @@ bool td_pod_is_there(const struct td_informer *pods, const char *uid)
 	return pod != NULL;
 }
 
-unsigned td_pod_count_leaving(const struct td_informer *pods, const char *uid)
+unsigned td_pod_count_terminating(const struct td_informer *pods, const char *uid)
 {
 	const struct td_kube_object *pod;
 	unsigned count = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
-		count += td_pod_leaves(pod) && !td_pod_of(pod)->is_meant_to_end && strcmp(pod->uid, uid) != 0;
+		count += td_pod_is_terminating(pod) && !td_pod_of(pod)->is_meant_to_end && strcmp(pod->uid, uid) != 0;
 	return count;
 }
 
-bool td_pod_leaves_before(const struct td_kube_object *a, const struct td_kube_object *b)
+bool td_pod_deadline_before(const struct td_kube_object *a, const struct td_kube_object *b)
 {
-	int64_t a_ms = td_pod_of(a)->leaves_wall_ms, b_ms = td_pod_of(b)->leaves_wall_ms;
+	int64_t a_ms = td_pod_of(a)->deletion_deadline_wall_ms, b_ms = td_pod_of(b)->deletion_deadline_wall_ms;
 
 	return a_ms != b_ms ? a_ms < b_ms : strcmp(a->name, b->name) < 0;
 }
@@ -355,13 +355,13 @@ const struct td_kube_object *td_pod_find(const struct td_informer *pods, const c
 	return pod && (!uid || strcmp(pod->uid, uid) == 0) ? pod : NULL;
 }
 
-unsigned td_pod_turn(const struct td_informer *pods, const char *pod_name)
+unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name)
 {
 	const struct td_kube_object *pod;
 	unsigned before = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
-		if (!td_pod_of(pod)->ready || td_pod_of(pod)->sidecar != TD_SIDECAR_RUNS || td_pod_leaves(pod))
+		if (!td_pod_of(pod)->ready || td_pod_of(pod)->sidecar != TD_SIDECAR_RUNS || td_pod_is_terminating(pod))
 			continue;
 		if (strcmp(pod->name, pod_name) == 0)
 			return before;

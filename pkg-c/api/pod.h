@@ -12,7 +12,7 @@ extern const struct td_kube_resource td_pods;
 
 #define TD_SIDECAR_NAME "ticdc-drain" /* the container's, always */
 
-enum td_sidecar {
+enum td_sidecar_state {
 	TD_SIDECAR_NONE, /* the pod has none */
 	TD_SIDECAR_DOWN, /* its container does not run, or not yet */
 	TD_SIDECAR_RUNS,
@@ -20,7 +20,7 @@ enum td_sidecar {
 
 /* What the informer keeps of one. Its name and uid are the object's. */
 struct td_pod {
-	int64_t leaves_wall_ms; /* the deletionTimestamp, as the API server wrote it: for the order among pods, never compared with a
+	int64_t deletion_deadline_wall_ms; /* the deletionTimestamp, as the API server wrote it: for the order among pods, never compared with a
 				 * clock of ours. 0: it stays */
 	int64_t grace_ms;      /* granted with the deletion; else what its spec says */
 	int64_t restarts;      /* of TiCDC's container; -1: the kubelet does not say, or it is not known which one that is */
@@ -28,7 +28,7 @@ struct td_pod {
 	bool is_down;	       /* the kubelet says that TiCDC's container does not run */
 	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 */
 	bool on_host_network;
-	enum td_sidecar sidecar;
+	enum td_sidecar_state sidecar;
 	char ip[46]; /* "" while it has none, and when it has ended */
 
 	/* The phase is Succeeded or Failed: all containers have ended permanently. */
@@ -56,19 +56,19 @@ struct td_pod {
 };
 
 /* For an informer: value is a struct td_pod of zeros. */
-void td_pod_project(const json_t *object, void *value);
+void td_pod_from_json(const json_t *object, void *value);
 
 /* The pod in an informer's object. */
 const struct td_pod *td_pod_of(const struct td_kube_object *object);
-bool td_pod_leaves(const struct td_kube_object *object);
+bool td_pod_is_terminating(const struct td_kube_object *object);
 
 /* When a terminating pod was deleted, by the API server's clock. */
 int64_t td_pod_deleted_wall_ms(const struct td_pod *pod);
 
 /* A container waits for this reason while the kubelet starts it, and nothing is wrong. */
-bool td_pod_is_start(const char *waiting_reason);
+bool td_waiting_reason_is_startup(const char *waiting_reason);
 
-bool td_pod_is_over(const json_t *object);		 /* its containers have ended for good */
+bool td_pod_is_terminal(const json_t *object);		 /* its containers have ended for good */
 const json_t *td_pod_find_sidecar(const json_t *object); /* the container in its spec; NULL: it has none */
 
 /* What the kubelet says of TiCDC's container: others may run beside it. NULL: nothing, or it is not clear which one it is. */
@@ -93,15 +93,15 @@ void td_pod_endpoint(const struct td_config *config, const struct td_kube_object
 bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own);
 
 /* The pod in which that capture runs, by these rules; NULL: none that is known. */
-const struct td_kube_object *td_pod_at(const struct td_informer *pods, const char *address, const char *own);
+const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address, const char *own);
 
-bool td_pod_is_there(const struct td_informer *pods, const char *uid);
+bool td_pod_exists(const struct td_informer *pods, const char *uid);
 
 /* Counts the terminating TiCDC pods, except the pod with this uid. */
-unsigned td_pod_count_leaving(const struct td_informer *pods, const char *uid);
+unsigned td_pod_count_terminating(const struct td_informer *pods, const char *uid);
 
 /* The order among pods that leave: by the end of their grace period, then by name. */
-bool td_pod_leaves_before(const struct td_kube_object *a, const struct td_kube_object *b);
+bool td_pod_deadline_before(const struct td_kube_object *a, const struct td_kube_object *b);
 
 /* How often its sidecar's container has started again. */
 int64_t td_pod_sidecar_restarts(const json_t *object);
@@ -111,6 +111,6 @@ const struct td_kube_object *td_pod_find(const struct td_informer *pods, const c
 
 /* Where one sidecar shall do something, the others' turn comes before mine: so many run in pods that are Ready and stay, and whose name comes
  * first. Mine comes after them all when it is not one of these itself. */
-unsigned td_pod_turn(const struct td_informer *pods, const char *pod_name);
+unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name);
 
 #endif

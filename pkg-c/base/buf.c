@@ -41,7 +41,7 @@ static bool reserve(struct td_buf *buf, size_t extra)
 		cap = buf->max + 1;
 	if (cap < need)
 		cap = need;
-	buf->data = td_resize(buf->data, cap);
+	buf->data = td_realloc(buf->data, cap);
 	buf->cap = cap;
 	return true;
 }
@@ -57,7 +57,7 @@ bool td_buf_append(struct td_buf *buf, const void *bytes, size_t len)
 	return true;
 }
 
-bool td_buf_append_text(struct td_buf *buf, const char *text)
+bool td_buf_append_str(struct td_buf *buf, const char *text)
 {
 	return td_buf_append(buf, text, strlen(text));
 }
@@ -79,7 +79,7 @@ bool td_buf_append_format(struct td_buf *buf, const char *format, ...)
 	return true;
 }
 
-const char *td_buf_text(const struct td_buf *buf)
+const char *td_buf_str(const struct td_buf *buf)
 {
 	return buf->data ? buf->data : "";
 }

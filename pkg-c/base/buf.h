@@ -18,11 +18,11 @@ void td_buf_clear(struct td_buf *buf);
 
 /* Each append returns false when the limit is reached. */
 bool td_buf_append(struct td_buf *buf, const void *bytes, size_t len);
-bool td_buf_append_text(struct td_buf *buf, const char *text);
+bool td_buf_append_str(struct td_buf *buf, const char *text);
 bool td_buf_append_format(struct td_buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* The content as a C string, never NULL. Borrowed: valid until the next change. */
-const char *td_buf_text(const struct td_buf *buf);
+const char *td_buf_str(const struct td_buf *buf);
 
 /* Hands the content to the caller, who frees it; the buffer is empty afterwards. NULL when nothing was ever added. */
 char *td_buf_take(struct td_buf *buf);

@@ -43,7 +43,7 @@ enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, c
 		va_start(args, format);
 		(void)vsnprintf(text, sizeof(text), format, args);
 		va_end(args);
-		(void)td_text_copy(err->text, sizeof(err->text), text);
+		(void)td_strlcpy_utf8(err->text, sizeof(err->text), text);
 	}
 	return code;
 }
@@ -52,7 +52,7 @@ static void append(struct td_error *err, const char *text)
 {
 	size_t used = strlen(err->text);
 
-	(void)td_text_copy(err->text + used, sizeof(err->text) - used, text);
+	(void)td_strlcpy_utf8(err->text + used, sizeof(err->text) - used, text);
 }
 
 void td_error_wrap(struct td_error *err, const char *format, ...)

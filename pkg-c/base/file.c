@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-void td_file_free(char *text)
+void td_secret_free(char *text)
 {
 	if (text)
 		explicit_bzero(text, strlen(text));
@@ -46,22 +46,22 @@ static char *from_utf16(const unsigned char *bytes, size_t len, bool is_little)
 					 bytes[i + !is_little]);
 	quoted[used] = '"';
 	string = len % 2 == 0 ? json_loads(quoted, JSON_DECODE_ANY, NULL) : NULL;
-	text = td_copy_text(json_string_value(string));
+	text = td_strdup(json_string_value(string));
 	free_string(string);
-	td_file_free(quoted);
+	td_secret_free(quoted);
 	return text;
 }
 
 /* Editors on Windows begin a text with a byte order mark, and PowerShell writes UTF-16 after it. */
 static char *decode(const struct td_buf *bytes)
 {
-	const char *text = td_buf_text(bytes);
+	const char *text = td_buf_str(bytes);
 
 	if (bytes->len >= 2 && memcmp(text, "\xFF\xFE", 2) == 0)
 		return from_utf16((const unsigned char *)text + 2, bytes->len - 2, true);
 	if (bytes->len >= 2 && memcmp(text, "\xFE\xFF", 2) == 0)
 		return from_utf16((const unsigned char *)text + 2, bytes->len - 2, false);
-	return strlen(text) == bytes->len ? td_copy_text(td_text_skip_mark(text)) : NULL;
+	return strlen(text) == bytes->len ? td_strdup(td_skip_bom(text)) : NULL;
 }
 
 /* The kubelet replaces files by rename: one that is open is whole. Returns 0 or an errno. */
@@ -91,7 +91,7 @@ static char *refuse(const char *path, struct td_error *err)
 	return NULL;
 }
 
-char *td_file_load(const char *path, size_t max, struct td_error *err)
+char *td_file_read(const char *path, size_t max, struct td_error *err)
 {
 	struct td_buf bytes;
 	char *text = NULL;
@@ -116,14 +116,14 @@ char *td_file_load(const char *path, size_t max, struct td_error *err)
 	return text;
 }
 
-char *td_file_read(const char *path, struct td_error *err)
+char *td_file_read_trimmed(const char *path, struct td_error *err)
 {
-	char *text = td_file_load(path, TD_FILE_MAX, err);
+	char *text = td_file_read(path, TD_FILE_MAX, err);
 	size_t len = text ? strlen(text) : 0;
 	json_t *string = json_string(text); /* NULL: not UTF-8 */
 
 	if (text && !string) {
-		td_file_free(text);
+		td_secret_free(text);
 		return refuse(path, err);
 	}
 	free_string(string);
@@ -132,7 +132,7 @@ char *td_file_read(const char *path, struct td_error *err)
 	return text;
 }
 
-bool td_file_is_marked(const char *path)
+bool td_file_has_bom(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	unsigned char first = 0;

@@ -20,7 +20,7 @@ static void *allocate(size_t size)
 	if (is_too_large)
 		return NULL;
 	room -= cost;
-	return td_resize(NULL, size);
+	return td_realloc(NULL, size);
 }
 
 __attribute__((constructor)) static void share_memory(void)
@@ -57,7 +57,7 @@ json_t *td_json_string(const char *text)
 
 	if (string)
 		return string;
-	plain = td_copy_text(text);
+	plain = td_strdup(text);
 	for (char *c = plain; *c; c++)
 		if (*c & 0x80)
 			*c = '?';
@@ -66,7 +66,7 @@ json_t *td_json_string(const char *text)
 	return string;
 }
 
-json_t *td_json_at(const json_t *root, const char *path)
+json_t *td_json_get_path(const json_t *root, const char *path)
 {
 	size_t len = strcspn(path, ".");
 	json_t *node = json_object_getn(root, path, len);
@@ -79,26 +79,26 @@ json_t *td_json_at(const json_t *root, const char *path)
 	return json_is_null(node) ? NULL : node;
 }
 
-const char *td_json_text(const json_t *root, const char *path)
+const char *td_json_get_string(const json_t *root, const char *path)
 {
-	return json_string_value(td_json_at(root, path));
+	return json_string_value(td_json_get_path(root, path));
 }
 
-const char *td_json_text_of(const json_t *root, const char *path, const char *key)
+const char *td_json_get_map_value(const json_t *root, const char *path, const char *key)
 {
-	return json_string_value(json_object_get(td_json_at(root, path), key));
+	return json_string_value(json_object_get(td_json_get_path(root, path), key));
 }
 
-const char *td_json_text_or(const json_t *root, const char *path, const char *otherwise)
+const char *td_json_get_string_or(const json_t *root, const char *path, const char *otherwise)
 {
-	const char *text = td_json_text(root, path);
+	const char *text = td_json_get_string(root, path);
 
 	return text ? text : otherwise;
 }
 
-bool td_json_is(const json_t *root, const char *path, const char *wanted)
+bool td_json_string_equals(const json_t *root, const char *path, const char *wanted)
 {
-	const char *text = td_json_text(root, path);
+	const char *text = td_json_get_string(root, path);
 
 	return text && wanted && strcmp(text, wanted) == 0;
 }
@@ -109,19 +109,19 @@ json_t *td_json_find(const json_t *list, const char *path, const char *wanted)
 	size_t i;
 
 	json_array_foreach (list, i, item)
-		if (td_json_is(item, path, wanted))
+		if (td_json_string_equals(item, path, wanted))
 			return item;
 	return NULL;
 }
 
-json_t *td_json_named(const json_t *list, const char *name)
+json_t *td_json_find_by_name(const json_t *list, const char *name)
 {
 	return td_json_find(list, "name", name);
 }
 
-bool td_json_int(const json_t *root, const char *path, int64_t *ret)
+bool td_json_get_int(const json_t *root, const char *path, int64_t *ret)
 {
-	const json_t *node = td_json_at(root, path);
+	const json_t *node = td_json_get_path(root, path);
 
 	if (!json_is_integer(node))
 		return false;
@@ -129,9 +129,9 @@ bool td_json_int(const json_t *root, const char *path, int64_t *ret)
 	return true;
 }
 
-bool td_json_bool(const json_t *root, const char *path, bool *ret)
+bool td_json_get_bool(const json_t *root, const char *path, bool *ret)
 {
-	const json_t *node = td_json_at(root, path);
+	const json_t *node = td_json_get_path(root, path);
 
 	if (!json_is_boolean(node))
 		return false;

@@ -18,22 +18,22 @@ json_t *td_json_string(const char *text);
 
 /* Walks a dotted path of object members ("metadata.deletionTimestamp"). NULL when a step is missing or no object.
  * A JSON null counts as missing. */
-json_t *td_json_at(const json_t *root, const char *path);
+json_t *td_json_get_path(const json_t *root, const char *path);
 
 /* The string at path, or NULL when missing or not a string. Borrowed. */
-const char *td_json_text(const json_t *root, const char *path);
-const char *td_json_text_or(const json_t *root, const char *path, const char *otherwise);
-bool td_json_is(const json_t *root, const char *path, const char *wanted); /* never when one of them is missing */
+const char *td_json_get_string(const json_t *root, const char *path);
+const char *td_json_get_string_or(const json_t *root, const char *path, const char *otherwise);
+bool td_json_string_equals(const json_t *root, const char *path, const char *wanted); /* never when one of them is missing */
 
 /* The same for a key that has dots itself: that of a label or an annotation in the object at path. */
-const char *td_json_text_of(const json_t *root, const char *path, const char *key);
+const char *td_json_get_map_value(const json_t *root, const char *path, const char *key);
 
 /* The first item of a list that has this text at path, or this "name"; NULL: there is none. Borrowed. */
 json_t *td_json_find(const json_t *list, const char *path, const char *wanted);
-json_t *td_json_named(const json_t *list, const char *name);
+json_t *td_json_find_by_name(const json_t *list, const char *name);
 
 /* False, and *ret untouched, when missing or of another type. */
-bool td_json_int(const json_t *root, const char *path, int64_t *ret);
-bool td_json_bool(const json_t *root, const char *path, bool *ret);
+bool td_json_get_int(const json_t *root, const char *path, int64_t *ret);
+bool td_json_get_bool(const json_t *root, const char *path, bool *ret);
 
 #endif

@@ -7,15 +7,15 @@
 #include <string.h>
 #include <unistd.h>
 
-void td_no_memory(void)
+void td_oom(void)
 {
-	_exit(TD_EXIT_NO_MEMORY);
+	_exit(TD_EXIT_OOM);
 }
 
 static void *need(void *memory)
 {
 	if (!memory)
-		td_no_memory();
+		td_oom();
 	return memory;
 }
 
@@ -24,17 +24,17 @@ void *td_alloc(size_t size)
 	return need(calloc(1, size ? size : 1));
 }
 
-void *td_resize(void *memory, size_t size)
+void *td_realloc(void *memory, size_t size)
 {
 	return need(realloc(memory, size ? size : 1));
 }
 
-char *td_copy_text(const char *text)
+char *td_strdup(const char *text)
 {
 	return text ? need(strdup(text)) : NULL;
 }
 
-char *td_format(const char *format, ...)
+char *td_asprintf(const char *format, ...)
 {
 	va_list args;
 	char *text;

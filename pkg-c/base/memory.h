@@ -7,14 +7,14 @@
 
 #include <stddef.h>
 
-#define TD_EXIT_NO_MEMORY 12
+#define TD_EXIT_OOM 12
 
-_Noreturn void td_no_memory(void);
+_Noreturn void td_oom(void);
 
 /* All of it is freed with free(). */
 void *td_alloc(size_t size);		    /* zeros */
-void *td_resize(void *memory, size_t size); /* as realloc */
-char *td_copy_text(const char *text);	    /* NULL stays NULL */
-char *td_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void *td_realloc(void *memory, size_t size); /* as realloc */
+char *td_strdup(const char *text);	    /* NULL stays NULL */
+char *td_asprintf(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 #endif

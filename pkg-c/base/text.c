@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool td_text_copy(char *into, size_t size, const char *text)
+bool td_strlcpy_utf8(char *into, size_t size, const char *text)
 {
 	size_t len = text ? strlen(text) : 0;
 	bool fits = len < size;
@@ -27,7 +27,7 @@ bool td_text_copy(char *into, size_t size, const char *text)
 	return fits;
 }
 
-void td_text_format(char *into, size_t size, const char *format, ...)
+void td_snprintf_utf8(char *into, size_t size, const char *format, ...)
 {
 	char text[2048]; /* more than any of ours */
 	va_list args;
@@ -35,7 +35,7 @@ void td_text_format(char *into, size_t size, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	(void)td_text_copy(into, size, text);
+	(void)td_strlcpy_utf8(into, size, text);
 }
 
 static bool is_digit(char c)
@@ -43,12 +43,12 @@ static bool is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-const char *td_text_skip_mark(const char *text)
+const char *td_skip_bom(const char *text)
 {
 	return strncmp(text, "\xEF\xBB\xBF", 3) == 0 ? text + 3 : text;
 }
 
-bool td_text_to_int64(const char *text, int64_t min, int64_t max, int64_t *ret)
+bool td_parse_int64(const char *text, int64_t min, int64_t max, int64_t *ret)
 {
 	long long value;
 	char *end;
@@ -64,20 +64,20 @@ bool td_text_to_int64(const char *text, int64_t min, int64_t max, int64_t *ret)
 	return true;
 }
 
-void td_texts_add(struct td_texts *texts, const char *const *others, size_t count)
+void td_strv_add(struct td_strv *texts, const char *const *others, size_t count)
 {
-	texts->at = td_resize(texts->at, (texts->count + count + 1) * sizeof(*texts->at));
+	texts->at = td_realloc(texts->at, (texts->count + count + 1) * sizeof(*texts->at));
 	for (size_t i = 0; i < count; i++)
-		texts->at[texts->count++] = td_copy_text(others[i]);
+		texts->at[texts->count++] = td_strdup(others[i]);
 	texts->at[texts->count] = NULL;
 }
 
-void td_texts_done(struct td_texts *texts)
+void td_strv_done(struct td_strv *texts)
 {
 	for (size_t i = 0; i < texts->count; i++)
 		free(texts->at[i]);
 	free(texts->at);
-	*texts = (struct td_texts){0};
+	*texts = (struct td_strv){0};
 }
 
 static int by_bytes(const void *a, const void *b)
@@ -85,13 +85,13 @@ static int by_bytes(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-void td_text_sort(void *texts, size_t count)
+void td_strv_sort(void *texts, size_t count)
 {
 	if (count)
 		qsort(texts, count, sizeof(char *), by_bytes);
 }
 
-bool td_text_is_among(const char *const *sorted, size_t count, const char *text)
+bool td_strv_contains(const char *const *sorted, size_t count, const char *text)
 {
 	return count && bsearch(&text, sorted, count, sizeof(char *), by_bytes);
 }

@@ -2,7 +2,7 @@
 #ifndef TD_BASE_WATCHDOG_H
 #define TD_BASE_WATCHDOG_H
 
-#define TD_BEAT_MS 1000
-#define TD_HANGS_MS 10000
+#define TD_HEARTBEAT_MS 1000
+#define TD_WATCHDOG_TIMEOUT_MS 10000
 
 #endif

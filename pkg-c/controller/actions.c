@@ -50,7 +50,7 @@ static struct td_kube_request build_request(const struct td_context *context, co
 	switch (plan->action) {
 	case TD_ACTION_UPDATE_IMAGE:
 		return (struct td_kube_request){
-			.verb = TD_KUBE_MERGE,
+			.verb = TD_KUBE_STRATEGIC_MERGE_PATCH,
 			.resource = &td_pods,
 			.name = pod->name,
 			.body = td_image_patch_new(template, td_informer_get(context->pods, pod->name)),
@@ -59,7 +59,7 @@ static struct td_kube_request build_request(const struct td_context *context, co
 		return (struct td_kube_request){
 			.verb = TD_KUBE_CREATE,
 			.resource = &td_drainrequests,
-			.body = td_drain_new_rollout(pod->drain.name, pod->name, template->grace_s, TD_DRAIN_KEPT_S),
+			.body = td_drainrequest_new_for_rollout(pod->drain.name, pod->name, template->grace_s, TD_DRAINREQUEST_TTL_S),
 		};
 	case TD_ACTION_DELETE_REQUEST:
 		return (struct td_kube_request){
@@ -91,8 +91,8 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 
 	actions->action = plan->action;
 	actions->repeats = is_repeat ? actions->repeats + 1 : 1;
-	(void)td_text_copy(actions->pod_name, sizeof(actions->pod_name), plan->pod->name);
-	(void)td_text_copy(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
+	(void)td_strlcpy_utf8(actions->pod_name, sizeof(actions->pod_name), plan->pod->name);
+	(void)td_strlcpy_utf8(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
 	/* Before the response, because a request whose response is lost may still take effect. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);

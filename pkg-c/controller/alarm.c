@@ -72,7 +72,7 @@ static size_t count_exposed_pods(struct td_alarm *alarm, struct td_clock *clock)
 static void report_loss(const struct td_alarm *alarm, const struct td_kube_object *template)
 {
 	const struct td_condition *loss = &alarm->protection;
-	const struct td_event_subject subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", alarm->template_name,
+	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", alarm->template_name,
 						 template ? template->uid : ""};
 
 	td_log(TD_LOG_WARN, "protection_lost", "reason", loss->reason, "message", loss->message, NULL);

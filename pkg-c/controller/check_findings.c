@@ -16,7 +16,7 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 		for (size_t i = 0; i < json_array_size(workloads); i++) {
 			int64_t generation = 0;
 
-			(void)td_json_int(json_array_get(workloads, i), "metadata.generation", &generation);
+			(void)td_json_get_int(json_array_get(workloads, i), "metadata.generation", &generation);
 			prechecks->owners_key = td_key_add(prechecks->owners_key, (uint64_t)generation);
 		}
 	}
@@ -27,7 +27,7 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 {
 	const struct check *checks = prechecks->checks;
-	const json_t *sidecar = td_json_at(checks[TD_CHECK_TEMPLATE].answer.kept, "spec.sidecar");
+	const json_t *sidecar = td_json_get_path(checks[TD_CHECK_TEMPLATE].answer.kept, "spec.sidecar");
 	bool has_control = td_check_is_answered(prechecks, TD_CHECK_CONTROL);
 
 	return (struct td_dry_run){

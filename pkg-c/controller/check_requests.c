@@ -27,9 +27,9 @@ static void replace_json(json_t **into, json_t *object)
 static void on_pod(json_t *pod, void *userdata)
 {
 	struct check *check = userdata;
-	const char *uid = td_json_text_or(pod, "metadata.uid", "");
+	const char *uid = td_json_get_string_or(pod, "metadata.uid", "");
 
-	check->harvest.versions += version_key(uid, td_json_text_or(pod, "metadata.resourceVersion", ""));
+	check->harvest.versions += version_key(uid, td_json_get_string_or(pod, "metadata.resourceVersion", ""));
 	if (strcmp(uid, check->prechecks->pod_uid) == 0)
 		replace_json(&check->harvest.kept, pod);
 }
@@ -38,11 +38,11 @@ static void on_any_pod(json_t *pod, void *userdata)
 {
 	struct check *check = userdata;
 	const struct td_prechecks *prechecks = check->prechecks;
-	const char *made_with = td_json_text_of(pod, "metadata.annotations", TD_MADE_WITH);
+	const char *made_with = td_json_get_map_value(pod, "metadata.annotations", TD_MADE_WITH);
 	bool has_sidecar = made_with && td_made_with_names(made_with, prechecks->template_name);
-	bool has_container = td_json_named(td_json_at(pod, "spec.containers"), prechecks->template.container);
+	bool has_container = td_json_find_by_name(td_json_get_path(pod, "spec.containers"), prechecks->template.container);
 
-	if (!td_pod_is_over(pod) && !td_pod_is_meant_to_end(pod))
+	if (!td_pod_is_terminal(pod) && !td_pod_is_meant_to_end(pod))
 		check->harvest.stray_pods += has_sidecar || has_container;
 }
 
@@ -132,7 +132,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	int64_t generation = 0;
 	struct td_error result = *err;
 
-	(void)td_json_int(object, "metadata.generation", &generation);
+	(void)td_json_get_int(object, "metadata.generation", &generation);
 	if (object && check->id == TD_CHECK_TEMPLATE && generation != check->prechecks->template.generation)
 		(void)td_error_set(&result, TD_ERR_PROTOCOL, "the watch of the SidecarTemplate lags behind");
 	if (result.code != TD_OK) {
@@ -195,7 +195,7 @@ static void try_token(struct check *check)
 {
 	static const char *const query[] = {"limit", "1", NULL};
 	struct td_error err;
-	char *token = td_file_read(check->prechecks->token_file, &err);
+	char *token = td_file_read_trimmed(check->prechecks->token_file, &err);
 	const struct td_kube_request request = {
 		.verb = TD_KUBE_LIST, .resource = &td_drainrequests, .query = query, .token = token};
 
@@ -205,7 +205,7 @@ static void try_token(struct check *check)
 		(void)td_error_set(&err, TD_ERR_INVALID, "no token");
 		store_answer(check, &err, check->sent_ms);
 	}
-	td_file_free(token);
+	td_secret_free(token);
 }
 
 /* Sends nothing if there is nothing to ask. */
@@ -244,7 +244,7 @@ static void send_request(struct check *check)
 		    td_workloads_cluster_name(&prechecks->cache, &prechecks->filter, prechecks->pod));
 		break;
 	case TD_CHECK_SERVICE:
-		get(check, &services, td_json_text(prechecks->pod, "spec.subdomain"));
+		get(check, &services, td_json_get_string(prechecks->pod, "spec.subdomain"));
 		break;
 	case TD_CHECK_ADMISSION:
 		json_decref(prechecks->sent_pod);

@@ -76,7 +76,7 @@ static void describe_paused(struct td_condition *ret, const json_t *cluster, con
 {
 	td_condition_set(ret, TD_STATUS_FALSE, "Paused", "TiDB Operator creates no new pods while their Cluster is %s.",
 			 state);
-	td_cure_command(ret, "To resume it: kubectl patch clusters.core.pingcap.com", td_json_text(cluster, "metadata.name"),
+	td_cure_command(ret, "To resume it: kubectl patch clusters.core.pingcap.com", td_json_get_string(cluster, "metadata.name"),
 			patch);
 	ret->cause = TD_CAUSE_PAUSED;
 }
@@ -87,9 +87,9 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 	struct td_workloads workloads;
 
 	td_workloads_summarize(&workloads, cache, filter);
-	if (json_is_true(td_json_at(cache->cluster, "spec.paused")))
+	if (json_is_true(td_json_get_path(cache->cluster, "spec.paused")))
 		describe_paused(ret, cache->cluster, "paused", "--type=merge -p '{\"spec\":{\"paused\":false}}'");
-	else if (json_is_true(td_json_at(cache->cluster, "spec.suspendAction.suspendCompute")))
+	else if (json_is_true(td_json_get_path(cache->cluster, "spec.suspendAction.suspendCompute")))
 		describe_paused(ret, cache->cluster, "suspended", "--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
 	else if (pod && !td_pod_owner_reference(pod))
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
@@ -107,7 +107,7 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 
 static const json_t *find_container(const json_t *pod, const char *name)
 {
-	return td_json_named(td_json_at(pod, "spec.containers"), name);
+	return td_json_find_by_name(td_json_get_path(pod, "spec.containers"), name);
 }
 
 static void describe_no_container(struct td_condition *ret, const json_t *pod, const char *wanted)
@@ -118,8 +118,8 @@ static void describe_no_container(struct td_condition *ret, const json_t *pod, c
 	size_t i;
 
 	td_buf_init(&names, sizeof(ret->message));
-	json_array_foreach (td_json_at(pod, "spec.containers"), i, container) {
-		const char *name = td_json_text(container, "name");
+	json_array_foreach (td_json_get_path(pod, "spec.containers"), i, container) {
+		const char *name = td_json_get_string(container, "name");
 
 		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0)
 			continue;
@@ -128,7 +128,7 @@ static void describe_no_container(struct td_condition *ret, const json_t *pod, c
 			first = name;
 	}
 	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer", "the pods have no container %s. Their containers are:%s",
-			 wanted, td_buf_text(&names));
+			 wanted, td_buf_str(&names));
 	if (first)
 		td_cure_values(ret, "ticdc.containerName=%s", td_name_for_command(first));
 	td_buf_done(&names);
@@ -152,7 +152,7 @@ static const json_t *find_exceeded_quota(const struct td_dry_run *dry_run, const
 	const json_t *quota;
 	size_t i;
 
-	json_array_foreach (td_json_at(dry_run->quotas, "items"), i, quota)
+	json_array_foreach (td_json_get_path(dry_run->quotas, "items"), i, quota)
 		if (td_quota_exceeded_resource(quota, dry_run->old_pod, new_pod))
 			return quota;
 	return NULL;
@@ -164,7 +164,7 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	json_t *pod = json_deep_copy(dry_run->request);
 
 	if (wants_sidecar(dry_run) && !declines_sidecar(pod) && !td_pod_find_sidecar(pod))
-		(void)json_array_append_new(td_json_at(pod, "spec.containers"), json_deep_copy(dry_run->sidecar));
+		(void)json_array_append_new(td_json_get_path(pod, "spec.containers"), json_deep_copy(dry_run->sidecar));
 	return pod;
 }
 
@@ -173,7 +173,7 @@ static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *
 {
 	json_t *pod = injected_pod_new(dry_run);
 	const json_t *quota = find_exceeded_quota(dry_run, pod);
-	const char *name = td_json_text_or(quota, "metadata.name", "");
+	const char *name = td_json_get_string_or(quota, "metadata.name", "");
 
 	if (quota) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
@@ -230,7 +230,7 @@ static void judge_failure(struct td_condition *ret, const struct td_dry_run *dry
 
 static bool has_default_label(const json_t *pod)
 {
-	const char *value = td_json_text_of(pod, "metadata.labels", TD_DEFAULT_LABEL_KEY);
+	const char *value = td_json_get_map_value(pod, "metadata.labels", TD_DEFAULT_LABEL_KEY);
 
 	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
 }
@@ -294,7 +294,7 @@ static bool replaces_hook(const struct td_dry_run *dry_run)
 {
 	const json_t *ticdc = find_container(dry_run->old_pod, dry_run->template->container);
 
-	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->old_pod) && td_json_at(ticdc, "lifecycle.preStop");
+	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->old_pod) && td_json_get_path(ticdc, "lifecycle.preStop");
 }
 
 static void describe_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
@@ -309,7 +309,7 @@ static void describe_admitted(struct td_condition *ret, const struct td_dry_run 
 static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run, const char *made_with)
 {
 	const struct td_sidecartemplate *template = dry_run->template;
-	const char *mode = td_json_text_of(dry_run->response, "metadata.annotations", "drain.ticdc.dev/rollout");
+	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations", "drain.ticdc.dev/rollout");
 
 	if (!mode) {
 		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
@@ -337,7 +337,7 @@ static bool lacks_wanted_sidecar(const struct td_dry_run *dry_run)
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	/* A sidecar without this annotation comes from the owner's pod template. */
-	const char *made_with = td_json_text_of(dry_run->response, "metadata.annotations", TD_MADE_WITH);
+	const char *made_with = td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH);
 
 	if (!dry_run->response)
 		judge_failure(ret, dry_run);
@@ -370,20 +370,20 @@ enum td_control td_dry_run_control(const struct td_dry_run *dry_run)
 /* True if the pod is of an earlier revision of its StatefulSet, as with updateStrategy OnDelete. */
 static bool is_outdated(const json_t *pod, const json_t *owner)
 {
-	const char *revision = td_json_text_of(pod, "metadata.labels", "controller-revision-hash");
-	const char *update_revision = td_json_text(owner, "status.updateRevision");
+	const char *revision = td_json_get_map_value(pod, "metadata.labels", "controller-revision-hash");
+	const char *update_revision = td_json_get_string(owner, "status.updateRevision");
 
 	return revision && update_revision && strcmp(revision, update_revision) != 0;
 }
 
 static const char *ticdc_image(const struct td_dry_run *dry_run, const json_t *pod)
 {
-	return td_json_text_or(find_container(pod, dry_run->template->container), "image", "");
+	return td_json_get_string_or(find_container(pod, dry_run->template->container), "image", "");
 }
 
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run, const json_t *owner)
 {
-	const char *name = td_json_text_or(dry_run->old_pod, "metadata.name", "");
+	const char *name = td_json_get_string_or(dry_run->old_pod, "metadata.name", "");
 	const char *old_image = ticdc_image(dry_run, dry_run->old_pod);
 	const char *new_image = ticdc_image(dry_run, dry_run->response);
 	/* Admission may rewrite images, so only a response can be compared with the old pod. */
@@ -406,10 +406,10 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	long long wanted_s = dry_run->template->grace_s;
-	bool is_injected = td_json_text_of(dry_run->response, "metadata.annotations", TD_MADE_WITH) != NULL;
+	bool is_injected = td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH) != NULL;
 	int64_t granted_s;
 
-	if (!is_injected || !td_json_int(dry_run->response, "spec.terminationGracePeriodSeconds", &granted_s))
+	if (!is_injected || !td_json_get_int(dry_run->response, "spec.terminationGracePeriodSeconds", &granted_s))
 		*ret = (struct td_condition){0};
 	else if (granted_s >= wanted_s)
 		td_condition_set(ret, TD_STATUS_TRUE, "Kept", "a new pod has a grace period of %lld s",
@@ -440,11 +440,11 @@ void td_condition_eviction_allowed(struct td_condition *ret, const struct td_err
 
 void td_condition_peers_found(struct td_condition *ret, const json_t *service, const struct td_error *err)
 {
-	const char *name = td_json_text_or(service, "metadata.name", "");
+	const char *name = td_json_get_string_or(service, "metadata.name", "");
 
 	if (!service) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
-	} else if (json_is_true(td_json_at(service, "spec.publishNotReadyAddresses"))) {
+	} else if (json_is_true(td_json_get_path(service, "spec.publishNotReadyAddresses"))) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Published", "the Service publishes pods that are not Ready yet");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
@@ -491,7 +491,7 @@ static void suggest_selector(struct td_condition *condition, json_t *labels)
 			is_complete = false;
 	}
 	if (is_complete && selector.len)
-		td_cure_values(condition, "podSelector=%s", td_buf_text(&selector));
+		td_cure_values(condition, "podSelector=%s", td_buf_str(&selector));
 	td_buf_done(&selector);
 }
 
@@ -513,13 +513,13 @@ static const char *configured_port(const struct td_pods_found_input *input)
 /* The first port that TiCDC's container declares. 0: it declares none, or the configured port. */
 static int64_t find_other_port(const struct td_pods_found_input *input)
 {
-	const json_t *ports = td_json_at(find_container(input->pod, input->filter->container), "ports");
+	const json_t *ports = td_json_get_path(find_container(input->pod, input->filter->container), "ports");
 	int64_t configured = strtoll(configured_port(input), NULL, 10);
 	int64_t number = 0;
 
 	/* Backwards, so that number ends up as the first port. */
 	for (size_t i = json_array_size(ports); i-- > 0;)
-		if (td_json_int(json_array_get(ports, i), "containerPort", &number) && number == configured)
+		if (td_json_get_int(json_array_get(ports, i), "containerPort", &number) && number == configured)
 			return 0;
 	return number;
 }
@@ -552,17 +552,17 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 
 static void suggest_second_replica(struct td_condition *condition, const struct td_workloads *workloads)
 {
-	const json_t *references = td_json_at(workloads->first, "metadata.ownerReferences");
+	const json_t *references = td_json_get_path(workloads->first, "metadata.ownerReferences");
 	const json_t *tidb_cluster = td_json_find(references, "kind", "TidbCluster");
 	char command[64];
 
-	td_text_format(command, sizeof(command), "kubectl patch %s", td_workload_resources[workloads->first_kind].plural);
+	td_snprintf_utf8(command, sizeof(command), "kubectl patch %s", td_workload_resources[workloads->first_kind].plural);
 	/* TiDB Operator v1 would undo a change of its StatefulSet. */
 	if (tidb_cluster)
-		td_cure_command(condition, "kubectl patch tidbcluster", td_json_text(tidb_cluster, "name"),
+		td_cure_command(condition, "kubectl patch tidbcluster", td_json_get_string(tidb_cluster, "name"),
 				"--type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'");
 	else if (workloads->first)
-		td_cure_command(condition, command, td_json_text(workloads->first, "metadata.name"),
+		td_cure_command(condition, command, td_json_get_string(workloads->first, "metadata.name"),
 				"--type=merge -p '{\"spec\":{\"replicas\":2}}'");
 	else
 		td_cure(condition, "run two");

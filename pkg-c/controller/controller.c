@@ -90,7 +90,7 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (denial && !controller->denial_is_reported) {
-		td_text_format(message, sizeof(message),
+		td_snprintf_utf8(message, sizeof(message),
 			       "no pod is replaced: the controller cannot read or write the SidecarTemplate. Apply the "
 			       "cluster-wide part (the chart's folder cluster), then the release again: %s",
 			       denial->text);
@@ -107,7 +107,7 @@ static void report_abandoned_drain(struct td_controller *controller, bool templa
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (pod && !controller->abandoned_drain_is_reported) {
-		td_text_format(message, sizeof(message),
+		td_snprintf_utf8(message, sizeof(message),
 			       "the SidecarTemplate was deleted during the drain of %s, which gets no work until it "
 			       "restarts. When kubectl get drains shows it as Drained: kubectl delete pod %s",
 			       pod->name, pod->name);
@@ -199,7 +199,7 @@ static struct td_informer *watch_templates(struct td_controller *controller, con
 		.resource = &td_sidecartemplates,
 		.namespace_ = context->namespace_,
 		.value_size = sizeof(struct td_stored_status),
-		.project = td_stored_status_from_json,
+		.transform = td_stored_status_from_json,
 		.changed = on_templates_changed,
 		.failed = on_templates_failed,
 		.userdata = controller,
@@ -217,7 +217,7 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	controller->events.queue = queue;
 	controller->dry_runs = (struct td_dry_runs){.queue = queue, .events = &controller->events};
 
-	(void)td_text_copy(controller->template_name, sizeof(controller->template_name), made_with);
+	(void)td_strlcpy_utf8(controller->template_name, sizeof(controller->template_name), made_with);
 	controller->template_name[strcspn(controller->template_name, "/")] = '\0';
 	if (made_with[0])
 		controller->templates = watch_templates(controller, context);

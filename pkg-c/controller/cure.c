@@ -28,7 +28,7 @@ void td_condition_set(struct td_condition *ret, enum td_condition_status status,
 	va_end(args);
 	td_message_sanitize(text);
 	*ret = (struct td_condition){.status = status, .reason = reason};
-	(void)td_text_copy(ret->message, sizeof(ret->message), text);
+	(void)td_strlcpy_utf8(ret->message, sizeof(ret->message), text);
 }
 
 void td_cure(struct td_condition *condition, const char *cure)
@@ -36,15 +36,15 @@ void td_cure(struct td_condition *condition, const char *cure)
 	char explanation[sizeof(condition->message)];
 
 	assert(strlen(cure) < CURE_MAX);
-	(void)td_text_copy(explanation, sizeof(explanation) - strlen(cure) - 1, condition->message);
-	td_text_format(condition->message, sizeof(condition->message), "%s %s", explanation, cure);
+	(void)td_strlcpy_utf8(explanation, sizeof(explanation) - strlen(cure) - 1, condition->message);
+	td_snprintf_utf8(condition->message, sizeof(condition->message), "%s %s", explanation, cure);
 }
 
 void td_cure_command(struct td_condition *condition, const char *before, const char *name, const char *after)
 {
 	char cure[CURE_MAX];
 
-	td_text_format(cure, sizeof(cure), "%s %s%s%s", before, td_name_for_command(name), after[0] ? " " : "", after);
+	td_snprintf_utf8(cure, sizeof(cure), "%s %s%s%s", before, td_name_for_command(name), after[0] ? " " : "", after);
 	td_cure(condition, cure);
 }
 

@@ -25,7 +25,7 @@ static bool is_renewed(const struct td_dry_runs *dry_runs, const char *pod)
 	return strcmp(pod, dry_runs->renewed_through) <= 0;
 }
 
-const struct td_drain *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod)
+const struct td_drainrequest *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod)
 {
 	const struct td_kube_object *request;
 	char name[TD_NAME_MAX];
@@ -34,7 +34,7 @@ const struct td_drain *td_dry_runs_find(const struct td_dry_runs *dry_runs, cons
 		return NULL;
 	name_request(name, pod);
 	request = td_informer_get(dry_runs->queue->context->drains, name);
-	return request ? td_drain_of(request) : NULL;
+	return request ? td_drainrequest_of(request) : NULL;
 }
 
 static bool needs_dry_run(const struct td_kube_object *object)
@@ -80,7 +80,7 @@ static void delete_request(struct td_dry_runs *dry_runs, const struct td_kube_ob
 
 static void warn_of_missing_sidecar(struct td_dry_runs *dry_runs, const struct td_kube_object *pod)
 {
-	const struct td_event_subject subject = {"v1", "Pod", pod->name, pod->uid};
+	const struct td_object_reference subject = {"v1", "Pod", pod->name, pod->uid};
 	const struct td_kube_object *other;
 
 	if (strcmp(dry_runs->warned_uid, pod->uid) == 0)
@@ -88,7 +88,7 @@ static void warn_of_missing_sidecar(struct td_dry_runs *dry_runs, const struct t
 	for (size_t i = 0; (other = td_informer_at(dry_runs->queue->context->pods, i)); i++) {
 		if (td_pod_of(other)->sidecar == TD_SIDECAR_NONE)
 			continue;
-		(void)td_text_copy(dry_runs->warned_uid, sizeof(dry_runs->warned_uid), pod->uid);
+		(void)td_strlcpy_utf8(dry_runs->warned_uid, sizeof(dry_runs->warned_uid), pod->uid);
 		td_events_record(dry_runs->events, &subject, "Warning", "NoSidecar",
 				 "Other TiCDC pods have a drain sidecar and this one has none, so it would stop undrained: "
 				 "kubectl ticdc-drain rollout");
@@ -105,7 +105,7 @@ static void create_request(struct td_dry_runs *dry_runs, const char *name, const
 		return;
 	if (injection_enabled)
 		warn_of_missing_sidecar(dry_runs, pod);
-	request.body = td_drain_new_dry_run(name, pod->name, KEPT_S);
+	request.body = td_drainrequest_new_dry_run(name, pod->name, KEPT_S);
 	td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
 }
 
@@ -117,13 +117,13 @@ static const struct td_kube_object *find_orphan(const struct td_context *context
 	const struct td_kube_object *object;
 
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
 		const struct td_kube_object *pod;
 
-		if (!drain->dry_run || !drain->is_over || strncmp(object->name, PREFIX, strlen(PREFIX)) != 0)
+		if (!drain->dry_run || !drain->is_finished || strncmp(object->name, PREFIX, strlen(PREFIX)) != 0)
 			continue;
 		if (strcmp(object->name + strlen(PREFIX), drain->pod) != 0 ||
-		    drain->selector != td_drain_hash(context->config->pod_selector))
+		    drain->selector != td_hash_string(context->config->pod_selector))
 			continue;
 		pod = td_informer_get(context->pods, drain->pod);
 		if (!pod || !needs_dry_run(pod))
@@ -133,11 +133,11 @@ static const struct td_kube_object *find_orphan(const struct td_context *context
 }
 
 static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs, const struct td_kube_object *pod,
-				const struct td_drain *drain, struct td_clock *clock)
+				const struct td_drainrequest *drain, struct td_clock *clock)
 {
-	int64_t over_ms = drain->over_wall_ms - clock->wall_ms + clock->now_ms;
+	int64_t over_ms = drain->finished_wall_ms - clock->wall_ms + clock->now_ms;
 
-	if (!drain->is_over)
+	if (!drain->is_finished)
 		return false;
 	if (!is_renewed(dry_runs, pod->name))
 		return true;
@@ -158,16 +158,16 @@ void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
 		return;
 	}
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
-		if (!needs_dry_run(pod) || td_pod_leaves(pod))
+		if (!needs_dry_run(pod) || td_pod_is_terminating(pod))
 			continue;
 		name_request(name, pod->name);
 		request = td_informer_get(context->drains, name);
-		if (request && is_outdated_or_wake(dry_runs, pod, td_drain_of(request), clock)) {
+		if (request && is_outdated_or_wake(dry_runs, pod, td_drainrequest_of(request), clock)) {
 			delete_request(dry_runs, request, clock);
 			return;
 		}
 		if (!is_renewed(dry_runs, pod->name))
-			(void)td_text_copy(dry_runs->renewed_through, sizeof(dry_runs->renewed_through), pod->name);
+			(void)td_strlcpy_utf8(dry_runs->renewed_through, sizeof(dry_runs->renewed_through), pod->name);
 		if (!request) {
 			create_request(dry_runs, name, pod, injection_enabled, clock);
 			return;

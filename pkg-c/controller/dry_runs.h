@@ -29,6 +29,6 @@ struct td_dry_runs {
 void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled, struct td_clock *clock);
 
 /* The pod's dry-run DrainRequest. NULL: there is none, or it is from before this process. */
-const struct td_drain *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod);
+const struct td_drainrequest *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod);
 
 #endif

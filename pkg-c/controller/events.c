@@ -7,11 +7,11 @@
 
 #define KEPT_MS 60000
 
-void td_events_record(struct td_event_recorder *recorder, const struct td_event_subject *subject, const char *type,
+void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject, const char *type,
 		      const char *reason, const char *message)
 {
 	const struct td_context *context = recorder->queue->context;
-	const struct td_event_subject own_pod = {"v1", "Pod", context->pod_name, context->pod_uid};
+	const struct td_object_reference own_pod = {"v1", "Pod", context->pod_name, context->pod_uid};
 
 	if (recorder->count == TD_EVENTS_PENDING_MAX)
 		return;

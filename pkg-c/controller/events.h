@@ -22,7 +22,7 @@ struct td_event_recorder {
 };
 
 /* subject NULL: the controller's own pod. The Event is dropped if too many are pending. */
-void td_events_record(struct td_event_recorder *recorder, const struct td_event_subject *subject, const char *type,
+void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject, const char *type,
 		      const char *reason, const char *message);
 
 /* Sends the next pending Event, if it is due. */

@@ -66,7 +66,7 @@ void td_history_align(struct td_history *history, const struct td_kube_object *c
 			aligned[i] = *known;
 			continue;
 		}
-		(void)td_text_copy(aligned[i].uid, sizeof(aligned[i].uid), pods[i]->uid);
+		(void)td_strlcpy_utf8(aligned[i].uid, sizeof(aligned[i].uid), pods[i]->uid);
 		aligned[i].ready = td_pod_of(pods[i])->ready;
 		aligned[i].ready_since_ms = now_ms;
 		aligned[i].ready_changed_wall_ms = td_pod_info_of(pods[i])->ready_changed_wall_ms;
@@ -146,7 +146,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 
 	follow_readiness(history, pod, clock->now_ms);
 	is_flapping = history->ready_changes >= FLAPPING_CHANGES;
-	ret->terminating = pod->pod.leaves_wall_ms != 0 || history->evicted;
+	ret->terminating = pod->pod.deletion_deadline_wall_ms != 0 || history->evicted;
 	td_streak_update(&history->terminating, ret->terminating, clock->now_ms);
 	ret->ready = history->ready && !is_flapping;
 	ret->stable = td_clock_reached_or_wake(clock, history->ready_since_ms + STABLE_MS) || is_flapping;
@@ -189,15 +189,15 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	}
 }
 
-void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drain *request, int64_t now_ms,
+void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drainrequest *request, int64_t now_ms,
 				 struct td_pod_snapshot *ret)
 {
-	bool has_ended = request && request->is_over;
+	bool has_ended = request && request->is_finished;
 	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating && !ret->opted_out;
 
 	/* While a dry run is repeated, its last result holds. */
 	if (has_ended)
-		history->dry_drain = request->is_silent ? TD_DRY_DRAIN_NO_ANSWER : TD_DRY_DRAIN_ENDED;
+		history->dry_drain = request->is_unresponsive ? TD_DRY_DRAIN_NO_ANSWER : TD_DRY_DRAIN_ENDED;
 	if (!is_needed)
 		ret->dry_drain = TD_DRY_DRAIN_NOT_NEEDED;
 	else
@@ -215,13 +215,13 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 	if (history->action_failures < (is_refusal ? REFUSALS_THAT_COUNT : ERRORS_THAT_COUNT))
 		return;
 	if (action == TD_ACTION_UPDATE_IMAGE && is_refusal) {
-		(void)td_text_copy(history->image_refusal, sizeof(history->image_refusal), err->text);
+		(void)td_strlcpy_utf8(history->image_refusal, sizeof(history->image_refusal), err->text);
 		history->image_refused_ms = now_ms;
 		history->action_failures = 0;
 		history->action_error[0] = '\0';
 		return;
 	}
-	(void)td_text_copy(history->action_error, sizeof(history->action_error), err->text);
+	(void)td_strlcpy_utf8(history->action_error, sizeof(history->action_error), err->text);
 }
 
 void td_history_record_action(struct td_pod_history *history, enum td_action action, const struct td_error *err,

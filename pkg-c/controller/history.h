@@ -67,7 +67,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts, struct td_clock *clock,
 			     struct td_drain_snapshot *ret);
 /* request: the pod's dry-run DrainRequest. NULL: there is none. */
-void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drain *request, int64_t now_ms,
+void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drainrequest *request, int64_t now_ms,
 				 struct td_pod_snapshot *ret);
 
 void td_history_record_action(struct td_pod_history *history, enum td_action action, const struct td_error *err,

@@ -18,8 +18,8 @@
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
 {
 	ledger->target = (struct td_ledger_target){.replaced_before = ledger->replaced, .futile_before = ledger->futile};
-	(void)td_text_copy(ledger->target.name, sizeof(ledger->target.name), name);
-	(void)td_text_copy(ledger->target.uid, sizeof(ledger->target.uid), uid);
+	(void)td_strlcpy_utf8(ledger->target.name, sizeof(ledger->target.name), name);
+	(void)td_strlcpy_utf8(ledger->target.uid, sizeof(ledger->target.uid), uid);
 }
 
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record, int64_t now_ms)

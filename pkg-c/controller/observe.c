@@ -31,8 +31,8 @@ static void reserve(struct td_observer *observer, size_t count)
 	if (count <= observer->capacity)
 		return;
 	observer->capacity = count;
-	observer->objects = td_resize(observer->objects, count * sizeof(const struct td_kube_object *));
-	observer->pods = td_resize(observer->pods, count * sizeof(*observer->pods));
+	observer->objects = td_realloc(observer->objects, count * sizeof(const struct td_kube_object *));
+	observer->pods = td_realloc(observer->pods, count * sizeof(*observer->pods));
 }
 
 /* Other pods may have the labels, too. But if no pod has TiCDC's container, its name is wrong, and all
@@ -66,7 +66,7 @@ static uint64_t membership_key(const struct td_observer *observer)
 	uint64_t key = 0;
 
 	for (size_t i = 0; i < observer->snapshot.count; i++)
-		key = td_key_add_text(key + td_pod_leaves(observer->objects[i]), observer->objects[i]->uid);
+		key = td_key_add_text(key + td_pod_is_terminating(observer->objects[i]), observer->objects[i]->uid);
 	return key;
 }
 
@@ -78,11 +78,11 @@ static void name_request(char into[TD_NAME_MAX], const char *pod, const char *ui
 	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
 }
 
-static enum td_drain_phase phase_of(const struct td_drain *drain)
+static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 {
 	if (drain->is_drained)
 		return TD_DRAIN_DONE;
-	return drain->is_over ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
+	return drain->is_finished ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
 /* The controller's own request counts, unless it has ended and a user's request is open: a sidecar
@@ -90,26 +90,26 @@ static enum td_drain_phase phase_of(const struct td_drain *drain)
 static void read_request(const struct td_informer *drains, const struct td_kube_object *pod, struct td_drain_snapshot *ret)
 {
 	const struct td_kube_object *request, *second;
-	const struct td_drain *drain;
+	const struct td_drainrequest *drain;
 
 	*ret = (struct td_drain_snapshot){.uid = "", .capture = ""};
 	name_request(ret->name, pod->name, pod->uid);
 	request = td_informer_get(drains, ret->name);
-	if (!request || td_drain_of(request)->is_over) {
-		const struct td_kube_object *open = td_drain_choose(drains, pod->name, pod->uid, "", &second);
+	if (!request || td_drainrequest_of(request)->is_finished) {
+		const struct td_kube_object *open = td_drainrequest_active_for_pod(drains, pod->name, pod->uid, "", &second);
 
-		ret->is_external = open && !td_drain_of(open)->dry_run;
+		ret->is_external = open && !td_drainrequest_of(open)->dry_run;
 		request = ret->is_external ? open : request;
 	}
 	if (!request)
 		return;
-	drain = td_drain_of(request);
-	(void)td_text_copy(ret->name, sizeof(ret->name), request->name);
+	drain = td_drainrequest_of(request);
+	(void)td_strlcpy_utf8(ret->name, sizeof(ret->name), request->name);
 	ret->uid = request->uid;
 	ret->phase = phase_of(drain);
 	ret->created_wall_ms = drain->created_wall_ms;
 	ret->capture = ret->phase == TD_DRAIN_DONE ? drain->process : "";
-	ret->is_open = !drain->is_over;
+	ret->is_open = !drain->is_finished;
 	ret->is_served_locally = drain->help == TD_HELP_NONE;
 }
 
@@ -120,7 +120,7 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
 		read_request(context->drains, pod, &drain);
-		if (drain.is_open && !drain.is_external && !td_pod_leaves(pod))
+		if (drain.is_open && !drain.is_external && !td_pod_is_terminating(pod))
 			return pod;
 	}
 	return NULL;
@@ -202,7 +202,7 @@ static int64_t find_last_drain_wall_ms(const struct td_context *context)
 	int64_t last_ms = 0;
 
 	for (size_t i = 0; (request = td_informer_at(context->drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(request);
+		const struct td_drainrequest *drain = td_drainrequest_of(request);
 		bool is_own = strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
 
 		if (is_own && drain->created_wall_ms > last_ms && !td_pod_find(context->pods, drain->pod, drain->taken_by))
@@ -232,7 +232,7 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 		record.target_uid = status->pod_uid;
 		record.target_drain_asked =
 			request || strcmp(status->reason, td_situation_reason(TD_SITUATION_DRAINING)) == 0;
-		record.target_drain_wall_ms = request ? td_drain_of(request)->created_wall_ms : 0;
+		record.target_drain_wall_ms = request ? td_drainrequest_of(request)->created_wall_ms : 0;
 	}
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }

@@ -85,7 +85,7 @@ int64_t td_count_updated(const struct td_snapshot *snapshot)
 /* ---- messages ---- */
 
 /* Appends to a message of TD_PLAN_MESSAGE_MAX bytes. */
-#define append(message, ...) td_text_format((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message), __VA_ARGS__)
+#define append(message, ...) td_snprintf_utf8((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message), __VA_ARGS__)
 
 static void describe_release(const struct td_snapshot *snapshot, char *message)
 {

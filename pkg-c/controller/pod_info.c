@@ -13,7 +13,7 @@
 
 static const char *annotation(const json_t *object, const char *key)
 {
-	return td_json_text_of(object, "metadata.annotations", key);
+	return td_json_get_map_value(object, "metadata.annotations", key);
 }
 
 /* ---- sets of hashes ---- */
@@ -38,8 +38,8 @@ static uint64_t hash_label(const char *key, const char *value)
 {
 	char text[512]; /* a key has at most 317 characters, and a value 63 */
 
-	td_text_format(text, sizeof(text), "%s=%s", key, value);
-	return td_drain_hash(text);
+	td_snprintf_utf8(text, sizeof(text), "%s=%s", key, value);
+	return td_hash_string(text);
 }
 
 void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX])
@@ -56,7 +56,7 @@ void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX])
 void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_MAX])
 {
 	for (size_t i = 0; i < json_array_size(secrets) && i < TD_PULL_SECRETS_MAX; i++)
-		into[i] = td_drain_hash(td_json_text_or(json_array_get(secrets, i), "name", ""));
+		into[i] = td_hash_string(td_json_get_string_or(json_array_get(secrets, i), "name", ""));
 }
 
 bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX])
@@ -73,12 +73,12 @@ bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod, const uint64_t 
 
 const json_t *td_pod_owner_reference(const json_t *object)
 {
-	const json_t *references = td_json_at(object, "metadata.ownerReferences");
+	const json_t *references = td_json_get_path(object, "metadata.ownerReferences");
 	const json_t *reference;
 	size_t i;
 
 	json_array_foreach (references, i, reference)
-		if (json_is_true(td_json_at(reference, "controller")))
+		if (json_is_true(td_json_get_path(reference, "controller")))
 			return reference;
 	return json_array_get(references, 0);
 }
@@ -88,10 +88,10 @@ void td_pod_workload_name(const json_t *object, char into[TD_NAME_MAX])
 	const json_t *owner = td_pod_owner_reference(object);
 	char *dash;
 
-	(void)td_text_copy(into, TD_NAME_MAX, td_json_text(owner, "name"));
+	(void)td_strlcpy_utf8(into, TD_NAME_MAX, td_json_get_string(owner, "name"));
 	/* A Deployment names its ReplicaSets NAME-HASH. */
 	dash = strrchr(into, '-');
-	if (dash && td_json_is(owner, "kind", "ReplicaSet"))
+	if (dash && td_json_string_equals(owner, "kind", "ReplicaSet"))
 		*dash = '\0';
 }
 
@@ -109,7 +109,7 @@ static bool is_of_tidb_cluster(const struct td_pod_info *pod, const char *name)
 
 bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name)
 {
-	return pod->owner == td_drain_hash(name) || is_of_tidb_cluster(pod, name) ||
+	return pod->owner == td_hash_string(name) || is_of_tidb_cluster(pod, name) ||
 	       has_label(pod, "pingcap.com/group", name);
 }
 
@@ -117,23 +117,23 @@ bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name)
 
 static void read_containers(const json_t *object, struct td_pod_info *ret)
 {
-	const json_t *containers = td_json_at(object, "spec.containers");
+	const json_t *containers = td_json_get_path(object, "spec.containers");
 
 	for (size_t i = 0; i < json_array_size(containers) && i < TD_CONTAINERS_MAX; i++) {
-		const char *name = td_json_text_or(json_array_get(containers, i), "name", "");
-		const json_t *status = td_json_named(td_json_at(object, "status.containerStatuses"), name);
+		const char *name = td_json_get_string_or(json_array_get(containers, i), "name", "");
+		const json_t *status = td_json_find_by_name(td_json_get_path(object, "status.containerStatuses"), name);
 		struct td_container_info *container = &ret->containers[i];
 
-		container->name = td_drain_hash(name);
+		container->name = td_hash_string(name);
 		container->restarts = -1;
-		(void)td_json_int(status, "restartCount", &container->restarts);
-		container->is_down = td_json_at(status, "state.waiting") || td_json_at(status, "state.terminated");
+		(void)td_json_get_int(status, "restartCount", &container->restarts);
+		container->is_down = td_json_get_path(status, "state.waiting") || td_json_get_path(status, "state.terminated");
 	}
 }
 
 const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod, const char *name)
 {
-	uint64_t wanted = td_drain_hash(name);
+	uint64_t wanted = td_hash_string(name);
 
 	for (size_t i = 0; i < TD_CONTAINERS_MAX; i++)
 		if (pod->containers[i].name == wanted)
@@ -149,10 +149,10 @@ static bool has_foreign_image(const json_t *object, bool is_init)
 	const json_t *entry;
 	size_t i;
 
-	json_array_foreach (td_json_at(object, "metadata.managedFields"), i, entry) {
+	json_array_foreach (td_json_get_path(object, "metadata.managedFields"), i, entry) {
 		const json_t *fields =
-			json_object_get(td_json_at(entry, containers), "k:{\"name\":\"" TD_SIDECAR_NAME "\"}");
-		const char *manager = td_json_text_or(entry, "manager", "");
+			json_object_get(td_json_get_path(entry, containers), "k:{\"name\":\"" TD_SIDECAR_NAME "\"}");
+		const char *manager = td_json_get_string_or(entry, "manager", "");
 
 		if (json_object_get(fields, "f:image"))
 			return strncmp(manager, OWN_MANAGER_PREFIX, strlen(OWN_MANAGER_PREFIX)) != 0;
@@ -164,13 +164,13 @@ static void read_sidecar(const json_t *object, struct td_pod_info *ret)
 {
 	int64_t restarts_at_update;
 
-	(void)td_text_copy(ret->made_with, sizeof(ret->made_with), annotation(object, TD_MADE_WITH));
+	(void)td_strlcpy_utf8(ret->made_with, sizeof(ret->made_with), annotation(object, TD_MADE_WITH));
 	ret->sidecar_restarts = td_pod_sidecar_restarts(object);
-	ret->is_init = td_json_named(td_json_at(object, "spec.initContainers"), TD_SIDECAR_NAME) != NULL;
-	if (td_text_to_int64(annotation(object, TD_RENEWED), 0, INT32_MAX, &restarts_at_update))
+	ret->is_init = td_json_find_by_name(td_json_get_path(object, "spec.initContainers"), TD_SIDECAR_NAME) != NULL;
+	if (td_parse_int64(annotation(object, TD_RENEWED), 0, INT32_MAX, &restarts_at_update))
 		ret->image_update_pending = restarts_at_update == ret->sidecar_restarts;
 	if (has_foreign_image(object, ret->is_init))
-		ret->foreign_image = td_drain_hash(td_json_text_or(td_pod_find_sidecar(object), "image", ""));
+		ret->foreign_image = td_hash_string(td_json_get_string_or(td_pod_find_sidecar(object), "image", ""));
 }
 
 /* ---- why a pod is not Ready ---- */
@@ -182,9 +182,9 @@ static const json_t *find_stuck_container(const json_t *statuses)
 	size_t i;
 
 	json_array_foreach (statuses, i, status) {
-		const char *reason = td_json_text(status, "state.waiting.reason");
+		const char *reason = td_json_get_string(status, "state.waiting.reason");
 
-		if (reason && !td_pod_is_start(reason))
+		if (reason && !td_waiting_reason_is_startup(reason))
 			return status;
 	}
 	return NULL;
@@ -192,21 +192,21 @@ static const json_t *find_stuck_container(const json_t *statuses)
 
 static void read_not_ready_reason(const json_t *object, const struct td_pod *pod, char into[TD_TEXT_MAX])
 {
-	const json_t *scheduled = td_json_find(td_json_at(object, "status.conditions"), "type", "PodScheduled");
-	const json_t *stuck = find_stuck_container(td_json_at(object, "status.containerStatuses"));
+	const json_t *scheduled = td_json_find(td_json_get_path(object, "status.conditions"), "type", "PodScheduled");
+	const json_t *stuck = find_stuck_container(td_json_get_path(object, "status.containerStatuses"));
 
 	if (!stuck)
-		stuck = find_stuck_container(td_json_at(object, "status.initContainerStatuses"));
+		stuck = find_stuck_container(td_json_get_path(object, "status.initContainerStatuses"));
 	if (pod->is_node_lost)
-		td_text_format(into, TD_TEXT_MAX,
+		td_snprintf_utf8(into, TD_TEXT_MAX,
 			       "its node %.128s does not respond. If the node is shut down, the taint "
 			       "node.kubernetes.io/out-of-service releases its pods",
-			       td_json_text_or(object, "spec.nodeName", ""));
+			       td_json_get_string_or(object, "spec.nodeName", ""));
 	else if (stuck)
-		td_text_format(into, TD_TEXT_MAX, "container %s: %s", td_json_text_or(stuck, "name", ""),
-			       td_json_text(stuck, "state.waiting.reason"));
-	else if (td_json_is(scheduled, "status", "False"))
-		td_text_format(into, TD_TEXT_MAX, "%s", td_json_text_or(scheduled, "message", "no node takes it"));
+		td_snprintf_utf8(into, TD_TEXT_MAX, "container %s: %s", td_json_get_string_or(stuck, "name", ""),
+			       td_json_get_string(stuck, "state.waiting.reason"));
+	else if (td_json_string_equals(scheduled, "status", "False"))
+		td_snprintf_utf8(into, TD_TEXT_MAX, "%s", td_json_get_string_or(scheduled, "message", "no node takes it"));
 }
 
 /* ---- the whole pod ---- */
@@ -220,25 +220,25 @@ bool td_pod_opts_out(const json_t *object)
 
 bool td_pod_is_meant_to_end(const json_t *object)
 {
-	return strcmp(td_json_text_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
+	return strcmp(td_json_get_string_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
 }
 
 void td_pod_info_from_json(const json_t *object, void *value)
 {
-	const json_t *ready = td_json_find(td_json_at(object, "status.conditions"), "type", "Ready");
+	const json_t *ready = td_json_find(td_json_get_path(object, "status.conditions"), "type", "Ready");
 	struct td_pod_info *ret = value;
 	char owner[TD_NAME_MAX];
 
-	td_pod_project(object, &ret->pod);
+	td_pod_from_json(object, &ret->pod);
 	if (!ret->pod.ready)
 		read_not_ready_reason(object, &ret->pod, ret->not_ready_reason);
 	td_pod_workload_name(object, owner);
-	ret->owner = owner[0] ? td_drain_hash(owner) : 0;
-	td_hash_labels(td_json_at(object, "metadata.labels"), ret->labels);
-	td_hash_pull_secrets(td_json_at(object, "spec.imagePullSecrets"), ret->pull_secrets);
+	ret->owner = owner[0] ? td_hash_string(owner) : 0;
+	td_hash_labels(td_json_get_path(object, "metadata.labels"), ret->labels);
+	td_hash_pull_secrets(td_json_get_path(object, "spec.imagePullSecrets"), ret->pull_secrets);
 	read_containers(object, ret);
-	(void)td_time_parse(td_json_text(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
-	(void)td_time_parse(td_json_text(ready, "lastTransitionTime"), &ret->ready_changed_wall_ms);
+	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	(void)td_time_parse(td_json_get_string(ready, "lastTransitionTime"), &ret->ready_changed_wall_ms);
 	ret->opted_out = td_pod_opts_out(object);
 	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
 	read_sidecar(object, ret);

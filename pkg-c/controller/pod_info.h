@@ -29,7 +29,7 @@ struct td_container_info {
 	bool is_down;
 };
 
-/* Each uint64_t is a td_drain_hash(). An array ends at its first 0. */
+/* Each uint64_t is a td_hash_string(). An array ends at its first 0. */
 struct td_pod_info {
 	/* The first member, so that td_pod_of() works on this struct, too. */
 	struct td_pod pod;

@@ -12,11 +12,11 @@
 /* The member of this name, borrowed. If the object has none, it gets empty. Takes empty. */
 static json_t *ensure_member(json_t *object, const char *name, json_t *empty)
 {
-	if (td_json_at(object, name))
+	if (td_json_get_path(object, name))
 		json_decref(empty);
 	else
 		(void)json_object_set_new(object, name, empty);
-	return td_json_at(object, name);
+	return td_json_get_path(object, name);
 }
 
 /* ---- the replacement of a running pod ---- */
@@ -25,7 +25,7 @@ static json_t *ensure_member(json_t *object, const char *name, json_t *empty)
 static void remove_injected(json_t *list)
 {
 	for (size_t i = json_array_size(list); i-- > 0;) {
-		const char *name = td_json_text_or(json_array_get(list, i), "name", "");
+		const char *name = td_json_get_string_or(json_array_get(list, i), "name", "");
 
 		if (strncmp(name, TD_SIDECAR_NAME, strlen(TD_SIDECAR_NAME)) == 0)
 			(void)json_array_remove(list, i);
@@ -38,17 +38,17 @@ static json_t *template_from_pod(const json_t *pod, const char *container)
 	static const char *const annotations[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT, FORMER_GRACE_PERIOD};
 	static const char *const fields[] = {"nodeName", "ephemeralContainers", "priority", "preemptionPolicy"};
 	json_t *template = json_deep_copy(pod);
-	json_t *spec = td_json_at(template, "spec");
-	json_t *ticdc = td_json_named(td_json_at(spec, "containers"), container);
+	json_t *spec = td_json_get_path(template, "spec");
+	json_t *ticdc = td_json_find_by_name(td_json_get_path(spec, "containers"), container);
 
 	for (size_t i = 0; i < COUNT(annotations); i++)
-		(void)json_object_del(td_json_at(template, "metadata.annotations"), annotations[i]);
+		(void)json_object_del(td_json_get_path(template, "metadata.annotations"), annotations[i]);
 	for (size_t i = 0; i < COUNT(fields); i++)
 		(void)json_object_del(spec, fields[i]);
-	(void)json_object_del(td_json_at(ticdc, "lifecycle"), "preStop");
-	remove_injected(td_json_at(spec, "containers"));
-	remove_injected(td_json_at(spec, "initContainers"));
-	remove_injected(td_json_at(spec, "volumes"));
+	(void)json_object_del(td_json_get_path(ticdc, "lifecycle"), "preStop");
+	remove_injected(td_json_get_path(spec, "containers"));
+	remove_injected(td_json_get_path(spec, "initContainers"));
+	remove_injected(td_json_get_path(spec, "volumes"));
 	return template;
 }
 
@@ -58,12 +58,12 @@ static void add_claims(json_t *spec, const json_t *workload, const char *pod_nam
 	const json_t *claim;
 	size_t i;
 
-	json_array_foreach (td_json_at(workload, "spec.volumeClaimTemplates"), i, claim) {
-		const char *name = td_json_text_or(claim, "metadata.name", "");
+	json_array_foreach (td_json_get_path(workload, "spec.volumeClaimTemplates"), i, claim) {
+		const char *name = td_json_get_string_or(claim, "metadata.name", "");
 		json_t *volumes = ensure_member(spec, "volumes", json_array());
 		json_t *source;
 
-		if (td_json_named(volumes, name))
+		if (td_json_find_by_name(volumes, name))
 			continue;
 		source = json_pack("{s:o}", "claimName", json_sprintf("%s-%s", name, pod_name));
 		(void)json_array_append_new(volumes, json_pack("{s:s, s:o}", "name", name, "persistentVolumeClaim", source));
@@ -72,9 +72,9 @@ static void add_claims(json_t *spec, const json_t *workload, const char *pod_nam
 
 static json_t *template_from_workload(const json_t *workload, const char *pod_name)
 {
-	json_t *template = json_deep_copy(td_json_at(workload, "spec.template"));
+	json_t *template = json_deep_copy(td_json_get_path(workload, "spec.template"));
 
-	add_claims(td_json_at(template, "spec"), workload, pod_name);
+	add_claims(td_json_get_path(template, "spec"), workload, pod_name);
 	return template;
 }
 
@@ -89,10 +89,10 @@ static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 		(void)json_object_del(json_array_get(owners, i), "blockOwnerDeletion");
 	/* The old name is still in use. */
 	(void)json_object_set_new(metadata, "name", json_sprintf("%.200s-new", old_name));
-	(void)json_object_set(metadata, "labels", td_json_at(template, "metadata.labels"));
-	(void)json_object_set(metadata, "annotations", td_json_at(template, "metadata.annotations"));
+	(void)json_object_set(metadata, "labels", td_json_get_path(template, "metadata.labels"));
+	(void)json_object_set(metadata, "annotations", td_json_get_path(template, "metadata.annotations"));
 	(void)json_object_set_new(metadata, "ownerReferences", owners);
-	(void)json_object_set(pod, "spec", td_json_at(template, "spec"));
+	(void)json_object_set(pod, "spec", td_json_get_path(template, "spec"));
 	json_decref(template);
 	return pod;
 }
@@ -110,8 +110,8 @@ static json_t *owner_references_new(const json_t *workload, enum td_workload_kin
 	json_t *reference = json_pack("{s:s, s:b}", "kind", kinds[kind], "controller", true);
 
 	(void)json_object_set_new(reference, "apiVersion", json_sprintf("%s/%s", resource->group, resource->version));
-	(void)json_object_set(reference, "name", td_json_at(workload, "metadata.name"));
-	(void)json_object_set(reference, "uid", td_json_at(workload, "metadata.uid"));
+	(void)json_object_set(reference, "name", td_json_get_path(workload, "metadata.name"));
+	(void)json_object_set(reference, "uid", td_json_get_path(workload, "metadata.uid"));
 	return json_pack("[o]", reference);
 }
 
@@ -122,7 +122,7 @@ static json_t *missing_pod_new(const struct td_workload_cache *cache, const stru
 	json_t *template;
 
 	td_workloads_summarize(&workloads, cache, filter);
-	name = td_json_text_or(workloads.first, "metadata.name", "");
+	name = td_json_get_string_or(workloads.first, "metadata.name", "");
 	if (workloads.first_kind == TD_WORKLOAD_GROUPS)
 		template = td_workloads_group_template_new(workloads.first, filter->selector);
 	else
@@ -133,20 +133,20 @@ static json_t *missing_pod_new(const struct td_workload_cache *cache, const stru
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter)
 {
-	const char *name = td_json_text_or(pod, "metadata.name", "");
+	const char *name = td_json_get_string_or(pod, "metadata.name", "");
 	const json_t *owner = td_workloads_owner(cache, pod);
 	json_t *template;
 
 	if (!pod)
 		return missing_pod_new(cache, filter);
 	template = owner ? template_from_workload(owner, name) : template_from_pod(pod, filter->container);
-	return pod_new(name, template, json_deep_copy(td_json_at(pod, "metadata.ownerReferences")));
+	return pod_new(name, template, json_deep_copy(td_json_get_path(pod, "metadata.ownerReferences")));
 }
 
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control)
 {
 	json_t *pod = json_deep_copy(replacement);
-	json_t *metadata = td_json_at(pod, "metadata");
+	json_t *metadata = td_json_get_path(pod, "metadata");
 
 	if (control == TD_CONTROL_OPTED_OUT)
 		(void)json_object_set_new(ensure_member(metadata, "annotations", json_object()), TD_INJECT,
@@ -174,7 +174,7 @@ static json_t *made_with_new(const struct td_sidecartemplate *template, const st
 	int spec_len = (int)(td_made_with_image(pod->made_with) - pod->made_with);
 	char text[2 * TD_MADE_WITH_MAX];
 
-	td_text_format(text, sizeof(text), "%.*s%s", spec_len, pod->made_with, td_made_with_image(template->made_with));
+	td_snprintf_utf8(text, sizeof(text), "%.*s%s", spec_len, pod->made_with, td_made_with_image(template->made_with));
 	return td_json_string(text);
 }
 

@@ -156,7 +156,7 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks, const
 	uint64_t spec_key = td_key_add_text((uint64_t)td_sidecartemplate_of(template)->generation, template->uid);
 
 	if (spec_key != prechecks->spec_key) {
-		(void)td_text_copy(prechecks->template_name, sizeof(prechecks->template_name), template->name);
+		(void)td_strlcpy_utf8(prechecks->template_name, sizeof(prechecks->template_name), template->name);
 		prechecks->template = *td_sidecartemplate_of(template);
 		prechecks->spec_key = spec_key;
 		prechecks->spec_since_ms = now_ms;
@@ -172,8 +172,8 @@ static void set_subject(struct td_prechecks *prechecks, const struct td_precheck
 {
 	const struct td_pod_snapshot *pod = subject->pod;
 
-	(void)td_text_copy(prechecks->pod_name, sizeof(prechecks->pod_name), pod ? pod->name : "");
-	(void)td_text_copy(prechecks->pod_uid, sizeof(prechecks->pod_uid), pod ? pod->uid : "");
+	(void)td_strlcpy_utf8(prechecks->pod_name, sizeof(prechecks->pod_name), pod ? pod->name : "");
+	(void)td_strlcpy_utf8(prechecks->pod_uid, sizeof(prechecks->pod_uid), pod ? pod->uid : "");
 	prechecks->pod_key = td_key_add_text(0, prechecks->pod_uid);
 	prechecks->pod_is_terminating = pod && pod->terminating;
 	prechecks->pod_is_drained = pod && td_replacement_started(pod);

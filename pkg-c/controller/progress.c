@@ -54,7 +54,7 @@ static struct td_progress_entry next_entry(const struct td_progress *progress, c
 		entry.moved_after_ms = progress->sample_ms;
 		entry.moved_after_wall_ms = progress->sample_wall_ms;
 	}
-	entry.name = td_copy_text(changefeed->name);
+	entry.name = td_strdup(changefeed->name);
 	return entry;
 }
 
@@ -90,8 +90,8 @@ void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wa
 		if (!replicated_at(entry, drain_wall_ms) || entry->moved_after_ms >= since_ms)
 			continue;
 		if (stuck++ < NAMED_MAX)
-			td_text_format(into + len, TD_TEXT_MAX - len, "%s%.90s", len ? ", " : "", entry->name);
+			td_snprintf_utf8(into + len, TD_TEXT_MAX - len, "%s%.90s", len ? ", " : "", entry->name);
 	}
 	if (stuck > NAMED_MAX)
-		td_text_format(into + strlen(into), TD_TEXT_MAX - strlen(into), " and %zu more", stuck - NAMED_MAX);
+		td_snprintf_utf8(into + strlen(into), TD_TEXT_MAX - strlen(into), " and %zu more", stuck - NAMED_MAX);
 }

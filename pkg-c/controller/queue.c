@@ -98,7 +98,7 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 /* A body that ends early, or is no list, must not pass for a list with fewer items. */
 static void check_list_end(const struct td_framer *framer, struct td_error *err)
 {
-	json_t *list = td_kube_parse(td_buf_text(&framer->rest), framer->rest.len, err);
+	json_t *list = td_kube_parse(td_buf_str(&framer->rest), framer->rest.len, err);
 	const json_t *items = json_object_get(list, "items");
 	bool has_no_other_items = json_is_null(items) || (json_is_array(items) && json_array_size(items) == 0);
 

@@ -45,7 +45,7 @@ static bool is_within(double amount, double limit)
 /* A missing or malformed quantity counts as 0. */
 static double read_amount(const json_t *object, const char *path, const char *resource)
 {
-	double amount = parse_quantity(td_json_text_of(object, path, resource));
+	double amount = parse_quantity(td_json_get_map_value(object, path, resource));
 
 	return isnan(amount) ? 0 : amount;
 }
@@ -53,7 +53,7 @@ static double read_amount(const json_t *object, const char *path, const char *re
 /* A missing request defaults to the limit. Kubernetes does that in pods, but not in templates. */
 static double container_amount(const json_t *container, const char *path, const char *resource)
 {
-	bool is_set = td_json_text_of(container, path, resource) != NULL;
+	bool is_set = td_json_get_map_value(container, path, resource) != NULL;
 
 	return read_amount(container, is_set ? path : "resources.limits", resource);
 }
@@ -67,14 +67,14 @@ static double containers_amount(const json_t *pod, const char *path, const char 
 	double peak = 0;
 	size_t i;
 
-	json_array_foreach (td_json_at(pod, "spec.initContainers"), i, container) {
+	json_array_foreach (td_json_get_path(pod, "spec.initContainers"), i, container) {
 		double amount = container_amount(container, path, resource);
 
 		peak = fmax(peak, running + amount);
-		if (td_json_is(container, "restartPolicy", "Always"))
+		if (td_json_string_equals(container, "restartPolicy", "Always"))
 			running += amount;
 	}
-	json_array_foreach (td_json_at(pod, "spec.containers"), i, container)
+	json_array_foreach (td_json_get_path(pod, "spec.containers"), i, container)
 		running += container_amount(container, path, resource);
 	return fmax(peak, running);
 }
@@ -82,7 +82,7 @@ static double containers_amount(const json_t *pod, const char *path, const char 
 /* Pod-level resources stand for all containers together. */
 static double pod_amount(const json_t *pod, const char *path, const char *resource)
 {
-	double amount = read_amount(td_json_at(pod, "spec"), path, resource);
+	double amount = read_amount(td_json_get_path(pod, "spec"), path, resource);
 
 	return amount > 0 ? amount : containers_amount(pod, path, resource);
 }
@@ -189,11 +189,11 @@ static bool has_cross_namespace_term(const json_t *affinity)
 		const json_t *item;
 		size_t i;
 
-		json_array_foreach (td_json_at(affinity, lists[list]), i, item) {
-			const json_t *weighted = td_json_at(item, "podAffinityTerm");
+		json_array_foreach (td_json_get_path(affinity, lists[list]), i, item) {
+			const json_t *weighted = td_json_get_path(item, "podAffinityTerm");
 			const json_t *term = weighted ? weighted : item;
 
-			if (json_array_size(td_json_at(term, "namespaces")) || td_json_at(term, "namespaceSelector"))
+			if (json_array_size(td_json_get_path(term, "namespaces")) || td_json_get_path(term, "namespaceSelector"))
 				return true;
 		}
 	}
@@ -214,13 +214,13 @@ static bool has_string(const json_t *array, const char *wanted)
 /* expression: of a scopeSelector. NULL stands for the operator Exists. */
 static bool matches_priority_class(const json_t *expression, const char *priority_class)
 {
-	bool is_listed = has_string(td_json_at(expression, "values"), priority_class);
+	bool is_listed = has_string(td_json_get_path(expression, "values"), priority_class);
 
-	if (td_json_is(expression, "operator", "In"))
+	if (td_json_string_equals(expression, "operator", "In"))
 		return is_listed;
-	if (td_json_is(expression, "operator", "NotIn"))
+	if (td_json_string_equals(expression, "operator", "NotIn"))
 		return !is_listed;
-	if (td_json_is(expression, "operator", "DoesNotExist"))
+	if (td_json_string_equals(expression, "operator", "DoesNotExist"))
 		return priority_class[0] == '\0';
 	return priority_class[0] != '\0';
 }
@@ -228,7 +228,7 @@ static bool matches_priority_class(const json_t *expression, const char *priorit
 /* Scopes that are not known here match, so that their quotas are checked. */
 static bool matches_scope(const char *scope, const json_t *expression, const json_t *pod, const char *priority_class)
 {
-	bool has_deadline = td_json_at(pod, "spec.activeDeadlineSeconds") != NULL;
+	bool has_deadline = td_json_get_path(pod, "spec.activeDeadlineSeconds") != NULL;
 
 	if (strcmp(scope, "Terminating") == 0)
 		return has_deadline;
@@ -241,8 +241,8 @@ static bool matches_scope(const char *scope, const json_t *expression, const jso
 	if (strcmp(scope, "PriorityClass") == 0)
 		return matches_priority_class(expression, priority_class);
 	if (strcmp(scope, "CrossNamespacePodAffinity") == 0)
-		return has_cross_namespace_term(td_json_at(pod, "spec.affinity.podAffinity")) ||
-		       has_cross_namespace_term(td_json_at(pod, "spec.affinity.podAntiAffinity"));
+		return has_cross_namespace_term(td_json_get_path(pod, "spec.affinity.podAffinity")) ||
+		       has_cross_namespace_term(td_json_get_path(pod, "spec.affinity.podAntiAffinity"));
 	return true;
 }
 
@@ -252,27 +252,27 @@ static bool counts_pod(const json_t *quota, const json_t *pod, const char *prior
 	const json_t *item;
 	size_t i;
 
-	json_array_foreach (td_json_at(quota, "spec.scopes"), i, item)
+	json_array_foreach (td_json_get_path(quota, "spec.scopes"), i, item)
 		if (json_is_string(item) && !matches_scope(json_string_value(item), NULL, pod, priority_class))
 			return false;
-	json_array_foreach (td_json_at(quota, "spec.scopeSelector.matchExpressions"), i, item)
-		if (!matches_scope(td_json_text_or(item, "scopeName", ""), item, pod, priority_class))
+	json_array_foreach (td_json_get_path(quota, "spec.scopeSelector.matchExpressions"), i, item)
+		if (!matches_scope(td_json_get_string_or(item, "scopeName", ""), item, pod, priority_class))
 			return false;
 	return true;
 }
 
 const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod, const json_t *new_pod)
 {
-	const char *old_class = td_json_text_or(old_pod, "spec.priorityClassName", "");
+	const char *old_class = td_json_get_string_or(old_pod, "spec.priorityClassName", "");
 	/* Before admission, the new pod lacks the cluster's default PriorityClass. */
-	const char *new_class = td_json_text_or(new_pod, "spec.priorityClassName", old_class);
+	const char *new_class = td_json_get_string_or(new_pod, "spec.priorityClassName", old_class);
 	bool counts_old_pod = counts_pod(quota, old_pod, old_class);
 	const char *resource;
 	json_t *limit;
 
 	if (!counts_pod(quota, new_pod, new_class))
 		return NULL;
-	json_object_foreach (td_json_at(quota, "status.hard"), resource, limit) {
+	json_object_foreach (td_json_get_path(quota, "status.hard"), resource, limit) {
 		double requested = pod_usage(new_pod, resource);
 		double used = read_amount(quota, "status.used", resource);
 		double freed = counts_old_pod ? pod_usage(old_pod, resource) : 0;

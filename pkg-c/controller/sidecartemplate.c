@@ -59,24 +59,24 @@ static size_t parse_enum(const char *const *names, size_t count, const char *nam
 
 static void read_spec(const json_t *spec, struct td_sidecartemplate *ret)
 {
-	const json_t *token = td_json_named(td_json_at(spec, "volumes"), "ticdc-drain-token");
+	const json_t *token = td_json_find_by_name(td_json_get_path(spec, "volumes"), "ticdc-drain-token");
 
-	ret->mode = (enum td_rollout_mode)parse_enum(mode_names, COUNT(mode_names), td_json_text(spec, "rollout"));
-	(void)td_text_copy(ret->only, sizeof(ret->only), td_json_text(spec, "rolloutOnly"));
-	(void)td_text_copy(ret->made_with, sizeof(ret->made_with), td_json_text(spec, "madeWith"));
-	(void)td_text_copy(ret->image, sizeof(ret->image), td_json_text(spec, "sidecar.image"));
-	(void)td_text_copy(ret->container, sizeof(ret->container), td_json_text(spec, "containerName"));
-	(void)td_text_copy(ret->token, sizeof(ret->token), td_json_text(token, "secret.secretName"));
-	td_hash_labels(td_json_at(spec, "podLabels"), ret->labels);
-	td_hash_pull_secrets(td_json_at(spec, "imagePullSecrets"), ret->pull_secrets);
-	(void)td_json_int(spec, "terminationGracePeriodSeconds", &ret->grace_s);
+	ret->mode = (enum td_rollout_mode)parse_enum(mode_names, COUNT(mode_names), td_json_get_string(spec, "rollout"));
+	(void)td_strlcpy_utf8(ret->only, sizeof(ret->only), td_json_get_string(spec, "rolloutOnly"));
+	(void)td_strlcpy_utf8(ret->made_with, sizeof(ret->made_with), td_json_get_string(spec, "madeWith"));
+	(void)td_strlcpy_utf8(ret->image, sizeof(ret->image), td_json_get_string(spec, "sidecar.image"));
+	(void)td_strlcpy_utf8(ret->container, sizeof(ret->container), td_json_get_string(spec, "containerName"));
+	(void)td_strlcpy_utf8(ret->token, sizeof(ret->token), td_json_get_string(token, "secret.secretName"));
+	td_hash_labels(td_json_get_path(spec, "podLabels"), ret->labels);
+	td_hash_pull_secrets(td_json_get_path(spec, "imagePullSecrets"), ret->pull_secrets);
+	(void)td_json_get_int(spec, "terminationGracePeriodSeconds", &ret->grace_s);
 }
 
 static void read_last_transition(const json_t *condition, struct td_last_transition *ret)
 {
-	const char *status = td_json_text(condition, "status");
+	const char *status = td_json_get_string(condition, "status");
 
-	if (td_time_parse(td_json_text(condition, "lastTransitionTime"), &ret->wall_ms))
+	if (td_time_parse(td_json_get_string(condition, "lastTransitionTime"), &ret->wall_ms))
 		ret->status = (enum td_condition_status)parse_enum(status_names, COUNT(status_names), status);
 }
 
@@ -84,34 +84,34 @@ static bool names_generation(const json_t *status, const char *field, int64_t ge
 {
 	int64_t value;
 
-	return td_json_int(status, field, &value) && value == generation;
+	return td_json_get_int(status, field, &value) && value == generation;
 }
 
 static void read_status(const json_t *status, struct td_sidecartemplate *ret)
 {
-	const json_t *conditions = td_json_at(status, "conditions");
+	const json_t *conditions = td_json_get_path(status, "conditions");
 
 	for (size_t type = 0; type < TD_CONDITION_COUNT; type++)
 		read_last_transition(td_json_find(conditions, "type", type_names[type]), &ret->last_transition[type]);
 	ret->sidecar_refused = names_generation(status, "sidecarRefusedGeneration", ret->generation);
 	if (!names_generation(status, "observedGeneration", ret->generation))
 		return;
-	(void)td_json_int(status, "pods", &ret->pods);
-	(void)td_json_int(status, "replaced", &ret->replaced);
-	(void)td_text_copy(ret->reason, sizeof(ret->reason), td_json_text(status, "reason"));
-	(void)td_text_copy(ret->pod, sizeof(ret->pod), td_json_text(status, "pod"));
-	(void)td_text_copy(ret->pod_uid, sizeof(ret->pod_uid), td_json_text(status, "podUID"));
+	(void)td_json_get_int(status, "pods", &ret->pods);
+	(void)td_json_get_int(status, "replaced", &ret->replaced);
+	(void)td_strlcpy_utf8(ret->reason, sizeof(ret->reason), td_json_get_string(status, "reason"));
+	(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod), td_json_get_string(status, "pod"));
+	(void)td_strlcpy_utf8(ret->pod_uid, sizeof(ret->pod_uid), td_json_get_string(status, "podUID"));
 }
 
 void td_sidecartemplate_from_json(const json_t *object, void *value)
 {
-	const char *from = td_json_text_of(object, "metadata.labels", "drain.ticdc.dev/from");
+	const char *from = td_json_get_map_value(object, "metadata.labels", "drain.ticdc.dev/from");
 	struct td_sidecartemplate *ret = value;
 
-	(void)td_json_int(object, "metadata.generation", &ret->generation);
+	(void)td_json_get_int(object, "metadata.generation", &ret->generation);
 	ret->is_from_release = from && strcmp(from, "release") == 0;
-	read_spec(td_json_at(object, "spec"), ret);
-	read_status(td_json_at(object, "status"), ret);
+	read_spec(td_json_get_path(object, "spec"), ret);
+	read_status(td_json_get_path(object, "status"), ret);
 }
 
 const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_object *object)
@@ -143,8 +143,8 @@ bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template, 
 		size_t len = strcspn(selector, ",");
 		char term[512];
 
-		td_text_format(term, sizeof(term), "%.*s", (int)len, selector);
-		selector_sum += td_drain_hash(term);
+		td_snprintf_utf8(term, sizeof(term), "%.*s", (int)len, selector);
+		selector_sum += td_hash_string(term);
 		selector += len + strspn(selector + len, ",");
 	}
 	return labels_sum == selector_sum;
@@ -174,7 +174,7 @@ static bool has_other_image(const struct td_sidecartemplate *template, const str
 
 	if (!image_hash[0])
 		return false;
-	if (pod->foreign_image && pod->foreign_image != td_drain_hash(template->image))
+	if (pod->foreign_image && pod->foreign_image != td_hash_string(template->image))
 		return true;
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;
 }
@@ -215,7 +215,7 @@ static json_t *condition_new(const struct td_sidecartemplate_status *status, siz
 	(void)json_object_set_new(object, "type", json_string(type_names[type]));
 	(void)json_object_set_new(object, "status", json_string(status_names[condition->status]));
 	(void)json_object_set_new(object, "reason", json_string(reason));
-	(void)json_object_set_new(object, "message", td_message_new(message, status->namespace_));
+	(void)json_object_set_new(object, "message", td_message_with_namespace(message, status->namespace_));
 	if (condition->set[0])
 		(void)json_object_set_new(object, "set", td_json_string(condition->set));
 	(void)json_object_set_new(object, "lastTransitionTime", json_string(time));
@@ -247,7 +247,7 @@ json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *
 	(void)json_object_set_new(object, "pod", json_string(status->pod));
 	(void)json_object_set_new(object, "podUID", json_string(status->pod_uid));
 	(void)json_object_set_new(object, "reason", json_string(status->reason));
-	(void)json_object_set_new(object, "message", td_message_new(status->message, status->namespace_));
+	(void)json_object_set_new(object, "message", td_message_with_namespace(status->message, status->namespace_));
 	(void)json_object_set_new(object, "conditions", conditions);
 	return json_pack("{s:o}", "status", object);
 }

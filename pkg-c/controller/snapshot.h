@@ -74,7 +74,7 @@ struct td_pod_snapshot {
 	/* True if spec.rolloutOnly names another owner. */
 	bool excluded;
 	bool opted_out;
-	enum td_sidecar sidecar;
+	enum td_sidecar_state sidecar;
 	/* True if the sidecar is a part of the owner's pod template. */
 	bool is_merged;
 

@@ -32,26 +32,26 @@ static bool has_reason(const struct td_stored_status *stored, enum td_situation 
 void td_stored_status_from_json(const json_t *object, void *value)
 {
 	struct td_stored_status *ret = value;
-	const json_t *status = td_json_at(object, "status");
-	const json_t *matches = td_json_find(td_json_at(status, "conditions"), "type", "ReplacementMatches");
+	const json_t *status = td_json_get_path(object, "status");
+	const json_t *matches = td_json_find(td_json_get_path(status, "conditions"), "type", "ReplacementMatches");
 	const json_t *condition;
 	size_t i;
 
 	td_sidecartemplate_from_json(object, &ret->template);
 	ret->key = td_key_add_text(ret->template.sidecar_refused, ret->template.reason);
-	ret->key = td_key_add_text(ret->key, td_json_text_or(status, "message", ""));
-	ret->key = td_key_add(ret->key, (uint64_t)json_integer_value(td_json_at(status, "updated")));
+	ret->key = td_key_add_text(ret->key, td_json_get_string_or(status, "message", ""));
+	ret->key = td_key_add(ret->key, (uint64_t)json_integer_value(td_json_get_path(status, "updated")));
 	ret->key = td_key_add(td_key_add(ret->key, (uint64_t)ret->template.pods), (uint64_t)ret->template.replaced);
-	json_array_foreach (td_json_at(status, "conditions"), i, condition) {
-		ret->key = td_key_add_text(ret->key, td_json_text_or(condition, "status", ""));
-		ret->key = td_key_add_text(ret->key, td_json_text_or(condition, "reason", ""));
+	json_array_foreach (td_json_get_path(status, "conditions"), i, condition) {
+		ret->key = td_key_add_text(ret->key, td_json_get_string_or(condition, "status", ""));
+		ret->key = td_key_add_text(ret->key, td_json_get_string_or(condition, "reason", ""));
 	}
 	if (!ret->template.reason[0])
 		return;
 	ret->is_ready = ret->template.last_transition[TD_CONDITION_READY].status == TD_STATUS_TRUE;
 	ret->is_complete = has_reason(ret, TD_SITUATION_COMPLETE);
 	for (unsigned count = 1; count <= TD_REPLACEMENTS_MAX; count++)
-		if (td_json_is(matches, "reason", futile_reasons[count]))
+		if (td_json_string_equals(matches, "reason", futile_reasons[count]))
 			ret->futile_replacements = count;
 	ret->names_target = has_reason(ret, TD_SITUATION_DRAINING) || has_reason(ret, TD_SITUATION_EVICTING) ||
 			    has_reason(ret, TD_SITUATION_FUTILE);
@@ -62,8 +62,8 @@ static bool response_is_newer(const struct td_status_writer *writer, const struc
 {
 	int64_t written, watched;
 
-	return td_text_to_int64(writer->response_version, 0, INT64_MAX, &written) &&
-	       td_text_to_int64(template->version, 0, INT64_MAX, &watched) && written > watched;
+	return td_parse_int64(writer->response_version, 0, INT64_MAX, &written) &&
+	       td_parse_int64(template->version, 0, INT64_MAX, &watched) && written > watched;
 }
 
 const struct td_stored_status *td_status_stored(struct td_status_writer *writer, const struct td_kube_object *template)
@@ -71,8 +71,8 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 	if (strcmp(writer->uid, template->uid) != 0) {
 		td_queue_cancel(&writer->call);
 		*writer = (struct td_status_writer){.queue = writer->queue, .events = writer->events};
-		(void)td_text_copy(writer->name, sizeof(writer->name), template->name);
-		(void)td_text_copy(writer->uid, sizeof(writer->uid), template->uid);
+		(void)td_strlcpy_utf8(writer->name, sizeof(writer->name), template->name);
+		(void)td_strlcpy_utf8(writer->uid, sizeof(writer->uid), template->uid);
 	}
 	return response_is_newer(writer, template) ? &writer->response : template->value;
 }
@@ -152,7 +152,7 @@ static struct td_status_summary summarize(const struct td_sidecartemplate_status
 
 static void announce(struct td_status_writer *writer)
 {
-	const struct td_event_subject subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", writer->name, writer->uid};
+	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", writer->name, writer->uid};
 	const char *reason = td_situation_reason(writer->sent.situation);
 	bool is_stalled = td_situation_health(writer->sent.situation) == TD_HEALTH_STALLED;
 
@@ -187,8 +187,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	writer->failures = 0;
 	memset(&writer->response, 0, sizeof(writer->response));
 	td_stored_status_from_json(object, &writer->response);
-	(void)td_text_copy(writer->response_version, sizeof(writer->response_version),
-			   td_json_text(object, "metadata.resourceVersion"));
+	(void)td_strlcpy_utf8(writer->response_version, sizeof(writer->response_version),
+			   td_json_get_string(object, "metadata.resourceVersion"));
 }
 
 static void send_status(struct td_status_writer *writer, const struct td_kube_object *template,
@@ -198,12 +198,12 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 	const char *version = response_is_newer(writer, template) ? writer->response_version : template->version;
 	struct td_last_transition transitions[TD_CONDITION_COUNT];
 	struct td_kube_request request = {
-		.verb = TD_KUBE_PATCH, .resource = &td_sidecartemplates, .name = writer->name, .subresource = "status"};
+		.verb = TD_KUBE_MERGE_PATCH, .resource = &td_sidecartemplates, .name = writer->name, .subresource = "status"};
 
 	memcpy(transitions, stored->template.last_transition, sizeof(transitions));
 	request.body = td_sidecartemplate_status_patch(status, transitions, wall_ms);
 	(void)json_object_set_new(request.body, "metadata", json_pack("{s:s}", "resourceVersion", version));
-	(void)td_text_copy(writer->sent_message, sizeof(writer->sent_message), status->message);
+	(void)td_strlcpy_utf8(writer->sent_message, sizeof(writer->sent_message), status->message);
 	writer->sent_over_complete = stored->is_complete;
 	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);
 }

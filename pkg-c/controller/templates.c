@@ -16,7 +16,7 @@ const struct td_kube_object *td_template_of_sidecar(const struct td_informer *te
 {
 	char name[TD_MADE_WITH_MAX];
 
-	(void)td_text_copy(name, sizeof(name), pod->made_with);
+	(void)td_strlcpy_utf8(name, sizeof(name), pod->made_with);
 	name[strcspn(name, "/")] = '\0';
 	return td_informer_get(templates, name);
 }

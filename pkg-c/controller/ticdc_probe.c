@@ -30,7 +30,7 @@ struct member {
 	bool is_terminating;
 	struct td_ticdc_call *call;
 	enum td_process_state state;
-	struct td_status status;
+	struct td_capture_status status;
 };
 
 struct survey {
@@ -78,7 +78,7 @@ struct td_ticdc_probe {
 struct endpoint {
 	char name[TD_ADDRESS_MAX];
 	char address[TD_ADDRESS_MAX];
-	struct td_ticdc_peer peer;
+	struct td_ticdc_endpoint peer;
 };
 
 static int64_t now_of(const struct td_ticdc_probe *probe)
@@ -95,7 +95,7 @@ static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_po
 	if (!td_pod_of(object)->ip[0])
 		return false;
 	td_pod_endpoint(context->config, object, ret->name, ret->address);
-	ret->peer = (struct td_ticdc_peer){.name = ret->name, .connect_to = ret->address};
+	ret->peer = (struct td_ticdc_endpoint){.name = ret->name, .connect_to = ret->address};
 	return true;
 }
 
@@ -154,7 +154,7 @@ static void remember_outsiders(struct td_ticdc_probe *probe, const struct survey
 		const struct member *member = find_by_id(survey, survey->captures[i].id);
 
 		if (!member || !member->pod_uid[0])
-			(void)td_text_copy(probe->outsiders[probe->outsider_count++], TD_ADDRESS_MAX,
+			(void)td_strlcpy_utf8(probe->outsiders[probe->outsider_count++], TD_ADDRESS_MAX,
 					   survey->captures[i].address);
 	}
 }
@@ -204,7 +204,7 @@ static void count_response(struct td_ticdc_probe *probe)
 		finish_survey(probe);
 }
 
-static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct member *member = userdata;
 
@@ -216,7 +216,7 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 		member->state = TD_PROCESS_ABSENT;
 	}
 	if (err->code != TD_OK && (member->is_subject || !member->probe->running.error[0]))
-		(void)td_text_copy(member->probe->running.error, TD_TEXT_MAX, err->text);
+		(void)td_strlcpy_utf8(member->probe->running.error, TD_TEXT_MAX, err->text);
 	count_response(member->probe);
 }
 
@@ -248,7 +248,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 }
 
 /* peer NULL: the member has no address. */
-static struct member *add_member(struct td_ticdc_probe *probe, const struct td_ticdc_peer *peer)
+static struct member *add_member(struct td_ticdc_probe *probe, const struct td_ticdc_endpoint *peer)
 {
 	struct member *member = &probe->running.members[probe->running.member_count++];
 
@@ -291,12 +291,12 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 		if (i >= PODS_MAX && pod != scope->subject)
 			continue;
 		member = add_member(probe, find_endpoint(probe, pod, &endpoint) ? &endpoint.peer : NULL);
-		(void)td_text_copy(member->pod_uid, sizeof(member->pod_uid), pod->uid);
+		(void)td_strlcpy_utf8(member->pod_uid, sizeof(member->pod_uid), pod->uid);
 		member->is_subject = pod == scope->subject;
 		member->is_terminating = pod->terminating;
 	}
 	for (size_t i = 0; i < probe->outsider_count; i++)
-		(void)add_member(probe, &(struct td_ticdc_peer){.name = probe->outsiders[i]});
+		(void)add_member(probe, &(struct td_ticdc_endpoint){.name = probe->outsiders[i]});
 	if (gateway && find_endpoint(probe, gateway, &endpoint)) {
 		probe->captures_call = td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
 		if (scope->follows_progress)
@@ -319,7 +319,7 @@ static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td
 
 /* ---- the load ---- */
 
-static void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_ticdc_probe *probe = userdata;
 
@@ -327,8 +327,8 @@ static void on_load(const struct td_load *load, const struct td_error *err, void
 	if (!load)
 		probe->load = TD_LOAD_UNREADABLE;
 	else
-		probe->load = td_counts_hold_work(&load->counts) ? TD_LOAD_HAS_WORK : TD_LOAD_EMPTY;
-	(void)td_text_copy(probe->load_error, sizeof(probe->load_error), load ? "" : err->text);
+		probe->load = td_work_counts_nonzero(&load->counts) ? TD_LOAD_HAS_WORK : TD_LOAD_EMPTY;
+	(void)td_strlcpy_utf8(probe->load_error, sizeof(probe->load_error), load ? "" : err->text);
 	td_query_answered(&probe->load_time, probe->load_sent_ms, now_of(probe));
 	td_queue_add(probe->queue);
 }

@@ -32,7 +32,7 @@ enum match {
  * not reach its pods. Those of its overlay override all others. */
 static json_t *group_pod_labels_new(const json_t *group)
 {
-	const char *cluster = td_json_text(group, "spec.cluster.name");
+	const char *cluster = td_json_get_string(group, "spec.cluster.name");
 	const struct {
 		const char *key;
 		const char *value;
@@ -40,7 +40,7 @@ static json_t *group_pod_labels_new(const json_t *group)
 		{"pingcap.com/managed-by", "tidb-operator"},
 		{"pingcap.com/component", "ticdc"},
 		{"pingcap.com/cluster", cluster},
-		{"pingcap.com/group", td_json_text(group, "metadata.name")},
+		{"pingcap.com/group", td_json_get_string(group, "metadata.name")},
 		{"app.kubernetes.io/name", "tidb-cluster"},
 		{"app.kubernetes.io/managed-by", "tidb-operator"},
 		{"app.kubernetes.io/component", "ticdc"},
@@ -50,7 +50,7 @@ static json_t *group_pod_labels_new(const json_t *group)
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		(void)json_object_set_new(labels, known[i].key, json_string(known[i].value));
-	(void)json_object_update(labels, td_json_at(group, GROUP_OVERLAY ".metadata.labels"));
+	(void)json_object_update(labels, td_json_get_path(group, GROUP_OVERLAY ".metadata.labels"));
 	return labels;
 }
 
@@ -97,7 +97,7 @@ static enum match match_group(const json_t *group, const char *selector)
 
 static bool has_container(const json_t *workload, const char *container)
 {
-	return td_json_named(td_json_at(workload, "spec.template.spec.containers"), container) != NULL;
+	return td_json_find_by_name(td_json_get_path(workload, "spec.template.spec.containers"), container) != NULL;
 }
 
 static enum match match(const json_t *workload, enum td_workload_kind kind, const struct td_workload_filter *filter)
@@ -107,7 +107,7 @@ static enum match match(const json_t *workload, enum td_workload_kind kind, cons
 	/* Other workloads may have TiCDC's labels, too: an exporter, for example. */
 	if (!has_container(workload, filter->container))
 		return MATCH_NO;
-	return match_selector(td_json_at(workload, "spec.template.metadata.labels"), filter->selector, MATCH_NO);
+	return match_selector(td_json_get_path(workload, "spec.template.metadata.labels"), filter->selector, MATCH_NO);
 }
 
 /* ---- the cache ---- */
@@ -117,7 +117,7 @@ static int64_t read_replicas(const json_t *workload)
 {
 	int64_t replicas = 1;
 
-	if (td_json_at(workload, "spec.replicas") && !td_json_int(workload, "spec.replicas", &replicas))
+	if (td_json_get_path(workload, "spec.replicas") && !td_json_get_int(workload, "spec.replicas", &replicas))
 		return -1;
 	return replicas >= 0 && replicas <= INT32_MAX ? replicas : -1;
 }
@@ -143,7 +143,7 @@ void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *p
 	json_t *workload;
 	size_t i;
 
-	json_array_foreach (td_json_at(page, "items"), i, workload) {
+	json_array_foreach (td_json_get_path(page, "items"), i, workload) {
 		bool is_first_with_container =
 			runs_container(workload, filter->container) && !find_running_container(kept, filter->container);
 
@@ -166,7 +166,7 @@ json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const
 
 	if (!workload)
 		workload = find_running_container(cache->lists[TD_WORKLOAD_DEPLOYMENTS], container);
-	return td_json_at(workload, "spec.selector.matchLabels");
+	return td_json_get_path(workload, "spec.selector.matchLabels");
 }
 
 /* ---- the summary ---- */
@@ -182,7 +182,7 @@ static void add_workload(struct td_workloads *summary, const json_t *workload, e
 		summary->replicas += replicas;
 	if (replicas == 0)
 		return;
-	(void)td_json_int(workload, "spec.minReadySeconds", &min_ready_s);
+	(void)td_json_get_int(workload, "spec.minReadySeconds", &min_ready_s);
 	if (min_ready_s > summary->min_ready_s && min_ready_s <= INT32_MAX)
 		summary->min_ready_s = min_ready_s;
 	if (kind == TD_WORKLOAD_GROUPS)
@@ -227,9 +227,9 @@ const char *td_workloads_cluster_name(const struct td_workload_cache *cache, con
 	struct td_workloads workloads;
 
 	if (pod)
-		return td_json_text_of(pod, "metadata.labels", "pingcap.com/cluster");
+		return td_json_get_map_value(pod, "metadata.labels", "pingcap.com/cluster");
 	td_workloads_summarize(&workloads, cache, filter);
-	return td_json_text(workloads.first, "spec.cluster.name");
+	return td_json_get_string(workloads.first, "spec.cluster.name");
 }
 
 /* ---- the pods of a TiCDCGroup ---- */
@@ -237,10 +237,10 @@ const char *td_workloads_cluster_name(const struct td_workload_cache *cache, con
 /* The operator uses the group's resources as both requests and limits. */
 static json_t *group_container_new(const json_t *group)
 {
-	const char *image = td_json_text_or(group, "spec.template.spec.image", "pingcap/ticdc");
-	const char *version = td_json_text_or(group, "spec.template.spec.version", "latest");
+	const char *image = td_json_get_string_or(group, "spec.template.spec.image", "pingcap/ticdc");
+	const char *version = td_json_get_string_or(group, "spec.template.spec.version", "latest");
 	bool has_tag = strchr(basename(image), ':') != NULL;
-	json_t *limits = json_deep_copy(td_json_at(group, "spec.template.spec.resources"));
+	json_t *limits = json_deep_copy(td_json_get_path(group, "spec.template.spec.resources"));
 	json_t *container = json_pack("{s:s, s:{s:o*}}", "name", "ticdc", "resources", "limits", limits);
 
 	(void)json_object_set_new(container, "image", has_tag ? json_string(image) : json_sprintf("%s:%s", image, version));
@@ -249,19 +249,19 @@ static json_t *group_container_new(const json_t *group)
 
 json_t *td_workloads_group_template_new(const json_t *group, const char *selector)
 {
-	json_t *overlay = td_json_at(group, GROUP_OVERLAY);
+	json_t *overlay = td_json_get_path(group, GROUP_OVERLAY);
 	json_t *template;
 	json_t *container;
 
 	if (match_group(group, selector) != MATCH_YES)
 		return NULL;
 	container = group_container_new(group);
-	(void)json_object_update_recursive(container, td_json_named(td_json_at(overlay, "spec.containers"), "ticdc"));
+	(void)json_object_update_recursive(container, td_json_find_by_name(td_json_get_path(overlay, "spec.containers"), "ticdc"));
 	template = json_pack("{s:{s:o}, s:{}}", "metadata", "labels", group_pod_labels_new(group), "spec");
 	(void)json_object_update_recursive(template, overlay);
-	(void)json_object_set_new(td_json_at(template, "spec"), "containers", json_pack("[o]", container));
+	(void)json_object_set_new(td_json_get_path(template, "spec"), "containers", json_pack("[o]", container));
 	/* These entries may be incomplete, because they are merged into the operator's own. */
-	(void)json_object_del(td_json_at(template, "spec"), "initContainers");
+	(void)json_object_del(td_json_get_path(template, "spec"), "initContainers");
 	return template;
 }
 
@@ -270,18 +270,18 @@ json_t *td_workloads_group_template_new(const json_t *group, const char *selecto
 /* True if the StatefulSet would recreate this pod from its previous revision. */
 static bool is_below_partition(const json_t *statefulset, const char *pod_name)
 {
-	const char *update_revision = td_json_text(statefulset, "status.updateRevision");
+	const char *update_revision = td_json_get_string(statefulset, "status.updateRevision");
 	const char *dash = strrchr(pod_name, '-');
 	int64_t start = 0;
 	int64_t partition = 0;
 	int64_t ordinal;
 
-	if (!update_revision || td_json_is(statefulset, "status.currentRevision", update_revision))
+	if (!update_revision || td_json_string_equals(statefulset, "status.currentRevision", update_revision))
 		return false;
-	if (!dash || !td_text_to_int64(dash + 1, 0, INT32_MAX, &ordinal))
+	if (!dash || !td_parse_int64(dash + 1, 0, INT32_MAX, &ordinal))
 		return false;
-	(void)td_json_int(statefulset, "spec.ordinals.start", &start);
-	(void)td_json_int(statefulset, "spec.updateStrategy.rollingUpdate.partition", &partition);
+	(void)td_json_get_int(statefulset, "spec.ordinals.start", &start);
+	(void)td_json_get_int(statefulset, "spec.updateStrategy.rollingUpdate.partition", &partition);
 	return start >= 0 && ordinal - start < partition;
 }
 
@@ -292,16 +292,16 @@ const json_t *td_workloads_owner(const struct td_workload_cache *cache, const js
 	char name[TD_NAME_MAX];
 
 	/* apps.pingcap.com and apps.kruise.io have a kind StatefulSet, too. */
-	if (!td_json_is(reference, "apiVersion", "apps/v1"))
+	if (!td_json_string_equals(reference, "apiVersion", "apps/v1"))
 		return NULL;
 	td_pod_workload_name(pod, name);
-	if (td_json_is(reference, "kind", "StatefulSet")) {
+	if (td_json_string_equals(reference, "kind", "StatefulSet")) {
 		workload = td_json_find(cache->lists[TD_WORKLOAD_STATEFULSETS], "metadata.name", name);
-		return is_below_partition(workload, td_json_text_or(pod, "metadata.name", "")) ? NULL : workload;
+		return is_below_partition(workload, td_json_get_string_or(pod, "metadata.name", "")) ? NULL : workload;
 	}
-	if (td_json_is(reference, "kind", "ReplicaSet")) {
+	if (td_json_string_equals(reference, "kind", "ReplicaSet")) {
 		workload = td_json_find(cache->lists[TD_WORKLOAD_DEPLOYMENTS], "metadata.name", name);
-		return json_is_true(td_json_at(workload, "spec.paused")) ? NULL : workload;
+		return json_is_true(td_json_get_path(workload, "spec.paused")) ? NULL : workload;
 	}
 	return NULL;
 }

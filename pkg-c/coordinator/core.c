@@ -21,10 +21,10 @@ static void set_clock(struct td_core *core, int64_t now_ms)
 	if (core->wake_ms > now_ms - SUSPENDED_MS)
 		return;
 	core->wake_ms = now_ms;
-	for (int i = 0; i < TD_ASK_COUNT; i++) {
-		if (core->asks[i].under_way)
-			core->asks[i].asked_event = 0;
-		core->asks[i].under_way = false;
+	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
+		if (core->polls[i].in_flight)
+			core->polls[i].sent_event = 0;
+		core->polls[i].in_flight = false;
 	}
 }
 
@@ -32,50 +32,50 @@ static void set_clock(struct td_core *core, int64_t now_ms)
  * being drained. */
 static void forget_answers(struct td_core *core)
 {
-	for (int i = 0; i < TD_ASK_COUNT; i++)
-		core->asks[i] = (struct td_ask){.asked_ms = INT64_MIN, .failing_ms = INT64_MAX};
-	core->detour = false;
-	core->counts = (struct td_counts){0};
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
+		core->polls[i] = (struct td_poll){.sent_ms = INT64_MIN, .failing_ms = INT64_MAX};
+	core->via_peer = false;
+	core->counts = (struct td_work_counts){0};
 	core->shares_data = true;
 	core->initial_known = core->initial_known && core->status.liveness > TD_ALIVE;
 	core->family = TD_FAMILY_UNKNOWN;
-	core->left = -1;
+	core->remaining = -1;
 	core->has_slot = false;
 	core->progress_ms = core->now_ms;
-	core->others_drain_ms = core->others_marked_ms = 0;
-	if (core->hand_off.goal_ms != core->goal.since_ms)
-		core->hand_off = (struct td_hand_off){.goal_ms = core->goal.since_ms};
+	core->peer_draining_ms = core->peer_marked_ms = 0;
+	if (core->hand_off.goal_ms != core->desired.since_ms)
+		core->hand_off = (struct td_hand_off){.goal_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
 	core->peer_loss.seen_ms = core->now_ms; /* a loss concerns no goal, and ages by itself */
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
-	core->unregistered_ms = core->nowhere_ms = core->headless_ms = core->zero_ms = core->blocked_ms =
+	core->unregistered_ms = core->no_destination_ms = core->no_coordinator_ms = core->zero_ms = core->blocked_ms =
 		core->unmovable_ms = INT64_MAX;
-	td_proof_void(core);
+	td_proof_reset(core);
 }
 
 /* My process is another one. A request for the old one does not count for it. */
 static void forget_process(struct td_core *core)
 {
-	core->status = (struct td_status){.id = ""};
-	core->answered_ms = INT64_MIN;
+	core->status = (struct td_capture_status){.id = ""};
+	core->responded_ms = INT64_MIN;
 	core->proof_ms = INT64_MIN;
-	core->goal.requested = false;
+	core->desired.requested = false;
 	forget_answers(core);
 	td_peer_loss_reset(core);
-	core->hand_off = (struct td_hand_off){.goal_ms = core->goal.since_ms};
+	core->hand_off = (struct td_hand_off){.goal_ms = core->desired.since_ms};
 	td_core_become(core, TD_STATE_IDLE);
 }
 
-void td_core_init(struct td_core *core, const struct td_memory *memory, int64_t now_ms)
+void td_core_init(struct td_core *core, const struct td_core_snapshot *memory, int64_t now_ms)
 {
-	*core = (struct td_core){.now_ms = now_ms, .others_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
+	*core = (struct td_core){.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
 	forget_process(core);
 	if (!memory)
 		return;
 	memcpy(core->status.id, memory->capture, sizeof(core->status.id));
 	core->status.liveness = memory->is_marked ? TD_DRAINING : TD_ALIVE;
-	core->answered_ms = memory->answered_ms ? memory->answered_ms : INT64_MIN;
+	core->responded_ms = memory->responded_ms ? memory->responded_ms : INT64_MIN;
 	core->initial = memory->initial;
 	core->initial_known = memory->is_marked;
 	if (memory->has_lost_peers)
@@ -85,12 +85,12 @@ void td_core_init(struct td_core *core, const struct td_memory *memory, int64_t 
 	core->hand_off.rounds = core->hand_off.begun;
 }
 
-void td_core_remember(const struct td_core *core, struct td_memory *ret)
+void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret)
 {
-	*ret = (struct td_memory){.is_marked = core->initial_known && core->status.liveness > TD_ALIVE};
+	*ret = (struct td_core_snapshot){.is_marked = core->initial_known && core->status.liveness > TD_ALIVE};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
-	if (core->answered_ms != INT64_MIN)
-		ret->answered_ms = core->answered_ms;
+	if (core->responded_ms != INT64_MIN)
+		ret->responded_ms = core->responded_ms;
 	if (ret->is_marked)
 		ret->initial = core->initial;
 	ret->has_lost_peers = core->peer_loss.since_ms != INT64_MAX;
@@ -98,38 +98,38 @@ void td_core_remember(const struct td_core *core, struct td_memory *ret)
 	ret->hand_off = core->hand_off;
 }
 
-void td_core_restarted(struct td_core *core, int64_t now_ms)
+void td_core_capture_restarted(struct td_core *core, int64_t now_ms)
 {
 	set_clock(core, now_ms);
 	forget_process(core);
 }
 
-bool td_goal_is_same(const struct td_goal *a, const struct td_goal *b)
+bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 {
-	return a->pod_leaves == b->pod_leaves && a->hook_waits == b->hook_waits && a->requested == b->requested &&
-	       a->dry_run == b->dry_run && a->everything_goes == b->everything_goes && a->is_down == b->is_down &&
-	       a->has_ended == b->has_ended && a->helped == b->helped && a->since_ms == b->since_ms &&
-	       a->deadline_ms == b->deadline_ms && a->others_leave == b->others_leave;
+	return a->pod_terminating == b->pod_terminating && a->hook_waits == b->hook_waits && a->requested == b->requested &&
+	       a->dry_run == b->dry_run && a->namespace_terminating == b->namespace_terminating && a->is_down == b->is_down &&
+	       a->has_ended == b->has_ended && a->drained_remotely == b->drained_remotely && a->since_ms == b->since_ms &&
+	       a->deadline_ms == b->deadline_ms && a->peers_terminating == b->peers_terminating;
 }
 
-void td_core_want(struct td_core *core, const struct td_goal *goal, int64_t now_ms)
+void td_core_set_desired(struct td_core *core, const struct td_desired *goal, int64_t now_ms)
 {
-	const struct td_goal *old = &core->goal;
-	bool anew = (goal->hook_waits && !old->hook_waits) || (goal->pod_leaves && !old->pod_leaves) ||
+	const struct td_desired *old = &core->desired;
+	bool anew = (goal->hook_waits && !old->hook_waits) || (goal->pod_terminating && !old->pod_terminating) ||
 		    (goal->requested && !old->requested) || (goal->dry_run && !old->dry_run) ||
-		    (!goal->pod_leaves && (goal->requested || goal->dry_run) && goal->since_ms != old->since_ms);
+		    (!goal->pod_terminating && (goal->requested || goal->dry_run) && goal->since_ms != old->since_ms);
 
 	set_clock(core, now_ms);
-	if (goal->others_leave < old->others_leave) {
-		core->others_gone_ms = now_ms;
-		core->others.stopping = false; /* a drained pod is the first to go */
-		if (!core->others.slot_pod_stays)
-			core->others.slot_pod[0] = '\0'; /* it may be the one that has gone */
+	if (goal->peers_terminating < old->peers_terminating) {
+		core->peer_gone_ms = now_ms;
+		core->peers.has_drained = false; /* a drained pod is the first to go */
+		if (!core->peers.slot_pod_stays)
+			core->peers.slot_pod[0] = '\0'; /* it may be the one that has gone */
 	}
-	if (goal->others_leave != old->others_leave)
-		core->others.leave = goal->others_leave; /* until TiCDC's list says that these have no capture */
-	core->goal = *goal;
-	if (anew && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || td_state_is_end(core->state))) {
+	if (goal->peers_terminating != old->peers_terminating)
+		core->peers.has_terminating = goal->peers_terminating; /* until TiCDC's list says that these have no capture */
+	core->desired = *goal;
+	if (anew && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state))) {
 		forget_answers(core);
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	}
@@ -138,11 +138,11 @@ void td_core_want(struct td_core *core, const struct td_goal *goal, int64_t now_
 /* ---- answers ---- */
 
 /* What an answer of this kind says is so since then, or since the last one if that is not long ago. */
-static void note(const struct td_core *core, enum td_question_kind kind, int64_t *since_ms, bool is_so)
+static void note(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms, bool is_so)
 {
 	if (!is_so)
 		*since_ms = INT64_MAX;
-	else if (*since_ms == INT64_MAX || core->now_ms - core->asks[kind].heard_ms >= TD_OLD_NEWS_MS)
+	else if (*since_ms == INT64_MAX || core->now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
 		*since_ms = core->now_ms;
 }
 
@@ -153,7 +153,7 @@ static void note_progress(struct td_core *core)
 	core->unmovable_ms = INT64_MAX;
 }
 
-static void take_counts(struct td_core *core, const struct td_counts *counts)
+static void take_counts(struct td_core *core, const struct td_work_counts *counts)
 {
 	if (counts->maintainers + counts->dispatchers < core->counts.maintainers + core->counts.dispatchers)
 		note_progress(core);
@@ -162,7 +162,7 @@ static void take_counts(struct td_core *core, const struct td_counts *counts)
 		core->hand_off.returned += counts->dispatchers - core->counts.dispatchers;
 		core->hand_off.returned_ms = core->now_ms;
 	}
-	td_proof_read(core, counts);
+	td_proof_add_sample(core, counts);
 	if (!core->initial_known || counts->maintainers > core->initial.maintainers)
 		core->initial.maintainers = counts->maintainers;
 	if (!core->initial_known || counts->dispatchers > core->initial.dispatchers)
@@ -170,26 +170,26 @@ static void take_counts(struct td_core *core, const struct td_counts *counts)
 	core->initial_known = true;
 }
 
-static void take_others(struct td_core *core, const struct td_others *others)
+static void take_others(struct td_core *core, const struct td_peers *others)
 {
-	if (strcmp(others->coordinator, core->others.coordinator) != 0) {
+	if (strcmp(others->coordinator, core->peers.coordinator) != 0) {
 		core->has_slot = false; /* a new one knows of no drain */
 		core->first_zero_ms = INT64_MAX;
 	}
-	core->others = *others;
-	if (others->draining)
-		core->others_drain_ms = core->now_ms;
-	if (others->draining || others->stopping)
-		core->others_marked_ms = core->now_ms;
-	note(core, TD_ASK_CAPTURES, &core->unregistered_ms, !others->registered);
-	note(core, TD_ASK_CAPTURES, &core->nowhere_ms, !others->able);
-	note(core, TD_ASK_CAPTURES, &core->headless_ms, !others->coordinator[0]);
+	core->peers = *others;
+	if (others->has_draining)
+		core->peer_draining_ms = core->now_ms;
+	if (others->has_draining || others->has_drained)
+		core->peer_marked_ms = core->now_ms;
+	note(core, TD_REQUEST_CAPTURES, &core->unregistered_ms, !others->registered);
+	note(core, TD_REQUEST_CAPTURES, &core->no_destination_ms, !others->available);
+	note(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !others->coordinator[0]);
 }
 
 /* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown, one such answer does not end a run of zeros. */
 static bool may_count_calls(const struct td_core *core, int64_t left)
 {
-	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX && left == (core->left ? 0 : 10);
+	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX && left == (core->remaining ? 0 : 10);
 }
 
 static void take_left(struct td_core *core, int64_t left)
@@ -199,33 +199,33 @@ static void take_left(struct td_core *core, int64_t left)
 	else if (core->first_zero_ms == INT64_MAX)
 		core->first_zero_ms = core->now_ms;
 	if (may_count_calls(core, left)) {
-		core->left = left;
-		note(core, TD_ASK_DRAIN, &core->zero_ms, true);
+		core->remaining = left;
+		note(core, TD_REQUEST_DRAIN, &core->zero_ms, true);
 		return;
 	}
-	if (core->left < 0 || left < core->left || (core->left == 1 && left > 1)) /* from 1 to more: it begins */
+	if (core->remaining < 0 || left < core->remaining || (core->remaining == 1 && left > 1)) /* from 1 to more: it begins */
 		note_progress(core);
-	else if (left > core->left)
+	else if (left > core->remaining)
 		core->unmovable_ms = INT64_MAX; /* it counts again what it had forgotten */
-	core->left = left;
+	core->remaining = left;
 	core->has_slot = core->has_slot || left > 1;
 	if (core->family != TD_FAMILY_MANAGED) /* there the answer is ours */
-		core->headless_ms = INT64_MAX;
-	note(core, TD_ASK_DRAIN, &core->zero_ms, left == 0);
+		core->no_coordinator_ms = INT64_MAX;
+	note(core, TD_REQUEST_DRAIN, &core->zero_ms, left == 0);
 	/* It answers the larger number of the two, and 1 at least. */
-	note(core, TD_ASK_DRAIN, &core->blocked_ms,
+	note(core, TD_REQUEST_DRAIN, &core->blocked_ms,
 	     left == 1 && (core->counts.maintainers > 1 || core->counts.dispatchers > 1 ||
 			   (core->status.liveness == TD_STOPPING && !core->has_slot)));
 }
 
-static void take_moves(struct td_core *core, const struct td_answer *answer)
+static void take_moves(struct td_core *core, const struct td_response *answer)
 {
-	note(core, TD_ASK_MOVE, &core->unmovable_ms, answer->unmovable);
+	note(core, TD_REQUEST_MOVE, &core->unmovable_ms, answer->unmovable);
 	if (answer->moved)
 		core->moved_ms = core->now_ms;
 	if (core->state == TD_STATE_HANDING_OFF && answer->covers_all) {
 		core->hand_off.rounds++;
-		core->hand_off.began_ms = core->asks[TD_ASK_MOVE].asked_ms;
+		core->hand_off.began_ms = core->polls[TD_REQUEST_MOVE].sent_ms;
 		core->hand_off.ended_ms = core->now_ms;
 	}
 }
@@ -233,103 +233,103 @@ static void take_moves(struct td_core *core, const struct td_answer *answer)
 /* While this sidecar is cut off, the silence of a remote process says nothing about that process. */
 static void take_network(struct td_core *core, bool connected)
 {
-	struct td_ask *status = &core->asks[TD_ASK_STATUS];
+	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
 
 	if (!connected && status->failing_ms != INT64_MAX)
 		status->failing_ms = core->now_ms;
 }
 
-static void take(struct td_core *core, const struct td_answer *answer)
+static void take(struct td_core *core, const struct td_response *answer)
 {
 	td_peer_loss_observe(core, answer);
 	switch (answer->kind) {
-	case TD_ASK_STATUS:
+	case TD_REQUEST_STATUS:
 		core->status = answer->status;
 		break;
-	case TD_ASK_COUNTS:
+	case TD_REQUEST_COUNTS:
 		core->status = answer->status;
-		core->asks[TD_ASK_STATUS].failing_ms = INT64_MAX;
+		core->polls[TD_REQUEST_STATUS].failing_ms = INT64_MAX;
 		take_counts(core, &answer->counts);
 		break;
-	case TD_ASK_SHARING:
+	case TD_REQUEST_SHARING:
 		core->shares_data = answer->shares_data;
 		break;
-	case TD_ASK_CAPTURES:
-		take_others(core, &answer->others);
+	case TD_REQUEST_CAPTURES:
+		take_others(core, &answer->peers);
 		break;
-	case TD_ASK_FAMILY:
+	case TD_REQUEST_FAMILY:
 		core->family = answer->family;
 		break;
-	case TD_ASK_DRAIN:
-		take_left(core, answer->left);
+	case TD_REQUEST_DRAIN:
+		take_left(core, answer->remaining);
 		break;
-	case TD_ASK_MOVE:
+	case TD_REQUEST_MOVE:
 		take_moves(core, answer);
 		break;
-	case TD_ASK_NETWORK:
+	case TD_REQUEST_NETWORK:
 		take_network(core, answer->connected);
 		break;
-	case TD_ASK_PEERS:
-	case TD_ASK_RESIGN:
-	case TD_ASK_COUNT:
+	case TD_REQUEST_PEERS:
+	case TD_REQUEST_RESIGN:
+	case TD_REQUEST_COUNT:
 		break;
 	}
 }
 
 /* Nothing is read into their silence, and their errors say nothing about the way to TiCDC. */
-static bool may_take_long(enum td_question_kind kind)
+static bool may_take_long(enum td_request_kind kind)
 {
-	return kind == TD_ASK_COUNTS || kind == TD_ASK_SHARING || kind == TD_ASK_MOVE || kind == TD_ASK_PEERS ||
-	       kind == TD_ASK_NETWORK;
+	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE || kind == TD_REQUEST_PEERS ||
+	       kind == TD_REQUEST_NETWORK;
 }
 
-static void take_failure(struct td_core *core, enum td_question_kind kind, const char *why, unsigned strikes)
+static void take_failure(struct td_core *core, enum td_request_kind kind, const char *why, unsigned strikes)
 {
-	struct td_ask *ask = &core->asks[kind];
+	struct td_poll *ask = &core->polls[kind];
 
-	(void)td_text_copy(core->why, sizeof(core->why), why);
-	if (ask->failing_ms == INT64_MAX || core->now_ms - ask->failed_ms >= TD_OLD_NEWS_MS)
+	(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), why);
+	if (ask->failing_ms == INT64_MAX || core->now_ms - ask->failed_ms >= TD_STALE_MS)
 		ask->failing_ms = core->now_ms;
 	ask->failed_ms = core->now_ms;
-	if (kind == TD_ASK_DRAIN)
+	if (kind == TD_REQUEST_DRAIN)
 		core->first_zero_ms = INT64_MAX;
 	ask->strikes += strikes;
 	if (ask->strikes < STRIKES || may_take_long(kind))
 		return;
 	ask->strikes = 0;
-	core->detour = !ask->detour;
+	core->via_peer = !ask->via_peer;
 }
 
 /* The local process has reached etcd, so no other capture knows better: no reason for a detour. */
-static void take_no_leader(struct td_core *core, struct td_ask *ask)
+static void take_no_leader(struct td_core *core, struct td_poll *ask)
 {
 	ask->strikes = 0;
-	core->detour = false;
-	if (core->headless_ms == INT64_MAX)
-		core->headless_ms = core->now_ms;
+	core->via_peer = false;
+	if (core->no_coordinator_ms == INT64_MAX)
+		core->no_coordinator_ms = core->now_ms;
 }
 
-static bool tells_who(enum td_question_kind kind)
+static bool tells_who(enum td_request_kind kind)
 {
-	return kind == TD_ASK_STATUS || kind == TD_ASK_COUNTS;
+	return kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS;
 }
 
 /* TiCDC knows no capture of my id: it was given up as lost, or never joined. */
-static bool is_lost(const struct td_core *core, const struct td_answer *answer)
+static bool is_lost(const struct td_core *core, const struct td_response *answer)
 {
 	return answer->unknown_capture &&
 	       (core->state == TD_STATE_ASKING || core->state == TD_STATE_MOVING || core->state == TD_STATE_PROVING);
 }
 
-void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_t now_ms)
+void td_core_handle_response(struct td_core *core, const struct td_response *answer, int64_t now_ms)
 {
-	struct td_ask *ask = &core->asks[answer->kind];
-	const char *why = answer->why;
+	struct td_poll *ask = &core->polls[answer->kind];
+	const char *why = answer->error;
 
 	set_clock(core, now_ms);
 	core->events++;
-	ask->under_way = false;
-	if (ask->asked_event == 0)
+	ask->in_flight = false;
+	if (ask->sent_event == 0)
 		return; /* for another goal, about another process, or before a pause */
 	if (!why && tells_who(answer->kind)) {
 		if (!answer->status.id[0]) {
@@ -340,10 +340,10 @@ void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_
 		}
 	}
 	if (answer->refused)
-		core->refused_ms = ask->asked_ms;
+		core->refused_ms = ask->sent_ms;
 	if (why) {
 		take_failure(core, answer->kind, why, 1);
-		if (answer->no_leader && !ask->detour)
+		if (answer->no_leader && !ask->via_peer)
 			take_no_leader(core, ask);
 		if (is_lost(core, answer))
 			td_core_become(core, TD_STATE_IDENTIFYING);
@@ -351,12 +351,12 @@ void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_
 	}
 	ask->failing_ms = INT64_MAX;
 	ask->strikes = 0;
-	ask->fresh_ms = ask->asked_ms;
-	ask->fresh_event = ask->asked_event;
+	ask->fresh_ms = ask->sent_ms;
+	ask->fresh_event = ask->sent_event;
 	if (tells_who(answer->kind))
-		core->answered_ms = ask->asked_ms;
+		core->responded_ms = ask->sent_ms;
 	take(core, answer);
-	ask->heard_ms = now_ms;
+	ask->received_ms = now_ms;
 }
 
 /* ---- questions ---- */
@@ -365,70 +365,70 @@ void td_core_answer(struct td_core *core, const struct td_answer *answer, int64_
  * that is slow would never be heard else. */
 static void lose_patience(struct td_core *core)
 {
-	for (int i = 0; i < TD_ASK_COUNT; i++) {
-		struct td_ask *ask = &core->asks[i];
+	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
+		struct td_poll *ask = &core->polls[i];
 
-		if (!ask->under_way || ask->failing_ms != INT64_MAX || may_take_long((enum td_question_kind)i) ||
-		    !td_core_passed(core, ask->asked_ms, PATIENCE_MS))
+		if (!ask->in_flight || ask->failing_ms != INT64_MAX || may_take_long((enum td_request_kind)i) ||
+		    !td_elapsed(core, ask->sent_ms, PATIENCE_MS))
 			continue;
-		ask->under_way = false;
-		take_failure(core, (enum td_question_kind)i, "no answer for 3 s", STRIKES);
+		ask->in_flight = false;
+		take_failure(core, (enum td_request_kind)i, "no answer for 3 s", STRIKES);
 	}
 }
 
 static void run(struct td_core *core)
 {
-	enum td_state before;
+	enum td_core_state before;
 
 	core->wake_ms = INT64_MAX;
 	lose_patience(core);
 	do {
 		before = core->state;
-		for (int i = 0; i < TD_ASK_COUNT; i++)
-			core->asks[i].wanted = false;
+		for (int i = 0; i < TD_REQUEST_COUNT; i++)
+			core->polls[i].wanted = false;
 		td_core_run_state(core);
 	} while (core->state != before);
 }
 
 /* True if TiCDC forwards such a request, so that any capture can be asked. */
-static bool is_forwarded(enum td_question_kind kind)
+static bool is_forwarded(enum td_request_kind kind)
 {
-	return !tells_who(kind) && kind != TD_ASK_SHARING && kind != TD_ASK_PEERS && kind != TD_ASK_NETWORK;
+	return !tells_who(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS && kind != TD_REQUEST_NETWORK;
 }
 
-static void ask(struct td_core *core, enum td_question_kind kind, struct td_question *ret)
+static void ask(struct td_core *core, enum td_request_kind kind, struct td_request *ret)
 {
-	struct td_ask *ask = &core->asks[kind];
+	struct td_poll *ask = &core->polls[kind];
 
-	ask->under_way = true;
-	ask->asked_ms = core->now_ms;
-	ask->asked_event = ++core->events;
-	ask->detour = core->detour && is_forwarded(kind);
-	if (kind == TD_ASK_FAMILY) {
-		if (strcmp(core->family_of, core->others.coordinator) != 0)
+	ask->in_flight = true;
+	ask->sent_ms = core->now_ms;
+	ask->sent_event = ++core->events;
+	ask->via_peer = core->via_peer && is_forwarded(kind);
+	if (kind == TD_REQUEST_FAMILY) {
+		if (strcmp(core->family_of, core->peers.coordinator) != 0)
 			core->family = TD_FAMILY_UNKNOWN;
-		memcpy(core->family_of, core->others.coordinator, sizeof(core->family_of));
+		memcpy(core->family_of, core->peers.coordinator, sizeof(core->family_of));
 	}
-	if (kind == TD_ASK_RESIGN) {
+	if (kind == TD_REQUEST_RESIGN) {
 		core->resigns++;
 		core->has_slot = false;
 	}
-	*ret = (struct td_question){.kind = kind, .family = core->family, .detour = ask->detour};
+	*ret = (struct td_request){.kind = kind, .family = core->family, .via_peer = ask->via_peer};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
-	if (kind == TD_ASK_MOVE && core->state == TD_STATE_HANDING_OFF) {
+	if (kind == TD_REQUEST_MOVE && core->state == TD_STATE_HANDING_OFF) {
 		core->hand_off.begun = core->hand_off.rounds + 1;
 		ret->round = core->hand_off.begun;
 	}
 }
 
-bool td_core_next(struct td_core *core, int64_t now_ms, struct td_question *ret)
+bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_request *ret)
 {
 	set_clock(core, now_ms);
 	run(core);
-	for (int i = 0; i < TD_ASK_COUNT; i++) {
-		if (!core->asks[i].wanted || core->asks[i].under_way || (i == TD_ASK_DRAIN && td_core_gives_way(core)))
+	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
+		if (!core->polls[i].wanted || core->polls[i].in_flight || (i == TD_REQUEST_DRAIN && td_core_yields_slot(core)))
 			continue;
-		ask(core, (enum td_question_kind)i, ret);
+		ask(core, (enum td_request_kind)i, ret);
 		return true;
 	}
 	return false;
@@ -441,12 +441,12 @@ int64_t td_core_wake_ms(const struct td_core *core)
 
 bool td_core_looks_empty(const struct td_core *core)
 {
-	return core->asks[TD_ASK_COUNTS].fresh_ms && !td_counts_hold_work(&core->counts);
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms && !td_work_counts_nonzero(&core->counts);
 }
 
-bool td_core_is_empty(const struct td_core *core, int64_t now_ms)
+bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms)
 {
-	return core->state == TD_STATE_EMPTY && core->goal.hook_waits && now_ms - core->proof_ms < TD_PROOF_LASTS_MS;
+	return core->state == TD_STATE_EMPTY && core->desired.hook_waits && now_ms - core->proof_ms < TD_PROOF_VALID_MS;
 }
 
 const char *td_family_name(enum td_family family)

@@ -30,7 +30,7 @@ static bool needs_restart(const struct td_core *core)
 	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
 }
 
-static uint32_t total(const struct td_counts *counts)
+static uint32_t total(const struct td_work_counts *counts)
 {
 	return counts->maintainers + counts->dispatchers;
 }
@@ -41,8 +41,8 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	/* A capture that can still coordinate replicates meanwhile, so it can wait for a newcomer. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If the local process is silent too, the fault may be in the prober's own network. */
-	bool is_cut_off = core->asks[TD_ASK_STATUS].failing_ms != INT64_MAX;
-	bool has_gap = core->now_ms - loss->probed_ms >= TD_OLD_NEWS_MS;
+	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
+	bool has_gap = core->now_ms - loss->probed_ms >= TD_STALE_MS;
 
 	if (probe->alive || waits_for_newcomer || is_cut_off) {
 		td_peer_loss_reset(core);
@@ -52,11 +52,11 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 		*loss = (struct td_peer_loss){.since_ms = core->now_ms, .least_work = total(&core->counts)};
 	loss->probed_ms = core->now_ms;
 	loss->newcomer = probe->starting;
-	core->detour = false; /* no peer could forward a request */
+	core->via_peer = false; /* no peer could forward a request */
 }
 
 /* Tables that are dropped and created again are no progress, so only a new minimum counts. */
-static void observe_counts(struct td_core *core, const struct td_counts *counts)
+static void observe_counts(struct td_core *core, const struct td_work_counts *counts)
 {
 	if (total(counts) >= core->peer_loss.least_work)
 		return;
@@ -65,24 +65,24 @@ static void observe_counts(struct td_core *core, const struct td_counts *counts)
 }
 
 /* True if a peer has served this response. In the managed family the drain call is local. */
-static bool is_sign_of_life(const struct td_core *core, const struct td_answer *answer)
+static bool is_sign_of_life(const struct td_core *core, const struct td_response *answer)
 {
-	const struct td_others *others = &answer->others;
+	const struct td_peers *others = &answer->peers;
 
-	if (answer->kind == TD_ASK_DRAIN)
+	if (answer->kind == TD_REQUEST_DRAIN)
 		return core->family != TD_FAMILY_MANAGED && !core->status.is_coordinator;
-	if (answer->kind != TD_ASK_CAPTURES)
+	if (answer->kind != TD_REQUEST_CAPTURES)
 		return false;
 	if (others->coordinator[0] && strcmp(others->coordinator, core->status.id) != 0)
 		return true;
-	return others->able && !others->ended;
+	return others->available && !others->has_unresponsive;
 }
 
-void td_peer_loss_observe(struct td_core *core, const struct td_answer *answer)
+void td_peer_loss_observe(struct td_core *core, const struct td_response *answer)
 {
-	if (answer->kind == TD_ASK_PEERS)
-		observe_probe(core, &answer->peers);
-	else if (answer->kind == TD_ASK_COUNTS)
+	if (answer->kind == TD_REQUEST_PEERS)
+		observe_probe(core, &answer->probe);
+	else if (answer->kind == TD_REQUEST_COUNTS)
 		observe_counts(core, &answer->counts);
 	else if (is_sign_of_life(core, answer))
 		td_peer_loss_reset(core);
@@ -91,7 +91,7 @@ void td_peer_loss_observe(struct td_core *core, const struct td_answer *answer)
 /* True if a probe that was sent span_ms after since_ms has still found no peer. */
 static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
 {
-	return core->asks[TD_ASK_PEERS].fresh_ms - since_ms >= span_ms;
+	return core->polls[TD_REQUEST_PEERS].fresh_ms - since_ms >= span_ms;
 }
 
 static bool has_lasted_long_enough(const struct td_core *core)
@@ -106,22 +106,22 @@ static bool has_lasted_long_enough(const struct td_core *core)
 		return true;
 	if (!needs_restart(core) || loss->newcomer)
 		return false;
-	return has_lasted(core, loss->since_ms, LEADERLESS_MS) && has_lasted(core, core->headless_ms, LEADERLESS_MS);
+	return has_lasted(core, loss->since_ms, LEADERLESS_MS) && has_lasted(core, core->no_coordinator_ms, LEADERLESS_MS);
 }
 
 bool td_peer_loss_is_confirmed(struct td_core *core)
 {
 	const struct td_peer_loss *loss = &core->peer_loss;
-	bool ticdc_has_no_peer = core->nowhere_ms != INT64_MAX || core->headless_ms != INT64_MAX;
+	bool ticdc_has_no_peer = core->no_destination_ms != INT64_MAX || core->no_coordinator_ms != INT64_MAX;
 
 	if (loss->since_ms == INT64_MAX) {
-		if (ticdc_has_no_peer || td_core_passed(core, loss->seen_ms, QUIET_MS))
-			td_core_ask(core, TD_ASK_PEERS, QUIET_MS);
+		if (ticdc_has_no_peer || td_elapsed(core, loss->seen_ms, QUIET_MS))
+			td_poll_every(core, TD_REQUEST_PEERS, QUIET_MS);
 		return false;
 	}
-	td_core_ask(core, TD_ASK_PEERS, FOLLOW_MS);
+	td_poll_every(core, TD_REQUEST_PEERS, FOLLOW_MS);
 	/* After a pause of the whole machine the last probe is old. */
 	if (core->now_ms - loss->probed_ms > FOLLOW_MS + TD_PROBE_MS)
 		return false;
-	return has_lasted_long_enough(core) && td_core_passed(core, loss->work_left_ms, WORK_LEFT_MS);
+	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_left_ms, WORK_LEFT_MS);
 }

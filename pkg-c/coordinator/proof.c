@@ -12,12 +12,12 @@
 #define LONG_MS 15000
 #define PLACING_MS 1000 /* from a coordinator's decision to place a table until the metrics show it */
 
-bool td_counts_hold_work(const struct td_counts *counts)
+bool td_work_counts_nonzero(const struct td_work_counts *counts)
 {
 	return counts->maintainers || counts->dispatchers || counts->triggers;
 }
 
-void td_proof_void(struct td_core *core)
+void td_proof_reset(struct td_core *core)
 {
 	core->empty_ms = INT64_MAX;
 	core->broker_fell = false;
@@ -26,10 +26,10 @@ void td_proof_void(struct td_core *core)
 
 static bool has_been_empty_for(const struct td_core *core, int64_t span_ms)
 {
-	return core->asks[TD_ASK_COUNTS].fresh_ms - core->empty_ms >= span_ms;
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms - core->empty_ms >= span_ms;
 }
 
-bool td_proof_is_long(const struct td_core *core)
+bool td_proof_by_duration(const struct td_core *core)
 {
 	return has_been_empty_for(core, LONG_MS);
 }
@@ -39,19 +39,19 @@ static bool is_settled(const struct td_core *core, bool is_first)
 {
 	if (core->family == TD_FAMILY_CLASSIC)
 		return !is_first;
-	return !core->shares_data || td_proof_is_long(core) ||
+	return !core->shares_data || td_proof_by_duration(core) ||
 	       (core->counts.brokers == 0 && (core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS)));
 }
 
-void td_proof_read(struct td_core *core, const struct td_counts *counts)
+void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts)
 {
 	uint32_t before = core->counts.brokers;
 	bool is_first = core->empty_ms == INT64_MAX || counts->brokers > before;
 
 	core->counts = *counts;
-	if (is_first || td_counts_hold_work(counts))
-		td_proof_void(core);
-	if (td_counts_hold_work(counts))
+	if (is_first || td_work_counts_nonzero(counts))
+		td_proof_reset(core);
+	if (td_work_counts_nonzero(counts))
 		return;
 	if (is_first)
 		core->empty_ms = core->now_ms;
@@ -75,33 +75,33 @@ static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)
 		return false;
-	return core->asks[TD_ASK_COUNTS].fresh_ms - core->first_zero_ms < PLACING_MS;
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms - core->first_zero_ms < PLACING_MS;
 }
 
 bool td_proof_is_complete(struct td_core *core)
 {
-	const struct td_ask *drain = &core->asks[TD_ASK_DRAIN];
-	int64_t made_ms = core->asks[TD_ASK_COUNTS].heard_ms;
+	const struct td_poll *drain = &core->polls[TD_REQUEST_DRAIN];
+	int64_t made_ms = core->polls[TD_REQUEST_COUNTS].received_ms;
 
 	if (may_be_getting_work(core))
 		core->settled_event = 0;
-	td_core_ask(core, TD_ASK_COUNTS, core->settled_event ? FOLLOW_MS : BRISK_MS);
+	td_poll_every(core, TD_REQUEST_COUNTS, core->settled_event ? FOLLOW_MS : BRISK_MS);
 	if (!core->settled_event)
 		return false;
-	td_core_ask_after(core, TD_ASK_DRAIN, core->settled_event);
-	td_core_ask(core, TD_ASK_DRAIN, EAGER_MS);
-	if (!td_proof_is_long(core)) {
-		if (core->left != 0 || drain->fresh_event < core->settled_event)
+	td_poll_once_after(core, TD_REQUEST_DRAIN, core->settled_event);
+	td_poll_every(core, TD_REQUEST_DRAIN, EAGER_MS);
+	if (!td_proof_by_duration(core)) {
+		if (core->remaining != 0 || drain->fresh_event < core->settled_event)
 			return false;
 		if (!is_marked(core)) {
-			td_core_ask(core, TD_ASK_STATUS, BRISK_MS);
+			td_poll_every(core, TD_REQUEST_STATUS, BRISK_MS);
 			return false;
 		}
 		if (drain->fresh_ms < made_ms)
 			made_ms = drain->fresh_ms;
 	}
 	/* It is as old as the older half of it. */
-	if (core->now_ms - made_ms >= TD_PROOF_LASTS_MS)
+	if (core->now_ms - made_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = made_ms;
 	return true;

@@ -9,14 +9,14 @@
 #include "coordinator/core.h"
 
 /* My process has just said what it holds. */
-void td_proof_read(struct td_core *core, const struct td_counts *counts);
+void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts);
 
 /* What was read before says nothing about now. */
-void td_proof_void(struct td_core *core);
+void td_proof_reset(struct td_core *core);
 
 /* Every read for 15 s was empty. That is enough without TiCDC's 0, which may never come: it may count a changefeed for ever that waits for a
  * retry and holds nothing anywhere. */
-bool td_proof_is_long(const struct td_core *core);
+bool td_proof_by_duration(const struct td_core *core);
 
 /* Asks for what is missing; true when nothing is: then it has been made. */
 bool td_proof_is_complete(struct td_core *core);

@@ -52,7 +52,7 @@
 
 static bool wants_drain(const struct td_core *core)
 {
-	return core->goal.pod_leaves || core->goal.requested;
+	return core->desired.pod_terminating || core->desired.requested;
 }
 
 /* TiCDC has begun to drain my process: it says so itself. Only a drain does that, or its own end. */
@@ -61,18 +61,18 @@ static bool is_marked(const struct td_core *core)
 	return core->status.liveness > TD_ALIVE;
 }
 
-bool td_core_gives_way(const struct td_core *core)
+bool td_core_yields_slot(const struct td_core *core)
 {
-	bool is_empty = core->state == TD_STATE_DRAINED && !td_counts_hold_work(&core->counts);
+	bool is_empty = core->state == TD_STATE_DRAINED && !td_work_counts_nonzero(&core->counts);
 
-	return core->others.leave && core->status.liveness == TD_STOPPING && (!core->goal.pod_leaves || is_empty);
+	return core->peers.has_terminating && core->status.liveness == TD_STOPPING && (!core->desired.pod_terminating || is_empty);
 }
 
 /* Asked of my process, or where that does not answer, of TiCDC's list. */
 static bool is_coordinator(const struct td_core *core)
 {
-	return core->asks[TD_ASK_STATUS].failing_ms == INT64_MAX ? core->status.is_coordinator
-								 : strcmp(core->others.coordinator, core->status.id) == 0;
+	return core->polls[TD_REQUEST_STATUS].failing_ms == INT64_MAX ? core->status.is_coordinator
+								 : strcmp(core->peers.coordinator, core->status.id) == 0;
 }
 
 /* A capture that is being drained gives its office back by itself; in the managed family that is up to me, when it is empty. */
@@ -84,24 +84,24 @@ static bool must_hand_over_office(const struct td_core *core)
 /* False: nobody can take my work. Either that changes soon, or the state does. */
 static bool has_somewhere_to_go(struct td_core *core)
 {
-	const struct td_others *others = &core->others;
-	int64_t since_ms = core->nowhere_ms, span_ms = 0; /* but a second look */
+	const struct td_peers *others = &core->peers;
+	int64_t since_ms = core->no_destination_ms, span_ms = 0; /* but a second look */
 
-	if (others->able && !core->goal.everything_goes)
+	if (others->available && !core->desired.namespace_terminating)
 		return true;
 	if (!others->coordinator[0]) {
 		/* After that, only my restart helps TiCDC. */
-		since_ms = core->headless_ms;
+		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
-	} else if (others->starting || core->goal.others_leave) {
+	} else if (others->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
 		/* Waiting for one's place does not count; it has come when TiCDC drains me. */
-		if (others->before && !is_marked(core) && core->others_drain_ms > since_ms)
-			since_ms = core->others_drain_ms;
-	} else if (since_ms < core->others_gone_ms + SUCCESSOR_MS) {
-		since_ms = core->others_gone_ms + SUCCESSOR_MS;
+		if (others->has_earlier_deadline && !is_marked(core) && core->peer_draining_ms > since_ms)
+			since_ms = core->peer_draining_ms;
+	} else if (since_ms < core->peer_gone_ms + SUCCESSOR_MS) {
+		since_ms = core->peer_gone_ms + SUCCESSOR_MS;
 	}
-	if (core->goal.everything_goes || td_core_lasts(core, TD_ASK_CAPTURES, since_ms, span_ms))
+	if (core->desired.namespace_terminating || td_observed_for(core, TD_REQUEST_CAPTURES, since_ms, span_ms))
 		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
 	return false;
 }
@@ -109,57 +109,57 @@ static bool has_somewhere_to_go(struct td_core *core)
 /* Found out anew under each of TiCDC's coordinators: the answer comes from its build. Without one the drain call is tried all the same. */
 static bool is_family_known(struct td_core *core)
 {
-	if (core->family != TD_FAMILY_UNKNOWN && strcmp(core->family_of, core->others.coordinator) == 0)
+	if (core->family != TD_FAMILY_UNKNOWN && strcmp(core->family_of, core->peers.coordinator) == 0)
 		return true;
-	td_core_ask_anew(core, TD_ASK_FAMILY, RETRY_MS);
-	return td_core_fails(core, TD_ASK_FAMILY, NO_ANSWER_MS);
+	td_poll_now_and_every(core, TD_REQUEST_FAMILY, RETRY_MS);
+	return td_core_failing_for(core, TD_REQUEST_FAMILY, NO_ANSWER_MS);
 }
 
 /* A drain call that was sent, maybe by a sidecar that has died since, may still have an effect: not when my process says Alive for 10 s. And who
  * it is must be known soon: if it hangs one day, it can be drained by that alone. */
 static void idle(struct td_core *core)
 {
-	if (wants_drain(core) || core->goal.dry_run)
+	if (wants_drain(core) || core->desired.dry_run)
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (is_marked(core))
 		td_core_become(core, TD_STATE_DRAINED);
-	else if (core->asks[TD_ASK_STATUS].fresh_ms < core->entered_ms + TAKE_EFFECT_MS)
-		td_core_ask(core, TD_ASK_STATUS, core->status.id[0] ? REMIND_MS : BRISK_MS);
+	else if (core->polls[TD_REQUEST_STATUS].fresh_ms < core->entered_ms + TAKE_EFFECT_MS)
+		td_poll_every(core, TD_REQUEST_STATUS, core->status.id[0] ? REMIND_MS : BRISK_MS);
 }
 
 /* Its port refuses, and it has answered since this drain is wanted. */
 static bool has_fallen_silent(const struct td_core *core)
 {
-	return core->refused_ms > core->answered_ms && core->answered_ms >= core->goal.since_ms;
+	return core->refused_ms > core->responded_ms && core->responded_ms >= core->desired.since_ms;
 }
 
 /* It has not joined, or was given up as lost: then others have its work. */
 static void look_for_a_stranger(struct td_core *core)
 {
-	if (td_core_is_fresh(core, TD_ASK_COUNTS) && !td_counts_hold_work(&core->counts))
+	if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts))
 		td_core_become(core, TD_STATE_GONE);
-	else if (td_core_lasts(core, TD_ASK_CAPTURES, core->unregistered_ms, LISTED_MS))
+	else if (td_observed_for(core, TD_REQUEST_CAPTURES, core->unregistered_ms, LISTED_MS))
 		td_core_become(core, has_fallen_silent(core) ? TD_STATE_DIED : TD_STATE_GONE);
 }
 
 static void identifying(struct td_core *core)
 {
-	td_core_ask_anew(core, TD_ASK_STATUS, FOLLOW_MS);
+	td_poll_now_and_every(core, TD_REQUEST_STATUS, FOLLOW_MS);
 	if (!core->status.id[0])
 		return;
-	td_core_ask_anew(core, TD_ASK_CAPTURES, core->others.able ? RETRY_MS : FOLLOW_MS);
-	td_core_ask_anew(core, TD_ASK_COUNTS, RETRY_MS);
-	td_core_ask_anew(core, TD_ASK_SHARING, RETRY_MS);
-	if (!td_core_is_fresh(core, TD_ASK_STATUS) && core->asks[TD_ASK_STATUS].failing_ms == INT64_MAX)
+	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, core->peers.available ? RETRY_MS : FOLLOW_MS);
+	td_poll_now_and_every(core, TD_REQUEST_COUNTS, RETRY_MS);
+	td_poll_now_and_every(core, TD_REQUEST_SHARING, RETRY_MS);
+	if (!td_core_is_fresh(core, TD_REQUEST_STATUS) && core->polls[TD_REQUEST_STATUS].failing_ms == INT64_MAX)
 		return;
-	if (wants_drain(core) && td_core_fails(core, TD_ASK_CAPTURES, NO_ANSWER_MS)) {
+	if (wants_drain(core) && td_core_failing_for(core, TD_REQUEST_CAPTURES, NO_ANSWER_MS)) {
 		td_core_become(core, TD_STATE_ASKING); /* maybe the drain call gets through */
-	} else if (!td_core_is_fresh(core, TD_ASK_CAPTURES)) {
+	} else if (!td_core_is_fresh(core, TD_REQUEST_CAPTURES)) {
 		return;
-	} else if (!core->others.registered) {
+	} else if (!core->peers.registered) {
 		look_for_a_stranger(core);
 	} else if (!wants_drain(core)) {
-		if (is_family_known(core) && td_core_is_fresh(core, TD_ASK_COUNTS))
+		if (is_family_known(core) && td_core_is_fresh(core, TD_REQUEST_COUNTS))
 			td_core_become(core, TD_STATE_DRY_RUN);
 	} else if ((is_marked(core) || has_somewhere_to_go(core)) && is_family_known(core)) {
 		if (core->family == TD_FAMILY_UNDRAINABLE)
@@ -173,34 +173,34 @@ static void identifying(struct td_core *core)
  * if that outlasts a hook's retries: work that lands on a pod just before it stops is lost. */
 static bool is_short_of_time(struct td_core *core)
 {
-	const struct td_goal *goal = &core->goal;
+	const struct td_desired *goal = &core->desired;
 	int64_t all_ms = goal->deadline_ms - goal->since_ms, wait_ms = all_ms / 2;
 
 	if (wait_ms < HOOK_RETRIES_MS && all_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
-	return goal->deadline_ms && td_core_passed(core, goal->since_ms, wait_ms);
+	return goal->deadline_ms && td_elapsed(core, goal->since_ms, wait_ms);
 }
 
 /* True if the local capture may resign. A new coordinator knows of no drain: it would abandon a
  * running drain, and would refill a drained pod that has not stopped yet. */
 static bool is_last(struct td_core *core)
 {
-	return !core->others.leave || td_core_lasts(core, TD_ASK_CAPTURES, core->others_marked_ms, SLOT_FREE_MS) ||
+	return !core->peers.has_terminating || td_observed_for(core, TD_REQUEST_CAPTURES, core->peer_marked_ms, SLOT_FREE_MS) ||
 	       is_short_of_time(core);
 }
 
 /* Whoever it is resigns. Each time after a longer pause: two captures that must both hand the office over would pass it to and fro. */
 static void change_coordinator(struct td_core *core, int64_t pause_ms)
 {
-	td_core_ask(core, TD_ASK_RESIGN, pause_ms << (core->resigns < 6 ? core->resigns : 6));
+	td_poll_every(core, TD_REQUEST_RESIGN, pause_ms << (core->resigns < 6 ? core->resigns : 6));
 }
 
 static void moving_ownership(struct td_core *core)
 {
-	td_core_ask(core, TD_ASK_STATUS, BRISK_MS);
-	td_core_ask(core, TD_ASK_CAPTURES, RETRY_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, BRISK_MS);
+	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
 	/* While the coordinator waits, it gets the work of the pods that stop before it. */
-	td_core_ask(core, TD_ASK_COUNTS, core->others.leave ? FOLLOW_MS : RETRY_MS);
+	td_poll_every(core, TD_REQUEST_COUNTS, core->peers.has_terminating ? FOLLOW_MS : RETRY_MS);
 	if (!must_hand_over_office(core))
 		td_core_become(core, TD_STATE_IDENTIFYING); /* who coordinates TiCDC now may be of another build */
 	else if (has_somewhere_to_go(core) && is_last(core))
@@ -211,18 +211,18 @@ static void moving_ownership(struct td_core *core)
  * the slot would wait for each other, so the pod whose deadline comes first gives up. */
 static bool spares_terminating_pod(struct td_core *core)
 {
-	const struct td_others *others = &core->others;
+	const struct td_peers *others = &core->peers;
 
-	if (!others->before && td_core_passed(core, core->entered_ms, STANDSTILL_MS))
+	if (!others->has_earlier_deadline && td_elapsed(core, core->entered_ms, STANDSTILL_MS))
 		return false;
-	return others->draining || (others->stopping && !is_short_of_time(core));
+	return others->has_draining || (others->has_drained && !is_short_of_time(core));
 }
 
 /* TiCDC keeps its one drain slot for a capture that was drained and stays. A new coordinator has
  * forgotten that, and drains the local capture. */
 static void free_the_slot(struct td_core *core)
 {
-	if (core->goal.pod_leaves && core->others.slot_pod_stays && !spares_terminating_pod(core))
+	if (core->desired.pod_terminating && core->peers.slot_pod_stays && !spares_terminating_pod(core))
 		change_coordinator(core, RESIGN_MS);
 }
 
@@ -230,82 +230,82 @@ static void free_the_slot(struct td_core *core)
  * capture that holds nothing need not wait for any of this. */
 static void look_around(struct td_core *core)
 {
-	td_core_ask_anew(core, TD_ASK_CAPTURES, OTHERS_MS);
-	td_core_ask(core, TD_ASK_COUNTS, OTHERS_MS);
-	if (td_proof_is_long(core))
+	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, OTHERS_MS);
+	td_poll_every(core, TD_REQUEST_COUNTS, OTHERS_MS);
+	if (td_proof_by_duration(core))
 		td_core_become(core, TD_STATE_PROVING);
-	else if (td_core_is_fresh(core, TD_ASK_CAPTURES) && has_somewhere_to_go(core))
+	else if (td_core_is_fresh(core, TD_REQUEST_CAPTURES) && has_somewhere_to_go(core))
 		free_the_slot(core);
 }
 
 /* That answer alone does not tell, since a drain may begin with 1, too; but my process would say so soon. */
-bool td_core_is_blocked(const struct td_core *core)
+bool td_core_waits_for_slot(const struct td_core *core)
 {
-	return core->asks[TD_ASK_DRAIN].failing_ms == INT64_MAX &&
-	       td_core_lasts(core, TD_ASK_STATUS, core->blocked_ms, BRISK_MS);
+	return core->polls[TD_REQUEST_DRAIN].failing_ms == INT64_MAX &&
+	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, BRISK_MS);
 }
 
 /* TiCDC has one drain slot, which gets free some 6 s after the capture that it was for has left: then it pays to ask often, and not before. */
 static int64_t pause_for_slot_ms(struct td_core *core)
 {
-	if (!td_core_is_blocked(core))
-		return core->left == 1 ? USUAL_DRAIN_MS : BRISK_MS;
-	if (!td_core_passed(core, core->others_gone_ms, SLOT_BUSY_MS))
+	if (!td_core_waits_for_slot(core))
+		return core->remaining == 1 ? USUAL_DRAIN_MS : BRISK_MS;
+	if (!td_elapsed(core, core->peer_gone_ms, SLOT_BUSY_MS))
 		return SLOT_BUSY_MS;
-	return td_core_passed(core, core->others_gone_ms, SLOT_FREE_MS - FOLLOW_MS) ? FOLLOW_MS : EAGER_MS;
+	return td_elapsed(core, core->peer_gone_ms, SLOT_FREE_MS - FOLLOW_MS) ? FOLLOW_MS : EAGER_MS;
 }
 
 /* TiCDC's answer says so before the process does. A native one says 1 to those that it has no time for; a classic one has time for all. */
 static bool has_begun(const struct td_core *core)
 {
-	return td_core_is_fresh(core, TD_ASK_DRAIN) &&
-	       (core->family == TD_FAMILY_CLASSIC || (core->family == TD_FAMILY_NATIVE && core->left > 1));
+	return td_core_is_fresh(core, TD_REQUEST_DRAIN) &&
+	       (core->family == TD_FAMILY_CLASSIC || (core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
 /* TiCDC refuses my question for its family, but not that of the sidecar that helps: that one may be able to drain what I could only hand off.
  * It may also have died: the work must leave. */
 static bool is_left_to_helper(struct td_core *core)
 {
-	return core->family == TD_FAMILY_UNKNOWN && core->goal.helped &&
-	       !td_core_passed(core, core->progress_ms, STANDSTILL_MS);
+	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
+	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
 /* True if the local drain could move tables to a drained terminating pod. TiCDC normally keeps its
  * drain slot for that pod, but a new coordinator has forgotten it, and would begin this drain. */
 static bool would_refill_another_pod(struct td_core *core)
 {
-	return core->family == TD_FAMILY_NATIVE && core->others.stopping && !is_short_of_time(core);
+	return core->family == TD_FAMILY_NATIVE && core->peers.has_drained && !is_short_of_time(core);
 }
 
 static void asking(struct td_core *core)
 {
-	int64_t place_ms = core->goal.since_ms + (core->others.before ? PLACE_MS : 0);
-	bool is_read = td_core_is_fresh(core, TD_ASK_COUNTS), holds_work = is_read && td_counts_hold_work(&core->counts);
+	int64_t place_ms = core->desired.since_ms + (core->peers.has_earlier_deadline ? PLACE_MS : 0);
+	bool is_read = td_core_is_fresh(core, TD_REQUEST_COUNTS), holds_work = is_read && td_work_counts_nonzero(&core->counts);
 	/* The older build may be just about to go, and is listed for up to 15 s after its end: then TiCDC can drain. What is handed off comes back
 	 * meanwhile, so the wait comes first. */
-	bool may_begin = core->others.ended || core->others.leave || !core->goal.hook_waits;
+	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating || !core->desired.hook_waits;
 	int64_t zero_lasts_ms = holds_work && !may_begin ? OLDER_BUILD_MS : LISTED_MS;
 
-	td_core_ask(core, TD_ASK_STATUS, td_core_is_blocked(core) ? SCRAPE_MS : FOLLOW_MS);
-	if (core->others.leave) /* their work may come here */
-		td_core_ask(core, TD_ASK_COUNTS, RETRY_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, td_core_waits_for_slot(core) ? SCRAPE_MS : FOLLOW_MS);
+	if (core->peers.has_terminating) /* their work may come here */
+		td_poll_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	if (is_marked(core) || has_begun(core)) {
 		/* Since the last read work may have come and gone, and left entries in the event broker. */
-		td_proof_void(core);
+		td_proof_reset(core);
 		td_core_become(core, TD_STATE_MOVING);
 	} else if (must_hand_over_office(core)) {
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
 	} else if (is_family_known(core) && core->family == TD_FAMILY_UNDRAINABLE) {
 		td_core_become(core, TD_STATE_HANDING_OFF);
-	} else if (td_core_passed(core, place_ms, 0)) {
+	} else if (td_elapsed(core, place_ms, 0)) {
 		if (!would_refill_another_pod(core))
-			td_core_ask(core, TD_ASK_DRAIN, pause_for_slot_ms(core));
+			td_poll_every(core, TD_REQUEST_DRAIN, pause_for_slot_ms(core));
 		/* "0", and it stays Alive: a capture of an older build is among them (docs/ticdc.md). Or it is empty: that is proven below. */
-		if ((holds_work || !is_read) && td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, zero_lasts_ms) &&
-		    td_core_lasts(core, TD_ASK_STATUS, core->zero_ms, zero_lasts_ms - FOLLOW_MS) && !is_left_to_helper(core))
+		if ((holds_work || !is_read) && td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, zero_lasts_ms) &&
+		    td_observed_for(core, TD_REQUEST_STATUS, core->zero_ms, zero_lasts_ms - FOLLOW_MS) && !is_left_to_helper(core))
 			td_core_become(core, TD_STATE_HANDING_OFF);
-		else if (td_core_passed(core, core->entered_ms, BEGIN_MS) && td_core_passed(core, place_ms, BEGIN_MS) &&
-			 (!td_core_is_blocked(core) || td_core_passed(core, core->others_gone_ms, SLOT_FREE_MS)))
+		else if (td_elapsed(core, core->entered_ms, BEGIN_MS) && td_elapsed(core, place_ms, BEGIN_MS) &&
+			 (!td_core_waits_for_slot(core) || td_elapsed(core, core->peer_gone_ms, SLOT_FREE_MS)))
 			look_around(core);
 	}
 }
@@ -314,12 +314,12 @@ static void asking(struct td_core *core)
  * a maintainer cannot be moved by anybody, and replicates nothing. No more can a maintainer without tables, which may be a miscount. */
 static void move_what_is_forgotten(struct td_core *core)
 {
-	if (td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, PAUSE_MS) ||
-	    td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, STANDSTILL_MS))
-		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
-	if (td_core_lasts(core, TD_ASK_MOVE, core->unmovable_ms, UNMOVABLE_MS) ||
-	    (!core->counts.dispatchers && td_core_lasts(core, TD_ASK_COUNTS, core->zero_ms, UNMOVABLE_MS) &&
-	     td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, UNMOVABLE_MS)))
+	if (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, PAUSE_MS) ||
+	    td_observed_for(core, TD_REQUEST_COUNTS, core->progress_ms, STANDSTILL_MS))
+		td_poll_every(core, TD_REQUEST_MOVE, MOVE_MS);
+	if (td_observed_for(core, TD_REQUEST_MOVE, core->unmovable_ms, UNMOVABLE_MS) ||
+	    (!core->counts.dispatchers && td_observed_for(core, TD_REQUEST_COUNTS, core->zero_ms, UNMOVABLE_MS) &&
+	     td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS)))
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
@@ -329,42 +329,42 @@ static bool is_undone(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
 		return core->family == TD_FAMILY_UNDRAINABLE;
-	td_core_ask(core, TD_ASK_CAPTURES, LISTED_MS);
-	if (td_core_passed(core, core->entered_ms, BUILD_MS))
-		td_core_ask(core, TD_ASK_FAMILY, BUILD_MS);
-	return td_core_is_fresh(core, TD_ASK_CAPTURES) && is_family_known(core) && core->family == TD_FAMILY_UNDRAINABLE;
+	td_poll_every(core, TD_REQUEST_CAPTURES, LISTED_MS);
+	if (td_elapsed(core, core->entered_ms, BUILD_MS))
+		td_poll_every(core, TD_REQUEST_FAMILY, BUILD_MS);
+	return td_core_is_fresh(core, TD_REQUEST_CAPTURES) && is_family_known(core) && core->family == TD_FAMILY_UNDRAINABLE;
 }
 
 static void moving(struct td_core *core)
 {
 	/* TiCDC moves ten at a time; with each drain call it looks whether that was all. */
-	bool is_ending = core->left <= 10 && !td_core_passed(core, core->progress_ms, PAUSE_MS);
-	bool is_soon = is_ending || !td_core_passed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
+	bool is_ending = core->remaining <= 10 && !td_elapsed(core, core->progress_ms, PAUSE_MS);
+	bool is_soon = is_ending || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
 
 	/* Most drains are over after some two seconds, and none in the first one that has more than that to move. */
-	if (is_ending || td_core_passed(core, core->entered_ms, BATCH_MS))
-		td_core_ask(core, TD_ASK_DRAIN,
-			    is_soon && core->asks[TD_ASK_DRAIN].failing_ms == INT64_MAX ? EAGER_MS : BRISK_MS);
-	if (is_ending && core->left <= 1)
-		td_core_ask_anew(core, TD_ASK_COUNTS, BRISK_MS);
-	else if (td_core_passed(core, core->entered_ms, USUAL_DRAIN_MS))
-		td_core_ask(core, TD_ASK_COUNTS, FOLLOW_MS);
-	td_core_ask(core, TD_ASK_STATUS, SCRAPE_MS);
+	if (is_ending || td_elapsed(core, core->entered_ms, BATCH_MS))
+		td_poll_every(core, TD_REQUEST_DRAIN,
+			    is_soon && core->polls[TD_REQUEST_DRAIN].failing_ms == INT64_MAX ? EAGER_MS : BRISK_MS);
+	if (is_ending && core->remaining <= 1)
+		td_poll_now_and_every(core, TD_REQUEST_COUNTS, BRISK_MS);
+	else if (td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS))
+		td_poll_every(core, TD_REQUEST_COUNTS, FOLLOW_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, SCRAPE_MS);
 	if (must_hand_over_office(core)) {
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
-	} else if (td_core_is_fresh(core, TD_ASK_COUNTS) && !td_counts_hold_work(&core->counts)) {
+	} else if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts)) {
 		td_core_become(core, TD_STATE_PROVING);
 	} else if (is_undone(core)) {
 		td_core_become(core, TD_STATE_HANDING_OFF);
-	} else if (!td_core_gives_way(core)) {
+	} else if (!td_core_yields_slot(core)) {
 		/* Nothing leaves: is there still somebody who could take it, and who is in the way? */
-		if (core->asks[TD_ASK_DRAIN].failing_ms != INT64_MAX ||
-		    td_core_lasts(core, TD_ASK_DRAIN, core->blocked_ms, USUAL_DRAIN_MS) ||
-		    td_core_passed(core, core->progress_ms, SLOW_MS))
-			td_core_ask(core, TD_ASK_CAPTURES, OTHERS_MS);
-		if (td_core_lasts(core, TD_ASK_DRAIN, core->blocked_ms, SLOT_FREE_MS))
+		if (core->polls[TD_REQUEST_DRAIN].failing_ms != INT64_MAX ||
+		    td_observed_for(core, TD_REQUEST_DRAIN, core->blocked_ms, USUAL_DRAIN_MS) ||
+		    td_elapsed(core, core->progress_ms, SLOW_MS))
+			td_poll_every(core, TD_REQUEST_CAPTURES, OTHERS_MS);
+		if (td_observed_for(core, TD_REQUEST_DRAIN, core->blocked_ms, SLOT_FREE_MS))
 			free_the_slot(core);
-		if (!td_core_is_fresh(core, TD_ASK_CAPTURES) || has_somewhere_to_go(core))
+		if (!td_core_is_fresh(core, TD_REQUEST_CAPTURES) || has_somewhere_to_go(core))
 			move_what_is_forgotten(core);
 	}
 }
@@ -373,30 +373,30 @@ static void moving(struct td_core *core)
  * where no other capture is there, or TiCDC does not listen. */
 static bool gives_back_office(struct td_core *core)
 {
-	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core) || !core->others.able ||
-	    td_core_passed(core, core->entered_ms, GIVE_UP_MS))
+	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core) || !core->peers.available ||
+	    td_elapsed(core, core->entered_ms, GIVE_UP_MS))
 		return false;
-	td_core_ask(core, TD_ASK_COUNTS, BRISK_MS);
+	td_poll_every(core, TD_REQUEST_COUNTS, BRISK_MS);
 	change_coordinator(core, RESIGN_MS);
 	return true;
 }
 
 static void proving(struct td_core *core)
 {
-	td_core_ask(core, TD_ASK_STATUS, SCRAPE_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, SCRAPE_MS);
 	if (must_hand_over_office(core))
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
 	else if (!gives_back_office(core) && td_proof_is_complete(core))
 		td_core_become(core, TD_STATE_EMPTY);
-	else if (td_core_is_fresh(core, TD_ASK_COUNTS) && td_counts_hold_work(&core->counts))
+	else if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts))
 		td_core_become(core, TD_STATE_MOVING);
 }
 
 static void empty(struct td_core *core)
 {
-	if (!core->goal.hook_waits)
+	if (!core->desired.hook_waits)
 		td_core_become(core, TD_STATE_DRAINED);
-	else if (td_core_passed(core, core->proof_ms, TD_PROOF_LASTS_MS))
+	else if (td_elapsed(core, core->proof_ms, TD_PROOF_VALID_MS))
 		td_core_become(core, TD_STATE_PROVING);
 }
 
@@ -404,11 +404,11 @@ static void empty(struct td_core *core)
  * stop at any moment, and its report says what it held then. */
 static void drained(struct td_core *core)
 {
-	td_core_ask(core, TD_ASK_STATUS, REMIND_MS); /* another process is told by nothing else */
-	td_core_ask(core, TD_ASK_COUNTS, core->goal.pod_leaves ? LEAVING_MS : REMIND_MS);
-	td_core_ask(core, TD_ASK_DRAIN, REMIND_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, REMIND_MS); /* another process is told by nothing else */
+	td_poll_every(core, TD_REQUEST_COUNTS, core->desired.pod_terminating ? LEAVING_MS : REMIND_MS);
+	td_poll_every(core, TD_REQUEST_DRAIN, REMIND_MS);
 	if (wants_drain(core)) {
-		if (td_core_is_fresh(core, TD_ASK_COUNTS) && td_counts_hold_work(&core->counts))
+		if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts))
 			td_core_become(core, TD_STATE_MOVING);
 	} else if (!is_marked(core)) {
 		td_core_become(core, TD_STATE_IDLE);
@@ -434,42 +434,42 @@ static void move_in_rounds(struct td_core *core)
 	int64_t quiet_ms = core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
 	/* The pod should stop at the lowest count, which lasts only a moment. */
-	if (hand_off->rounds && !td_core_passed(core, hand_off->ended_ms, MOVE_MS))
-		td_core_ask(core, TD_ASK_COUNTS, EAGER_MS);
+	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_MS))
+		td_poll_every(core, TD_REQUEST_COUNTS, EAGER_MS);
 	if (hand_off->rounds >= HAND_OFF_ROUNDS)
 		return;
 	if (is_in_round)
-		td_core_ask(core, TD_ASK_MOVE, MOVE_MS);
-	else if (is_refilling(core) || td_core_lasts(core, TD_ASK_COUNTS, quiet_ms, PAUSE_MS))
-		td_core_ask(core, TD_ASK_MOVE, 0);
+		td_poll_every(core, TD_REQUEST_MOVE, MOVE_MS);
+	else if (is_refilling(core) || td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, PAUSE_MS))
+		td_poll_every(core, TD_REQUEST_MOVE, 0);
 }
 
 static bool is_hand_off_over(struct td_core *core, bool must_resign)
 {
-	bool has_no_tables = td_core_is_fresh(core, TD_ASK_COUNTS) && !core->counts.dispatchers;
+	bool has_no_tables = td_core_is_fresh(core, TD_REQUEST_COUNTS) && !core->counts.dispatchers;
 	bool is_spent = core->hand_off.rounds >= HAND_OFF_ROUNDS && is_refilling(core);
 
-	if (!core->goal.hook_waits || (!must_resign && (has_no_tables || is_spent)))
+	if (!core->desired.hook_waits || (!must_resign && (has_no_tables || is_spent)))
 		return true;
-	return td_core_lasts(core, TD_ASK_COUNTS, core->progress_ms, GIVE_UP_MS) ||
-	       td_core_passed(core, core->entered_ms, HAND_OFF_MS);
+	return td_observed_for(core, TD_REQUEST_COUNTS, core->progress_ms, GIVE_UP_MS) ||
+	       td_elapsed(core, core->entered_ms, HAND_OFF_MS);
 }
 
 /* TiCDC brings back within seconds what moves. So the hook must wait by then, the local capture
  * resigns first, and the pod stops at the first 0. Another coordinator may be able to drain. */
 static void handing_off(struct td_core *core)
 {
-	bool is_another = is_family_known(core) && td_core_is_fresh(core, TD_ASK_FAMILY);
-	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE, office = is_coordinator(core) && core->others.able;
+	bool is_another = is_family_known(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
+	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE, office = is_coordinator(core) && core->peers.available;
 
-	if (core->goal.pod_leaves && !core->goal.hook_waits && !td_core_passed(core, core->goal.since_ms, HOOK_MS))
+	if (core->desired.pod_terminating && !core->desired.hook_waits && !td_elapsed(core, core->desired.since_ms, HOOK_MS))
 		return;
-	td_core_ask(core, TD_ASK_STATUS, SCRAPE_MS);
-	td_core_ask(core, TD_ASK_COUNTS, FOLLOW_MS);
-	td_core_ask(core, TD_ASK_CAPTURES, OTHERS_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, SCRAPE_MS);
+	td_poll_every(core, TD_REQUEST_COUNTS, FOLLOW_MS);
+	td_poll_every(core, TD_REQUEST_CAPTURES, OTHERS_MS);
 	if (office)
 		change_coordinator(core, RESIGN_MS);
-	if (!office || td_core_passed(core, core->entered_ms, RESIGN_MS))
+	if (!office || td_elapsed(core, core->entered_ms, RESIGN_MS))
 		move_in_rounds(core);
 	if (may_drain && is_marked(core))
 		td_core_become(core, TD_STATE_MOVING);
@@ -501,12 +501,12 @@ static const struct {
 	[TD_STATE_TIMED_OUT] = {"TimedOut", NULL},
 };
 
-const char *td_state_name(enum td_state state)
+const char *td_state_name(enum td_core_state state)
 {
 	return states[state].name;
 }
 
-bool td_state_is_end(enum td_state state)
+bool td_state_is_terminal(enum td_core_state state)
 {
 	return !states[state].run;
 }
@@ -515,34 +515,34 @@ bool td_state_is_end(enum td_state state)
  * who it is can be drained only by somebody whom it answers: he has this time to begin. */
 static bool is_unresponsive(struct td_core *core)
 {
-	if (core->goal.is_remote && core->asks[TD_ASK_STATUS].failing_ms != INT64_MAX)
-		td_core_ask(core, TD_ASK_NETWORK, SCRAPE_MS);
-	if (core->goal.helped || !td_core_fails(core, TD_ASK_STATUS, core->status.id[0] ? GIVE_UP_MS : 2 * GIVE_UP_MS))
+	if (core->desired.is_remote && core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX)
+		td_poll_every(core, TD_REQUEST_NETWORK, SCRAPE_MS);
+	if (core->desired.drained_remotely || !td_core_failing_for(core, TD_REQUEST_STATUS, core->status.id[0] ? GIVE_UP_MS : 2 * GIVE_UP_MS))
 		return false;
 	return !core->status.id[0] ||
-	       (td_core_lasts(core, TD_ASK_DRAIN, core->zero_ms, GIVE_UP_MS) && core->unmovable_ms == INT64_MAX &&
-		td_core_passed(core, core->moved_ms, OWN_MOVE_MS)) ||
-	       (td_core_fails(core, TD_ASK_STATUS, STANDSTILL_MS) && td_core_passed(core, core->progress_ms, STANDSTILL_MS));
+	       (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) && core->unmovable_ms == INT64_MAX &&
+		td_elapsed(core, core->moved_ms, OWN_MOVE_MS)) ||
+	       (td_core_failing_for(core, TD_REQUEST_STATUS, STANDSTILL_MS) && td_elapsed(core, core->progress_ms, STANDSTILL_MS));
 }
 
 /* Two witnesses: the kubelet, and its port, asked since my pod leaves and after its last answer. */
 static bool does_not_run(const struct td_core *core)
 {
-	return core->goal.is_down && core->refused_ms >= core->goal.since_ms && core->refused_ms > core->answered_ms;
+	return core->desired.is_down && core->refused_ms >= core->desired.since_ms && core->refused_ms > core->responded_ms;
 }
 
 /* What holds in every state but the two in which nothing is under way. False: there is another state now, or nothing to do in this one. */
 static bool may_go_on(struct td_core *core)
 {
-	bool is_end = td_state_is_end(core->state);
+	bool is_end = td_state_is_terminal(core->state);
 
-	if (!wants_drain(core) && !(core->goal.dry_run && (is_end || core->state == TD_STATE_IDENTIFYING)))
+	if (!wants_drain(core) && !(core->desired.dry_run && (is_end || core->state == TD_STATE_IDENTIFYING)))
 		td_core_become(core, TD_STATE_IDLE);
 	else if (is_end)
 		return false;
 	else if (does_not_run(core))
-		td_core_become(core, core->goal.has_ended || has_fallen_silent(core) ? TD_STATE_DIED : TD_STATE_GONE);
-	else if (core->goal.deadline_ms && td_core_passed(core, core->goal.deadline_ms, 0))
+		td_core_become(core, core->desired.has_ended || has_fallen_silent(core) ? TD_STATE_DIED : TD_STATE_GONE);
+	else if (core->desired.deadline_ms && td_elapsed(core, core->desired.deadline_ms, 0))
 		td_core_become(core, TD_STATE_TIMED_OUT);
 	else if (is_unresponsive(core))
 		td_core_become(core, TD_STATE_UNRESPONSIVE);
@@ -560,17 +560,17 @@ static bool outlives_remote_drain(const struct td_core *core)
 	bool has_given_up = core->state == TD_STATE_UNDRAINABLE || core->state == TD_STATE_TIMED_OUT ||
 			    core->state == TD_STATE_NOWHERE_TO_GO;
 
-	return has_given_up && core->goal.is_remote && core->goal.pod_leaves && core->status.id[0];
+	return has_given_up && core->desired.is_remote && core->desired.pod_terminating && core->status.id[0];
 }
 
 /* A process that had not joined TiCDC may still do so, and get work, while the hook of a dead
  * sidecar keeps its terminating pod. */
 static void watch_for_registration(struct td_core *core)
 {
-	if (!core->goal.is_remote || !core->goal.pod_leaves || does_not_run(core))
+	if (!core->desired.is_remote || !core->desired.pod_terminating || does_not_run(core))
 		return;
-	td_core_ask(core, TD_ASK_CAPTURES, LEAVING_MS);
-	if (td_core_is_fresh(core, TD_ASK_CAPTURES) && core->others.registered && core->others.coordinator[0])
+	td_poll_every(core, TD_REQUEST_CAPTURES, LEAVING_MS);
+	if (td_core_is_fresh(core, TD_REQUEST_CAPTURES) && core->peers.registered && core->peers.coordinator[0])
 		td_core_become(core, TD_STATE_IDENTIFYING);
 }
 
@@ -581,7 +581,7 @@ void td_core_run_state(struct td_core *core)
 	if (core->state == TD_STATE_GONE)
 		watch_for_registration(core);
 	if (outlives_remote_drain(core))
-		td_core_ask(core, TD_ASK_COUNTS, LEAVING_MS);
-	if (td_core_gives_way(core))
-		td_core_ask(core, TD_ASK_CAPTURES, REMIND_MS);
+		td_poll_every(core, TD_REQUEST_COUNTS, LEAVING_MS);
+	if (td_core_yields_slot(core))
+		td_poll_every(core, TD_REQUEST_CAPTURES, REMIND_MS);
 }

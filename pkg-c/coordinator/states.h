@@ -9,6 +9,6 @@ void td_core_run_state(struct td_core *core);
 
 /* My capture was drained, and its pod stays, or leaves and still waits for a sidecar that is down. Other pods leave: they come first, since
  * TiCDC has one drain slot. So it is not reminded of mine. */
-bool td_core_gives_way(const struct td_core *core);
+bool td_core_yields_slot(const struct td_core *core);
 
 #endif

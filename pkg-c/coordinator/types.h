@@ -25,7 +25,7 @@ enum td_family {
 enum td_liveness { TD_ALIVE, TD_DRAINING, TD_STOPPING, TD_LIVENESS_COUNT };
 
 /* Who a process says that it is. */
-struct td_status {
+struct td_capture_status {
 	char id[TD_ID_MAX];  /* "": not yet somebody */
 	bool is_coordinator; /* of TiCDC */
 	int liveness; /* as on the wire: 0, 1, 2. The families mean different things by 1; none says it of a capture that is not
@@ -39,7 +39,7 @@ struct td_table {
 };
 
 /* Work that a capture's process really holds, by its own metrics. */
-struct td_counts {
+struct td_work_counts {
 	uint32_t maintainers;
 	uint32_t dispatchers; /* of tables; in the classic family the tables themselves */
 	uint32_t triggers;    /* of schema changes: they move with their maintainer */
@@ -47,12 +47,12 @@ struct td_counts {
 };
 
 /* What is moved by itself. A trigger goes with its maintainer. */
-enum td_work { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
+enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 
 /* All that is known of that work. */
-struct td_load {
-	struct td_status status; /* of the process, as it was read at the same time */
-	struct td_counts counts;
+struct td_capture_load {
+	struct td_capture_status status; /* of the process, as it was read at the same time */
+	struct td_work_counts counts;
 	const char *const *changefeeds[TD_WORK_COUNT]; /* "keyspace/name" of those that have such work there; sorted */
 	size_t changefeed_counts[TD_WORK_COUNT];       /* names beyond 4 MiB are left out */
 };

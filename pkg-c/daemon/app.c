@@ -34,7 +34,7 @@ struct td_app {
 	struct td_config other;		 /* the same, led by what is tried */
 	struct td_settings_file *settings;
 	const char *version;
-	struct td_kept *kept;
+	struct td_shared_state *kept;
 	struct td_loop *loop;
 	struct td_http_client *http;
 	struct td_kube_config kube_config;
@@ -43,8 +43,8 @@ struct td_app {
 	struct td_error misled;	      /* why the other one leads nowhere */
 	struct td_local_drain *local; /* NULL in the controller, whose pod has no TiCDC */
 	struct td_gate *gate;
-	struct td_ready *ready;
-	struct td_housekeeping *housekeeping;
+	struct td_readiness *ready;
+	struct td_request_gc *housekeeping;
 	struct td_remote_drain *remote;
 	struct td_still_running *still_running;
 	struct td_controller *controller; /* NULL: this is a sidecar */
@@ -74,7 +74,7 @@ static void enqueue_all(void *userdata)
 		app->is_synced = true;
 		td_log(TD_LOG_INFO, "synced", NULL);
 	}
-	td_housekeeping_changed(app->housekeeping);
+	td_request_gc_enqueue(app->housekeeping);
 	td_remote_drain_enqueue(app->remote);
 	td_still_running_enqueue(app->still_running);
 	if (app->controller)
@@ -112,7 +112,7 @@ static void refuse_settings(const struct td_app *app, const struct td_error *err
 
 	(void)snprintf(text, sizeof(text), "%s; %s", err->text, what_stays);
 	td_log(TD_LOG_WARN, "settings_refused", "message", text, NULL);
-	td_context_record(&app->context, "Warning", "WrongSettings", text);
+	td_event_record(&app->context, "Warning", "WrongSettings", text);
 }
 
 static void on_settings_refused(const struct td_error *err, void *userdata)
@@ -128,12 +128,12 @@ static void on_settings_refused(const struct td_error *err, void *userdata)
  * become wrong in the meantime. */
 static void load_settings(struct td_app *app)
 {
-	struct td_kept *kept = app->kept;
+	struct td_shared_state *kept = app->kept;
 
 	td_settings_load(&app->config, app->options, &kept->settings);
-	td_settings_recall(&app->other, app->options, &kept->way);
+	td_settings_restore(&app->other, app->options, &kept->connection_settings);
 	if (!app->options->preflight) /* there is no TiCDC that could answer */
-		td_config_swap_leads(&app->config, &app->other);
+		td_config_swap_connection(&app->config, &app->other);
 }
 
 static void on_tried(const struct td_error *err, void *userdata)
@@ -141,9 +141,9 @@ static void on_tried(const struct td_error *err, void *userdata)
 	struct td_app *app = userdata;
 
 	if (err->code == TD_OK) {
-		app->kept->way = app->kept->settings;
+		app->kept->connection_settings = app->kept->settings;
 		on_settings_changed(app);
-	} else if (td_ready_has_answer(app->ready) && strcmp(app->misled.text, err->text) != 0) {
+	} else if (td_readiness_ticdc_responds(app->ready) && strcmp(app->misled.text, err->text) != 0) {
 		refuse_settings(app, err, "the previous settings stay in use");
 		app->misled = *err;
 	}
@@ -152,15 +152,15 @@ static void on_tried(const struct td_error *err, void *userdata)
 static void tell_failure(const struct td_app *app, const struct td_error *err)
 {
 	td_log(TD_LOG_ERROR, "not_started", "error", err->text, NULL);
-	td_context_record(&app->context, "Warning", "NotReady", err->text);
+	td_event_record(&app->context, "Warning", "NotReady", err->text);
 }
 
 static void beat(void *userdata)
 {
 	struct td_app *app = userdata;
 
-	app->kept->beats++;
-	td_timer_arm(app->beat, TD_BEAT_MS);
+	app->kept->heartbeats++;
+	td_timer_arm(app->beat, TD_HEARTBEAT_MS);
 }
 
 /* NULL: nothing. */
@@ -176,19 +176,19 @@ static void tell_endpoints(struct td_endpoints_state *ret, void *userdata)
 {
 	static const struct td_core idle;
 	const struct td_app *app = userdata;
-	const char *failure = find_failure(app), *missing = td_ready_why_not_ready(app->ready);
+	const char *failure = find_failure(app), *missing = td_readiness_not_ready_reason(app->ready);
 
 	*ret = (struct td_endpoints_state){
 		.version = app->version,
 		.not_ready = missing && failure ? failure : missing,
-		.not_drainable = failure ? failure : td_ready_why_not_drainable(app->ready),
+		.not_drainable = failure ? failure : td_readiness_not_drainable_reason(app->ready),
 		.core = app->local ? td_local_drain_core(app->local) : &idle,
 		.drains = app->drains,
 		.wall_ms = td_loop_wall_ms(app->loop),
 		.kube_failures = app->kube_failures,
 		.is_controller = app->controller != NULL,
 		.protection_lost = app->controller && td_controller_protection_lost(app->controller),
-		.settings_are_right = td_settings_file_is_right(app->settings) && app->misled.code == TD_OK,
+		.settings_are_valid = td_settings_file_is_valid(app->settings) && app->misled.code == TD_OK,
 		.hook_waits = td_gate_waiting_since_ms(app->gate, TD_HOOK_TICDC) != INT64_MAX};
 }
 
@@ -215,7 +215,7 @@ static struct td_informer *follow(struct td_app *app, const struct td_kube_resou
 							     .namespace_ = app->kube_config.namespace_,
 							     .label_selector = label_selector,
 							     .value_size = value_size,
-							     .project = project,
+							     .transform = project,
 							     .changed = enqueue_all,
 							     .failed = on_kube_failed,
 							     .userdata = app});
@@ -253,9 +253,9 @@ static void fill_contexts(struct td_app *app)
 		app->pods =
 			follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod_info), td_pod_info_from_json);
 	else
-		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod), td_pod_project);
+		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod), td_pod_from_json);
 	context->pods = app->pods;
-	context->drains = app->drains = follow(app, &td_drainrequests, NULL, sizeof(struct td_drain), td_drain_project);
+	context->drains = app->drains = follow(app, &td_drainrequests, NULL, sizeof(struct td_drainrequest), td_drainrequest_from_json);
 }
 
 static bool start_server(struct td_app *app, struct td_error *err)
@@ -266,7 +266,7 @@ static bool start_server(struct td_app *app, struct td_error *err)
 						       .key_file = given(config->tls_key),
 						       .idle_timeout_s = 10};
 
-	app->endpoints = (struct td_endpoints){.look = tell_endpoints, .userdata = app};
+	app->endpoints = (struct td_endpoints){.get_state = tell_endpoints, .userdata = app};
 	app->server = td_http_server_new(app->loop, &options, err);
 	if (!app->server) {
 		td_error_wrap(err, "/readyz and /metrics are not served");
@@ -274,7 +274,7 @@ static bool start_server(struct td_app *app, struct td_error *err)
 	}
 	td_endpoints_register(&app->endpoints, app->server);
 	if (config->drain_api)
-		td_api_register(&app->context, app->server);
+		td_drain_api_register(&app->context, app->server);
 	return true;
 }
 
@@ -284,7 +284,7 @@ static bool start_part(struct td_app *app, enum part part, struct td_error *err)
 	case GATE:
 		return td_gate_listen(app->gate, (int)app->config.gate_port, err);
 	case ACCOUNT:
-		if (td_kube_config_find_account(&app->kube_config, err) == TD_OK)
+		if (td_kube_config_check_service_account(&app->kube_config, err) == TD_OK)
 			return true;
 		td_error_wrap(err, "the sidecar has no account (kubectl ticdc-drain check)");
 		return false;
@@ -320,7 +320,7 @@ static struct td_local_drain *new_local_drain(const struct td_app *app)
 {
 	const struct td_local_drain_options options = {.context = &app->context,
 						       .gate = app->gate,
-						       .ending = &app->kept->ending,
+						       .termination = &app->kept->termination,
 						       .process = &app->kept->process,
 						       .network = &app->kept->network,
 						       .family = &app->kept->family};
@@ -331,7 +331,7 @@ static struct td_local_drain *new_local_drain(const struct td_app *app)
 static bool start(struct td_app *app, struct td_error *err)
 {
 	const struct td_context *context = &app->context;
-	struct td_kept *kept = app->kept;
+	struct td_shared_state *kept = app->kept;
 
 	load_settings(app);
 	td_log_set_level((enum td_log_level)td_log_level_from_text(app->config.log_level)); /* checked by then */
@@ -347,8 +347,8 @@ static bool start(struct td_app *app, struct td_error *err)
 										.changed = on_settings_changed,
 										.refused = on_settings_refused,
 										.userdata = app});
-	app->ready = td_ready_new(context, &kept->was_ready, &kept->family);
-	app->housekeeping = td_housekeeping_new(context);
+	app->ready = td_readiness_new(context, &kept->was_ready, &kept->family);
+	app->housekeeping = td_request_gc_new(context);
 	app->remote = td_remote_drain_new(context);
 	app->still_running = td_still_running_new(context);
 	app->gate = td_gate_new(app->loop, context->namespace_, context->pod_name, &kept->network, enqueue_local_drain, app);
@@ -357,21 +357,21 @@ static bool start(struct td_app *app, struct td_error *err)
 			td_controller_new(context, variable("TICDC_DRAIN_TEMPLATE"), variable("TICDC_DRAIN_SIDECAR_TOKEN"));
 	else
 		app->local = new_local_drain(app);
-	if (app->local && !td_config_leads_alike(&app->config, &app->other))
-		(void)td_trial_new(&app->other_context, &app->config, on_tried, app);
+	if (app->local && !td_config_connection_equal(&app->config, &app->other))
+		(void)td_settings_probe_new(&app->other_context, &app->config, on_tried, app);
 	td_loop_on_signal(app->loop, SIGTERM, on_signal, app);
 	td_loop_on_signal(app->loop, SIGINT, on_signal, app);
 	for (int i = 0; i < PART_COUNT; i++)
 		app->failures[i] = (struct td_error){.code = TD_ERR_CANCELLED};
 	start_parts(app);
 	*err = app->failures[GATE];
-	if (err->code != TD_OK && !kept->beats)
+	if (err->code != TD_OK && !kept->heartbeats)
 		return false; /* no hook could ever have waited here */
 	beat(app);	      /* the first one says that nothing is wrong with the configuration */
 	return true;
 }
 
-struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options, const char *version, struct td_kept *kept,
+struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options, const char *version, struct td_shared_state *kept,
 			    struct td_error *err)
 {
 	struct td_app *app = td_alloc(sizeof(*app));
@@ -387,7 +387,7 @@ struct td_app *td_app_start(struct td_loop *loop, const struct td_config *option
 	return app;
 }
 
-int td_app_run(const struct td_config *options, const char *version, struct td_kept *kept)
+int td_app_run(const struct td_config *options, const char *version, struct td_shared_state *kept)
 {
 	struct td_loop *loop = td_loop_new();
 	struct td_error err;

@@ -28,7 +28,7 @@ static void readyz(struct td_http_exchange *exchange, void *userdata)
 	const struct td_endpoints *endpoints = userdata;
 	struct td_endpoints_state state = {0};
 
-	endpoints->look(&state, endpoints->userdata);
+	endpoints->get_state(&state, endpoints->userdata);
 	reply_text(exchange, state.not_ready ? 503 : 200, state.not_ready ? state.not_ready : "ok\n");
 }
 
@@ -62,7 +62,7 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 
 	for (int i = 0; i < TD_STATE_COUNT; i++)
 		whole = whole && td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
-						      td_state_name((enum td_state)i), core->state == (enum td_state)i);
+						      td_state_name((enum td_core_state)i), core->state == (enum td_core_state)i);
 	return whole;
 }
 
@@ -76,7 +76,7 @@ enum { PODS, LAST_S, LONGEST_S, FIGURES };
 /* Our own words are fewer. What others invent beyond them is not told. */
 struct stops {
 	struct {
-		const struct td_drain *first; /* of all reports that ended with the same words */
+		const struct td_drainrequest *first; /* of all reports that ended with the same words */
 		int64_t figures[FIGURES];
 	} rows[32];
 	size_t count;
@@ -89,8 +89,8 @@ static struct stops sum_up(const struct td_informer *drains)
 	struct stops stops = {.count = 0};
 
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
-		int64_t last_s = drain->over_wall_ms / 1000, took_s = last_s - drain->created_wall_ms / 1000, *figures;
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
+		int64_t last_s = drain->finished_wall_ms / 1000, took_s = last_s - drain->created_wall_ms / 1000, *figures;
 		size_t row = 0;
 
 		while (row < stops.count && (strcmp(drain->phase, stops.rows[row].first->phase) != 0 ||
@@ -129,15 +129,15 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 				 "1 for each pod that stops, or has stopped in the last 5 minutes, and how." SAME);
 
 	for (size_t i = 0; whole && told < TOLD_MAX && (object = td_informer_at(drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
 		if (!drain->report_of[0] ||
-		    (drain->is_over && (!drain->phase[0] || drain->over_wall_ms < wall_ms - TOLD_MS)) ||
+		    (drain->is_finished && (!drain->phase[0] || drain->finished_wall_ms < wall_ms - TOLD_MS)) ||
 		    drain->pod[strspn(drain->pod, letters)]) /* no pod is called that */
 			continue;
 		told++;
 		whole = td_buf_append_format(out, "ticdc_drain_stopping{report=\"%s\",stopping_pod=\"%s\",phase=\"%s\"} 1\n",
-					     object->name, drain->pod, drain->is_over ? drain->phase : "Draining");
+					     object->name, drain->pod, drain->is_finished ? drain->phase : "Draining");
 	}
 	return whole;
 }
@@ -158,7 +158,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	struct td_buf out;
 
 	td_buf_init(&out, METRICS_MAX);
-	endpoints->look(&state, endpoints->userdata);
+	endpoints->get_state(&state, endpoints->userdata);
 	stops = sum_up(state.drains);
 	/* A text that lacks a line would look like one without that metric. */
 	if (append_version(&out, state.version) &&
@@ -166,7 +166,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 		   !state.not_drainable) &&
 	    append(&out, "ticdc_drain_hook_waiting", "gauge", "1 while TiCDC's preStop hook waits.", state.hook_waits) &&
 	    append(&out, "ticdc_drain_settings_ok", "gauge",
-		   "0 while the settings file is wrong, and the previous settings stay in use.", state.settings_are_right) &&
+		   "0 while the settings file is wrong, and the previous settings stay in use.", state.settings_are_valid) &&
 	    append_protection(&out, &state) && append_state(&out, state.core) &&
 	    append_left(&out, "ticdc_drain_changefeeds_left",
 			"Changefeeds that this pod's process runs, at its last answer.", state.core,
@@ -182,7 +182,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_stopping(&out, state.drains, state.wall_ms) &&
 	    append(&out, "ticdc_drain_kube_failures_total", "counter", "Failed lists and watches of the Kubernetes API.",
 		   state.kube_failures))
-		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", td_buf_text(&out), out.len);
+		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", td_buf_str(&out), out.len);
 	else
 		reply_text(exchange, 500, "more than 64 KiB\n");
 	td_buf_done(&out);
@@ -190,7 +190,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 
 void td_endpoints_register(struct td_endpoints *endpoints, struct td_http_server *server)
 {
-	td_http_server_on(server, "GET", "/healthz", healthz, endpoints);
-	td_http_server_on(server, "GET", "/readyz", readyz, endpoints);
-	td_http_server_on(server, "GET", "/metrics", metrics, endpoints);
+	td_http_server_route(server, "GET", "/healthz", healthz, endpoints);
+	td_http_server_route(server, "GET", "/readyz", readyz, endpoints);
+	td_http_server_route(server, "GET", "/metrics", metrics, endpoints);
 }

@@ -15,14 +15,14 @@ struct td_endpoints_state {
 	const struct td_informer *drains;
 	int64_t wall_ms;
 	uint64_t kube_failures;
-	bool hook_waits, settings_are_right;
+	bool hook_waits, settings_are_valid;
 	/* Only the controller reports protection_lost. */
 	bool is_controller;
 	bool protection_lost;
 };
 
 struct td_endpoints {
-	void (*look)(struct td_endpoints_state *ret, void *userdata);
+	void (*get_state)(struct td_endpoints_state *ret, void *userdata);
 	void *userdata;
 };
 

@@ -35,7 +35,7 @@ const char *td_help_cause_name(enum td_help_cause cause)
 
 bool td_help_is_available(const struct td_pod *pod)
 {
-	return pod->ready && !pod->leaves_wall_ms && pod->sidecar != TD_SIDECAR_DOWN;
+	return pod->ready && !pod->deletion_deadline_wall_ms && pod->sidecar != TD_SIDECAR_DOWN;
 }
 
 /* True if a drain could still do the pod any good. */
@@ -44,24 +44,24 @@ static bool is_drainable(const struct td_pod *pod)
 	if (!pod->ip[0] || pod->is_meant_to_end)
 		return false;
 	/* A terminating pod without a sidecar has no hook that would wait for the drain. */
-	return !pod->leaves_wall_ms || (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
+	return !pod->deletion_deadline_wall_ms || (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
 
 /* True if the object needs no writer any more. */
-static bool is_closed(const struct td_drain *object)
+static bool is_closed(const struct td_drainrequest *object)
 {
-	return object->is_over && !td_drain_is_provisional(object);
+	return object->is_finished && !td_drain_is_provisional(object);
 }
 
 static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 {
-	if (td_drain_is_helped_by(input->object, input->self))
+	if (td_drainrequest_is_helped_by(input->object, input->self))
 		return TD_CAUSE_RESUME;
 	return input->helper && td_help_is_available(input->helper) ? TD_CAUSE_NONE : TD_CAUSE_HELPER_LOST;
 }
 
 /* status: what the object says about the running process, or NULL. */
-static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, const struct td_drain *status)
+static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, const struct td_drainrequest *status)
 {
 	if (input->pod->sidecar == TD_SIDECAR_NONE)
 		return TD_CAUSE_NO_SIDECAR;
@@ -71,7 +71,7 @@ static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, co
 		return TD_CAUSE_NODE_LOST;
 	if (input->pod->sidecar == TD_SIDECAR_DOWN)
 		return TD_CAUSE_SIDECAR_DOWN;
-	if (!status || !status->is_answered)
+	if (!status || !status->has_status)
 		return TD_CAUSE_NO_STATUS;
 	if (input->port == TD_PORT_CLOSED)
 		return TD_CAUSE_PORT_CLOSED;
@@ -80,10 +80,10 @@ static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, co
 
 enum td_help_cause td_help_cause(const struct td_help_input *input)
 {
-	const struct td_drain *object = input->object;
-	const struct td_drain *status = object && !td_drain_is_outdated(object, input->pod) ? object : NULL;
+	const struct td_drainrequest *object = input->object;
+	const struct td_drainrequest *status = object && !td_drainrequest_is_outdated(object, input->pod) ? object : NULL;
 
-	if (!is_drainable(input->pod) || (!object && !input->pod->leaves_wall_ms))
+	if (!is_drainable(input->pod) || (!object && !input->pod->deletion_deadline_wall_ms))
 		return TD_CAUSE_NONE;
 	if (status && is_closed(status))
 		return TD_CAUSE_NONE;

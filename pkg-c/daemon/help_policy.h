@@ -25,7 +25,7 @@ struct td_help_input {
 	const struct td_pod *pod;
 	/* The report of a terminating pod, or the request of a pod that stays. NULL if there is
 	 * none. */
-	const struct td_drain *object;
+	const struct td_drainrequest *object;
 	/* The name of this daemon's pod. */
 	const char *self;
 	/* The pod of the helper that the object names, or NULL if it was not found. */

@@ -52,14 +52,14 @@ static void on_pod(json_t *json, const struct td_error *err, void *userdata)
 {
 	struct td_live_read *read = userdata;
 
-	finish(read, store(json, err, sizeof(struct td_pod), td_pod_project, &read->objects.pod));
+	finish(read, store(json, err, sizeof(struct td_pod), td_pod_from_json, &read->objects.pod));
 }
 
 static void on_helper(json_t *json, const struct td_error *err, void *userdata)
 {
 	struct td_live_read *read = userdata;
 
-	if (store(json, err, sizeof(struct td_pod), td_pod_project, &read->objects.helper))
+	if (store(json, err, sizeof(struct td_pod), td_pod_from_json, &read->objects.helper))
 		get(read, &td_pods, read->pod, on_pod);
 	else
 		finish(read, false);
@@ -68,9 +68,9 @@ static void on_helper(json_t *json, const struct td_error *err, void *userdata)
 static void on_request(json_t *json, const struct td_error *err, void *userdata)
 {
 	struct td_live_read *read = userdata;
-	const char *helper = td_drain_helper_name(json);
+	const char *helper = td_drainrequest_helper_name(json);
 
-	if (!store(json, err, sizeof(struct td_drain), td_drain_project, &read->objects.request))
+	if (!store(json, err, sizeof(struct td_drainrequest), td_drainrequest_from_json, &read->objects.request))
 		finish(read, false);
 	else if (td_is_dns_name(helper))
 		get(read, &td_pods, helper, on_helper);
@@ -86,7 +86,7 @@ struct td_live_read *td_live_read_start(const struct td_context *context, const 
 	read->context = context;
 	read->done = done;
 	read->userdata = userdata;
-	(void)td_text_copy(read->pod, sizeof(read->pod), pod);
+	(void)td_strlcpy_utf8(read->pod, sizeof(read->pod), pod);
 	get(read, &td_drainrequests, request, on_request);
 	return read;
 }

@@ -9,7 +9,7 @@
 struct td_live_read;
 
 /* An object that does not exist is NULL. The pods hold a struct td_pod, the request a struct
- * td_drain. */
+ * td_drainrequest. */
 struct td_live_objects {
 	struct td_kube_object *pod, *request, *helper;
 };

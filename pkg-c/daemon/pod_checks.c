@@ -13,22 +13,22 @@
 /* Returns the pod's name for a command. A name that might be cut off could be another pod's. */
 static const char *pod_argument(const json_t *pod)
 {
-	const char *name = td_json_text_or(pod, "metadata.name", "");
+	const char *name = td_json_get_string_or(pod, "metadata.name", "");
 
 	return strlen(name) <= NAME_IN_COMMAND_MAX ? td_message_argument(name, "POD") : "POD";
 }
 
 /* The kubelet says by turns that it pulls an image and that it waits before the next try, and the same of a container that ends again and again. The
  * sentence stays the same meanwhile: each new one is an event. */
-bool td_advice_for_ticdc(const json_t *pod, char into[TD_TEXT_MAX])
+bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
-	const char *name = td_json_text(ticdc, "name"), *waits = td_json_text(ticdc, "state.waiting.reason");
-	const char *ended = td_json_text(ticdc, "state.terminated.reason");
+	const char *name = td_json_get_string(ticdc, "name"), *waits = td_json_get_string(ticdc, "state.waiting.reason");
+	const char *ended = td_json_get_string(ticdc, "state.terminated.reason");
 	const char *said = pod_argument(pod);
 
 	if (!ended && waits && strcmp(waits, "CrashLoopBackOff") == 0)
-		ended = td_json_text(ticdc, "lastState.terminated.reason");
+		ended = td_json_get_string(ticdc, "lastState.terminated.reason");
 	if (!name || (!waits && !ended))
 		return false;
 	name = td_message_argument(name, "CONTAINER");
@@ -41,7 +41,7 @@ bool td_advice_for_ticdc(const json_t *pod, char into[TD_TEXT_MAX])
 			       "container %.63s does not run, its image cannot be pulled: fix the image, then kubectl "
 			       "delete pod %s",
 			       name, said);
-	else if (!td_pod_is_start(waits))
+	else if (!td_waiting_reason_is_startup(waits))
 		(void)snprintf(into, TD_TEXT_MAX,
 			       "container %.63s does not run (%.40s): when that is fixed, kubectl delete pod %s", name,
 			       waits, said);
@@ -51,11 +51,11 @@ bool td_advice_for_ticdc(const json_t *pod, char into[TD_TEXT_MAX])
 }
 
 /* At most a quarter of the grace period is kept for it: see drain/termination.c. */
-bool td_advice_for_grace(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
+bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
 {
 	int64_t grace_seconds = 0;
 
-	if (!td_json_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) || grace_seconds >= 4 * reserve_seconds)
+	if (!td_json_get_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) || grace_seconds >= 4 * reserve_seconds)
 		return false;
 	(void)snprintf(into, TD_TEXT_MAX,
 		       "terminationGracePeriodSeconds of this pod is %lld: that leaves %lld s for a drain, and TiCDC's own "
@@ -74,16 +74,16 @@ static bool names_another(const char *word, const char *namespace_, const char *
 }
 
 /* On the node's own network the gate's port may be another pod's, and only that header tells whose hook it is. */
-bool td_advice_for_hook(const json_t *pod, char into[TD_TEXT_MAX])
+bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 {
-	const char *name = td_json_text(pod, "metadata.name"), *namespace_ = td_json_text(pod, "metadata.namespace");
+	const char *name = td_json_get_string(pod, "metadata.name"), *namespace_ = td_json_get_string(pod, "metadata.namespace");
 	const json_t *container, *word;
 	size_t i, k;
 
-	if (!name || !namespace_ || !json_is_true(td_json_at(pod, "spec.hostNetwork")))
+	if (!name || !namespace_ || !json_is_true(td_json_get_path(pod, "spec.hostNetwork")))
 		return false;
-	json_array_foreach (td_json_at(pod, "spec.containers"), i, container) {
-		json_array_foreach (td_json_at(container, "lifecycle.preStop.exec.command"), k, word) {
+	json_array_foreach (td_json_get_path(pod, "spec.containers"), i, container) {
+		json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), k, word) {
 			if (!json_is_string(word) || !names_another(json_string_value(word), namespace_, name))
 				continue;
 			(void)snprintf(

@@ -33,7 +33,7 @@
 
 enum step { SELECTED, HOOK, RIGHTS, ANSWERS, REGISTERED, DRAINABLE, MOVABLE, CAUGHT_UP, READY };
 
-struct td_ready {
+struct td_readiness {
 	const struct td_context *context;
 	char hook[32]; /* what the command of TiCDC's preStop hook must contain: ":8321/stop" */
 	bool *was_ready;
@@ -44,7 +44,7 @@ struct td_ready {
 	enum step step;
 	int64_t began_ms;
 	int64_t answered_ms; /* when TiCDC's process did so first */
-	struct td_catch_up catch_up;
+	struct td_replication_lag catch_up;
 	char capture[TD_ID_MAX];
 	char missing[TD_TEXT_MAX];
 	bool is_told;
@@ -52,26 +52,26 @@ struct td_ready {
 	bool has_restarted; /* my container: then the pod was in service, and a backlog must not take it out */
 };
 
-static void tell(const struct td_ready *ready, const char *type, const char *reason, const char *text)
+static void tell(const struct td_readiness *ready, const char *type, const char *reason, const char *text)
 {
 	td_log(strcmp(type, "Normal") == 0 ? TD_LOG_INFO : TD_LOG_WARN, "readiness", "reason", reason, "message", text,
 	       NULL);
-	td_context_record(ready->context, type, reason, text);
+	td_event_record(ready->context, type, reason, text);
 }
 
-static bool is_starting(const struct td_ready *ready)
+static bool is_starting(const struct td_readiness *ready)
 {
 	return td_loop_now_ms(ready->context->loop) - ready->began_ms < START_MS;
 }
 
 /* What is missing while everything starts may be there the next moment. */
-static int64_t soon(const struct td_ready *ready, int64_t usual_ms)
+static int64_t soon(const struct td_readiness *ready, int64_t usual_ms)
 {
 	return is_starting(ready) ? START_RETRY_MS : usual_ms;
 }
 
 /* Once, and not while everything starts. */
-static void tell_missing(struct td_ready *ready, const char *type, const char *reason)
+static void tell_missing(struct td_readiness *ready, const char *type, const char *reason)
 {
 	if (ready->is_told || is_starting(ready))
 		return;
@@ -79,9 +79,9 @@ static void tell_missing(struct td_ready *ready, const char *type, const char *r
 	ready->is_told = true;
 }
 
-static void retry(struct td_ready *ready, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void retry(struct td_readiness *ready, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-static void retry(struct td_ready *ready, const char *format, ...)
+static void retry(struct td_readiness *ready, const char *format, ...)
 {
 	char text[TD_TEXT_MAX];
 	va_list args;
@@ -92,13 +92,13 @@ static void retry(struct td_ready *ready, const char *format, ...)
 	td_message_sanitize(text);
 	if (strcmp(text, ready->missing) != 0)
 		ready->is_told = false;
-	(void)td_text_copy(ready->missing, sizeof(ready->missing), text);
+	(void)td_strlcpy_utf8(ready->missing, sizeof(ready->missing), text);
 	tell_missing(ready, "Warning", "NotReady");
 	td_timer_arm(ready->timer, ready->is_again ? AGAIN_RETRY_MS : soon(ready, RETRY_MS));
 }
 
 /* A password that has changed since must be known before the pod has to stop. */
-static void rest(struct td_ready *ready)
+static void rest(struct td_readiness *ready)
 {
 	ready->is_again = true;
 	ready->is_told = false;
@@ -107,7 +107,7 @@ static void rest(struct td_ready *ready)
 		td_timer_arm(ready->timer, AGAIN_MS);
 }
 
-static void go_on(struct td_ready *ready)
+static void go_on(struct td_readiness *ready)
 {
 	ready->step++;
 	if (ready->step == CAUGHT_UP &&
@@ -125,7 +125,7 @@ static void go_on(struct td_ready *ready)
 
 /* ---- my pod, and what I may do ---- */
 
-static void retry_listing(struct td_ready *ready, const struct td_error *why)
+static void retry_listing(struct td_readiness *ready, const struct td_error *why)
 {
 	if (why->http_status == 401) /* keys of the API server were replaced, or the Secret is another release's */
 		retry(ready,
@@ -139,12 +139,12 @@ static void retry_listing(struct td_ready *ready, const struct td_error *why)
 		retry(ready, "pods cannot be listed: the Kubernetes API does not answer (a NetworkPolicy?)");
 }
 
-static void check_selected(struct td_ready *ready)
+static void check_selected(struct td_readiness *ready)
 {
 	const struct td_context *o = ready->context;
 
 	if (td_informer_staleness_ms(o->pods) < 0) {
-		retry_listing(ready, td_informer_why(o->pods));
+		retry_listing(ready, td_informer_last_error(o->pods));
 		return;
 	}
 	if (o->config->preflight)
@@ -157,17 +157,17 @@ static void check_selected(struct td_ready *ready)
 }
 
 /* It keeps no pod from being Ready: what can be drained in that time is. */
-static void advise_on_grace(const struct td_ready *ready, const json_t *pod)
+static void advise_on_grace(const struct td_readiness *ready, const json_t *pod)
 {
 	char text[TD_TEXT_MAX];
 
-	if (td_advice_for_grace(pod, ready->context->config->shutdown_reserve_seconds, text))
+	if (td_check_grace_period(pod, ready->context->config->shutdown_reserve_seconds, text))
 		tell(ready, "Warning", "ShortGracePeriod", text);
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 	char text[TD_TEXT_MAX];
 
 	ready->kube_call = NULL;
@@ -184,7 +184,7 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 		      "no container has a preStop hook that waits at http://localhost%s: fix the pod template, then delete "
 		      "this pod",
 		      ready->hook);
-	else if (td_advice_for_hook(object, text))
+	else if (td_check_hook_pod_name(object, text))
 		retry(ready, "%s", text);
 	else {
 		advise_on_grace(ready, object);
@@ -195,7 +195,7 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 /* An admission policy may refuse what we make; its refusal has any status. Only a webhook that cannot be asked in a dry run is none. */
 static void on_rehearsed(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 
 	(void)object;
 	ready->kube_call = NULL;
@@ -207,18 +207,18 @@ static void on_rehearsed(json_t *object, const struct td_error *err, void *userd
 		      err->text);
 }
 
-static void rehearse(struct td_ready *ready)
+static void rehearse(struct td_readiness *ready)
 {
 	const struct td_context *o = ready->context;
 	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
 						.resource = &td_drainrequests,
 						.query = td_kube_dry_run,
-						.body = td_drain_new_report(o->pod_name, o->pod_name, o->pod_uid)};
+						.body = td_drainrequest_new_report(o->pod_name, o->pod_name, o->pod_uid)};
 
 	ready->kube_call = td_kube_start(o->kube, &request, on_rehearsed, ready);
 }
 
-static void read_my_pod(struct td_ready *ready, td_kube_done_fn done)
+static void read_my_pod(struct td_readiness *ready, td_kube_done_fn done)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = ready->context->pod_name};
 
@@ -227,11 +227,11 @@ static void read_my_pod(struct td_ready *ready, td_kube_done_fn done)
 
 /* ---- my capture ---- */
 
-static bool lacks_file(struct td_ready *ready)
+static bool lacks_file(struct td_readiness *ready)
 {
 	struct td_error err;
 
-	if (td_config_check_files(ready->context->config, &err) == TD_OK)
+	if (td_config_validate_files(ready->context->config, &err) == TD_OK)
 		return false;
 	retry(ready, "TiCDC cannot be asked (is the Secret there?): %s", err.text);
 	return true;
@@ -239,17 +239,17 @@ static bool lacks_file(struct td_ready *ready)
 
 static void on_down(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 	char text[TD_TEXT_MAX];
 
 	(void)err; /* then it says nothing */
 	ready->kube_call = NULL;
-	retry(ready, "%s", td_advice_for_ticdc(object, text) ? text : "TiCDC has not started in this pod yet");
+	retry(ready, "%s", td_check_ticdc_container(object, text) ? text : "TiCDC has not started in this pod yet");
 }
 
-static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 	const struct td_context *o = ready->context;
 	const struct td_kube_object *mine = td_pod_find(o->pods, o->pod_name, o->pod_uid);
 
@@ -262,20 +262,20 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 		retry(ready, "no TiCDC in this pod (are ticdc.port and ticdc.tls right?): %s", err->text);
 		return;
 	}
-	(void)td_text_copy(ready->capture, sizeof(ready->capture), answer->status.id);
+	(void)td_strlcpy_utf8(ready->capture, sizeof(ready->capture), answer->status.id);
 	if (!ready->answered_ms)
 		ready->answered_ms = td_loop_now_ms(ready->context->loop);
 	go_on(ready);
 }
 
-static bool has_patience(const struct td_ready *ready)
+static bool has_patience(const struct td_readiness *ready)
 {
 	return td_loop_now_ms(ready->context->loop) - ready->answered_ms < PATIENCE_MS;
 }
 
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 
 	(void)err; /* then there are none */
 	ready->ticdc_call = NULL;
@@ -296,7 +296,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 /* ---- the cluster, through my capture ---- */
 
 /* Some families want a user for their drain, all of them for a move: both are asked for, of what cannot exist. */
-static bool refuses_user(struct td_ready *ready, const struct td_error *err)
+static bool refuses_user(struct td_readiness *ready, const struct td_error *err)
 {
 	const struct td_config *config = ready->context->config;
 
@@ -312,9 +312,9 @@ static bool refuses_user(struct td_ready *ready, const struct td_error *err)
 	return true;
 }
 
-static void on_family(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_family(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 
 	ready->ticdc_call = NULL;
 	if (err->code == TD_OK)
@@ -327,9 +327,9 @@ static void on_family(const struct td_answer *answer, const struct td_error *err
 		go_on(ready);
 }
 
-static void on_moved(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_moved(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 
 	(void)answer;
 	ready->ticdc_call = NULL;
@@ -339,9 +339,9 @@ static void on_moved(const struct td_answer *answer, const struct td_error *err,
 
 static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count, const struct td_error *err, void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 	struct td_loop *loop = ready->context->loop;
-	bool is_over = td_catch_up_is_over(&ready->catch_up, changefeeds, count, err, td_loop_now_ms(loop),
+	bool is_over = td_replication_lag_wait_is_over(&ready->catch_up, changefeeds, count, err, td_loop_now_ms(loop),
 					   td_loop_wall_ms(loop), ready->missing);
 
 	ready->ticdc_call = NULL;
@@ -356,13 +356,13 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	go_on(ready);
 }
 
-static void begin_to_wait(struct td_ready *ready)
+static void begin_to_wait(struct td_readiness *ready)
 {
 	const struct td_context *o = ready->context;
 	int64_t now_ms = td_loop_now_ms(o->loop), began_wall_ms = td_loop_wall_ms(o->loop) - now_ms + ready->began_ms;
-	int64_t left_wall_ms = td_drain_predecessor_left_wall_ms(o->drains, o->pod_name, o->pod_uid);
+	int64_t left_wall_ms = td_drainrequest_previous_pod_deleted_wall_ms(o->drains, o->pod_name, o->pod_uid);
 
-	ready->catch_up = (struct td_catch_up){.left_wall_ms = left_wall_ms > began_wall_ms - PREDECESSOR_MS ? left_wall_ms
+	ready->catch_up = (struct td_replication_lag){.left_wall_ms = left_wall_ms > began_wall_ms - PREDECESSOR_MS ? left_wall_ms
 													     : began_wall_ms,
 					       .lag_ms = o->config->replication_lag_seconds * 1000,
 					       .until_ms = now_ms + o->config->replication_wait_seconds * 1000,
@@ -374,7 +374,7 @@ static void begin_to_wait(struct td_ready *ready)
 
 static void step(void *userdata)
 {
-	struct td_ready *ready = userdata;
+	struct td_readiness *ready = userdata;
 	const struct td_context *o = ready->context;
 
 	if (ready->step == READY)
@@ -407,18 +407,18 @@ static void step(void *userdata)
 	case CAUGHT_UP:
 		if (!ready->catch_up.until_ms)
 			begin_to_wait(ready);
-		ready->ticdc_call = td_ticdc_get_running(o->ticdc, &o->process, on_changefeeds, ready);
+		ready->ticdc_call = td_ticdc_list_normal_changefeeds(o->ticdc, &o->process, on_changefeeds, ready);
 		break;
 	case READY:
 		return;
 	}
 }
 
-struct td_ready *td_ready_new(const struct td_context *context, bool *was_ready, enum td_family *family)
+struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready, enum td_family *family)
 {
-	struct td_ready *ready = td_alloc(sizeof(*ready));
+	struct td_readiness *ready = td_alloc(sizeof(*ready));
 
-	*ready = (struct td_ready){.context = context,
+	*ready = (struct td_readiness){.context = context,
 				   .was_ready = was_ready,
 				   .family = family,
 				   .began_ms = td_loop_now_ms(context->loop),
@@ -433,7 +433,7 @@ struct td_ready *td_ready_new(const struct td_context *context, bool *was_ready,
 	return ready;
 }
 
-struct td_ready *td_ready_free(struct td_ready *ready)
+struct td_readiness *td_readiness_free(struct td_readiness *ready)
 {
 	td_kube_cancel(ready->kube_call);
 	td_ticdc_cancel(ready->ticdc_call);
@@ -442,17 +442,17 @@ struct td_ready *td_ready_free(struct td_ready *ready)
 	return NULL;
 }
 
-const char *td_ready_why_not_ready(const struct td_ready *ready)
+const char *td_readiness_not_ready_reason(const struct td_readiness *ready)
 {
 	return ready->is_again ? NULL : ready->missing;
 }
 
-bool td_ready_has_answer(const struct td_ready *ready)
+bool td_readiness_ticdc_responds(const struct td_readiness *ready)
 {
 	return ready->step > ANSWERS;
 }
 
-const char *td_ready_why_not_drainable(const struct td_ready *ready)
+const char *td_readiness_not_drainable_reason(const struct td_readiness *ready)
 {
 	return ready->is_again && !ready->missing[0] ? NULL : ready->missing;
 }

@@ -6,18 +6,18 @@
 
 #include "api/context.h"
 
-struct td_ready;
+struct td_readiness;
 
 /* was_ready and family outlive this process. */
-struct td_ready *td_ready_new(const struct td_context *context, bool *was_ready, enum td_family *family);
-struct td_ready *td_ready_free(struct td_ready *ready); /* returns NULL */
+struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready, enum td_family *family);
+struct td_readiness *td_readiness_free(struct td_readiness *ready); /* returns NULL */
 
 /* NULL: ready. Else what is missing, and what to do about it. */
-const char *td_ready_why_not_ready(const struct td_ready *ready);
+const char *td_readiness_not_ready_reason(const struct td_readiness *ready);
 
-bool td_ready_has_answer(const struct td_ready *ready); /* TiCDC's process has */
+bool td_readiness_ticdc_responds(const struct td_readiness *ready); /* TiCDC's process has */
 
 /* The same as of now, for an alert: a pod that is ready is asked again every 5 minutes whether TiCDC still takes its sidecar's user. */
-const char *td_ready_why_not_drainable(const struct td_ready *ready);
+const char *td_readiness_not_drainable_reason(const struct td_readiness *ready);
 
 #endif

@@ -34,7 +34,7 @@ enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 /* A reason to help. A write to the object is a sign of life, so it makes this another suspicion. */
 struct suspicion {
 	enum td_help_cause cause;
-	uint64_t object; /* td_drain_hash() of its name */
+	uint64_t object; /* td_hash_string() of its name */
 	char version[TD_REFLECTOR_VERSION_MAX];
 };
 
@@ -64,7 +64,7 @@ struct entry {
 	struct td_sidecar_probe *probe;
 
 	struct help help;
-	struct td_ending ending;
+	struct td_termination ending;
 	char ended_capture[TD_ID_MAX]; /* a process that no longer runs in the pod */
 	bool is_gone;		       /* by a live read */
 	bool needs_report;	       /* TiCDC ran while the pod terminated */
@@ -110,7 +110,7 @@ static bool can_help(const struct td_context *context)
 /* How long this daemon leaves a pod to the daemons before it. */
 static int64_t turn_ms(const struct td_context *context)
 {
-	int64_t rank = td_pod_turn(context->pods, context->pod_name);
+	int64_t rank = td_pod_rank(context->pods, context->pod_name);
 
 	if (context->config->preflight && rank > CONTROLLER_RANK_MAX)
 		rank = CONTROLLER_RANK_MAX;
@@ -125,9 +125,9 @@ static const struct td_kube_object *cached_object(const struct entry *entry)
 	const struct td_informer *drains = entry->remote->context->drains;
 	const struct td_kube_object *other;
 
-	if (entry->pod.leaves_wall_ms)
-		return td_drain_find_report(drains, entry->name, entry->uid);
-	return td_drain_choose(drains, entry->name, entry->uid, "", &other);
+	if (entry->pod.deletion_deadline_wall_ms)
+		return td_drainrequest_report_for_pod(drains, entry->name, entry->uid);
+	return td_drainrequest_active_for_pod(drains, entry->name, entry->uid, "", &other);
 }
 
 /* The name of that object. A report has a name before it exists. */
@@ -135,20 +135,20 @@ static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 {
 	const struct td_kube_object *object = cached_object(entry);
 
-	if (entry->pod.leaves_wall_ms)
-		td_drain_report_name(entry->name, entry->uid, into);
+	if (entry->pod.deletion_deadline_wall_ms)
+		td_drainrequest_report_name(entry->name, entry->uid, into);
 	else
-		(void)td_text_copy(into, TD_NAME_MAX, object ? object->name : "");
+		(void)td_strlcpy_utf8(into, TD_NAME_MAX, object ? object->name : "");
 }
 
 static const struct td_kube_object *cached_helper(const struct td_informer *pods, const struct td_kube_object *object)
 {
 	const struct td_kube_object *pod;
 
-	if (!object || td_drain_of(object)->help != TD_HELP_GIVEN)
+	if (!object || td_drainrequest_of(object)->help != TD_HELP_GIVEN)
 		return NULL;
 	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
-		if (td_drain_is_helped_by(td_drain_of(object), pod->name))
+		if (td_drainrequest_is_helped_by(td_drainrequest_of(object), pod->name))
 			return pod;
 	return NULL;
 }
@@ -157,14 +157,14 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 				const struct td_kube_object *helper)
 {
 	const struct td_help_input input = {.pod = pod,
-					    .object = object ? td_drain_of(object) : NULL,
+					    .object = object ? td_drainrequest_of(object) : NULL,
 					    .self = entry->remote->context->config->pod_name,
 					    .helper = helper ? td_pod_of(helper) : NULL,
 					    .port = td_sidecar_probe_port(entry->probe)};
-	struct suspicion suspicion = {.cause = td_help_cause(&input), .object = td_drain_hash(object ? object->name : "")};
+	struct suspicion suspicion = {.cause = td_help_cause(&input), .object = td_hash_string(object ? object->name : "")};
 
 	if (object && td_help_patience_ms(suspicion.cause) > 0)
-		(void)td_text_copy(suspicion.version, sizeof(suspicion.version), object->version);
+		(void)td_strlcpy_utf8(suspicion.version, sizeof(suspicion.version), object->version);
 	return suspicion;
 }
 
@@ -184,7 +184,7 @@ static void start_probe_if_due(struct entry *entry)
 	const struct td_context *context = entry->remote->context;
 	const struct td_pod *pod = &entry->pod;
 
-	if (entry->probe || !pod->leaves_wall_ms || !pod->ip[0] || pod->sidecar != TD_SIDECAR_RUNS)
+	if (entry->probe || !pod->deletion_deadline_wall_ms || !pod->ip[0] || pod->sidecar != TD_SIDECAR_RUNS)
 		return;
 	if (can_help(context) && turn_ms(context) == 0)
 		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
@@ -201,26 +201,26 @@ static void observe_caches(struct entry *entry)
 		entry->since_ms = now(entry);
 		entry->next_read_ms = 0;
 	}
-	if (!pod->leaves_wall_ms)
+	if (!pod->deletion_deadline_wall_ms)
 		return;
 	if (pod->ip[0] && pod->sidecar != TD_SIDECAR_NONE && !pod->is_down)
 		entry->needs_report = true;
-	if (object && td_drain_of(object)->is_answered && !td_drain_is_outdated(td_drain_of(object), pod))
+	if (object && td_drainrequest_of(object)->has_status && !td_drainrequest_is_outdated(td_drainrequest_of(object), pod))
 		entry->has_report = true;
 }
 
 /* ---- beginning to help ---- */
 
 /* What the object knows about the process. With its ID, even a hung TiCDC can be drained. */
-static struct td_memory recall(const struct entry *entry, const struct td_kube_object *object)
+static struct td_core_snapshot recall(const struct entry *entry, const struct td_kube_object *object)
 {
-	const struct td_drain *drain = object ? td_drain_of(object) : NULL;
-	struct td_memory memory = {0};
+	const struct td_drainrequest *drain = object ? td_drainrequest_of(object) : NULL;
+	struct td_core_snapshot memory = {0};
 
-	if (!drain || td_drain_is_outdated(drain, &entry->pod) || strcmp(drain->process, entry->ended_capture) == 0)
+	if (!drain || td_drainrequest_is_outdated(drain, &entry->pod) || strcmp(drain->process, entry->ended_capture) == 0)
 		return memory;
 	memcpy(memory.capture, drain->process, sizeof(memory.capture));
-	memory.is_marked = td_counts_hold_work(&drain->initial);
+	memory.is_marked = td_work_counts_nonzero(&drain->initial);
 	memory.initial = drain->initial;
 	return memory;
 }
@@ -229,12 +229,12 @@ static struct td_memory recall(const struct entry *entry, const struct td_kube_o
 static void create_target(struct entry *entry, const struct td_kube_object *object)
 {
 	struct help *help = &entry->help;
-	const struct td_memory memory = recall(entry, object);
+	const struct td_core_snapshot memory = recall(entry, object);
 
 	help->context = *entry->remote->context;
 	help->context.pod_name = entry->name;
 	help->context.pod_uid = entry->uid;
-	help->context.process = (struct td_ticdc_peer){.name = help->server_name, .connect_to = help->address};
+	help->context.process = (struct td_ticdc_endpoint){.name = help->server_name, .connect_to = help->address};
 	help->context.is_remote = true;
 	help->target = td_target_new(&help->context, &memory, on_changed, entry->remote);
 	memcpy(help->capture, memory.capture, sizeof(help->capture));
@@ -250,7 +250,7 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	help->began_ms = now(entry);
 	memcpy(help->ip, td_pod_of(live->pod)->ip, sizeof(help->ip));
 	object_name(entry, help->object);
-	(void)td_text_copy(help->object_uid, sizeof(help->object_uid), live->request ? live->request->uid : "");
+	(void)td_strlcpy_utf8(help->object_uid, sizeof(help->object_uid), live->request ? live->request->uid : "");
 	td_pod_endpoint(entry->remote->context->config, live->pod, help->server_name, help->address);
 	create_target(entry, live->request);
 	td_log(TD_LOG_INFO, "stands_in", "pod", entry->name, "ticdc", help->address, "cause",
@@ -261,15 +261,15 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 static bool matches_caches(const struct entry *entry, const struct td_live_objects *live)
 {
 	const struct td_kube_object *object = cached_object(entry);
-	const struct td_drain *drain = live->request ? td_drain_of(live->request) : NULL;
+	const struct td_drainrequest *drain = live->request ? td_drainrequest_of(live->request) : NULL;
 
 	if (drain && drain->taken_by[0] && !drain->report_of[0] && strcmp(drain->taken_by, entry->uid) != 0)
 		return false; /* it belongs to an earlier pod of this name */
 	if (strcmp(td_pod_of(live->pod)->ip, entry->pod.ip) != 0)
 		return false;
-	if (entry->pod.leaves_wall_ms)
+	if (entry->pod.deletion_deadline_wall_ms)
 		return !drain || drain->report_of[0];
-	return !td_pod_leaves(live->pod) && object && live->request && strcmp(object->uid, live->request->uid) == 0;
+	return !td_pod_is_terminating(live->pod) && object && live->request && strcmp(object->uid, live->request->uid) == 0;
 }
 
 /* True if the live objects confirm a suspicion that has lasted. Stores what they suggest. */
@@ -349,7 +349,7 @@ static bool may_have_joined(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
 
-	if (core->state != TD_STATE_GONE || !core->goal.pod_leaves || !td_core_looks_empty(core))
+	if (core->state != TD_STATE_GONE || !core->desired.pod_terminating || !td_core_looks_empty(core))
 		return false;
 	return elapsed_or_requeue(entry, core->entered_ms + JOIN_MS);
 }
@@ -363,7 +363,7 @@ static bool has_same_object(const struct entry *entry)
 	object_name(entry, name);
 	if (strcmp(name, entry->help.object) != 0)
 		return false;
-	return entry->pod.leaves_wall_ms || (object && strcmp(object->uid, entry->help.object_uid) == 0);
+	return entry->pod.deletion_deadline_wall_ms || (object && strcmp(object->uid, entry->help.object_uid) == 0);
 }
 
 /* Remembers the process that the core talks to. Returns false if that may be another pod's: the
@@ -410,9 +410,9 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 		stop_help(entry, change, RESTART_MS);
 		return;
 	}
-	td_ending_look(&entry->ending, pod, INT64_MAX, INT64_MAX, entry->remote->context->config, now(entry));
+	td_termination_update(&entry->ending, pod, INT64_MAX, INT64_MAX, entry->remote->context->config, now(entry));
 	td_target_reconcile(target, &entry->ending, false);
-	if (entry->ending.ends && (core->state == TD_STATE_DRAINED || td_state_is_end(core->state)))
+	if (entry->ending.is_terminating && (core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state)))
 		finality = TD_PROVISIONAL;
 	td_target_sync_status(target, finality);
 	if (has_failed(core) && td_target_flush(target) == TD_FLUSH_DONE)
@@ -434,7 +434,7 @@ static void finish_stopping(struct entry *entry)
 
 static void begin_closing(struct entry *entry)
 {
-	if (entry->state != HELPING || !entry->ending.ends)
+	if (entry->state != HELPING || !entry->ending.is_terminating)
 		free_target(entry);
 	entry->read = td_live_read_cancel(entry->read);
 	entry->probe = td_sidecar_probe_free(entry->probe);
@@ -449,7 +449,7 @@ static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
 	const struct td_kube_object *report = cached_object(entry);
-	bool has_helper = report && td_drain_of(report)->help == TD_HELP_GIVEN;
+	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
 	bool is_lost = entry->pod.is_node_lost && !has_helper;
 	/* After a forced deletion the pod's own sidecar runs on for a moment. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_CAUSE_NO_STATUS);
@@ -488,8 +488,8 @@ static void add_if_new(struct td_remote_drain *remote, const struct td_kube_obje
 			return;
 	entry = td_alloc(sizeof(*entry));
 	entry->remote = remote;
-	(void)td_text_copy(entry->name, sizeof(entry->name), pod->name);
-	(void)td_text_copy(entry->uid, sizeof(entry->uid), pod->uid);
+	(void)td_strlcpy_utf8(entry->name, sizeof(entry->name), pod->name);
+	(void)td_strlcpy_utf8(entry->uid, sizeof(entry->uid), pod->uid);
 	LIST_INSERT_HEAD(&remote->entries, entry, link);
 }
 
@@ -499,12 +499,12 @@ static void add_entries(struct td_remote_drain *remote)
 	const struct td_kube_object *pod, *object;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
-		if (td_pod_leaves(pod))
+		if (td_pod_is_terminating(pod))
 			add_if_new(remote, pod);
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
-		pod = drain->is_over || drain->report_of[0] ? NULL : td_informer_get(context->pods, drain->pod);
+		pod = drain->is_finished || drain->report_of[0] ? NULL : td_informer_get(context->pods, drain->pod);
 		if (pod)
 			add_if_new(remote, pod);
 	}
@@ -542,7 +542,7 @@ static bool reconcile_entry(struct entry *entry)
 		close_report(entry);
 	if (entry->state != WATCHING && entry->state != CLOSED)
 		return true;
-	return pod && (td_pod_leaves(pod) || cached_object(entry));
+	return pod && (td_pod_is_terminating(pod) || cached_object(entry));
 }
 
 static void reconcile(void *userdata)

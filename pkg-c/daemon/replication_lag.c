@@ -11,7 +11,7 @@ struct laggards {
 	const struct td_changefeed *last; /* NULL: nobody counts */
 };
 
-static struct laggards find_laggards(const struct td_catch_up *catch_up, const struct td_changefeed *changefeeds,
+static struct laggards find_laggards(const struct td_replication_lag *catch_up, const struct td_changefeed *changefeeds,
 				     size_t count, int64_t started_wall_ms, int64_t wall_ms)
 {
 	struct laggards found = {0};
@@ -29,7 +29,7 @@ static struct laggards find_laggards(const struct td_catch_up *catch_up, const s
 }
 
 /* A quarter shorter is shorter: the rest is chance. */
-static bool is_last_lap(struct td_catch_up *catch_up, int64_t now_ms)
+static bool is_last_lap(struct td_replication_lag *catch_up, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - catch_up->lap_ms;
 	bool is_last = took_ms >= catch_up->last_lap_ms / 4 * 3;
@@ -39,7 +39,7 @@ static bool is_last_lap(struct td_catch_up *catch_up, int64_t now_ms)
 	return is_last;
 }
 
-bool td_catch_up_is_over(struct td_catch_up *catch_up, const struct td_changefeed *changefeeds, size_t count,
+bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up, const struct td_changefeed *changefeeds, size_t count,
 			 const struct td_error *err, int64_t now_ms, int64_t wall_ms, char text[TD_TEXT_MAX])
 {
 	int64_t to_wall_ms = wall_ms - now_ms;
@@ -47,7 +47,7 @@ bool td_catch_up_is_over(struct td_catch_up *catch_up, const struct td_changefee
 
 	text[0] = '\0';
 	if (err->code != TD_OK) {
-		(void)td_text_copy(text, TD_TEXT_MAX, err->text);
+		(void)td_strlcpy_utf8(text, TD_TEXT_MAX, err->text);
 		return now_ms >= catch_up->until_ms || err->http_status / 100 == 4 ||
 		       err->code == TD_ERR_TOO_LARGE; /* it never will */
 	}

@@ -11,7 +11,7 @@
 
 #include "ticdc/client.h"
 
-struct td_catch_up {
+struct td_replication_lag {
 	int64_t left_wall_ms; /* when the predecessor began to leave */
 	int64_t lag_ms;	      /* so far behind is not behind */
 	int64_t started_ms;   /* my pod */
@@ -22,7 +22,7 @@ struct td_catch_up {
 
 /* One look at the changefeeds that should run. text: who is behind, or why that is not known; "": nobody. True: the wait is over, whatever text
  * says. now_ms is monotonic, wall_ms the same moment. */
-bool td_catch_up_is_over(struct td_catch_up *catch_up, const struct td_changefeed *changefeeds, size_t count,
+bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up, const struct td_changefeed *changefeeds, size_t count,
 			 const struct td_error *err, int64_t now_ms, int64_t wall_ms, char text[TD_TEXT_MAX]);
 
 #endif

@@ -25,7 +25,7 @@
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
-struct td_housekeeping {
+struct td_request_gc {
 	const struct td_context *context;
 	struct td_timer *timer;
 	struct td_kube_call *call;
@@ -42,42 +42,42 @@ struct chore {
 	int64_t due_wall_ms; /* NEVER: nothing to do */
 	bool may_be_theirs;  /* its pod is not among ours: is it another cluster's? */
 	bool deletes;
-	struct td_summary summary; /* else: the last word to write */
+	struct td_drain_status summary; /* else: the last word to write */
 };
 
 /* So long whoever is concerned has time to write a first status. */
-static int64_t unanswered_ms(const struct td_housekeeping *housekeeping, const struct td_drain *drain)
+static int64_t unanswered_ms(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
 {
 	return drain->created_wall_ms + housekeeping->ahead_ms + UNANSWERED_MS;
 }
 
 /* Its pod would be among ours, if it were there. A CRD of an older version drops the selector. */
-static bool is_ours(const struct td_housekeeping *housekeeping, const struct td_drain *drain)
+static bool is_ours(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
 {
-	return !drain->selector || drain->selector == td_drain_hash(housekeeping->context->config->pod_selector);
+	return !drain->selector || drain->selector == td_hash_string(housekeeping->context->config->pod_selector);
 }
 
 /* True if the object still needs its last status. A helper's proof does, because the pod may have got
  * work again after the helper died. An old proof is history: earlier releases never confirm theirs. */
-static bool is_unfinished(const struct td_housekeeping *housekeeping, const struct td_drain *drain)
+static bool is_unfinished(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
 {
-	int64_t age_ms = td_loop_wall_ms(housekeeping->context->loop) - drain->over_wall_ms;
+	int64_t age_ms = td_loop_wall_ms(housekeeping->context->loop) - drain->finished_wall_ms;
 
-	return !drain->is_over || (td_drain_is_provisional(drain) && drain->is_drained && age_ms < PROVISIONAL_MS);
+	return !drain->is_finished || (td_drain_is_provisional(drain) && drain->is_drained && age_ms < PROVISIONAL_MS);
 }
 
 /* A report: its pod was let go without a last word; and then it is kept for a week. One that never had a word is nobody's. */
-static void look_at_report(const struct td_housekeeping *housekeeping, const struct td_drain *drain, int64_t wall_ms,
+static void look_at_report(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain, int64_t wall_ms,
 			   struct chore *ret)
 {
 	if (!is_unfinished(housekeeping, drain)) {
 		*ret = (struct chore){.due_wall_ms =
-					      drain->created_wall_ms + housekeeping->ahead_ms + TD_DRAIN_KEPT_S * 1000LL,
+					      drain->created_wall_ms + housekeeping->ahead_ms + TD_DRAINREQUEST_TTL_S * 1000LL,
 				      .deletes = true};
 	} else if (is_ours(housekeeping, drain) && !td_pod_find(housekeeping->context->pods, drain->pod, drain->report_of)) {
-		*ret = (struct chore){.due_wall_ms = drain->is_answered ? wall_ms : unanswered_ms(housekeeping, drain),
+		*ret = (struct chore){.due_wall_ms = drain->has_status ? wall_ms : unanswered_ms(housekeeping, drain),
 				      .may_be_theirs = td_is_dns_name(drain->pod),
-				      .deletes = !drain->is_answered,
+				      .deletes = !drain->has_status,
 				      .summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
 						  .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
 		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%.150s %s", drain->pod,
@@ -88,7 +88,7 @@ static void look_at_report(const struct td_housekeeping *housekeeping, const str
 	}
 }
 
-static bool is_ticdc_pod(const struct td_housekeeping *housekeeping, const char *name)
+static bool is_ticdc_pod(const struct td_request_gc *housekeeping, const char *name)
 {
 	const struct td_kube_object *pod = td_pod_find(housekeeping->context->pods, name, NULL);
 
@@ -96,17 +96,17 @@ static bool is_ticdc_pod(const struct td_housekeeping *housekeeping, const char 
 }
 
 /* Somebody's request. */
-static void look_at_request(const struct td_housekeeping *housekeeping, const struct td_drain *drain, int64_t wall_ms,
+static void look_at_request(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain, int64_t wall_ms,
 			    struct chore *ret)
 {
-	if (drain->is_over) {
+	if (drain->is_finished) {
 		if (drain->ttl_s >= 0)
-			*ret = (struct chore){.due_wall_ms = drain->over_wall_ms + drain->ttl_s * 1000, .deletes = true};
+			*ret = (struct chore){.due_wall_ms = drain->finished_wall_ms + drain->ttl_s * 1000, .deletes = true};
 	} else if (drain->invalid[0]) {
 		*ret = (struct chore){.due_wall_ms = wall_ms, .summary = {.phase = "Failed", .reason = "InvalidRequest"}};
 		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s", drain->invalid);
 	} else if (drain->taken_by[0]) {
-		if (!is_ours(housekeeping, drain) || td_pod_is_there(housekeeping->context->pods, drain->taken_by))
+		if (!is_ours(housekeeping, drain) || td_pod_exists(housekeeping->context->pods, drain->taken_by))
 			return;
 		*ret = (struct chore){.due_wall_ms = wall_ms,
 				      .may_be_theirs = td_is_dns_name(drain->pod),
@@ -118,8 +118,8 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 			       drain->is_drained ? "the pod was drained, and is gone"
 			       : drain->dry_run	 ? "the pod was gone before it could be checked"
 						 : "the pod was gone before it was drained");
-	} else if (!drain->is_answered && !is_ticdc_pod(housekeeping, drain->pod)) {
-		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_HANGS_MS),
+	} else if (!drain->has_status && !is_ticdc_pod(housekeeping, drain->pod)) {
+		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_WATCHDOG_TIMEOUT_MS),
 				      .may_be_theirs = td_is_dns_name(drain->pod),
 				      .summary = {.phase = "Failed", .reason = "NotFound"}};
 		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s \"%s\": no TiCDC pod %s",
@@ -132,34 +132,34 @@ static void look_at_request(const struct td_housekeeping *housekeeping, const st
 /* ---- is the pod of another cluster? ---- */
 
 /* The pod of this name is the one that is meant: of a request that no pod has taken up, any that may yet be served. */
-static bool is_meant(const struct td_housekeeping *housekeeping, const struct td_drain *drain, const json_t *object)
+static bool is_meant(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain, const json_t *object)
 {
 	const char *meant = drain->report_of[0] ? drain->report_of : drain->taken_by;
 	int64_t wall_ms = td_loop_wall_ms(housekeeping->context->loop);
 
 	if (meant[0])
-		return td_json_is(object, "metadata.uid", meant);
+		return td_json_string_equals(object, "metadata.uid", meant);
 	return td_pod_find_sidecar(object) || wall_ms < drain->created_wall_ms + housekeeping->ahead_ms + STRANGER_MS;
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_housekeeping *housekeeping = userdata;
+	struct td_request_gc *housekeeping = userdata;
 	const struct td_kube_object *drain = td_informer_get(housekeeping->context->drains, housekeeping->asked);
 
 	housekeeping->call = NULL;
-	if (err->http_status == 404 || (object && drain && !is_meant(housekeeping, td_drain_of(drain), object)))
-		(void)td_text_copy(housekeeping->missing, sizeof(housekeeping->missing), housekeeping->asked);
+	if (err->http_status == 404 || (object && drain && !is_meant(housekeeping, td_drainrequest_of(drain), object)))
+		(void)td_strlcpy_utf8(housekeeping->missing, sizeof(housekeeping->missing), housekeeping->asked);
 	else
-		(void)td_text_copy(housekeeping->tried, sizeof(housekeeping->tried), housekeeping->asked);
+		(void)td_strlcpy_utf8(housekeeping->tried, sizeof(housekeeping->tried), housekeeping->asked);
 	td_timer_arm(housekeeping->timer, 0);
 }
 
-static void look_for_pod(struct td_housekeeping *housekeeping, const struct td_kube_object *object)
+static void look_for_pod(struct td_request_gc *housekeeping, const struct td_kube_object *object)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = td_drain_of(object)->pod};
+	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = td_drainrequest_of(object)->pod};
 
-	(void)td_text_copy(housekeeping->asked, sizeof(housekeeping->asked), object->name);
+	(void)td_strlcpy_utf8(housekeeping->asked, sizeof(housekeeping->asked), object->name);
 	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping);
 }
 
@@ -167,7 +167,7 @@ static void look_for_pod(struct td_housekeeping *housekeeping, const struct td_k
 
 static void on_done(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_housekeeping *housekeeping = userdata;
+	struct td_request_gc *housekeeping = userdata;
 
 	(void)object;
 	(void)err;
@@ -176,18 +176,18 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 	td_timer_arm(housekeeping->timer, housekeeping->changed ? 0 : RETRY_MS);
 }
 
-static void perform(struct td_housekeeping *housekeeping, const struct td_kube_object *object, const struct chore *chore)
+static void perform(struct td_request_gc *housekeeping, const struct td_kube_object *object, const struct chore *chore)
 {
-	const struct td_drain *drain = td_drain_of(object);
-	const struct td_drain_facts facts = {.namespace_ = housekeeping->context->namespace_,
+	const struct td_drainrequest *drain = td_drainrequest_of(object);
+	const struct td_drainrequest_status_input facts = {.namespace_ = housekeeping->context->namespace_,
 					     .pod = drain->pod,
 					     .pod_uid = drain->report_of[0] ? drain->report_of : drain->taken_by,
 					     .selector = housekeeping->context->config->pod_selector,
-					     .summary = &chore->summary,
-					     .is_over = true,
+					     .status = &chore->summary,
+					     .is_finished = true,
 					     .now_ms = td_loop_now_ms(housekeeping->context->loop),
 					     .wall_ms = td_loop_wall_ms(housekeeping->context->loop)};
-	struct td_kube_request request = {.verb = chore->deletes ? TD_KUBE_DELETE : TD_KUBE_PATCH,
+	struct td_kube_request request = {.verb = chore->deletes ? TD_KUBE_DELETE : TD_KUBE_MERGE_PATCH,
 					  .resource = &td_drainrequests,
 					  .name = object->name,
 					  .subresource = chore->deletes ? NULL : "status"};
@@ -196,28 +196,28 @@ static void perform(struct td_housekeeping *housekeeping, const struct td_kube_o
 		/* The cache may be stale: a report that looks empty may have been written since. */
 		request.body = json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
 	} else {
-		request.body = td_drain_status(&facts);
+		request.body = td_drainrequest_status_patch(&facts);
 		/* Whoever writes first has done it: the next one's version is too old. */
-		td_drain_require_version(request.body, object->version);
+		td_drainrequest_require_version(request.body, object->version);
 		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason", chore->summary.reason, "message",
 		       chore->summary.message, NULL);
 	}
-	(void)td_text_copy(housekeeping->tried, sizeof(housekeeping->tried), object->name);
+	(void)td_strlcpy_utf8(housekeeping->tried, sizeof(housekeeping->tried), object->name);
 	housekeeping->missing[0] = housekeeping->asked[0] = '\0';
 	housekeeping->changed = false;
 	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping);
 }
 
 /* The others before me had their time, and before them who helps the pod: he knows what became of it. */
-static bool is_my_turn(struct td_housekeeping *housekeeping, const char *name, const struct td_drain *drain)
+static bool is_my_turn(struct td_request_gc *housekeeping, const char *name, const struct td_drainrequest *drain)
 {
 	const struct td_context *o = housekeeping->context;
 	int64_t now_ms = td_loop_now_ms(o->loop), left_ms;
 	bool awaits_helper = is_unfinished(housekeeping, drain) && drain->help != TD_HELP_NONE;
-	int64_t turn = td_pod_turn(o->pods, o->pod_name) + awaits_helper;
+	int64_t turn = td_pod_rank(o->pods, o->pod_name) + awaits_helper;
 
 	if (strcmp(housekeeping->waits_for, name) != 0) {
-		(void)td_text_copy(housekeeping->waits_for, sizeof(housekeeping->waits_for), name);
+		(void)td_strlcpy_utf8(housekeeping->waits_for, sizeof(housekeeping->waits_for), name);
 		housekeeping->waits_since_ms = now_ms;
 	}
 	left_ms = housekeeping->waits_since_ms + turn * TURN_MS - now_ms;
@@ -228,7 +228,7 @@ static bool is_my_turn(struct td_housekeeping *housekeeping, const char *name, c
 
 static void look(void *userdata)
 {
-	struct td_housekeeping *housekeeping = userdata;
+	struct td_request_gc *housekeeping = userdata;
 	int64_t wall_ms = td_loop_wall_ms(housekeeping->context->loop), next_ms = NEVER;
 	const struct td_kube_object *object;
 
@@ -236,10 +236,10 @@ static void look(void *userdata)
 	    td_informer_staleness_ms(housekeeping->context->drains) < 0)
 		return;
 	for (size_t i = 0; (object = td_informer_at(housekeeping->context->drains, i)); i++)
-		if (wall_ms - td_drain_of(object)->created_wall_ms < housekeeping->ahead_ms)
-			housekeeping->ahead_ms = wall_ms - td_drain_of(object)->created_wall_ms;
+		if (wall_ms - td_drainrequest_of(object)->created_wall_ms < housekeeping->ahead_ms)
+			housekeeping->ahead_ms = wall_ms - td_drainrequest_of(object)->created_wall_ms;
 	for (size_t i = 0; (object = td_informer_at(housekeeping->context->drains, i)); i++) {
-		const struct td_drain *drain = td_drain_of(object);
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
 		struct chore chore = {.due_wall_ms = NEVER};
 
 		(drain->report_of[0] ? look_at_report : look_at_request)(housekeeping, drain, wall_ms, &chore);
@@ -262,9 +262,9 @@ static void look(void *userdata)
 	housekeeping->tried[0] = housekeeping->asked[0] = '\0';
 }
 
-struct td_housekeeping *td_housekeeping_new(const struct td_context *context)
+struct td_request_gc *td_request_gc_new(const struct td_context *context)
 {
-	struct td_housekeeping *housekeeping = td_alloc(sizeof(*housekeeping));
+	struct td_request_gc *housekeeping = td_alloc(sizeof(*housekeeping));
 
 	housekeeping->context = context;
 	housekeeping->ahead_ms = INT64_MAX;
@@ -272,7 +272,7 @@ struct td_housekeeping *td_housekeeping_new(const struct td_context *context)
 	return housekeeping;
 }
 
-struct td_housekeeping *td_housekeeping_free(struct td_housekeeping *housekeeping)
+struct td_request_gc *td_request_gc_free(struct td_request_gc *housekeeping)
 {
 	td_kube_cancel(housekeeping->call);
 	td_timer_free(housekeeping->timer);
@@ -280,7 +280,7 @@ struct td_housekeeping *td_housekeeping_free(struct td_housekeeping *housekeepin
 	return NULL;
 }
 
-void td_housekeeping_changed(struct td_housekeeping *housekeeping)
+void td_request_gc_enqueue(struct td_request_gc *housekeeping)
 {
 	housekeeping->changed = true;
 	if (!housekeeping->call)

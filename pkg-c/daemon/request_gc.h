@@ -8,12 +8,12 @@
 
 #include "api/context.h"
 
-struct td_housekeeping;
+struct td_request_gc;
 
-struct td_housekeeping *td_housekeeping_new(const struct td_context *context);
-struct td_housekeeping *td_housekeeping_free(struct td_housekeeping *housekeeping); /* returns NULL */
+struct td_request_gc *td_request_gc_new(const struct td_context *context);
+struct td_request_gc *td_request_gc_free(struct td_request_gc *housekeeping); /* returns NULL */
 
 /* Pods or DrainRequests have changed. */
-void td_housekeeping_changed(struct td_housekeeping *housekeeping);
+void td_request_gc_enqueue(struct td_request_gc *housekeeping);
 
 #endif

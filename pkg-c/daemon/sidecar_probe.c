@@ -21,7 +21,7 @@ struct td_sidecar_probe {
 	void *userdata;
 };
 
-static void on_response(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_response(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct td_sidecar_probe *probe = userdata;
 	enum td_sidecar_port before = td_sidecar_probe_port(probe);
@@ -39,7 +39,7 @@ static void on_response(const struct td_answer *answer, const struct td_error *e
 static void send_probe(void *userdata)
 {
 	struct td_sidecar_probe *probe = userdata;
-	const struct td_ticdc_peer peer = {.name = probe->address};
+	const struct td_ticdc_endpoint peer = {.name = probe->address};
 
 	probe->call = td_ticdc_get_status(probe->context->ticdc, &peer, on_response, probe);
 }

@@ -35,7 +35,7 @@ struct td_still_running {
 /* True if the kubelet is waiting for a container of this deleted pod. */
 static bool is_stopping(const struct td_pod *pod)
 {
-	return pod->leaves_wall_ms && !pod->is_terminal && !pod->is_node_lost;
+	return pod->deletion_deadline_wall_ms && !pod->is_terminal && !pod->is_node_lost;
 }
 
 /* True if the pod's own sidecar has released TiCDC's hook, and the pod has not ended. */
@@ -45,10 +45,10 @@ static bool lingers(const struct td_context *context, const struct td_kube_objec
 
 	if (!pod || !is_stopping(td_pod_of(pod)))
 		return false;
-	report = td_drain_find_report(context->drains, pod->name, pod->uid);
-	if (!report || td_drain_is_outdated(td_drain_of(report), td_pod_of(pod)))
+	report = td_drainrequest_report_for_pod(context->drains, pod->name, pod->uid);
+	if (!report || td_drainrequest_is_outdated(td_drainrequest_of(report), td_pod_of(pod)))
 		return false;
-	return td_drain_of(report)->is_over && td_drain_of(report)->help == TD_HELP_NONE;
+	return td_drainrequest_of(report)->is_finished && td_drainrequest_of(report)->help == TD_HELP_NONE;
 }
 
 static void record(const struct lingering_pod *entry, const struct td_pod *pod)
@@ -57,7 +57,7 @@ static void record(const struct lingering_pod *entry, const struct td_pod *pod)
 	long long waited_s = (td_loop_now_ms(context->loop) - entry->since_ms) / 1000;
 	char message[TD_MESSAGE_MAX];
 
-	td_text_format(
+	td_snprintf_utf8(
 		message, sizeof(message),
 		"%s still runs %lld s after its drain, and Kubernetes kills it only when the grace period of %lld s is "
 		"over. TiCDC%s has not ended on SIGTERM. The usual cause is a start script that runs it in the background "
@@ -65,7 +65,7 @@ static void record(const struct lingering_pod *entry, const struct td_pod *pod)
 		entry->name, waited_s, (long long)pod->grace_ms / 1000,
 		pod->has_other_containers ? ", or another container of the pod," : "");
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
-	td_event_warn_once(context, &(struct td_event_subject){"v1", "Pod", entry->name, entry->uid}, "TiCDCStillRunning",
+	td_event_warn_once(context, &(struct td_object_reference){"v1", "Pod", entry->name, entry->uid}, "TiCDCStillRunning",
 			   message);
 }
 
@@ -80,9 +80,9 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 		td_still_running_enqueue(entry->watch);
 		return;
 	}
-	if (!td_json_is(object, "metadata.uid", entry->uid))
+	if (!td_json_string_equals(object, "metadata.uid", entry->uid))
 		return;
-	td_pod_project(object, &pod);
+	td_pod_from_json(object, &pod);
 	if (is_stopping(&pod))
 		record(entry, &pod);
 }
@@ -105,8 +105,8 @@ static void add_if_new(struct td_still_running *watch, const struct td_kube_obje
 			return;
 	entry = td_alloc(sizeof(*entry));
 	entry->watch = watch;
-	(void)td_text_copy(entry->name, sizeof(entry->name), pod->name);
-	(void)td_text_copy(entry->uid, sizeof(entry->uid), pod->uid);
+	(void)td_strlcpy_utf8(entry->name, sizeof(entry->name), pod->name);
+	(void)td_strlcpy_utf8(entry->uid, sizeof(entry->uid), pod->uid);
 	entry->since_ms = td_loop_now_ms(watch->context->loop);
 	entry->due_ms = entry->since_ms + (patience_ms > PATIENCE_MIN_MS ? patience_ms : PATIENCE_MIN_MS);
 	LIST_INSERT_HEAD(&watch->pods, entry, link);

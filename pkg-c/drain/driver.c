@@ -26,11 +26,11 @@ struct td_driver {
 	void (*changed)(void *userdata);
 	void *userdata;
 
-	struct td_ticdc_call *calls[TD_ASK_COUNT];
-	struct td_survey *survey; /* for the core, or for those who manage TiCDC: both learn from it */
+	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
+	struct td_captures_probe *survey; /* for the core, or for those who manage TiCDC: both learn from it */
 	bool surveys_by_detour;
-	struct td_moves *moves;	    /* of tables that TiCDC does not move; NULL: of none */
-	struct td_ticdc_peer way;   /* for their orders */
+	struct td_executor *moves;	    /* of tables that TiCDC does not move; NULL: of none */
+	struct td_ticdc_endpoint way;   /* for their orders */
 	struct td_managed *managed; /* NULL: TiCDC is not of this family, as far as is known */
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
@@ -38,11 +38,11 @@ struct td_driver {
 	unsigned round;
 
 	struct td_nodes nodes;	 /* by the last survey */
-	struct td_texts started; /* see td_peers_note_started */
+	struct td_strv started; /* see td_peers_note_started */
 	size_t asked_node;	 /* the last one that a detour went through */
 	unsigned detours;
 	char detour[TD_ADDRESS_MAX];
-	struct td_texts changefeeds; /* that have tables here, by the last answer */
+	struct td_strv changefeeds; /* that have tables here, by the last answer */
 };
 
 static void look_later(struct td_driver *driver, int64_t delay_ms)
@@ -52,20 +52,20 @@ static void look_later(struct td_driver *driver, int64_t delay_ms)
 
 /* ---- answers ---- */
 
-static struct td_answer answer_of(enum td_question_kind kind, const struct td_error *err)
+static struct td_response answer_of(enum td_request_kind kind, const struct td_error *err)
 {
-	return (struct td_answer){.kind = kind, .why = err->code == TD_OK ? NULL : err->text};
+	return (struct td_response){.kind = kind, .why = err->code == TD_OK ? NULL : err->text};
 }
 
-static void take(struct td_driver *driver, const struct td_answer *answer)
+static void take(struct td_driver *driver, const struct td_response *answer)
 {
 	driver->calls[answer->kind] = NULL;
-	td_core_answer(&driver->core, answer, td_loop_now_ms(driver->context->loop));
+	td_core_handle_response(&driver->core, answer, td_loop_now_ms(driver->context->loop));
 	look_later(driver, 0);
 }
 
 /* A managed TiCDC does not know that a capture is being drained. */
-static void judge(const struct td_driver *driver, const char *capture, struct td_status *status)
+static void judge(const struct td_driver *driver, const char *capture, struct td_capture_status *status)
 {
 	int liveness = driver->managed ? td_managed_liveness(driver->managed, capture) : TD_ALIVE;
 
@@ -73,30 +73,30 @@ static void judge(const struct td_driver *driver, const char *capture, struct td
 		status->liveness = liveness;
 }
 
-static void on_answer(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_answer(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct td_driver *driver = userdata;
-	struct td_answer mine = *answer;
+	struct td_response mine = *answer;
 
 	mine.no_leader = td_ticdc_is_no_leader(err);
 	judge(driver, mine.status.id, &mine.status);
-	mine.unknown_capture = mine.unknown_capture && !driver->core.asks[TD_ASK_DRAIN].detour;
+	mine.unknown_capture = mine.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (mine.family == TD_FAMILY_MANAGED)
-		td_driver_manage(driver);
+		td_driver_enable_managed(driver);
 	take(driver, &mine);
 }
 
-static void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_driver *driver = userdata;
-	struct td_answer answer = answer_of(TD_ASK_COUNTS, err);
+	struct td_response answer = answer_of(TD_REQUEST_COUNTS, err);
 
-	if (!answer.why) {
+	if (!answer.error) {
 		answer.status = load->status;
 		answer.counts = load->counts;
 		judge(driver, load->status.id, &answer.status);
-		td_texts_done(&driver->changefeeds);
-		td_texts_add(&driver->changefeeds, load->changefeeds[TD_WORK_DISPATCHERS],
+		td_strv_done(&driver->changefeeds);
+		td_strv_add(&driver->changefeeds, load->changefeeds[TD_WORK_DISPATCHERS],
 			     load->changefeed_counts[TD_WORK_DISPATCHERS]);
 	}
 	take(driver, &answer);
@@ -104,20 +104,20 @@ static void on_load(const struct td_load *load, const struct td_error *err, void
 
 /* TiCDC never takes a drain back, so a silent capture keeps the liveness that it reported last. In
  * the managed family the Lease has the liveness. */
-static void recall_liveness(const struct td_driver *driver, struct td_seen *seen)
+static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *seen)
 {
 	const struct td_node *before = td_node_find(driver->nodes.at, driver->nodes.count, seen->capture.id);
 
-	if (before && seen->how == TD_SEEN_SILENT && !driver->managed)
+	if (before && seen->reachability == TD_PROBED_SILENT && !driver->managed)
 		seen->status.liveness = (int)before->reported;
 }
 
-static void on_survey(struct td_seen *seen, size_t count, const struct td_texts *maintained, const struct td_error *err,
+static void on_survey(struct td_probed_capture *seen, size_t count, const struct td_strv *maintained, const struct td_error *err,
 		      void *userdata)
 {
 	struct td_driver *driver = userdata;
-	struct td_answer answer = answer_of(TD_ASK_CAPTURES, err);
-	struct td_others *others = &answer.others;
+	struct td_response answer = answer_of(TD_REQUEST_CAPTURES, err);
+	struct td_peers *others = &answer.peers;
 	struct td_nodes nodes = {.at = td_alloc(count * sizeof(*nodes.at))};
 
 	driver->survey = NULL;
@@ -125,29 +125,29 @@ static void on_survey(struct td_seen *seen, size_t count, const struct td_texts 
 		recall_liveness(driver, &seen[i]);
 		judge(driver, seen[i].capture.id, &seen[i].status);
 	}
-	if (td_others_see(driver->context, driver->core.status.id, seen, count, err, &nodes, others))
-		answer.why = NULL;
-	if (!answer.why && !others->registered && driver->surveys_by_detour)
-		answer.why = "another capture was asked, and does not list this pod's capture. It may belong to another "
+	if (td_peers_summarize(driver->context, driver->core.status.id, seen, count, err, &nodes, others))
+		answer.error = NULL;
+	if (!answer.error && !others->registered && driver->surveys_by_detour)
+		answer.error = "another capture was asked, and does not list this pod's capture. It may belong to another "
 			     "TiCDC cluster";
-	if (!answer.why && count) {
+	if (!answer.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
 		td_peers_note_started(driver->context, seen, count, &driver->started);
 		if (driver->managed)
-			td_managed_see(driver->managed, maintained, others);
+			td_managed_observe(driver->managed, maintained, others);
 	} else {
 		free(nodes.at);
 	}
 	take(driver, &answer);
 }
 
-static void on_passed(const struct td_answer *answer, void *userdata)
+static void on_passed(const struct td_response *answer, void *userdata)
 {
 	struct td_driver *driver = userdata;
 
 	take(driver, answer);
-	driver->moves = td_moves_free(driver->moves);
+	driver->moves = td_executor_free(driver->moves);
 }
 
 static void on_probed(const struct td_peer_probe *probe, void *userdata)
@@ -155,7 +155,7 @@ static void on_probed(const struct td_peer_probe *probe, void *userdata)
 	struct td_driver *driver = userdata;
 
 	driver->prober = NULL;
-	take(driver, &(struct td_answer){.kind = TD_ASK_PEERS, .peers = *probe});
+	take(driver, &(struct td_response){.kind = TD_REQUEST_PEERS, .probe = *probe});
 }
 
 /* Any response of the API server shows that the network works, also an error. */
@@ -165,7 +165,7 @@ static void on_network_checked(json_t *object, const struct td_error *err, void 
 
 	(void)object;
 	driver->network_check = NULL;
-	take(driver, &(struct td_answer){.kind = TD_ASK_NETWORK, .connected = err->code == TD_OK || err->http_status});
+	take(driver, &(struct td_response){.kind = TD_REQUEST_NETWORK, .connected = err->code == TD_OK || err->http_status});
 }
 
 /* ---- questions ---- */
@@ -189,15 +189,15 @@ static bool can_forward(const struct td_driver *driver, const struct td_kube_obj
 }
 
 /* One of these, else what listens at TiCDC's port in another pod. */
-static struct td_ticdc_peer make_detour(struct td_driver *driver)
+static struct td_ticdc_endpoint make_detour(struct td_driver *driver)
 {
-	const struct td_ticdc_peer *mine = &driver->context->process;
+	const struct td_ticdc_endpoint *mine = &driver->context->process;
 	const struct td_node *other = next_other(driver);
 	const struct td_kube_object *pod;
 
 	if (other) {
-		(void)td_text_copy(driver->detour, sizeof(driver->detour), other->address);
-		return (struct td_ticdc_peer){.name = driver->detour};
+		(void)td_strlcpy_utf8(driver->detour, sizeof(driver->detour), other->address);
+		return (struct td_ticdc_endpoint){.name = driver->detour};
 	}
 	while ((pod = td_informer_at(driver->context->pods, driver->detours++)) && !can_forward(driver, pod))
 		;
@@ -206,35 +206,35 @@ static struct td_ticdc_peer make_detour(struct td_driver *driver)
 		return *mine;
 	}
 	td_pod_address(td_pod_of(pod)->ip, mine->connect_to, driver->detour);
-	return (struct td_ticdc_peer){.name = driver->detour};
+	return (struct td_ticdc_endpoint){.name = driver->detour};
 }
 
-static void give_up(struct td_driver *driver, enum td_question_kind kind)
+static void give_up(struct td_driver *driver, enum td_request_kind kind)
 {
 	driver->calls[kind] = td_ticdc_cancel(driver->calls[kind]);
-	if (kind == TD_ASK_CAPTURES)
-		driver->survey = td_survey_cancel(driver->survey);
-	if (kind == TD_ASK_MOVE)
-		driver->moves = td_moves_free(driver->moves);
-	if (kind == TD_ASK_PEERS)
+	if (kind == TD_REQUEST_CAPTURES)
+		driver->survey = td_captures_probe_cancel(driver->survey);
+	if (kind == TD_REQUEST_MOVE)
+		driver->moves = td_executor_free(driver->moves);
+	if (kind == TD_REQUEST_PEERS)
 		driver->prober = td_prober_cancel(driver->prober);
-	if (kind == TD_ASK_NETWORK)
+	if (kind == TD_REQUEST_NETWORK)
 		driver->network_check = td_kube_cancel(driver->network_check);
 }
 
 /* One by one. False: nobody is known who could take them, or none is known. */
-static bool start_single_moves(struct td_driver *driver, const struct td_question *question,
-			       const struct td_ticdc_peer *through)
+static bool start_single_moves(struct td_driver *driver, const struct td_request *question,
+			       const struct td_ticdc_endpoint *through)
 {
-	const struct td_moves_options options = {.context = driver->context,
+	const struct td_executor_options options = {.context = driver->context,
 						 .process = &driver->way,
 						 .capture = question->capture,
 						 .family = question->family,
 						 .ledger = question->round ? &driver->ledger : NULL,
-						 .passed = on_passed,
+						 .pass_finished = on_passed,
 						 .userdata = driver};
-	bool is_counted = driver->core.asks[TD_ASK_COUNTS].fresh_ms > 0;
-	const struct td_load load = {.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)driver->changefeeds.at,
+	bool is_counted = driver->core.polls[TD_REQUEST_COUNTS].fresh_ms > 0;
+	const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)driver->changefeeds.at,
 				     .changefeed_counts[TD_WORK_DISPATCHERS] = driver->changefeeds.count,
 				     .counts.dispatchers = is_counted ? driver->core.counts.dispatchers : UINT32_MAX};
 
@@ -244,26 +244,26 @@ static bool start_single_moves(struct td_driver *driver, const struct td_questio
 		td_ledger_done(&driver->ledger);
 	driver->round = question->round;
 	driver->way = *through;
-	driver->moves = td_moves_new(&options);
-	td_moves_place(driver->moves, driver->nodes.at, driver->nodes.count);
-	td_moves_see(driver->moves, &load);
+	driver->moves = td_executor_new(&options);
+	td_executor_set_destinations(driver->moves, driver->nodes.at, driver->nodes.count);
+	td_executor_observe(driver->moves, &load);
 	return true;
 }
 
-static void survey(struct td_driver *driver, const struct td_ticdc_peer *through, bool detour, int64_t patience_ms)
+static void survey(struct td_driver *driver, const struct td_ticdc_endpoint *through, bool detour, int64_t patience_ms)
 {
-	const struct td_survey_options options = {.ticdc = driver->context->ticdc,
+	const struct td_captures_probe_options options = {.ticdc = driver->context->ticdc,
 						  .loop = driver->context->loop,
 						  .through = through,
-						  .but = driver->managed ? "" : driver->core.status.id,
+						  .except = driver->managed ? "" : driver->core.status.id,
 						  .loads = driver->managed,
-						  .patience_ms = patience_ms};
+						  .timeout_ms = patience_ms};
 
 	driver->surveys_by_detour = detour;
-	driver->survey = td_survey_start(&options, on_survey, driver);
+	driver->survey = td_captures_probe_start(&options, on_survey, driver);
 }
 
-static void probe_peers(struct td_driver *driver, const struct td_question *question)
+static void probe_peers(struct td_driver *driver, const struct td_request *question)
 {
 	const struct td_prober_options options = {.context = driver->context,
 						  .capture = question->capture,
@@ -285,65 +285,65 @@ static void check_network(struct td_driver *driver)
 static void on_look_wanted(int64_t patience_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;
-	bool detour = driver->core.detour;
-	struct td_ticdc_peer peer = detour ? make_detour(driver) : driver->context->process;
+	bool detour = driver->core.via_peer;
+	struct td_ticdc_endpoint peer = detour ? make_detour(driver) : driver->context->process;
 
 	if (!driver->survey)
 		survey(driver, &peer, detour, patience_ms);
 }
 
 /* Who moves work there is here, and answers at once. */
-static void ask_managed(struct td_driver *driver, const struct td_ticdc_peer *through)
+static void ask_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
-	struct td_answer answer = {.kind = TD_ASK_DRAIN};
+	struct td_response answer = {.kind = TD_REQUEST_DRAIN};
 
-	td_driver_manage(driver);
-	answer.left = td_managed_drain(driver->managed, through);
-	td_core_answer(&driver->core, &answer, td_loop_now_ms(driver->context->loop));
+	td_driver_enable_managed(driver);
+	answer.remaining = td_managed_drain(driver->managed, through);
+	td_core_handle_response(&driver->core, &answer, td_loop_now_ms(driver->context->loop));
 }
 
 /* False: it could not even be asked. */
-static bool ask(struct td_driver *driver, const struct td_question *question)
+static bool ask(struct td_driver *driver, const struct td_request *question)
 {
 	struct td_ticdc_client *ticdc = driver->context->ticdc;
-	struct td_ticdc_peer peer = question->detour ? make_detour(driver) : driver->context->process;
+	struct td_ticdc_endpoint peer = question->via_peer ? make_detour(driver) : driver->context->process;
 	struct td_ticdc_call **call = &driver->calls[question->kind];
 
 	give_up(driver, question->kind);
 	switch (question->kind) {
-	case TD_ASK_STATUS:
+	case TD_REQUEST_STATUS:
 		*call = td_ticdc_get_status(ticdc, &driver->context->process, on_answer, driver);
 		break;
-	case TD_ASK_COUNTS:
+	case TD_REQUEST_COUNTS:
 		*call = td_ticdc_get_load(ticdc, &driver->context->process, question->capture, on_load, driver);
 		break;
-	case TD_ASK_SHARING:
-		*call = td_ticdc_get_sharing(ticdc, &driver->context->process, on_answer, driver);
+	case TD_REQUEST_SHARING:
+		*call = td_ticdc_get_data_sharing(ticdc, &driver->context->process, on_answer, driver);
 		break;
-	case TD_ASK_CAPTURES:
-		survey(driver, &peer, question->detour, driver->managed ? TD_LOADS_MS : STATUS_MS);
+	case TD_REQUEST_CAPTURES:
+		survey(driver, &peer, question->via_peer, driver->managed ? TD_LOADS_MS : STATUS_MS);
 		break;
-	case TD_ASK_FAMILY:
+	case TD_REQUEST_FAMILY:
 		*call = td_ticdc_detect_family(ticdc, &peer, on_answer, driver);
 		break;
-	case TD_ASK_RESIGN:
+	case TD_REQUEST_RESIGN:
 		*call = td_ticdc_post_resign(ticdc, &peer, on_answer, driver);
 		break;
-	case TD_ASK_DRAIN:
+	case TD_REQUEST_DRAIN:
 		if (question->family == TD_FAMILY_MANAGED)
 			ask_managed(driver, &peer);
 		else
 			*call = td_ticdc_put_drain(ticdc, &peer, question->capture, on_answer, driver);
 		break;
-	case TD_ASK_MOVE:
+	case TD_REQUEST_MOVE:
 		return start_single_moves(driver, question, &peer);
-	case TD_ASK_PEERS:
+	case TD_REQUEST_PEERS:
 		probe_peers(driver, question);
 		break;
-	case TD_ASK_NETWORK:
+	case TD_REQUEST_NETWORK:
 		check_network(driver);
 		break;
-	case TD_ASK_COUNT:
+	case TD_REQUEST_COUNT:
 		break;
 	}
 	return true;
@@ -353,13 +353,13 @@ static void turn(void *userdata)
 {
 	struct td_driver *driver = userdata;
 	int64_t now_ms = td_loop_now_ms(driver->context->loop), wake_ms;
-	struct td_question question;
+	struct td_request question;
 
-	while (td_core_next(&driver->core, now_ms, &question)) {
-		const struct td_answer nothing = {.kind = question.kind, .why = "could not be asked"};
+	while (td_core_next_request(&driver->core, now_ms, &question)) {
+		const struct td_response nothing = {.kind = question.kind, .why = "could not be asked"};
 
 		if (!ask(driver, &question))
-			td_core_answer(&driver->core, &nothing, now_ms);
+			td_core_handle_response(&driver->core, &nothing, now_ms);
 	}
 	wake_ms = td_core_wake_ms(&driver->core);
 	if (wake_ms != INT64_MAX)
@@ -369,7 +369,7 @@ static void turn(void *userdata)
 
 /* ---- the rest ---- */
 
-struct td_driver *td_driver_new(const struct td_context *context, const struct td_memory *memory,
+struct td_driver *td_driver_new(const struct td_context *context, const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata)
 {
 	struct td_driver *driver = td_alloc(sizeof(*driver));
@@ -385,11 +385,11 @@ struct td_driver *td_driver_new(const struct td_context *context, const struct t
 
 struct td_driver *td_driver_free(struct td_driver *driver)
 {
-	for (int i = 0; i < TD_ASK_COUNT; i++)
-		give_up(driver, (enum td_question_kind)i);
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
+		give_up(driver, (enum td_request_kind)i);
 	td_managed_free(driver->managed);
-	td_texts_done(&driver->changefeeds);
-	td_texts_done(&driver->started);
+	td_strv_done(&driver->changefeeds);
+	td_strv_done(&driver->started);
 	td_ledger_done(&driver->ledger);
 	free(driver->nodes.at);
 	td_timer_free(driver->timer);
@@ -397,27 +397,27 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 	return NULL;
 }
 
-void td_driver_want(struct td_driver *driver, const struct td_goal *goal)
+void td_driver_set_desired(struct td_driver *driver, const struct td_desired *goal)
 {
-	struct td_goal wanted = *goal;
+	struct td_desired wanted = *goal;
 
 	wanted.is_remote = driver->context->is_remote;
-	td_core_want(&driver->core, &wanted, td_loop_now_ms(driver->context->loop));
+	td_core_set_desired(&driver->core, &wanted, td_loop_now_ms(driver->context->loop));
 	look_later(driver, 0);
 }
 
-void td_driver_restarted(struct td_driver *driver)
+void td_driver_capture_restarted(struct td_driver *driver)
 {
-	td_core_restarted(&driver->core, td_loop_now_ms(driver->context->loop));
+	td_core_capture_restarted(&driver->core, td_loop_now_ms(driver->context->loop));
 	look_later(driver, 0);
 }
 
-void td_driver_manage(struct td_driver *driver)
+void td_driver_enable_managed(struct td_driver *driver)
 {
 	const struct td_managed_options options = {.context = driver->context,
 						   .core = &driver->core,
 						   .nodes = &driver->nodes,
-						   .look = on_look_wanted,
+						   .request_probe = on_look_wanted,
 						   .userdata = driver};
 
 	if (!driver->managed)

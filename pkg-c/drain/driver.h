@@ -9,15 +9,15 @@ struct td_driver;
 
 /* changed: the core may be in another state, or know more. Called from the loop, never from inside a function below. memory: see
  * td_core_init(). */
-struct td_driver *td_driver_new(const struct td_context *context, const struct td_memory *memory,
+struct td_driver *td_driver_new(const struct td_context *context, const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
 struct td_driver *td_driver_free(struct td_driver *driver); /* gives up what is under way; returns NULL */
 
-void td_driver_want(struct td_driver *driver, const struct td_goal *goal);
-void td_driver_restarted(struct td_driver *driver); /* TiCDC's container has started again */
+void td_driver_set_desired(struct td_driver *driver, const struct td_desired *goal);
+void td_driver_capture_restarted(struct td_driver *driver); /* TiCDC's container has started again */
 
 /* TiCDC is of the managed family, and needs care also while nobody leaves. Any number of times; without it that begins with the first drain. */
-void td_driver_manage(struct td_driver *driver);
+void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);
 

@@ -9,28 +9,28 @@
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
 
-#define say(summary, ...) td_text_format((summary)->message, sizeof((summary)->message), __VA_ARGS__)
+#define say(summary, ...) td_snprintf_utf8((summary)->message, sizeof((summary)->message), __VA_ARGS__)
 #define append(summary, format, ...) say(summary, "%s" format, (summary)->message, __VA_ARGS__)
 
-static bool has_phase(const struct td_summary *summary, const char *phase)
+static bool has_phase(const struct td_drain_status *summary, const char *phase)
 {
 	return strcmp(summary->phase, phase) == 0;
 }
 
 static bool has_counts(const struct td_core *core)
 {
-	return core->asks[TD_ASK_COUNTS].fresh_ms != 0;
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms != 0;
 }
 
 static bool is_terminating(const struct td_outcome_input *input)
 {
-	return input->core->goal.pod_leaves || input->is_gone;
+	return input->core->desired.pod_terminating || input->is_gone;
 }
 
 /* A restarted sidecar, or a helper, finds less work than there was at first. */
-static void add_previous_totals(const struct td_drain *previous, struct td_core *core)
+static void add_previous_totals(const struct td_drainrequest *previous, struct td_core *core)
 {
-	struct td_counts *initial = &core->initial;
+	struct td_work_counts *initial = &core->initial;
 
 	if (!previous || !previous->process[0] || strcmp(previous->process, core->status.id) != 0)
 		return;
@@ -43,9 +43,9 @@ static void add_previous_totals(const struct td_drain *previous, struct td_core 
 /* ---- the verdict ---- */
 
 /* True if the report is about a process that had work and was not drained. */
-static bool reports_work(const struct td_drain *previous)
+static bool reports_work(const struct td_drainrequest *previous)
 {
-	return previous && previous->process[0] && !previous->is_drained && td_counts_hold_work(&previous->initial);
+	return previous && previous->process[0] && !previous->is_drained && td_work_counts_nonzero(&previous->initial);
 }
 
 /* True if the kubelet has restarted TiCDC's container in the middle of this drain. A classic
@@ -73,40 +73,40 @@ static bool keeps_previous_proof(const struct td_outcome_input *input)
 	return input->core->state == TD_STATE_UNRESPONSIVE || input->pod->is_node_lost || input->is_gone;
 }
 
-static void say_capture_gone(const char *pod, const char *more, struct td_summary *summary)
+static void say_capture_gone(const char *pod, const char *more, struct td_drain_status *summary)
 {
-	*summary = (struct td_summary){.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
+	*summary = (struct td_drain_status){.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
 	say(summary, "%s stops UNDRAINED: its capture has ended before it was drained%s", pod, more);
 }
 
 /* No other port or certificate would help here, so the message does not suggest them. */
-static void say_not_running(const struct td_outcome_input *input, struct td_summary *summary)
+static void say_not_running(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
 	const char *argument = td_message_argument(input->pod_name, "POD");
 
 	summary->reason = "NotRunning";
-	if (input->core->goal.dry_run)
+	if (input->core->desired.dry_run)
 		say(summary, "could not look at %s", input->pod_name);
 	else
 		say(summary, "%s was NOT drained", input->pod_name);
 	append(summary, ": its TiCDC does not run (kubectl describe pod %s)", argument);
 }
 
-static void correct_verdict(const struct td_outcome_input *input, struct td_summary *summary)
+static void correct_verdict(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
 	const struct td_core *core = input->core;
-	bool is_overdue = input->ending->stays_shut && input->now_ms >= input->ending->deadline_ms;
+	bool is_overdue = input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
 
 	if (keeps_previous_proof(input)) {
-		*summary = (struct td_summary){.phase = "Drained", .reason = "ProvenEmpty"};
+		*summary = (struct td_drain_status){.phase = "Drained", .reason = "ProvenEmpty"};
 		say(summary, "%s was empty at its last report", input->pod_name);
 	} else if (has_vanished(input)) {
 		say_capture_gone(input->pod_name, "", summary);
 	} else if (input->is_gone) {
-		td_summary_when_gone(core, input->pod_name, summary);
+		td_drain_status_for_deleted_pod(core, input->pod_name, summary);
 	} else if (core->state == TD_STATE_UNRESPONSIVE && !is_terminating(input) && input->pod->is_down) {
 		say_not_running(input, summary);
-	} else if (is_overdue && !td_state_is_end(core->state) && !has_phase(summary, "Drained")) {
+	} else if (is_overdue && !td_state_is_terminal(core->state) && !has_phase(summary, "Drained")) {
 		summary->reason = "TimedOut";
 	}
 }
@@ -115,26 +115,26 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_summ
  * keeps that process's ID and totals, unless the successor loses work, too. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
-	if (has_phase(&outcome->summary, "Undrained") && has_counts(input->core))
+	if (has_phase(&outcome->status, "Undrained") && has_counts(input->core))
 		return;
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
 	outcome->core.initial_known = false;
-	if (has_phase(&outcome->summary, "Drained"))
-		say_capture_gone(input->pod_name, ". No work is left in the pod now", &outcome->summary);
+	if (has_phase(&outcome->status, "Drained"))
+		say_capture_gone(input->pod_name, ". No work is left in the pod now", &outcome->status);
 }
 
 /* ---- advice ---- */
 
-static void advise_more_time(const struct td_outcome_input *input, struct td_summary *summary)
+static void advise_more_time(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
-	long long grace_s = input->ending->grace_ms / 1000;
+	long long grace_s = input->termination->grace_ms / 1000;
 
 	if (!is_terminating(input))
 		append(summary, ". Set a longer %s", "timeoutSeconds");
 	else if (input->pod->is_grace_cut)
 		append(summary, ". The pod was deleted with a grace period of %lld s, which is shorter than its own",
 		       grace_s);
-	else if (input->ending->grace_ms < input->pod->grace_ms)
+	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(summary, ". A node that shuts down gives the pod %lld s (nodeShutdownSeconds)", grace_s);
 	else
 		append(summary, ". Set a longer %s", "terminationGracePeriodSeconds");
@@ -142,14 +142,14 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_sum
 
 /* Only a pod that a DrainRequest has drained is kept empty. An operator that has drained a pod may
  * let it get work again. */
-static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_summary *summary)
+static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
 	if (input->slot_pod_was_requested)
 		append(summary, ": kubectl delete pod %s (it is empty)",
-		       td_message_argument(input->core->others.slot_pod, "POD"));
+		       td_message_argument(input->core->peers.slot_pod, "POD"));
 }
 
-static void name_lost_node(const struct td_outcome_input *input, struct td_summary *summary)
+static void name_lost_node(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
 	const char *node = td_message_argument(input->pod->lost_node, "NODE");
 
@@ -163,7 +163,7 @@ static void name_lost_node(const struct td_outcome_input *input, struct td_summa
 		       node);
 }
 
-static void add_advice(const struct td_outcome_input *input, struct td_summary *summary)
+static void add_advice(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
 	if (input->pod->is_node_lost)
 		name_lost_node(input, summary);
@@ -176,17 +176,17 @@ static void add_advice(const struct td_outcome_input *input, struct td_summary *
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)
 {
 	/* The duration in a message stops growing when the drain has ended. */
-	int64_t until_ms = td_state_is_end(input->core->state) ? input->core->entered_ms : input->now_ms;
+	int64_t until_ms = td_state_is_terminal(input->core->state) ? input->core->entered_ms : input->now_ms;
 
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
 	/* Remembered totals do not say how much has moved. */
 	if (!has_counts(input->core))
 		ret->core.initial_known = false;
-	td_summary_make(&ret->core, input->pod_name, input->changefeeds, until_ms, &ret->summary);
-	correct_verdict(input, &ret->summary);
+	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms, &ret->status);
+	correct_verdict(input, &ret->status);
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);
-	add_advice(input, &ret->summary);
-	td_message_sanitize(ret->summary.message);
+	add_advice(input, &ret->status);
+	td_message_sanitize(ret->status.message);
 }

@@ -56,7 +56,7 @@ static bool is_unreachable(const struct td_error *err)
 	return err->sys_errno == EHOSTUNREACH || err->sys_errno == ENETUNREACH || err->sys_errno == ETIMEDOUT;
 }
 
-static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 	struct td_prober *prober = peer->prober;
@@ -80,7 +80,7 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 		finish(prober);
 }
 
-static void send_request(struct td_prober *prober, const struct td_ticdc_peer *endpoint, struct peer facts)
+static void send_request(struct td_prober *prober, const struct td_ticdc_endpoint *endpoint, struct peer facts)
 {
 	struct peer *peer;
 
@@ -97,7 +97,7 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_peer *e
 
 /* True if the pod's TiCDC has not come up yet. A process that has run and crashed is lost: the
  * kubelet may restart it, but with a backoff of up to five minutes. */
-static bool is_in_first_start(const struct td_kube_object *object, const struct td_texts *started)
+static bool is_in_first_start(const struct td_kube_object *object, const struct td_strv *started)
 {
 	const struct td_pod *pod = td_pod_of(object);
 	/* A sidecar is Ready only after its TiCDC has responded. */
@@ -105,14 +105,14 @@ static bool is_in_first_start(const struct td_kube_object *object, const struct 
 
 	if (has_responded || pod->restarts > 0 || pod->ended_wall_ms)
 		return false;
-	return !td_text_is_among((const char *const *)started->at, started->count, object->uid);
+	return !td_strv_contains((const char *const *)started->at, started->count, object->uid);
 }
 
 /* The pod's IP is dialled, because the DNS name of a lost pod may no longer resolve. */
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options, const struct td_kube_object *pod,
 		      const char *own)
 {
-	const struct peer facts = {.is_new = is_in_first_start(pod, options->started), .is_terminating = td_pod_leaves(pod)};
+	const struct peer facts = {.is_new = is_in_first_start(pod, options->started), .is_terminating = td_pod_is_terminating(pod)};
 	const char *advertised = NULL;
 	char address[TD_ADDRESS_MAX];
 
@@ -124,7 +124,7 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 		if (td_pod_has_address(pod, options->nodes->at[i].address, own))
 			advertised = options->nodes->at[i].address;
 	td_pod_address(td_pod_of(pod)->ip, advertised ? advertised : options->context->process.connect_to, address);
-	send_request(prober, &(struct td_ticdc_peer){.name = advertised ? advertised : address, .connect_to = address},
+	send_request(prober, &(struct td_ticdc_endpoint){.name = advertised ? advertised : address, .connect_to = address},
 		     facts);
 }
 
@@ -140,16 +140,16 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 	prober->context = context;
 	prober->done = done;
 	prober->userdata = userdata;
-	(void)td_text_copy(prober->capture, sizeof(prober->capture), options->capture);
+	(void)td_strlcpy_utf8(prober->capture, sizeof(prober->capture), options->capture);
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
 		if (strcmp(pod->name, context->pod_name) != 0 && !td_pod_of(pod)->is_meant_to_end)
 			probe_pod(prober, options, pod, own);
 	for (size_t i = 0; i < options->nodes->count; i++) {
 		const struct td_node *node = &options->nodes->at[i];
-		const struct td_kube_object *host = td_pod_at(context->pods, node->address, own);
+		const struct td_kube_object *host = td_pod_for_address(context->pods, node->address, own);
 
 		if (node != local && (!host || strcmp(host->name, context->pod_name) == 0))
-			send_request(prober, &(struct td_ticdc_peer){.name = node->address}, (struct peer){0});
+			send_request(prober, &(struct td_ticdc_endpoint){.name = node->address}, (struct peer){0});
 	}
 	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
 	if (!prober->count && !prober->result.starting)

@@ -18,7 +18,7 @@ struct td_prober_options {
 	const struct td_context *context;
 	const char *capture;		/* the local capture's ID */
 	const struct td_nodes *nodes;	/* TiCDC's last list. It has captures of other namespaces, too */
-	const struct td_texts *started; /* the sorted uids of pods whose capture has responded before */
+	const struct td_strv *started; /* the sorted uids of pods whose capture has responded before */
 };
 
 /* done is called once, later, within TD_PROBE_MS. The prober is freed after it. */

@@ -20,10 +20,10 @@ enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMA
 
 /* What decides whether two updates say the same. */
 struct content {
-	struct td_summary summary;
+	struct td_drain_status summary;
 	enum td_finality finality;
 	char capture[TD_ID_MAX];
-	struct td_counts counts, initial;
+	struct td_work_counts counts, initial;
 	int64_t deadline_ms;
 };
 
@@ -34,13 +34,13 @@ struct selection {
 
 	bool exists;
 	bool must_read;
-	struct td_drain copy;
+	struct td_drainrequest copy;
 	char version[TD_REFLECTOR_VERSION_MAX];	       /* of the copy */
 	char cached_version[TD_REFLECTOR_VERSION_MAX]; /* that the informer had last */
 
 	struct content sent;
 	bool is_accepted;	     /* the API server has stored the sent content */
-	struct td_drain after_write; /* the copy right after that */
+	struct td_drainrequest after_write; /* the copy right after that */
 	bool has_written;
 	bool owes_mark;
 
@@ -79,8 +79,8 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 		return;
 	if (!is_newer(object->version, selected->version))
 		return;
-	memcpy(&selected->copy, td_drain_of(object), sizeof(selected->copy));
-	(void)td_text_copy(selected->version, sizeof(selected->version), object->version);
+	memcpy(&selected->copy, td_drainrequest_of(object), sizeof(selected->copy));
+	(void)td_strlcpy_utf8(selected->version, sizeof(selected->version), object->version);
 	selected->exists = true;
 	selected->must_read = false;
 }
@@ -94,16 +94,16 @@ static void observe_cache(struct td_status_writer *writer)
 
 	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
 		return;
-	(void)td_text_copy(selected->cached_version, sizeof(selected->cached_version), cached->version);
+	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version), cached->version);
 	td_status_writer_observe(writer, cached);
 }
 
 static void observe_response(struct selection *selected, const json_t *object)
 {
 	memset(&selected->copy, 0, sizeof(selected->copy));
-	td_drain_project(object, &selected->copy);
-	(void)td_text_copy(selected->version, sizeof(selected->version), td_json_text(object, "metadata.resourceVersion"));
-	selected->exists = selected->is_report || td_json_is(object, "metadata.uid", selected->uid);
+	td_drainrequest_from_json(object, &selected->copy);
+	(void)td_strlcpy_utf8(selected->version, sizeof(selected->version), td_json_get_string(object, "metadata.resourceVersion"));
+	selected->exists = selected->is_report || td_json_string_equals(object, "metadata.uid", selected->uid);
 	selected->must_read = false;
 }
 
@@ -112,7 +112,7 @@ static void observe_response(struct selection *selected, const json_t *object)
 static void handle_success(struct selection *selected, const json_t *object)
 {
 	observe_response(selected, object);
-	if (selected->step == STEP_READ && !(selected->exists && selected->copy.is_over))
+	if (selected->step == STEP_READ && !(selected->exists && selected->copy.is_finished))
 		selected->owes_mark = false; /* the final status was lost on its way */
 	if (selected->step == STEP_READ || selected->step == STEP_CREATE)
 		return;
@@ -162,7 +162,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	writer->call = NULL;
 	if (err->code != TD_OK) {
 		handle_failure(writer, err);
-	} else if (td_json_text_or(object, "metadata.resourceVersion", "")[0] == '\0') {
+	} else if (td_json_get_string_or(object, "metadata.resourceVersion", "")[0] == '\0') {
 		(void)td_error_set(&garbage, TD_ERR_PROTOCOL, "the response has no resourceVersion");
 		handle_failure(writer, &garbage);
 	} else {
@@ -175,13 +175,13 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 
 static struct content content_of(const struct td_status_update *update)
 {
-	struct content content = {.summary = *update->summary, .finality = update->finality};
+	struct content content = {.summary = *update->status, .finality = update->finality};
 
 	if (update->core) {
 		memcpy(content.capture, update->core->status.id, sizeof(content.capture));
 		content.counts = update->core->counts;
 		content.initial = update->core->initial;
-		content.deadline_ms = update->core->goal.deadline_ms;
+		content.deadline_ms = update->core->desired.deadline_ms;
 	}
 	return content;
 }
@@ -193,7 +193,7 @@ static bool is_same_phase(const struct content *a, const struct content *b)
 	return strcmp(a->summary.phase, b->summary.phase) == 0;
 }
 
-static bool is_same_work(const struct td_counts *a, const struct td_counts *b)
+static bool is_same_work(const struct td_work_counts *a, const struct td_work_counts *b)
 {
 	return a->maintainers == b->maintainers && a->dispatchers == b->dispatchers;
 }
@@ -203,7 +203,7 @@ static bool is_written(const struct selection *selected, const struct content *c
 {
 	const struct content *sent = &selected->sent;
 
-	if (!selected->is_accepted || !td_drain_has_same_status(&selected->copy, &selected->after_write))
+	if (!selected->is_accepted || !td_drainrequest_has_same_status(&selected->copy, &selected->after_write))
 		return false;
 	if (!is_same_phase(sent, content) || strcmp(sent->summary.reason, content->summary.reason) != 0)
 		return false;
@@ -227,7 +227,7 @@ static enum step next_step(const struct selection *selected, const struct conten
 		return STEP_STATUS;
 	if (selected->owes_mark)
 		return STEP_MARK;
-	return selected->copy.has_end_mark && selected->finality != TD_FINAL ? STEP_UNMARK : STEP_NONE;
+	return selected->copy.has_finished_annotation && selected->finality != TD_FINAL ? STEP_UNMARK : STEP_NONE;
 }
 
 static int64_t pause_ms(const struct selection *selected, const struct content *content)
@@ -241,33 +241,33 @@ static int64_t pause_ms(const struct selection *selected, const struct content *
 
 static json_t *new_status_patch(const struct td_context *context, const struct td_status_update *update)
 {
-	const struct td_drain_facts facts = {.namespace_ = context->namespace_,
+	const struct td_drainrequest_status_input facts = {.namespace_ = context->namespace_,
 					     .pod = context->pod_name,
 					     .pod_uid = context->pod_uid,
 					     .selector = context->config->pod_selector,
 					     .core = update->core,
-					     .summary = update->summary,
-					     .is_over = update->finality != TD_IN_PROGRESS,
+					     .status = update->status,
+					     .is_finished = update->finality != TD_IN_PROGRESS,
 					     .is_new_process = update->is_new_process,
 					     .helper = context->is_remote ? context->config->pod_name : NULL,
 					     .now_ms = td_loop_now_ms(context->loop),
 					     .wall_ms = td_loop_wall_ms(context->loop)};
 
-	return td_drain_status(&facts);
+	return td_drainrequest_status_patch(&facts);
 }
 
 static void send_step(struct td_status_writer *writer, const struct td_status_update *update)
 {
 	const struct td_context *context = writer->context;
 	struct selection *selected = &writer->selected;
-	struct td_kube_request request = {.verb = TD_KUBE_PATCH, .resource = &td_drainrequests, .name = selected->name};
+	struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH, .resource = &td_drainrequests, .name = selected->name};
 
 	if (selected->step == STEP_READ) {
 		request.verb = TD_KUBE_GET;
 	} else if (selected->step == STEP_CREATE) {
 		request.verb = TD_KUBE_CREATE;
 		request.name = NULL;
-		request.body = td_drain_new_report(selected->name, context->pod_name, context->pod_uid);
+		request.body = td_drainrequest_new_report(selected->name, context->pod_name, context->pod_uid);
 	} else if (selected->step == STEP_STATUS && update) {
 		request.subresource = "status";
 		request.body = new_status_patch(context, update);
@@ -275,10 +275,10 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 		selected->is_accepted = false;
 		selected->owes_mark = update->finality == TD_FINAL;
 	} else {
-		request.body = td_drain_end_mark(selected->step == STEP_MARK ? selected->sent.summary.phase : NULL);
+		request.body = td_drainrequest_finished_patch(selected->step == STEP_MARK ? selected->sent.summary.phase : NULL);
 	}
-	if (request.verb == TD_KUBE_PATCH)
-		td_drain_require_version(request.body, selected->version);
+	if (request.verb == TD_KUBE_MERGE_PATCH)
+		td_drainrequest_require_version(request.body, selected->version);
 	selected->sent_ms = td_loop_now_ms(context->loop);
 	selected->must_pause = false;
 	writer->call = td_kube_start(context->kube, &request, on_response, writer);
@@ -321,15 +321,15 @@ bool td_status_writer_select(struct td_status_writer *writer, const char *name, 
 			return false;
 		writer->call = td_kube_cancel(writer->call);
 		*selected = (struct selection){.is_report = !uid};
-		(void)td_text_copy(selected->name, sizeof(selected->name), name);
-		(void)td_text_copy(selected->uid, sizeof(selected->uid), uid);
+		(void)td_strlcpy_utf8(selected->name, sizeof(selected->name), name);
+		(void)td_strlcpy_utf8(selected->uid, sizeof(selected->uid), uid);
 	}
 	if (name[0])
 		observe_cache(writer);
 	return true;
 }
 
-const struct td_drain *td_status_writer_object(const struct td_status_writer *writer)
+const struct td_drainrequest *td_status_writer_object(const struct td_status_writer *writer)
 {
 	return writer->selected.exists ? &writer->selected.copy : NULL;
 }

@@ -13,7 +13,7 @@ struct td_status_writer;
 
 struct td_status_update {
 	const struct td_core *core; /* NULL keeps what the object says about the capture */
-	const struct td_summary *summary;
+	const struct td_drain_status *status;
 	enum td_finality finality;
 	bool is_new_process; /* erase what the object says about another process */
 };
@@ -42,7 +42,7 @@ bool td_status_writer_select(struct td_status_writer *writer, const char *name, 
 void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object);
 
 /* The newest known copy. The object is NULL if there is none. */
-const struct td_drain *td_status_writer_object(const struct td_status_writer *writer);
+const struct td_drainrequest *td_status_writer_object(const struct td_status_writer *writer);
 const char *td_status_writer_version(const struct td_status_writer *writer);
 
 /* Sends the next request that makes the object say this. A new phase is written immediately,

@@ -37,7 +37,7 @@ struct td_target {
 	struct td_status_writer *report, *request, *duplicate;
 	struct active_request active;
 
-	struct td_ending ending;
+	struct td_termination ending;
 	struct td_pod pod; /* as it was seen last; zeros before that */
 	enum presence presence;
 	int64_t restarts; /* of TiCDC's container; -1 if unknown */
@@ -48,7 +48,7 @@ struct td_target {
 
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
 	bool must_step_back;
-	enum td_state logged_state;
+	enum td_core_state logged_state;
 	const char *recorded_phase; /* of the last Event about the pod's stop, or "" */
 };
 
@@ -58,7 +58,7 @@ static void select_report(struct td_target *target)
 {
 	char name[TD_NAME_MAX];
 
-	td_drain_report_name(target->context->pod_name, target->context->pod_uid, name);
+	td_drainrequest_report_name(target->context->pod_name, target->context->pod_uid, name);
 	(void)td_status_writer_select(target->report, name, NULL);
 }
 
@@ -66,12 +66,12 @@ static void activate(struct td_target *target, const struct td_kube_object *requ
 {
 	struct td_loop *loop = target->context->loop;
 	struct active_request *active = &target->active;
-	const struct td_drain *drain = td_drain_of(request);
+	const struct td_drainrequest *drain = td_drainrequest_of(request);
 	int64_t now_ms = td_loop_now_ms(loop);
 
 	*active = (struct active_request){.since_ms = now_ms};
-	(void)td_text_copy(active->name, sizeof(active->name), request->name);
-	(void)td_text_copy(active->uid, sizeof(active->uid), request->uid);
+	(void)td_strlcpy_utf8(active->name, sizeof(active->name), request->name);
+	(void)td_strlcpy_utf8(active->uid, sizeof(active->uid), request->uid);
 	if (drain->began_wall_ms)
 		active->since_ms += drain->began_wall_ms - td_loop_wall_ms(loop);
 	if (!drain->timeout_s)
@@ -82,18 +82,18 @@ static void activate(struct td_target *target, const struct td_kube_object *requ
 }
 
 /* Returns the newest copy of the active request, or NULL if there is none or it is closed. */
-static const struct td_drain *open_request(const struct td_target *target)
+static const struct td_drainrequest *open_request(const struct td_target *target)
 {
-	const struct td_drain *request = td_status_writer_object(target->request);
+	const struct td_drainrequest *request = td_status_writer_object(target->request);
 
-	return target->active.uid[0] && request && !request->is_over ? request : NULL;
+	return target->active.uid[0] && request && !request->is_finished ? request : NULL;
 }
 
 static const struct td_kube_object *choose_request(const struct td_target *target, const struct td_kube_object **ret_other)
 {
 	const struct td_context *context = target->context;
 
-	return td_drain_choose(context->drains, context->pod_name, context->pod_uid, td_target_core(target)->status.id,
+	return td_drainrequest_active_for_pod(context->drains, context->pod_name, context->pod_uid, td_target_core(target)->status.id,
 			       ret_other);
 }
 
@@ -101,7 +101,7 @@ static void select_request(struct td_target *target)
 {
 	const struct td_kube_object *other;
 	const struct td_kube_object *chosen = choose_request(target, &other);
-	const struct td_drain *request;
+	const struct td_drainrequest *request;
 
 	if (!td_status_writer_select(target->request, chosen ? chosen->name : "", chosen ? chosen->uid : ""))
 		return;
@@ -115,7 +115,7 @@ static void select_request(struct td_target *target)
 }
 
 /* True if the request is about one process, and another process runs in the pod now. */
-static bool has_outlived_its_process(const struct td_target *target, const struct td_drain *request)
+static bool has_outlived_its_process(const struct td_target *target, const struct td_drainrequest *request)
 {
 	const char *running = td_target_core(target)->status.id;
 	const char *wanted = request->capture[0] ? request->capture : target->active.drained_capture;
@@ -126,33 +126,33 @@ static bool has_outlived_its_process(const struct td_target *target, const struc
 /* True if the report was written about an earlier process, before this target began to report. */
 static bool is_report_outdated(const struct td_target *target)
 {
-	const struct td_drain *report = td_status_writer_object(target->report);
+	const struct td_drainrequest *report = td_status_writer_object(target->report);
 	const char *running = td_target_core(target)->status.id;
 
 	if (!report || td_status_writer_has_written(target->report))
 		return false;
-	if (report->is_over && running[0] && strcmp(report->process, running) != 0)
+	if (report->is_finished && running[0] && strcmp(report->process, running) != 0)
 		return true;
-	return td_drain_is_outdated(report, &target->pod);
+	return td_drainrequest_is_outdated(report, &target->pod);
 }
 
 /* Returns what the main object says about this drain so far, or NULL. */
-static const struct td_drain *previous_status(const struct td_target *target)
+static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
-	if (!target->ending.ends)
+	if (!target->ending.is_terminating)
 		return open_request(target);
 	return is_report_outdated(target) ? NULL : td_status_writer_object(target->report);
 }
 
 /* ---- the goal ---- */
 
-static void add_request_to_goal(const struct td_target *target, struct td_goal *goal)
+static void add_request_to_goal(const struct td_target *target, struct td_desired *goal)
 {
-	const struct td_drain *request = open_request(target);
+	const struct td_drainrequest *request = open_request(target);
 	bool was_drained = target->active.drained_capture[0] != '\0';
 	bool is_identified = td_target_core(target)->status.id[0] != '\0';
 
-	if (!request || goal->pod_leaves)
+	if (!request || goal->pod_terminating)
 		return;
 	goal->dry_run = request->dry_run;
 	goal->since_ms = target->active.since_ms;
@@ -171,9 +171,9 @@ static void add_request_to_goal(const struct td_target *target, struct td_goal *
 static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
-	int64_t answered_ms = td_target_core(target)->answered_ms;
+	int64_t answered_ms = td_target_core(target)->responded_ms;
 
-	if (!pod->leaves_wall_ms || !pod->is_down)
+	if (!pod->deletion_deadline_wall_ms || !pod->is_down)
 		return false;
 	if (answered_ms == INT64_MIN)
 		return true;
@@ -184,19 +184,19 @@ static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 
 /* The kubelet reports nothing new about a terminating pod until all of its containers have ended.
  * But TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
-static void add_process_to_goal(const struct td_target *target, int64_t now_ms, struct td_goal *goal)
+static void add_process_to_goal(const struct td_target *target, int64_t now_ms, struct td_desired *goal)
 {
 	const struct td_pod *pod = &target->pod;
-	const struct td_ending *ending = &target->ending;
+	const struct td_termination *ending = &target->ending;
 
-	if (!ending->ends)
+	if (!ending->is_terminating)
 		return;
 	if (kubelet_says_down(target, now_ms)) {
 		goal->is_down = true;
 		/* A process that ended before the deletion has already lost its work to other
 		 * captures. */
 		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
-	} else if (ending->alone_ms && now_ms - ending->alone_ms >= TD_HOOK_ALONE_MS) {
+	} else if (ending->sidecar_hook_alone_ms && now_ms - ending->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
 		goal->is_down = true;
 		goal->has_ended = !pod->is_down;
 	}
@@ -209,7 +209,7 @@ static void observe_pod(struct td_target *target, const struct td_pod *pod)
 	if (pod->restarts < 0)
 		return;
 	if (target->restarts >= 0 && pod->restarts > target->restarts)
-		td_driver_restarted(target->driver);
+		td_driver_capture_restarted(target->driver);
 	target->restarts = pod->restarts;
 }
 
@@ -217,24 +217,24 @@ static void set_goal(struct td_target *target, bool hook_waits)
 {
 	const struct td_context *context = target->context;
 	const struct td_core *core = td_target_core(target);
-	const struct td_drain *previous = previous_status(target);
-	bool is_announced = previous && previous->is_answered;
-	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_over;
-	struct td_goal goal = {.pod_leaves = target->ending.ends,
-			       .hook_waits = target->ending.ends && hook_waits,
-			       .everything_goes = td_status_writer_namespace_terminating(target->report),
-			       .helped = has_helper && !context->is_remote,
+	const struct td_drainrequest *previous = previous_status(target);
+	bool is_announced = previous && previous->has_status;
+	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_finished;
+	struct td_desired goal = {.pod_terminating = target->ending.is_terminating,
+			       .hook_waits = target->ending.is_terminating && hook_waits,
+			       .namespace_terminating = td_status_writer_namespace_terminating(target->report),
+			       .drained_remotely = has_helper && !context->is_remote,
 			       .since_ms = target->ending.since_ms,
 			       .deadline_ms = target->ending.until_ms,
-			       .others_leave = td_pod_count_leaving(context->pods, context->pod_uid)};
+			       .peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};
 
 	add_process_to_goal(target, td_loop_now_ms(context->loop), &goal);
 	add_request_to_goal(target, &goal);
-	if (goal.pod_leaves && !core->goal.pod_leaves && !is_announced)
-		td_context_record(context, "Normal", "Draining",
+	if (goal.pod_terminating && !core->desired.pod_terminating && !is_announced)
+		td_event_record(context, "Normal", "Draining",
 				  "TiCDC's work moves to other pods before this one stops: kubectl get drains");
-	if (!td_goal_is_same(&goal, &core->goal))
-		td_driver_want(target->driver, &goal);
+	if (!td_desired_equal(&goal, &core->desired))
+		td_driver_set_desired(target->driver, &goal);
 }
 
 static void compute_outcome(struct td_target *target, bool is_gone)
@@ -244,14 +244,14 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 	const struct td_core *core = td_target_core(target);
 	const struct td_outcome_input input = {
 		.core = core,
-		.ending = &target->ending,
+		.termination = &target->ending,
 		.pod_name = context->pod_name,
 		.pod = &target->pod,
 		.previous = previous_status(target),
 		.changefeeds = target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
 		.is_gone = is_gone,
 		.slot_pod_was_requested =
-			core->others.slot_pod_stays && td_drain_has_drained(context->drains, core->others.slot_pod),
+			core->peers.slot_pod_stays && td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
 		.now_ms = td_loop_now_ms(context->loop)};
 
 	td_outcome_compute(&input, &target->outcome);
@@ -265,10 +265,10 @@ static void log_state(struct td_target *target)
 		return;
 	target->logged_state = core->state;
 	td_log(TD_LOG_INFO, "drain", "pod", target->context->pod_name, "state", td_state_name(core->state), "family",
-	       td_family_name(core->family), "message", target->outcome.summary.message, NULL);
+	       td_family_name(core->family), "message", target->outcome.status.message, NULL);
 }
 
-void td_target_reconcile(struct td_target *target, const struct td_ending *ending, bool hook_waits)
+void td_target_reconcile(struct td_target *target, const struct td_termination *ending, bool hook_waits)
 {
 	const struct td_context *context = target->context;
 	const struct td_kube_object *pod = td_pod_find(context->pods, context->pod_name, context->pod_uid);
@@ -278,7 +278,7 @@ void td_target_reconcile(struct td_target *target, const struct td_ending *endin
 		observe_pod(target, td_pod_of(pod));
 	else if (target->presence == POD_PRESENT)
 		target->presence = POD_REMOVED;
-	if (ending->ends)
+	if (ending->is_terminating)
 		select_report(target);
 	select_request(target);
 	set_goal(target, hook_waits);
@@ -301,10 +301,10 @@ static bool is_unchanged(const struct td_target *target, const struct td_status_
 static enum td_access shown_access(const struct td_target *target)
 {
 	const struct td_outcome *shown = &target->shown;
-	enum td_access access = td_access_of(&shown->core, &shown->summary, td_loop_now_ms(target->context->loop));
+	enum td_access access = td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
 	/* The loss of the node is worth a report even before TiCDC has had time to respond. */
-	if (access == TD_ACCESS_UNKNOWN && target->ending.ends && target->pod.is_node_lost)
+	if (access == TD_ACCESS_UNKNOWN && target->ending.is_terminating && target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
 	return access;
 }
@@ -314,7 +314,7 @@ static enum td_write sync_object(struct td_target *target, struct td_status_writ
 				 struct td_status_update update)
 {
 	const struct td_context *context = target->context;
-	struct td_summary summary = *update.summary;
+	struct td_drain_status summary = *update.status;
 	enum td_write decision;
 
 	input.object = td_status_writer_object(writer);
@@ -325,7 +325,7 @@ static enum td_write sync_object(struct td_target *target, struct td_status_writ
 	decision = td_write_decide(&input);
 
 	summary.wants_help = decision == TD_WRITE_HELP_WANTED;
-	update.summary = &summary;
+	update.status = &summary;
 	update.is_new_process = input.is_outdated;
 	if (input.object && update.core && update.core->status.id[0])
 		update.is_new_process |= strcmp(input.object->process, update.core->status.id) != 0;
@@ -338,10 +338,10 @@ static enum td_write sync_report(struct td_target *target)
 	const struct td_write_input input = {.access = shown_access(target),
 					     .is_outdated = is_report_outdated(target),
 					     .is_unchanged = is_unchanged(target, target->report)};
-	struct td_status_update update = {.summary = &target->shown.summary, .finality = target->finality};
+	struct td_status_update update = {.status = &target->shown.status, .finality = target->finality};
 
 	/* A target that only closes the report has never run its core. */
-	if (target->shown.core.goal.pod_leaves)
+	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
 }
@@ -354,24 +354,24 @@ static bool has_news_for_request(const struct td_target *target)
 	if (target->shown.core.state == TD_STATE_IDLE)
 		return false; /* it is not known yet which process runs in the pod */
 	/* A drained pod that stops is only proven once more. */
-	return !target->ending.ends || !target->active.drained_capture[0];
+	return !target->ending.is_terminating || !target->active.drained_capture[0];
 }
 
 /* may_take_over: this daemon is the writer of the pod's report. */
 static enum td_write sync_request(struct td_target *target, bool may_take_over)
 {
-	const struct td_drain *request = open_request(target);
+	const struct td_drainrequest *request = open_request(target);
 	struct td_write_input input = {.access = shown_access(target),
 				       .is_unchanged = may_take_over || is_unchanged(target, target->request)};
-	struct td_status_update update = {.core = &target->shown.core, .summary = &target->shown.summary};
-	bool has_core_ended = !target->ending.ends && td_state_is_end(target->shown.core.state);
-	struct td_summary restarted;
+	struct td_status_update update = {.core = &target->shown.core, .status = &target->shown.status};
+	bool has_core_ended = !target->ending.is_terminating && td_state_is_terminal(target->shown.core.state);
+	struct td_drain_status restarted;
 
 	if (request && has_outlived_its_process(target, request)) {
-		td_summary_when_restarted(request->dry_run, target->active.drained_capture[0] || request->is_drained,
+		td_drain_status_for_restarted_capture(request->dry_run, target->active.drained_capture[0] || request->is_drained,
 					  &restarted);
 		input.access = TD_ACCESS_WORKS;
-		update = (struct td_status_update){.summary = &restarted, .finality = TD_FINAL};
+		update = (struct td_status_update){.status = &restarted, .finality = TD_FINAL};
 	} else if (request && !has_news_for_request(target)) {
 		td_status_writer_sync(target->request, NULL);
 		return TD_WRITE_NOTHING;
@@ -385,13 +385,13 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 static const struct td_kube_object *find_duplicate(const struct td_target *target)
 {
 	const struct td_core *core = td_target_core(target);
-	const struct td_drain *request = open_request(target);
+	const struct td_drainrequest *request = open_request(target);
 	const struct td_kube_object *other;
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
 	/* If the process has ended, the further request may be meant for its successor. */
-	if (!core->status.id[0] || core->asks[TD_ASK_STATUS].failing_ms != INT64_MAX || target->pod.is_down)
+	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX || target->pod.is_down)
 		return NULL;
 	(void)choose_request(target, &other);
 	return other;
@@ -400,24 +400,24 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 static void sync_duplicate(struct td_target *target, bool is_writer)
 {
 	const struct td_kube_object *duplicate = is_writer ? find_duplicate(target) : NULL;
-	struct td_summary summary = {.phase = "Failed", .reason = "Duplicate"};
+	struct td_drain_status summary = {.phase = "Failed", .reason = "Duplicate"};
 
 	if (!duplicate || !td_status_writer_select(target->duplicate, duplicate->name, duplicate->uid)) {
 		td_status_writer_sync(target->duplicate, NULL);
 		return;
 	}
-	td_text_format(summary.message, sizeof(summary.message), "%s already drains %s", target->active.name,
+	td_snprintf_utf8(summary.message, sizeof(summary.message), "%s already drains %s", target->active.name,
 		       target->context->pod_name);
 	(void)sync_object(target, target->duplicate,
 			  (struct td_write_input){.access = TD_ACCESS_WORKS, .is_unchanged = true},
-			  (struct td_status_update){.summary = &summary, .finality = TD_FINAL});
+			  (struct td_status_update){.status = &summary, .finality = TD_FINAL});
 }
 
 /* Records how the pod's stop has ended. A helper first waits until the API server has accepted it
  * as the writer. */
 static void record_end(struct td_target *target)
 {
-	const struct td_summary *summary = &target->shown.summary;
+	const struct td_drain_status *summary = &target->shown.status;
 
 	if (target->finality == TD_IN_PROGRESS) {
 		target->recorded_phase = "";
@@ -428,7 +428,7 @@ static void record_end(struct td_target *target)
 	if (target->context->is_remote && !td_status_writer_has_written(target->report))
 		return;
 	target->recorded_phase = summary->phase;
-	td_context_record(target->context, summary->is_fault ? "Warning" : "Normal", summary->phase, summary->message);
+	td_event_record(target->context, summary->is_fault ? "Warning" : "Normal", summary->phase, summary->message);
 }
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
@@ -438,7 +438,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 	if (finality != TD_FINAL || target->finality != TD_FINAL)
 		target->shown = target->outcome;
 	target->finality = finality;
-	if (!target->ending.ends) {
+	if (!target->ending.is_terminating) {
 		td_status_writer_sync(target->report, NULL);
 		decision = sync_request(target, false);
 	} else {
@@ -469,13 +469,13 @@ enum td_flush td_target_flush(const struct td_target *target)
 
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object)
 {
-	bool is_report = td_drain_of(object)->report_of[0] != '\0';
+	bool is_report = td_drainrequest_of(object)->report_of[0] != '\0';
 	struct td_status_writer *writer = is_report ? target->report : target->request;
 
 	(void)td_status_writer_select(writer, object->name, is_report ? NULL : object->uid);
 	td_status_writer_observe(writer, object);
-	(void)td_text_copy(target->takeover_version, sizeof(target->takeover_version), object->version);
-	if (td_drain_is_provisional(td_drain_of(object)) && td_drain_of(object)->is_drained)
+	(void)td_strlcpy_utf8(target->takeover_version, sizeof(target->takeover_version), object->version);
+	if (td_drain_is_provisional(td_drainrequest_of(object)) && td_drainrequest_of(object)->is_drained)
 		target->recorded_phase = "Drained";
 }
 
@@ -505,7 +505,7 @@ void td_target_close(struct td_target *target, const struct td_pod *pod)
 	/* The pod's address may belong to another capture by now. */
 	stop_driver(target);
 	target->pod = *pod;
-	target->ending.ends = true;
+	target->ending.is_terminating = true;
 	select_report(target);
 	compute_outcome(target, true);
 	td_target_sync_status(target, TD_FINAL);
@@ -515,7 +515,7 @@ void td_target_close(struct td_target *target, const struct td_pod *pod)
 
 void td_target_enable_managed(struct td_target *target)
 {
-	td_driver_manage(target->driver);
+	td_driver_enable_managed(target->driver);
 }
 
 const struct td_core *td_target_core(const struct td_target *target)
@@ -523,12 +523,12 @@ const struct td_core *td_target_core(const struct td_target *target)
 	return target->driver ? td_driver_core(target->driver) : &target->last_core;
 }
 
-const struct td_summary *td_target_summary(const struct td_target *target)
+const struct td_drain_status *td_target_status(const struct td_target *target)
 {
-	return &target->outcome.summary;
+	return &target->outcome.status;
 }
 
-struct td_target *td_target_new(const struct td_context *context, const struct td_memory *memory,
+struct td_target *td_target_new(const struct td_context *context, const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata)
 {
 	struct td_target *target = td_alloc(sizeof(*target));

@@ -13,7 +13,7 @@ struct td_target;
 
 /* memory: see td_core_init(). changed is called from the loop when the target needs to be
  * reconciled. */
-struct td_target *td_target_new(const struct td_context *context, const struct td_memory *memory,
+struct td_target *td_target_new(const struct td_context *context, const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
 
 /* Cancels all requests; NULL is fine; returns NULL. */
@@ -21,7 +21,7 @@ struct td_target *td_target_free(struct td_target *target);
 
 /* Gives the core what the pod's termination and its open request want now. hook_waits: TiCDC's
  * preStop hook waits at the gate. */
-void td_target_reconcile(struct td_target *target, const struct td_ending *ending, bool hook_waits);
+void td_target_reconcile(struct td_target *target, const struct td_termination *ending, bool hook_waits);
 
 /* Brings the report and the requests up to the last reconcile. finality is that of the pod's stop.
  * The first final status stays, although the core goes on to see TiCDC shut down. */
@@ -30,13 +30,13 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality);
 /* The worst state of the target's objects, as of the last td_target_sync_status() or _stop(). */
 enum td_flush td_target_flush(const struct td_target *target);
 
-/* See td_driver_manage(). */
+/* See td_driver_enable_managed(). */
 void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
 
 /* As of the last reconcile. */
-const struct td_summary *td_target_summary(const struct td_target *target);
+const struct td_drain_status *td_target_status(const struct td_target *target);
 
 /* ---- only for a remote drain ---- */
 

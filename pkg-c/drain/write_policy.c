@@ -15,12 +15,12 @@ enum writer {
 
 static enum writer named_writer(const struct td_write_input *input)
 {
-	const struct td_drain *object = input->object;
+	const struct td_drainrequest *object = input->object;
 
-	if (!object || !object->is_answered)
+	if (!object || !object->has_status)
 		return WRITER_NONE;
 	if (object->help == TD_HELP_GIVEN)
-		return input->helper && td_drain_is_helped_by(object, input->helper) ? WRITER_THIS_HELPER
+		return input->helper && td_drainrequest_is_helped_by(object, input->helper) ? WRITER_THIS_HELPER
 										     : WRITER_OTHER_HELPER;
 	if (input->is_outdated)
 		return WRITER_NONE;
@@ -30,14 +30,14 @@ static enum writer named_writer(const struct td_write_input *input)
 /* True if the object has its last status, as far as this daemon is concerned. */
 static bool is_closed(const struct td_write_input *input)
 {
-	const struct td_drain *object = input->object;
+	const struct td_drainrequest *object = input->object;
 
-	if (!object || !object->is_over || input->is_outdated)
+	if (!object || !object->is_finished || input->is_outdated)
 		return false;
 	if (!object->report_of[0])
 		return true; /* a request never runs twice */
 	if (object->help == TD_HELP_GIVEN)
-		return input->helper && object->has_end_mark;
+		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
 	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens
@@ -63,7 +63,7 @@ static enum td_write answer_call_for_help(const struct td_write_input *input)
 
 static bool reports_empty_pod(const struct td_write_input *input)
 {
-	return input->object && input->object->is_over && input->object->is_drained && !input->is_outdated;
+	return input->object && input->object->is_finished && input->object->is_drained && !input->is_outdated;
 }
 
 static enum td_write decide_for_sidecar(const struct td_write_input *input, enum writer writer)
@@ -108,21 +108,21 @@ static enum td_access works_if(bool condition)
 	return condition ? TD_ACCESS_WORKS : TD_ACCESS_UNPROVEN;
 }
 
-enum td_access td_access_of(const struct td_core *core, const struct td_summary *summary, int64_t now_ms)
+enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *summary, int64_t now_ms)
 {
-	const struct td_ask *drain_call = &core->asks[TD_ASK_DRAIN];
-	bool has_counts = core->asks[TD_ASK_COUNTS].fresh_ms != 0;
+	const struct td_poll *drain_call = &core->polls[TD_REQUEST_DRAIN];
+	bool has_counts = core->polls[TD_REQUEST_COUNTS].fresh_ms != 0;
 	bool is_failing = drain_call->failing_ms != INT64_MAX;
 
 	if (summary->wants_help)
 		return TD_ACCESS_REFUSED;
 	if (core->state == TD_STATE_IDLE)
 		return TD_ACCESS_UNKNOWN;
-	if (core->state == TD_STATE_IDENTIFYING && core->nowhere_ms == INT64_MAX)
+	if (core->state == TD_STATE_IDENTIFYING && core->no_destination_ms == INT64_MAX)
 		return now_ms - core->entered_ms < FIRST_CONTACT_MS ? TD_ACCESS_UNKNOWN : TD_ACCESS_UNPROVEN;
 	if (core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED)
 		return TD_ACCESS_WORKS;
-	if (td_state_is_end(core->state))
+	if (td_state_is_terminal(core->state))
 		return works_if(has_counts);
 	if (core->state == TD_STATE_ASKING)
 		return works_if(drain_call->fresh_ms != 0 && !is_failing);

@@ -34,7 +34,7 @@ enum td_access {
 
 struct td_write_input {
 	/* The newest known copy of the object, or NULL if there is none. */
-	const struct td_drain *object;
+	const struct td_drainrequest *object;
 	/* The name of this daemon's pod in a remote drain. NULL in the drained pod's own
 	 * sidecar. */
 	const char *helper;
@@ -63,6 +63,6 @@ enum td_write {
 enum td_write td_write_decide(const struct td_write_input *input);
 
 /* summary: the summary of this core. */
-enum td_access td_access_of(const struct td_core *core, const struct td_summary *summary, int64_t now_ms);
+enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *summary, int64_t now_ms);
 
 #endif

@@ -48,8 +48,8 @@ static const struct {
 	[TD_KUBE_LIST] = {"GET", "list", NULL, 60000, 30000}, /* before the first byte of a large one there is silence */
 	[TD_KUBE_WATCH] = {"GET", "watch", NULL, 0, 90000},   /* bookmarks come every minute */
 	[TD_KUBE_CREATE] = {"POST", "create", "Content-Type: application/json", 10000, 10000},
-	[TD_KUBE_PATCH] = {"PATCH", "patch", "Content-Type: application/merge-patch+json", 10000, 10000},
-	[TD_KUBE_MERGE] = {"PATCH", "patch", "Content-Type: application/strategic-merge-patch+json", 10000, 10000},
+	[TD_KUBE_MERGE_PATCH] = {"PATCH", "patch", "Content-Type: application/merge-patch+json", 10000, 10000},
+	[TD_KUBE_STRATEGIC_MERGE_PATCH] = {"PATCH", "patch", "Content-Type: application/strategic-merge-patch+json", 10000, 10000},
 	[TD_KUBE_DELETE] = {"DELETE", "delete", "Content-Type: application/json", 10000, 10000},
 };
 
@@ -159,7 +159,7 @@ static void describe(char *into, size_t size, const struct td_kube_request *requ
 
 static bool append(struct td_buf *url, const char *before, const char *text)
 {
-	return td_buf_append_text(url, before) && td_http_append_escaped(url, text, strlen(text));
+	return td_buf_append_str(url, before) && td_http_append_escaped(url, text, strlen(text));
 }
 
 /* What a URL parser would treat as a step: a name out of an object must not lead a request elsewhere. */
@@ -228,7 +228,7 @@ struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct t
 {
 	struct td_kube_call *call = td_alloc(sizeof(*call));
 	struct td_kube_request whole = *request;
-	char *token = td_copy_text(request->token), *header, *url;
+	char *token = td_strdup(request->token), *header, *url;
 	struct td_error err = {.code = TD_OK};
 
 	assert((request->verb == TD_KUBE_LIST || request->verb == TD_KUBE_WATCH ||
@@ -239,7 +239,7 @@ struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct t
 	LIST_INSERT_HEAD(&client->calls, call, link);
 	describe(call->what, sizeof(call->what), &whole);
 	if (!token && client->config->token_file)
-		token = td_file_read(client->config->token_file, &err);
+		token = td_file_read_trimmed(client->config->token_file, &err);
 	header = token ? td_kube_token_header(token, &err) : NULL;
 	url = err.code == TD_OK ? make_url(client->config->server, &whole, &err) : NULL;
 	if (url)
@@ -247,8 +247,8 @@ struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct t
 	else
 		call->http = td_http_fail(client->http, &err, on_http_done, call);
 	free(url);
-	td_file_free(header);
-	td_file_free(token);
+	td_secret_free(header);
+	td_secret_free(token);
 	json_decref(request->body);
 	return call;
 }

@@ -33,8 +33,8 @@ enum td_kube_verb {
 	TD_KUBE_LIST,
 	TD_KUBE_WATCH, /* a list whose query has watch=1 */
 	TD_KUBE_CREATE,
-	TD_KUBE_PATCH, /* JSON merge patch */
-	TD_KUBE_MERGE, /* strategic merge patch, for built-in kinds: it finds items of a list by their name */
+	TD_KUBE_MERGE_PATCH, /* JSON merge patch */
+	TD_KUBE_STRATEGIC_MERGE_PATCH, /* strategic merge patch, for built-in kinds: it finds items of a list by their name */
 	TD_KUBE_DELETE
 };
 

@@ -27,27 +27,27 @@ enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *f
 	*ret = (struct td_kube_config){.namespace_ = namespace_};
 	if (!host || !*host || !port || !*port)
 		return td_error_set(err, TD_ERR_INVALID, "KUBERNETES_SERVICE_HOST or _PORT is not set: this is no pod");
-	ret->server = td_format(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
-	ret->ca_file = td_format("%s/ca.crt", folder);
-	ret->token_file = td_format("%s/token", folder);
-	ret->namespace_file = td_format("%s/namespace", folder);
+	ret->server = td_asprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
+	ret->ca_file = td_asprintf("%s/ca.crt", folder);
+	ret->token_file = td_asprintf("%s/token", folder);
+	ret->namespace_file = td_asprintf("%s/namespace", folder);
 	return TD_OK;
 }
 
 static enum td_error_code read_namespace(struct td_kube_config *config, struct td_error *err)
 {
-	char *text = td_file_read(config->namespace_file, err);
+	char *text = td_file_read_trimmed(config->namespace_file, err);
 
 	if (text && (!*text || strlen(text) >= TD_NAMESPACE_MAX))
 		(void)td_error_set(err, TD_ERR_INVALID, "%s: not the name of a namespace: \"%s\"", config->namespace_file,
 				   text);
 	else if (text)
-		(void)td_text_copy(config->namespace_, TD_NAMESPACE_MAX, text);
-	td_file_free(text);
+		(void)td_strlcpy_utf8(config->namespace_, TD_NAMESPACE_MAX, text);
+	td_secret_free(text);
 	return err->code;
 }
 
-enum td_error_code td_kube_config_find_account(struct td_kube_config *config, struct td_error *err)
+enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config, struct td_error *err)
 {
 	char *token, *header;
 
@@ -56,12 +56,12 @@ enum td_error_code td_kube_config_find_account(struct td_kube_config *config, st
 		return err->code;
 	if (access(config->ca_file, R_OK) != 0)
 		return td_error_set(err, TD_ERR_SYSTEM, "%s: %s", config->ca_file, strerror(errno));
-	token = td_file_read(config->token_file, err);
+	token = td_file_read_trimmed(config->token_file, err);
 	header = token ? td_kube_token_header(token, err) : NULL;
 	if (token && !header)
 		td_error_wrap(err, "%s", config->token_file);
-	td_file_free(header);
-	td_file_free(token);
+	td_secret_free(header);
+	td_secret_free(token);
 	return err->code;
 }
 
@@ -74,7 +74,7 @@ char *td_kube_token_header(const char *token, struct td_error *err)
 			return NULL;
 		}
 	if (*token)
-		return td_format("Authorization: Bearer %s", token);
+		return td_asprintf("Authorization: Bearer %s", token);
 	(void)td_error_set(err, TD_ERR_INVALID, "the token is empty");
 	return NULL;
 }

@@ -20,11 +20,11 @@ enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *f
 				       struct td_error *err);
 
 /* Reads the namespace, unless it is known. TD_OK: the account's other files are there, too, and make sense; else the error names the file. */
-enum td_error_code td_kube_config_find_account(struct td_kube_config *config, struct td_error *err);
+enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config, struct td_error *err);
 
 void td_kube_config_done(struct td_kube_config *config);
 
-/* The header for a token: "Authorization: Bearer ...". NULL with *err set: no token looks like that. Free with td_file_free. */
+/* The header for a token: "Authorization: Bearer ...". NULL with *err set: no token looks like that. Free with td_secret_free. */
 char *td_kube_token_header(const char *token, struct td_error *err);
 
 #endif

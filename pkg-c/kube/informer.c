@@ -67,7 +67,7 @@ static enum td_error_code take_object(struct td_informer *informer, const char *
 
 	if (!after)
 		return informer->why.code;
-	o->project(json, after->value);
+	o->transform(json, after->value);
 	if (type && !strcmp(type, "DELETED")) {
 		before = td_store_take(store, after->name);
 		free(after);
@@ -86,9 +86,9 @@ static enum td_error_code take_object(struct td_informer *informer, const char *
 
 static enum td_error_code take_event(struct td_informer *informer, const json_t *event)
 {
-	const char *type = td_json_text(event, "type");
+	const char *type = td_json_get_string(event, "type");
 	const json_t *object = json_object_get(event, "object");
-	const char *version = td_json_text(object, "metadata.resourceVersion");
+	const char *version = td_json_get_string(object, "metadata.resourceVersion");
 	enum td_error_code code = TD_OK;
 
 	if (!type || !json_is_object(object))
@@ -134,9 +134,9 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 static void finish_list(struct td_informer *informer)
 {
 	const struct td_informer_options *o = &informer->options;
-	json_t *list = td_kube_parse(td_buf_text(&informer->framer.rest), informer->framer.rest.len, &informer->why);
+	json_t *list = td_kube_parse(td_buf_str(&informer->framer.rest), informer->framer.rest.len, &informer->why);
 	const json_t *items = json_object_get(list, "items");
-	const char *version = td_json_text(list, "metadata.resourceVersion");
+	const char *version = td_json_get_string(list, "metadata.resourceVersion");
 
 	if (list && !json_is_null(items) && !(json_is_array(items) && !json_array_size(items))) {
 		(void)fail(informer, "items is no array of objects");
@@ -246,7 +246,7 @@ int64_t td_informer_staleness_ms(const struct td_informer *informer)
 	return confirmed_ms < 0 ? -1 : td_loop_now_ms(informer->loop) - confirmed_ms;
 }
 
-const struct td_error *td_informer_why(const struct td_informer *informer)
+const struct td_error *td_informer_last_error(const struct td_informer *informer)
 {
 	return &informer->why;
 }

@@ -25,7 +25,7 @@ struct td_informer_options {
 	/* Takes what matters out of an object into a struct of value_size bytes. They begin as zeros. No pointers, and
 	 * filled member by member: two structs are the same when all their bytes are. */
 	size_t value_size;
-	void (*project)(const json_t *object, void *value);
+	void (*transform)(const json_t *object, void *value);
 
 	void (*changed)(void *userdata);
 	void (*failed)(const struct td_error *err, void *userdata); /* each failed list or watch */
@@ -43,7 +43,7 @@ struct td_informer *td_informer_free(struct td_informer *informer); /* not from 
 int64_t td_informer_staleness_ms(const struct td_informer *informer);
 
 /* Why the last list or watch ended; code TD_OK: it has not failed. Borrowed for as long as the informer lives. */
-const struct td_error *td_informer_why(const struct td_informer *informer);
+const struct td_error *td_informer_last_error(const struct td_informer *informer);
 
 /* Borrowed until the loop's next turn. NULL: not there. */
 const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name);

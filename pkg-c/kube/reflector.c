@@ -83,9 +83,9 @@ static enum td_error_code set_version(struct td_reflector *reflector, const char
 {
 	char copy[TD_REFLECTOR_VERSION_MAX];
 
-	if (!version || !*version || !td_text_copy(copy, sizeof(copy), version))
+	if (!version || !*version || !td_strlcpy_utf8(copy, sizeof(copy), version))
 		return TD_ERR_PROTOCOL;
-	(void)td_text_copy(reflector->version, sizeof(reflector->version), copy);
+	(void)td_strlcpy_utf8(reflector->version, sizeof(reflector->version), copy);
 	return TD_OK;
 }
 

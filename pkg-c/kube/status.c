@@ -16,15 +16,15 @@ json_t *td_kube_parse(const char *text, size_t len, struct td_error *err)
 
 enum td_error_code td_kube_error_from_status(struct td_error *err, int http_status, const json_t *status)
 {
-	const char *reason = td_json_text_or(status, "reason", ""), *message = td_json_text(status, "message");
-	const char *cause = td_json_text(json_array_get(td_json_at(status, "details.causes"), 0), "message");
+	const char *reason = td_json_get_string_or(status, "reason", ""), *message = td_json_get_string(status, "message");
+	const char *cause = td_json_get_string(json_array_get(td_json_get_path(status, "details.causes"), 0), "message");
 	int64_t seconds;
 
 	if (!message || !*message)
 		message = "no message";
 	if (!cause || strstr(message, cause)) /* only there stands which PodDisruptionBudget refuses an eviction */
 		cause = "";
-	if (td_json_is(status, "kind", "Status"))
+	if (td_json_string_equals(status, "kind", "Status"))
 		(void)td_error_set(err, TD_ERR_HTTP, "%d%s%s: %s%s%s", http_status, *reason ? " " : "", reason, message,
 				   *cause ? " " : "", cause);
 	else /* A 404 of this kind is about the path: seen where a CustomResourceDefinition was missing. */
@@ -32,7 +32,7 @@ enum td_error_code td_kube_error_from_status(struct td_error *err, int http_stat
 				   http_status == 404 ? ": no such resource; is its CustomResourceDefinition installed?"
 						      : "");
 	err->http_status = http_status;
-	if (td_json_int(status, "details.retryAfterSeconds", &seconds) && seconds > 0)
+	if (td_json_get_int(status, "details.retryAfterSeconds", &seconds) && seconds > 0)
 		err->retry_after_ms = (seconds < RETRY_AFTER_MAX_S ? seconds : RETRY_AFTER_MAX_S) * 1000;
 	return TD_ERR_HTTP;
 }
@@ -41,9 +41,9 @@ enum td_error_code td_kube_error_from_event(struct td_error *err, const json_t *
 {
 	int64_t code;
 
-	if (!td_json_int(status, "code", &code) || code < 400 || code > 599)
+	if (!td_json_get_int(status, "code", &code) || code < 400 || code > 599)
 		code = 500;
-	if (td_json_is(status, "reason", "Expired") || td_json_is(status, "reason", "Gone"))
+	if (td_json_string_equals(status, "reason", "Expired") || td_json_string_equals(status, "reason", "Gone"))
 		code = 410;
 	return td_kube_error_from_status(err, (int)code, status);
 }

@@ -17,8 +17,8 @@ static_assert(sizeof(struct td_kube_object) % alignof(max_align_t) == 0, "a valu
 
 struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size, struct td_error *err)
 {
-	const char *name = td_json_text_or(json, "metadata.name", ""), *uid = td_json_text_or(json, "metadata.uid", "");
-	const char *version = td_json_text_or(json, "metadata.resourceVersion", "");
+	const char *name = td_json_get_string_or(json, "metadata.name", ""), *uid = td_json_get_string_or(json, "metadata.uid", "");
+	const char *version = td_json_get_string_or(json, "metadata.resourceVersion", "");
 	size_t name_size = strlen(name) + 1, uid_size = strlen(uid) + 1, version_size = strlen(version) + 1;
 	struct td_kube_object *object;
 	char *text;
@@ -78,7 +78,7 @@ struct td_kube_object *td_store_put(struct td_store *store, struct td_kube_objec
 	if (!found && store->count == store->cap) {
 		size_t cap = store->cap ? store->cap * 2 : 8;
 
-		store->objects = td_resize(store->objects, cap * sizeof(store->objects[0]));
+		store->objects = td_realloc(store->objects, cap * sizeof(store->objects[0]));
 		store->cap = cap;
 	}
 	old = found ? store->objects[at] : NULL;

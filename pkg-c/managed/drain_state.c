@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static bool is_stopping(const struct td_record *record, const char *capture)
+static bool is_stopping(const struct td_drain_state *record, const char *capture)
 {
 	for (size_t i = 0; i < record->stopping_count; i++)
 		if (strcmp(record->stopping[i], capture) == 0)
@@ -11,16 +11,16 @@ static bool is_stopping(const struct td_record *record, const char *capture)
 	return false;
 }
 
-enum td_liveness td_record_liveness(const struct td_record *record, const char *capture)
+enum td_liveness td_drain_state_liveness(const struct td_drain_state *record, const char *capture)
 {
 	if (is_stopping(record, capture))
 		return TD_STOPPING;
 	return capture[0] && strcmp(record->target, capture) == 0 ? TD_DRAINING : TD_ALIVE;
 }
 
-bool td_record_begin(struct td_record *record, const char *capture, int64_t wall_ms, const struct td_counts *holds)
+bool td_drain_state_begin(struct td_drain_state *record, const char *capture, int64_t wall_ms, const struct td_work_counts *holds)
 {
-	if (record->target[0] || td_record_liveness(record, capture) != TD_ALIVE)
+	if (record->target[0] || td_drain_state_liveness(record, capture) != TD_ALIVE)
 		return false;
 	memcpy(record->target, capture, strlen(capture) + 1);
 	record->start_wall_ms = wall_ms;
@@ -28,14 +28,14 @@ bool td_record_begin(struct td_record *record, const char *capture, int64_t wall
 	return true;
 }
 
-static void end_target(struct td_record *record)
+static void end_target(struct td_drain_state *record)
 {
 	record->target[0] = '\0';
 	record->start_wall_ms = 0;
-	record->initial = (struct td_counts){0};
+	record->initial = (struct td_work_counts){0};
 }
 
-void td_record_shut_down(struct td_record *record, const char *capture)
+void td_drain_state_mark_stopping(struct td_drain_state *record, const char *capture)
 {
 	if (is_stopping(record, capture))
 		return;
@@ -46,7 +46,7 @@ void td_record_shut_down(struct td_record *record, const char *capture)
 		end_target(record);
 }
 
-void td_record_keep(struct td_record *record, const struct td_node *registered, size_t count)
+void td_drain_state_prune(struct td_drain_state *record, const struct td_node *registered, size_t count)
 {
 	size_t kept = 0;
 

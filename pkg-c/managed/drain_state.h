@@ -11,24 +11,24 @@
 #define TD_STOPPING_MAX 32
 
 /* Starts as {0}. */
-struct td_record {
+struct td_drain_state {
 	char target[TD_ID_MAX]; /* Draining; "": nobody is */
 	int64_t start_wall_ms;
-	struct td_counts initial;		   /* what it held then */
+	struct td_work_counts initial;		   /* what it held then */
 	char stopping[TD_STOPPING_MAX][TD_ID_MAX]; /* they get nothing */
 	size_t stopping_count;
 };
 
-enum td_liveness td_record_liveness(const struct td_record *record, const char *capture);
+enum td_liveness td_drain_state_liveness(const struct td_drain_state *record, const char *capture);
 
 /* Alive to Draining. False: it is not Alive, or another one is Draining. */
-bool td_record_begin(struct td_record *record, const char *capture, int64_t wall_ms, const struct td_counts *holds);
+bool td_drain_state_begin(struct td_drain_state *record, const char *capture, int64_t wall_ms, const struct td_work_counts *holds);
 
 /* To Stopping: it is empty, shuts down, or its drain has to give way to another one. It gets nothing in any case. */
-void td_record_shut_down(struct td_record *record, const char *capture);
+void td_drain_state_mark_stopping(struct td_drain_state *record, const char *capture);
 
 /* Captures that are not registered any more are forgotten: a target that has crashed, too. A target that is the only one left is Alive
  * again, so that work can run at all. */
-void td_record_keep(struct td_record *record, const struct td_node *registered, size_t count);
+void td_drain_state_prune(struct td_drain_state *record, const struct td_node *registered, size_t count);
 
 #endif

@@ -9,18 +9,18 @@
 #include "managed/lease.h"
 #include "managed/managed.h"
 
-struct td_upkeep;
+struct td_idle_schedulers;
 
-struct td_upkeep *td_upkeep_new(const struct td_managed_options *options, struct td_lease *lease); /* both are borrowed */
-struct td_upkeep *td_upkeep_free(struct td_upkeep *upkeep);					   /* returns NULL */
+struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_options *options, struct td_lease *lease); /* both are borrowed */
+struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *upkeep);					   /* returns NULL */
 
 /* Does what is next; to be called every second while my capture is not being drained. capture: mine; "" while it is not known. */
-void td_upkeep_turn(struct td_upkeep *upkeep, const char *capture, bool somebody_leaves, bool lease_is_taken);
+void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capture, bool somebody_leaves, bool lease_is_taken);
 
-/* See td_managed_see(). */
-void td_upkeep_see(struct td_upkeep *upkeep, const struct td_texts *maintained);
+/* See td_managed_observe(). */
+void td_idle_schedulers_observe(struct td_idle_schedulers *upkeep, const struct td_strv *maintained);
 
 /* At once: a drain comes first. The Lease may still be ours. */
-void td_upkeep_stop(struct td_upkeep *upkeep);
+void td_idle_schedulers_stop(struct td_idle_schedulers *upkeep);
 
 #endif

@@ -12,7 +12,7 @@
 
 #define RECORD "drain.ticdc.dev/state"
 #define ANSWER_MS 3000
-#define RENEW_MS (TD_LEASE_LASTS_MS / 3)
+#define RENEW_MS (TD_LEASE_DURATION_MS / 3)
 
 static const struct td_kube_resource leases = {"coordination.k8s.io", "v1", "leases"};
 
@@ -30,7 +30,7 @@ struct td_lease {
 
 /* ---- the record as text ---- */
 
-static json_t *encode(const struct td_record *record)
+static json_t *encode(const struct td_drain_state *record)
 {
 	json_t *drained = json_array(), *root;
 	char start[TD_TIME_TEXT_MAX];
@@ -57,25 +57,25 @@ static uint32_t count_at(const json_t *root, const char *path)
 {
 	int64_t count = 0;
 
-	return td_json_int(root, path, &count) && count > 0 && count < UINT32_MAX ? (uint32_t)count : 0;
+	return td_json_get_int(root, path, &count) && count > 0 && count < UINT32_MAX ? (uint32_t)count : 0;
 }
 
-void td_lease_decode(const char *text, struct td_record *ret)
+void td_lease_decode(const char *text, struct td_drain_state *ret)
 {
 	struct td_error ignored;
 	json_t *root = text ? td_json_parse(text, strlen(text), 0, &ignored) : NULL;
 	const json_t *id;
 	size_t i;
 
-	*ret = (struct td_record){.target = ""};
-	(void)td_text_copy(ret->target, sizeof(ret->target), td_json_text(root, "draining.capture"));
-	(void)td_time_parse(td_json_text(root, "draining.since"), &ret->start_wall_ms);
-	ret->initial = (struct td_counts){.maintainers = count_at(root, "draining.maintainers"),
+	*ret = (struct td_drain_state){.target = ""};
+	(void)td_strlcpy_utf8(ret->target, sizeof(ret->target), td_json_get_string(root, "draining.capture"));
+	(void)td_time_parse(td_json_get_string(root, "draining.since"), &ret->start_wall_ms);
+	ret->initial = (struct td_work_counts){.maintainers = count_at(root, "draining.maintainers"),
 					  .dispatchers = count_at(root, "draining.dispatchers"),
 					  .triggers = count_at(root, "draining.triggers")};
-	json_array_foreach (td_json_at(root, "drained"), i, id)
+	json_array_foreach (td_json_get_path(root, "drained"), i, id)
 		if (json_is_string(id) && ret->stopping_count < TD_STOPPING_MAX)
-			(void)td_text_copy(ret->stopping[ret->stopping_count++], TD_ID_MAX, json_string_value(id));
+			(void)td_strlcpy_utf8(ret->stopping[ret->stopping_count++], TD_ID_MAX, json_string_value(id));
 	json_decref(root);
 }
 
@@ -83,7 +83,7 @@ void td_lease_decode(const char *text, struct td_record *ret)
 
 static void take(struct td_lease *lease, const json_t *object)
 {
-	const char *version = td_json_text(object, "metadata.resourceVersion");
+	const char *version = td_json_get_string(object, "metadata.resourceVersion");
 	struct td_lease_view *view = &lease->view;
 
 	view->exists = true;
@@ -91,9 +91,9 @@ static void take(struct td_lease *lease, const json_t *object)
 		view->changed_ms = td_loop_now_ms(lease->context->loop);
 		lease->write_failed = false; /* somebody could */
 	}
-	(void)td_text_copy(lease->version, sizeof(lease->version), version);
-	(void)td_text_copy(view->holder, sizeof(view->holder), td_json_text(object, "spec.holderIdentity"));
-	td_lease_decode(td_json_text_of(object, "metadata.annotations", RECORD), &view->record);
+	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);
+	(void)td_strlcpy_utf8(view->holder, sizeof(view->holder), td_json_get_string(object, "spec.holderIdentity"));
+	td_lease_decode(td_json_get_map_value(object, "metadata.annotations", RECORD), &view->state);
 }
 
 static void on_answer(json_t *object, const struct td_error *err, void *userdata)
@@ -112,7 +112,7 @@ static void on_answer(json_t *object, const struct td_error *err, void *userdata
 		view->exists = false;
 		lease->version[0] = '\0';
 	}
-	view->is_mine = strcmp(view->holder, lease->me) == 0;
+	view->is_held_locally = strcmp(view->holder, lease->me) == 0;
 	if (object || err->http_status == 404) {
 		view->read_ms = td_loop_now_ms(lease->context->loop);
 		lease->write_failed = lease->write_failed && !lease->writes;
@@ -144,7 +144,7 @@ void td_lease_read(struct td_lease *lease)
 		start(lease, TD_KUBE_GET, NULL);
 }
 
-void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_record *record)
+void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_drain_state *record)
 {
 	char now[TD_TIME_TEXT_MAX];
 	json_t *text, *body;
@@ -157,16 +157,16 @@ void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_record
 	body = json_pack("{s:s, s:s, s:{s:s, s:{s:o}}, s:{s:s, s:s, s:s*}}", "apiVersion", "coordination.k8s.io/v1", "kind",
 			 "Lease", "metadata", "name", lease->name, "annotations", RECORD, text, "spec", "holderIdentity",
 			 is_mine ? lease->me : "", "renewTime", now, "acquireTime",
-			 is_mine && !lease->view.is_mine ? now : NULL);
+			 is_mine && !lease->view.is_held_locally ? now : NULL);
 	if (lease->view.exists) /* a patch that names the version is refused when it is another one by now */
 		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion", json_string(lease->version));
-	start(lease, lease->view.exists ? TD_KUBE_PATCH : TD_KUBE_CREATE, body);
+	start(lease, lease->view.exists ? TD_KUBE_MERGE_PATCH : TD_KUBE_CREATE, body);
 }
 
 void td_lease_renew(struct td_lease *lease)
 {
-	if (lease->view.is_mine && td_loop_now_ms(lease->context->loop) - lease->written_ms >= RENEW_MS)
-		td_lease_write(lease, true, &lease->view.record);
+	if (lease->view.is_held_locally && td_loop_now_ms(lease->context->loop) - lease->written_ms >= RENEW_MS)
+		td_lease_write(lease, true, &lease->view.state);
 }
 
 /* ---- the rest ---- */

@@ -12,15 +12,15 @@
 
 #define TD_HOLDER_MAX (TD_NAME_MAX + 64)
 
-#define TD_LEASE_LASTS_MS 30000 /* without a sign of life */
+#define TD_LEASE_DURATION_MS 30000 /* without a sign of life */
 
 struct td_lease;
 
 struct td_lease_view {
 	bool exists;
 	char holder[TD_HOLDER_MAX]; /* "": nobody */
-	bool is_mine;
-	struct td_record record;
+	bool is_held_locally;
+	struct td_drain_state state;
 	int64_t changed_ms; /* when it was first seen as it is */
 	int64_t read_ms;    /* when this was answered; INT64_MIN: never */
 	int64_t failing_ms; /* since when the API server cannot be asked, gives no answer, or refuses to write it; INT64_MAX: none of it */
@@ -36,12 +36,12 @@ const struct td_lease_view *td_lease_view(const struct td_lease *lease);
  * view says afterwards what holds. */
 bool td_lease_is_busy(const struct td_lease *lease);
 void td_lease_read(struct td_lease *lease);
-void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_record *record);
+void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_drain_state *record);
 
 /* A sign of life, if it is mine and one is due. */
 void td_lease_renew(struct td_lease *lease);
 
 /* The text of the annotation, for tests. What cannot be read is an empty record. */
-void td_lease_decode(const char *text, struct td_record *ret);
+void td_lease_decode(const char *text, struct td_drain_state *ret);
 
 #endif

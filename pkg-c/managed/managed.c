@@ -33,7 +33,7 @@ struct td_managed {
 	struct td_managed_options options;
 	const struct td_core *core;
 	struct td_lease *lease;
-	struct td_upkeep *upkeep; /* while it rests */
+	struct td_idle_schedulers *upkeep; /* while it rests */
 	struct td_timer *timer;
 	enum { REST, WAIT, MOVE, END } step;
 	int64_t entered_ms;
@@ -41,7 +41,7 @@ struct td_managed {
 	char capture[TD_ID_MAX];   /* that all this is about */
 	enum td_liveness liveness; /* its own, as the Lease has it, or would if it could be written */
 
-	struct td_ticdc_peer way; /* orders go through it */
+	struct td_ticdc_endpoint way; /* orders go through it */
 	int64_t asked_ms;	  /* when the drain was asked for last */
 	int64_t left;		  /* by the last look at what moves */
 	int64_t free_ms;	  /* since when nobody holds the Lease; INT64_MAX: somebody does */
@@ -50,7 +50,7 @@ struct td_managed {
 	unsigned others_leave;	    /* at the first */
 	uint32_t target_load;	    /* at the second: of the capture that the Lease's holder drains */
 	int64_t progress_ms;	    /* when that was something else */
-	struct td_moves *moves;
+	struct td_executor *moves;
 };
 
 static int64_t now(const struct td_managed *managed)
@@ -66,14 +66,14 @@ static void enter(struct td_managed *managed, int step)
 	td_timer_arm(managed->timer, 0);
 }
 
-static int64_t count(const struct td_counts *counts)
+static int64_t count(const struct td_work_counts *counts)
 {
 	return (int64_t)counts->maintainers + counts->dispatchers;
 }
 
 static void rest(struct td_managed *managed)
 {
-	managed->moves = td_moves_free(managed->moves);
+	managed->moves = td_executor_free(managed->moves);
 	enter(managed, REST);
 }
 
@@ -84,60 +84,60 @@ static bool is_taken(const struct td_managed *managed, const struct td_lease_vie
 {
 	const char *uid = strrchr(lease->holder, '_');
 
-	if (now(managed) - lease->changed_ms >= TD_LEASE_LASTS_MS)
+	if (now(managed) - lease->changed_ms >= TD_LEASE_DURATION_MS)
 		return false;
-	return uid && !lease->is_mine && td_pod_is_there(managed->options.context->pods, uid + 1);
+	return uid && !lease->is_held_locally && td_pod_exists(managed->options.context->pods, uid + 1);
 }
 
 static void tell_places(struct td_managed *managed)
 {
 	if (managed->moves)
-		td_moves_place(managed->moves, managed->options.nodes->at, managed->options.nodes->count);
+		td_executor_set_destinations(managed->moves, managed->options.nodes->at, managed->options.nodes->count);
 }
 
 static void look_around(struct td_managed *managed)
 {
 	int64_t pause_ms = managed->step == WAIT ? SECOND : LOOK_MS;
 
-	if (now(managed) - managed->looked_ms < pause_ms && managed->core->goal.others_leave == managed->others_leave)
+	if (now(managed) - managed->looked_ms < pause_ms && managed->core->desired.peers_terminating == managed->others_leave)
 		return;
 	managed->looked_ms = now(managed);
-	managed->others_leave = managed->core->goal.others_leave;
-	managed->options.look(TD_LOADS_MS, managed->options.userdata);
+	managed->others_leave = managed->core->desired.peers_terminating;
+	managed->options.request_probe(TD_LOADS_MS, managed->options.userdata);
 }
 
 /* A pod that ends gives its work rather to one that was drained than to none. */
-static void recover_drained(const struct td_managed *managed, struct td_others *others)
+static void recover_drained(const struct td_managed *managed, struct td_peers *others)
 {
 	struct td_nodes *nodes = managed->options.nodes;
 
 	for (size_t i = 0; i < nodes->count; i++) {
-		if (nodes->at[i].leaves || strcmp(nodes->at[i].id, managed->capture) == 0)
+		if (nodes->at[i].terminating || strcmp(nodes->at[i].id, managed->capture) == 0)
 			continue;
 		nodes->at[i].liveness = TD_ALIVE;
-		others->able++;
+		others->available++;
 	}
 }
 
 /* No slot is kept here for one that was drained: all that mine waits for is the Lease. */
-static void name_the_slot(const struct td_managed *managed, struct td_others *others)
+static void name_the_slot(const struct td_managed *managed, struct td_peers *others)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
-	if (!is_taken(managed, lease) && !others->able)
+	if (!is_taken(managed, lease) && !others->available)
 		return; /* one that was drained can take work when it has restarted */
 	others->slot_pod_stays = false;
 	others->slot_pod[0] = '\0';
-	others->draining = is_taken(managed, lease);
-	if (others->draining)
+	others->has_draining = is_taken(managed, lease);
+	if (others->has_draining)
 		(void)snprintf(others->slot_pod, sizeof(others->slot_pod), "%.*s", (int)strcspn(lease->holder, "_"),
 			       lease->holder);
 }
 
-void td_managed_see(struct td_managed *managed, const struct td_texts *maintained, struct td_others *others)
+void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained, struct td_peers *others)
 {
 	const struct td_nodes *nodes = managed->options.nodes;
-	const struct td_node *target = td_node_find(nodes->at, nodes->count, td_lease_view(managed->lease)->record.target);
+	const struct td_node *target = td_node_find(nodes->at, nodes->count, td_lease_view(managed->lease)->state.target);
 	uint32_t load = target ? target->load[TD_WORK_MAINTAINERS] + target->load[TD_WORK_DISPATCHERS] : 0;
 
 	managed->seen_ms = now(managed);
@@ -145,17 +145,17 @@ void td_managed_see(struct td_managed *managed, const struct td_texts *maintaine
 		managed->target_load = load;
 		managed->progress_ms = managed->seen_ms;
 	}
-	if (managed->core->goal.pod_leaves && !others->able)
+	if (managed->core->desired.pod_terminating && !others->available)
 		recover_drained(managed, others);
 	name_the_slot(managed, others);
 	tell_places(managed);
 	if (managed->step == REST)
-		td_upkeep_see(managed->upkeep, maintained);
+		td_idle_schedulers_observe(managed->upkeep, maintained);
 }
 
 /* ---- MOVE ---- */
 
-static void on_seen(const struct td_load *load, void *userdata)
+static void on_seen(const struct td_capture_load *load, void *userdata)
 {
 	if (load)
 		((struct td_managed *)userdata)->left = count(&load->counts);
@@ -163,15 +163,15 @@ static void on_seen(const struct td_load *load, void *userdata)
 
 static void begin_moves(struct td_managed *managed)
 {
-	const struct td_moves_options options = {.context = managed->options.context,
+	const struct td_executor_options options = {.context = managed->options.context,
 						 .process = &managed->way,
 						 .source = &managed->options.context->process,
 						 .capture = managed->capture,
 						 .family = TD_FAMILY_MANAGED,
-						 .seen = on_seen,
+						 .observed = on_seen,
 						 .userdata = managed};
 
-	managed->moves = td_moves_new(&options);
+	managed->moves = td_executor_new(&options);
 	tell_places(managed);
 	if (managed->liveness == TD_ALIVE)
 		managed->liveness = TD_DRAINING;
@@ -183,12 +183,12 @@ static void begin_moves(struct td_managed *managed)
 /* Says that my capture is Draining, unless it was drained before and has got new work. */
 static void take_lease(struct td_managed *managed, const struct td_lease_view *lease)
 {
-	struct td_record record = lease->record;
+	struct td_drain_state record = lease->state;
 
-	td_record_keep(&record, managed->options.nodes->at, managed->options.nodes->count);
+	td_drain_state_prune(&record, managed->options.nodes->at, managed->options.nodes->count);
 	if (record.target[0] && strcmp(record.target, managed->capture) != 0)
-		td_record_shut_down(&record, record.target); /* it was given up, and runs */
-	(void)td_record_begin(&record, managed->capture, td_loop_wall_ms(managed->options.context->loop),
+		td_drain_state_mark_stopping(&record, record.target); /* it was given up, and runs */
+	(void)td_drain_state_begin(&record, managed->capture, td_loop_wall_ms(managed->options.context->loop),
 			      &managed->core->counts);
 	td_lease_write(managed->lease, true, &record);
 }
@@ -203,34 +203,34 @@ static void wait_for_lease(struct td_managed *managed)
 	if (!is_fresh)
 		td_lease_read(managed->lease);
 	if (is_fresh && td_core_looks_empty(managed->core) &&
-	    td_record_liveness(&lease->record, managed->capture) == TD_STOPPING) {
+	    td_drain_state_liveness(&lease->state, managed->capture) == TD_STOPPING) {
 		managed->liveness = TD_STOPPING; /* it was drained, and this sidecar has started since */
 		rest(managed);
 		return;
 	}
 	if (lease->read_ms >= managed->entered_ms || silent_ms < now_ms) /* what it says of them counts */
 		look_around(managed);
-	if (managed->seen_ms < managed->entered_ms || !managed->core->others.able ||
-	    !managed->core->asks[TD_ASK_COUNTS].fresh_ms)
+	if (managed->seen_ms < managed->entered_ms || !managed->core->peers.available ||
+	    !managed->core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		return;
 	if (now_ms - silent_ms >= SILENT_MS ||
-	    (managed->core->goal.pod_leaves && now_ms - managed->entered_ms >= QUEUE_MS)) {
+	    (managed->core->desired.pod_terminating && now_ms - managed->entered_ms >= QUEUE_MS)) {
 		td_log(TD_LOG_WARN, "drain_without_lease", "holder", lease->holder, NULL);
 		begin_moves(managed);
 	} else if (!is_fresh || td_lease_is_busy(managed->lease)) {
 		return;
-	} else if (lease->is_mine && td_record_liveness(&lease->record, managed->capture) != TD_ALIVE) {
-		managed->liveness = td_record_liveness(&lease->record, managed->capture);
+	} else if (lease->is_held_locally && td_drain_state_liveness(&lease->state, managed->capture) != TD_ALIVE) {
+		managed->liveness = td_drain_state_liveness(&lease->state, managed->capture);
 		begin_moves(managed);
 	} else if (is_taken(managed, lease)) {
 		managed->free_ms = INT64_MAX;
-		if (managed->core->goal.pod_leaves && managed->seen_ms >= lease->changed_ms &&
-		    now_ms - managed->progress_ms >= (lease->record.target[0] ? STILL_MS : IDLE_MS))
+		if (managed->core->desired.pod_terminating && managed->seen_ms >= lease->changed_ms &&
+		    now_ms - managed->progress_ms >= (lease->state.target[0] ? STILL_MS : IDLE_MS))
 			begin_moves(managed);
 	} else {
 		if (managed->free_ms == INT64_MAX)
 			managed->free_ms = now_ms;
-		if (!managed->core->status.is_coordinator || !managed->core->goal.others_leave ||
+		if (!managed->core->status.is_coordinator || !managed->core->desired.peers_terminating ||
 		    now_ms - managed->free_ms >= OFFICE_MS)
 			take_lease(managed, lease);
 	}
@@ -241,12 +241,12 @@ static void wait_for_lease(struct td_managed *managed)
 static void give_back_lease(struct td_managed *managed)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
-	struct td_record record = lease->record;
+	struct td_drain_state record = lease->state;
 
 	if (td_lease_is_busy(managed->lease)) {
 		return;
-	} else if (lease->is_mine && (lease->failing_ms == INT64_MAX || now(managed) - lease->failing_ms < SILENT_MS)) {
-		td_record_shut_down(&record, managed->capture);
+	} else if (lease->is_held_locally && (lease->failing_ms == INT64_MAX || now(managed) - lease->failing_ms < SILENT_MS)) {
+		td_drain_state_mark_stopping(&record, managed->capture);
 		td_lease_write(managed->lease, false, &record);
 	} else {
 		managed->liveness = TD_STOPPING;
@@ -261,7 +261,7 @@ static void notice_process(struct td_managed *managed)
 {
 	if (strcmp(managed->capture, managed->core->status.id) == 0)
 		return;
-	(void)td_text_copy(managed->capture, sizeof(managed->capture), managed->core->status.id);
+	(void)td_strlcpy_utf8(managed->capture, sizeof(managed->capture), managed->core->status.id);
 	managed->liveness = TD_ALIVE;
 	if (managed->step != REST)
 		rest(managed);
@@ -277,8 +277,8 @@ static void turn(void *userdata)
 	if (managed->step != REST)
 		td_lease_renew(managed->lease);
 	if (managed->step == REST) {
-		td_upkeep_turn(managed->upkeep, managed->liveness == TD_ALIVE ? managed->capture : "",
-			       managed->core->goal.others_leave > 0 || managed->core->goal.pod_leaves,
+		td_idle_schedulers_tick(managed->upkeep, managed->liveness == TD_ALIVE ? managed->capture : "",
+			       managed->core->desired.peers_terminating > 0 || managed->core->desired.pod_terminating,
 			       is_taken(managed, td_lease_view(managed->lease)));
 	} else if (managed->step == WAIT && is_asked) {
 		wait_for_lease(managed);
@@ -302,12 +302,12 @@ static void on_lease(void *userdata)
 
 int td_managed_liveness(const struct td_managed *managed, const char *capture)
 {
-	enum td_liveness liveness = td_record_liveness(&td_lease_view(managed->lease)->record, capture);
+	enum td_liveness liveness = td_drain_state_liveness(&td_lease_view(managed->lease)->state, capture);
 
 	return (int)(strcmp(managed->capture, capture) == 0 && managed->liveness > liveness ? managed->liveness : liveness);
 }
 
-int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_peer *through)
+int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through)
 {
 	bool is_drained = td_core_looks_empty(managed->core);
 
@@ -318,10 +318,10 @@ int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_peer 
 		managed->left = count(&managed->core->counts);
 	if (managed->step == REST && managed->liveness == TD_STOPPING && is_drained)
 		return 0;
-	if (managed->step == MOVE && is_drained && td_moves_are_done(managed->moves))
+	if (managed->step == MOVE && is_drained && td_executor_is_done(managed->moves))
 		enter(managed, END);
 	if (managed->step == REST) {
-		td_upkeep_stop(managed->upkeep);
+		td_idle_schedulers_stop(managed->upkeep);
 		enter(managed, WAIT);
 	}
 	return managed->left ? managed->left : 1;
@@ -337,7 +337,7 @@ struct td_managed *td_managed_new(const struct td_managed_options *options)
 	managed->way = context->process;
 	managed->timer = td_timer_new(context->loop, turn, managed);
 	managed->lease = td_lease_new(context, on_lease, managed);
-	managed->upkeep = td_upkeep_new(&managed->options, managed->lease);
+	managed->upkeep = td_idle_schedulers_new(&managed->options, managed->lease);
 	td_timer_arm(managed->timer, SECOND);
 	return managed;
 }
@@ -346,8 +346,8 @@ struct td_managed *td_managed_free(struct td_managed *managed)
 {
 	if (!managed)
 		return NULL;
-	td_moves_free(managed->moves);
-	td_upkeep_free(managed->upkeep);
+	td_executor_free(managed->moves);
+	td_idle_schedulers_free(managed->upkeep);
 	td_lease_free(managed->lease);
 	td_timer_free(managed->timer);
 	free(managed);

@@ -22,7 +22,7 @@ struct td_managed_options {
 	const struct td_core *core; /* what is wanted of my capture, and how it is */
 	struct td_nodes *nodes;	    /* all captures, as they were seen last */
 	/* Wants to see all captures soon, with what they hold; patience_ms: so long they have time to answer. */
-	void (*look)(int64_t patience_ms, void *userdata);
+	void (*request_probe)(int64_t patience_ms, void *userdata);
 	void *userdata;
 };
 
@@ -36,10 +36,10 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture);
 /* The drain call: begins or goes on, and says what is left. 0: the core has seen the capture empty, no move is open, and the Lease says that it
  * gets nothing. To be repeated; a drain that nobody asks for any more is given up. through: who passes orders on to TiCDC: my process, or another
  * one that can reach it; its strings are borrowed. */
-int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_peer *through);
+int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* All captures have been looked at. maintained: see td_survey_fn. Puts into others what only the Lease knows: whose drain mine waits for, and
+/* All captures have been looked at. maintained: see td_captures_probe_fn. Puts into others what only the Lease knows: whose drain mine waits for, and
  * that a pod that ends may give its work to a capture that was drained, if there is no better one. */
-void td_managed_see(struct td_managed *managed, const struct td_texts *maintained, struct td_others *others);
+void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained, struct td_peers *others);
 
 #endif

@@ -11,8 +11,8 @@
 #define READ_MS 250
 #define ENTRUSTED_MAX 200 /* in one pass: nobody tells how many TiCDC has in hand */
 
-struct td_moves {
-	struct td_moves_options options;
+struct td_executor {
+	struct td_executor_options options;
 	char capture[TD_ID_MAX];
 	struct td_planner planner;
 	struct td_timer *timer;
@@ -22,25 +22,25 @@ struct td_moves {
 	size_t entrusted;	  /* moves that TiCDC cares for by itself */
 	struct td_error refusal;  /* the first one */
 	struct post {
-		struct td_moves *moves;
+		struct td_executor *moves;
 		struct td_ticdc_call *call; /* NULL: free */
 		struct td_move move;
 	} posts[TD_BATCH_MAX];
 };
 
-static int64_t now(const struct td_moves *moves)
+static int64_t now(const struct td_executor *moves)
 {
 	return td_loop_now_ms(moves->options.context->loop);
 }
 
 /* ---- orders ---- */
 
-static void carry_out(struct td_moves *moves);
+static void carry_out(struct td_executor *moves);
 
-static void on_accepted(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_accepted(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct post *post = userdata;
-	struct td_moves *moves = post->moves;
+	struct td_executor *moves = post->moves;
 	bool accepted = err->code == TD_OK || err->code == TD_ERR_TIMEOUT; /* some builds answer when the move is over */
 
 	(void)answer;
@@ -51,24 +51,24 @@ static void on_accepted(const struct td_answer *answer, const struct td_error *e
 		moves->refusal = *err;
 	if (accepted && moves->options.ledger)
 		td_ledger_add(moves->options.ledger, post->move.changefeed, post->move.table);
-	if (moves->options.passed) {
+	if (moves->options.pass_finished) {
 		moves->entrusted += accepted;
 		td_planner_forget(&moves->planner, &post->move);
 		carry_out(moves);
 	} else if (!accepted) {
-		td_planner_refused(&moves->planner, &post->move, now(moves));
+		td_planner_move_failed(&moves->planner, &post->move, now(moves));
 	}
 }
 
-static void post_move(struct td_moves *moves, const struct td_move *move)
+static void post_move(struct td_executor *moves, const struct td_move *move)
 {
-	const struct td_moves_options *o = &moves->options;
+	const struct td_executor_options *o = &moves->options;
 	struct post *post = moves->posts;
 
 	while (post < moves->posts + TD_BATCH_MAX && post->call)
 		post++;
 	if (post == moves->posts + TD_BATCH_MAX) { /* all are waited for, as those are that hang */
-		td_planner_refused(&moves->planner, move, now(moves));
+		td_planner_move_failed(&moves->planner, move, now(moves));
 		return;
 	}
 	*post = (struct post){.moves = moves, .move = *move};
@@ -81,7 +81,7 @@ static void post_move(struct td_moves *moves, const struct td_move *move)
 }
 
 /* Gives the planner the listed tables that are not in the ledger. */
-static void plan_tables(struct td_moves *moves, const struct td_table *tables, size_t count)
+static void plan_tables(struct td_executor *moves, const struct td_table *tables, size_t count)
 {
 	const struct td_ledger *ledger = moves->options.ledger;
 	struct td_table *kept = td_alloc(count * sizeof(*kept));
@@ -97,7 +97,7 @@ static void plan_tables(struct td_moves *moves, const struct td_table *tables, s
 static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer, const struct td_error *err,
 		      void *userdata)
 {
-	struct td_moves *moves = userdata;
+	struct td_executor *moves = userdata;
 
 	moves->listing = NULL;
 	moves->listed++;
@@ -108,9 +108,9 @@ static void on_tables(const struct td_table *tables, size_t count, bool no_maint
 	carry_out(moves);
 }
 
-static void carry_out(struct td_moves *moves)
+static void carry_out(struct td_executor *moves)
 {
-	struct td_order order;
+	struct td_planner_action order;
 
 	while (moves->entrusted < ENTRUSTED_MAX && td_planner_next(&moves->planner, now(moves), &order)) {
 		if (!order.list) {
@@ -125,41 +125,41 @@ static void carry_out(struct td_moves *moves)
 
 /* ---- reading ---- */
 
-void td_moves_see(struct td_moves *moves, const struct td_load *load)
+void td_executor_observe(struct td_executor *moves, const struct td_capture_load *load)
 {
-	td_planner_see(&moves->planner, load, now(moves));
+	td_planner_observe(&moves->planner, load, now(moves));
 	carry_out(moves);
 }
 
 /* Metrics may take a process many seconds: it gets a pause, but moves wait for their end to show. */
-static void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
-	struct td_moves *moves = userdata;
+	struct td_executor *moves = userdata;
 	int64_t took_ms = now(moves) - moves->read_ms;
 
 	(void)err;
 	moves->reading = NULL;
 	td_timer_arm(moves->timer, took_ms / 4 > READ_MS ? took_ms / 4 : READ_MS);
 	if (load)
-		td_moves_see(moves, load);
-	moves->options.seen(load, moves->options.userdata);
+		td_executor_observe(moves, load);
+	moves->options.observed(load, moves->options.userdata);
 }
 
-static void tell(struct td_moves *moves)
+static void tell(struct td_executor *moves)
 {
-	struct td_answer answer = {.kind = TD_ASK_MOVE,
+	struct td_response answer = {.kind = TD_REQUEST_MOVE,
 				   .moved = moves->entrusted > 0,
 				   .covers_all = moves->planner.is_over,
 				   .unmovable = moves->listed && moves->ownerless == moves->listed};
 
 	if (moves->refusal.code != TD_OK && !answer.moved && !answer.unmovable)
-		answer.why = moves->refusal.text;
-	moves->options.passed(&answer, moves->options.userdata);
+		answer.error = moves->refusal.text;
+	moves->options.pass_finished(&answer, moves->options.userdata);
 }
 
 static void turn(void *userdata)
 {
-	struct td_moves *moves = userdata;
+	struct td_executor *moves = userdata;
 
 	if (!moves->reading && moves->options.source) {
 		moves->read_ms = now(moves);
@@ -169,26 +169,26 @@ static void turn(void *userdata)
 	if (!moves->reading)
 		td_timer_arm(moves->timer, READ_MS);
 	carry_out(moves);
-	if (moves->options.passed && !moves->planner.move_count &&
+	if (moves->options.pass_finished && !moves->planner.move_count &&
 	    (moves->planner.is_over || moves->entrusted >= ENTRUSTED_MAX))
 		tell(moves);
 }
 
 /* ---- the rest ---- */
 
-struct td_moves *td_moves_new(const struct td_moves_options *options)
+struct td_executor *td_executor_new(const struct td_executor_options *options)
 {
-	struct td_moves *moves = td_alloc(sizeof(*moves));
+	struct td_executor *moves = td_alloc(sizeof(*moves));
 
 	moves->options = *options;
-	(void)td_text_copy(moves->capture, sizeof(moves->capture), options->capture);
+	(void)td_strlcpy_utf8(moves->capture, sizeof(moves->capture), options->capture);
 	td_planner_init(&moves->planner, options->keep);
 	moves->timer = td_timer_new(options->context->loop, turn, moves);
 	td_timer_arm(moves->timer, 0);
 	return moves;
 }
 
-struct td_moves *td_moves_free(struct td_moves *moves)
+struct td_executor *td_executor_free(struct td_executor *moves)
 {
 	if (!moves)
 		return NULL;
@@ -202,12 +202,12 @@ struct td_moves *td_moves_free(struct td_moves *moves)
 	return NULL;
 }
 
-void td_moves_place(struct td_moves *moves, const struct td_node *nodes, size_t count)
+void td_executor_set_destinations(struct td_executor *moves, const struct td_node *nodes, size_t count)
 {
-	td_planner_place(&moves->planner, nodes, count, moves->capture);
+	td_planner_set_destinations(&moves->planner, nodes, count, moves->capture);
 }
 
-bool td_moves_are_done(const struct td_moves *moves)
+bool td_executor_is_done(const struct td_executor *moves)
 {
 	return td_planner_is_done(&moves->planner);
 }

@@ -15,7 +15,7 @@ static int compare(const void *a, const void *b)
 
 static char *new_key(const char *changefeed, struct td_table table)
 {
-	return td_format("%" PRId64 " %d %s", table.id, table.mode, changefeed);
+	return td_asprintf("%" PRId64 " %d %s", table.id, table.mode, changefeed);
 }
 
 void td_ledger_add(struct td_ledger *ledger, const char *changefeed, struct td_table table)
@@ -23,7 +23,7 @@ void td_ledger_add(struct td_ledger *ledger, const char *changefeed, struct td_t
 	if (td_ledger_has(ledger, changefeed, table))
 		return;
 	if (!tsearch(new_key(changefeed, table), &ledger->root, compare))
-		td_no_memory();
+		td_oom();
 }
 
 bool td_ledger_has(const struct td_ledger *ledger, const char *changefeed, struct td_table table)

@@ -23,7 +23,7 @@ const struct td_node *td_node_find(const struct td_node *nodes, size_t count, co
 }
 
 /* Total: no two nodes share an id. */
-static bool is_before(const struct td_node *a, const struct td_node *b, enum td_work work)
+static bool is_before(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
 {
 	return a->load[work] != b->load[work] ? a->load[work] < b->load[work] : strcmp(a->id, b->id) < 0;
 }
@@ -49,12 +49,12 @@ static void add_load(struct td_planner *planner, const struct td_move *move, int
 static void add_places(struct td_planner *planner, const struct td_node *nodes, size_t count, const char *source,
 		       bool leaving)
 {
-	for (size_t i = 0; i < count && planner->place_count < TD_PLACES_MAX; i++)
-		if (nodes[i].liveness == TD_ALIVE && nodes[i].leaves == leaving && strcmp(nodes[i].id, source) != 0)
+	for (size_t i = 0; i < count && planner->place_count < TD_DESTINATIONS_MAX; i++)
+		if (nodes[i].liveness == TD_ALIVE && nodes[i].terminating == leaving && strcmp(nodes[i].id, source) != 0)
 			planner->places[planner->place_count++] = nodes[i];
 }
 
-size_t td_planner_place(struct td_planner *planner, const struct td_node *nodes, size_t count, const char *source)
+size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes, size_t count, const char *source)
 {
 	planner->place_count = 0;
 	add_places(planner, nodes, count, source, false);
@@ -67,7 +67,7 @@ size_t td_planner_place(struct td_planner *planner, const struct td_node *nodes,
 
 /* ---- passes ---- */
 
-static void enter_phase(struct td_planner *planner, enum td_work phase)
+static void enter_phase(struct td_planner *planner, enum td_work_kind phase)
 {
 	planner->phase = phase;
 	planner->at = 0;
@@ -133,15 +133,15 @@ static void give_up_what_hangs(struct td_planner *planner, int64_t now_ms)
 
 /* Moves have ended where the source has no such work of their changefeed any more. Of the others its count tells only how many have: then it
  * was the oldest. */
-static void end_what_has_left(struct td_planner *planner, const struct td_load *load)
+static void end_what_has_left(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS], now = load->counts.dispatchers;
 	uint32_t left = before > now ? before - now : 0;
 
 	for (size_t i = planner->move_count; i-- > 0;) {
-		enum td_work work = planner->moves[i].work;
+		enum td_work_kind work = planner->moves[i].work;
 
-		if (td_text_is_among(load->changefeeds[work], load->changefeed_counts[work], planner->moves[i].changefeed))
+		if (td_strv_contains(load->changefeeds[work], load->changefeed_counts[work], planner->moves[i].changefeed))
 			continue;
 		end_move(planner, i);
 		left -= work == TD_WORK_DISPATCHERS && left;
@@ -156,7 +156,7 @@ static void end_what_has_left(struct td_planner *planner, const struct td_load *
 	}
 }
 
-void td_planner_see(struct td_planner *planner, const struct td_load *load, int64_t now_ms)
+void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load, int64_t now_ms)
 {
 	end_what_has_left(planner, load);
 	planner->counts[TD_WORK_MAINTAINERS] = load->counts.maintainers;
@@ -177,7 +177,7 @@ void td_planner_see(struct td_planner *planner, const struct td_load *load, int6
 }
 
 static bool order_move(struct td_planner *planner, int64_t now_ms, const char *changefeed, struct td_table table,
-		       struct td_order *ret)
+		       struct td_planner_action *ret)
 {
 	struct td_move *move = &planner->moves[planner->move_count++];
 	struct td_node *place = least_loaded(planner);
@@ -186,7 +186,7 @@ static bool order_move(struct td_planner *planner, int64_t now_ms, const char *c
 	memcpy(move->changefeed, changefeed, sizeof(move->changefeed));
 	memcpy(move->to, place->id, sizeof(move->to));
 	place->load[planner->phase]++;
-	*ret = (struct td_order){.move = *move};
+	*ret = (struct td_planner_action){.move = *move};
 	return true;
 }
 
@@ -199,23 +199,23 @@ static bool has_room(const struct td_planner *planner, const char *changefeed)
 	return count < TD_BATCH_PART;
 }
 
-static bool keeps_all(const struct td_planner *planner, enum td_work work, size_t leaving)
+static bool keeps_all(const struct td_planner *planner, enum td_work_kind work, size_t leaving)
 {
 	return planner->counts[work] <= planner->keep[work] + leaving;
 }
 
-static bool order_list(struct td_planner *planner, struct td_list *list, struct td_order *ret)
+static bool order_list(struct td_planner *planner, struct td_list *list, struct td_planner_action *ret)
 {
 	planner->listing = list;
 	memcpy(list->changefeed, planner->last, sizeof(list->changefeed));
-	*ret = (struct td_order){.list = true};
+	*ret = (struct td_planner_action){.list = true};
 	memcpy(ret->move.changefeed, planner->last, sizeof(ret->move.changefeed));
 	return true;
 }
 
 /* A table whose changefeed has room for a move; else the next changefeed is listed. There is always a list for it: if all had tables left that
  * must wait, the batch would be full. */
-static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_order *ret)
+static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;
 	bool waits = planner->listing;
@@ -234,7 +234,7 @@ static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_or
 	return false;
 }
 
-bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_order *ret)
+bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	const char *changefeed;
 
@@ -264,7 +264,7 @@ void td_planner_listed(struct td_planner *planner, const struct td_table *tables
 	if (!count)
 		return;
 	list->count = count < LIST_MAX ? count : LIST_MAX;
-	list->tables = td_resize(list->tables, list->count * sizeof(*tables));
+	list->tables = td_realloc(list->tables, list->count * sizeof(*tables));
 	memcpy(list->tables, tables, list->count * sizeof(*tables));
 	list->next = 0;
 }
@@ -275,7 +275,7 @@ static bool is_same(const struct td_move *a, const struct td_move *b)
 	       strcmp(a->changefeed, b->changefeed) == 0;
 }
 
-void td_planner_refused(struct td_planner *planner, const struct td_move *move, int64_t now_ms)
+void td_planner_move_failed(struct td_planner *planner, const struct td_move *move, int64_t now_ms)
 {
 	for (size_t i = 0; i < planner->move_count; i++)
 		if (is_same(&planner->moves[i], move))

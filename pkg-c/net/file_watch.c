@@ -13,7 +13,7 @@
 
 #define CHANGES (IN_CREATE | IN_CLOSE_WRITE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
 
-struct td_watch {
+struct td_file_watch {
 	int fd;
 	struct event *event;
 	void (*changed)(void *userdata);
@@ -22,27 +22,27 @@ struct td_watch {
 
 static void on_readable(evutil_socket_t fd, short what, void *userdata)
 {
-	const struct td_watch *watch = userdata;
+	const struct td_file_watch *watch = userdata;
 
 	(void)fd;
 	(void)what;
 	watch->changed(watch->userdata);
 }
 
-struct td_watch *td_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
+struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
 {
-	struct td_watch *watch = td_alloc(sizeof(*watch));
+	struct td_file_watch *watch = td_alloc(sizeof(*watch));
 	char folder[PATH_MAX];
 
-	*watch = (struct td_watch){.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .changed = changed, .userdata = userdata};
-	(void)td_text_copy(folder, sizeof(folder), path);
+	*watch = (struct td_file_watch){.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .changed = changed, .userdata = userdata};
+	(void)td_strlcpy_utf8(folder, sizeof(folder), path);
 	if (watch->fd < 0 || inotify_add_watch(watch->fd, dirname(folder), CHANGES) < 0)
-		return td_watch_free(watch);
+		return td_file_watch_free(watch);
 	watch->event = event_new(td_loop_event_base(loop), watch->fd, EV_READ, on_readable, watch);
-	return event_add(watch->event, NULL) == 0 ? watch : td_watch_free(watch);
+	return event_add(watch->event, NULL) == 0 ? watch : td_file_watch_free(watch);
 }
 
-struct td_watch *td_watch_free(struct td_watch *watch)
+struct td_file_watch *td_file_watch_free(struct td_file_watch *watch)
 {
 	if (!watch)
 		return NULL;

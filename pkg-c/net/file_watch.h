@@ -4,11 +4,11 @@
 
 #include "net/loop.h"
 
-struct td_watch;
+struct td_file_watch;
 
 /* Calls changed once, in the loop, after something has changed in the folder. NULL: it cannot be watched now; a node's watches are
  * limited. */
-struct td_watch *td_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata);
-struct td_watch *td_watch_free(struct td_watch *watch); /* NULL is fine; returns NULL */
+struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata);
+struct td_file_watch *td_file_watch_free(struct td_file_watch *watch); /* NULL is fine; returns NULL */
 
 #endif

@@ -39,7 +39,7 @@ static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int r
 	if (call->state != TD_CALL_RUNNING)
 		return CURL_PREREQFUNC_ABORT;
 	/* To an address of its own the kernel speaks from that same address. */
-	if (call->home && strcmp(remote_ip, local_ip) != 0 && strcmp(remote_ip, call->home) != 0) {
+	if (call->require_local_ip && strcmp(remote_ip, local_ip) != 0 && strcmp(remote_ip, call->require_local_ip) != 0) {
 		(void)td_error_set(&call->stop, TD_ERR_CONNECT, "%s is not an address of this pod", remote_ip);
 		return CURL_PREREQFUNC_ABORT;
 	}
@@ -95,7 +95,7 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 
 /* ---- what came of it ---- */
 
-void td_http_call_explain(const struct td_http_call *call, CURLcode code, struct td_error *err)
+void td_http_call_error(const struct td_http_call *call, CURLcode code, struct td_error *err)
 {
 	bool is_plain = !call->reason[0] || code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT;
 	const char *reason = is_plain ? curl_easy_strerror(code) : call->reason; /* those two count milliseconds */
@@ -133,7 +133,7 @@ static int64_t retry_after_ms(CURL *easy)
 
 	if (curl_easy_header(easy, "Retry-After", 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
 		return -1;
-	return td_text_to_int64(header->value, 0, RETRY_AFTER_S_MAX, &seconds) ? seconds * 1000 : -1;
+	return td_parse_int64(header->value, 0, RETRY_AFTER_S_MAX, &seconds) ? seconds * 1000 : -1;
 }
 
 struct td_http_response td_http_call_response(const struct td_http_call *call)
@@ -144,7 +144,7 @@ struct td_http_response td_http_call_response(const struct td_http_call *call)
 	return (struct td_http_response){.status = status_of(call->easy),
 					 .content_type = type ? type : "",
 					 .retry_after_ms = retry_after_ms(call->easy),
-					 .body = td_buf_text(&call->body),
+					 .body = td_buf_str(&call->body),
 					 .body_len = call->body.len};
 }
 
@@ -205,7 +205,7 @@ static void set_request(struct td_http_call *call, const struct td_http_request 
 static void set_connection(struct td_http_call *call, const struct td_http_request *request)
 {
 	if (request->connect_to) {
-		char *target = td_format("::%s", request->connect_to);
+		char *target = td_asprintf("::%s", request->connect_to);
 
 		call->connect_to = curl_slist_append(NULL, target);
 		SET(CURLOPT_CONNECT_TO, call->connect_to);
@@ -227,13 +227,13 @@ static void set_connection(struct td_http_call *call, const struct td_http_reque
 /* libcurl reads files as they are. One that begins with a byte order mark makes no sense to it, so it gets the text. */
 static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by_text, const char *path)
 {
-	char *text = td_file_is_marked(path) ? td_file_load(path, TD_PEM_MAX, NULL) : NULL;
+	char *text = td_file_has_bom(path) ? td_file_read(path, TD_PEM_MAX, NULL) : NULL;
 
 	if (text)
 		SET(by_text, (&(struct curl_blob){.data = text, .len = strlen(text), .flags = CURL_BLOB_COPY}));
 	else
 		SET(by_path, path);
-	td_file_free(text);
+	td_secret_free(text);
 }
 
 static void set_tls(struct td_http_call *call, const struct td_http_tls *tls)
@@ -270,7 +270,7 @@ void td_http_call_prepare(struct td_http_call *call, const struct td_http_reques
 	if (check(request, &call->stop) != TD_OK)
 		return;
 	call->idle_timeout_ms = request->idle_timeout_ms;
-	call->home = request->home;
+	call->require_local_ip = request->require_local_ip;
 	td_buf_init(&call->body, request->body_max);
 	call->easy = curl_easy_init();
 	set_callbacks(call);

@@ -13,7 +13,7 @@ enum td_call_state {
 	TD_CALL_QUEUED,	 /* libcurl does not know it yet */
 	TD_CALL_RUNNING, /* in libcurl: the only state in which the callbacks of libcurl do anything */
 	TD_CALL_ENDED,	 /* done is being called */
-	TD_CALL_GIVEN_UP /* cancelled, to be freed; no callback any more */
+	TD_CALL_CANCELLED /* cancelled, to be freed; no callback any more */
 };
 
 struct td_http_call {
@@ -25,7 +25,7 @@ struct td_http_call {
 	struct curl_slist *connect_to;
 	struct td_timer *timer; /* the idle deadline */
 	int64_t idle_timeout_ms;
-	const char *home;
+	const char *require_local_ip;
 	bool may_resend;
 	bool lacks_option; /* this libcurl was built without one */
 	bool sent;	   /* a connection stood: the other side may have seen the request */
@@ -44,7 +44,7 @@ void td_http_call_prepare(struct td_http_call *call, const struct td_http_reques
 void td_http_call_free(struct td_http_call *call); /* must be out of libcurl */
 
 /* How libcurl ended, as an error of ours; TD_OK: a complete answer. */
-void td_http_call_explain(const struct td_http_call *call, CURLcode code, struct td_error *err);
+void td_http_call_error(const struct td_http_call *call, CURLcode code, struct td_error *err);
 
 /* The complete answer. Borrowed from the call. */
 struct td_http_response td_http_call_response(const struct td_http_call *call);

@@ -49,7 +49,7 @@ static void settle(struct td_http_client *client)
 		return;
 	for (struct td_http_call *call = LIST_FIRST(&client->calls); call; call = next) {
 		next = LIST_NEXT(call, link);
-		if (call->state == TD_CALL_GIVEN_UP) {
+		if (call->state == TD_CALL_CANCELLED) {
 			call_detach(call);
 			td_http_call_free(call);
 		} else if (call->state == TD_CALL_QUEUED) {
@@ -98,7 +98,7 @@ static void collect(struct td_http_client *client)
 		struct td_error err;
 
 		(void)curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &call);
-		td_http_call_explain(call, message->data.result, &err);
+		td_http_call_error(call, message->data.result, &err);
 		finish(call, &err);
 	}
 }
@@ -164,7 +164,7 @@ struct td_http_client *td_http_client_new(struct td_loop *loop)
 
 	client->loop = loop;
 	client->timer = td_timer_new(loop, on_timer, client);
-	(void)curl_global_init_mem(CURL_GLOBAL_DEFAULT, td_alloc, free, td_resize, td_copy_text,
+	(void)curl_global_init_mem(CURL_GLOBAL_DEFAULT, td_alloc, free, td_realloc, td_strdup,
 				   alloc_many); /* the first time */
 	client->multi = curl_multi_init();
 	(void)curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, on_want_socket);
@@ -183,7 +183,7 @@ struct td_http_client *td_http_client_free(struct td_http_client *client)
 		return NULL;
 	assert(!client->inside);
 	for (struct td_http_call *call = LIST_FIRST(&client->calls); call; call = LIST_NEXT(call, link))
-		call->state = TD_CALL_GIVEN_UP;
+		call->state = TD_CALL_CANCELLED;
 	settle(client);
 	(void)curl_multi_cleanup(client->multi);
 	td_timer_free(client->timer);
@@ -225,7 +225,7 @@ struct td_http_call *td_http_fail(struct td_http_client *client, const struct td
 bool td_http_append_escaped(struct td_buf *url, const char *text, size_t len)
 {
 	char *escaped = len ? curl_easy_escape(NULL, text, (int)len) : NULL;
-	bool ok = !len || (escaped && td_buf_append_text(url, escaped));
+	bool ok = !len || (escaped && td_buf_append_str(url, escaped));
 
 	curl_free(escaped);
 	return ok;
@@ -234,7 +234,7 @@ bool td_http_append_escaped(struct td_buf *url, const char *text, size_t len)
 void td_http_cancel(struct td_http_call *call)
 {
 	assert(call->state < TD_CALL_ENDED);
-	call->state = TD_CALL_GIVEN_UP;
+	call->state = TD_CALL_CANCELLED;
 	td_timer_disarm(call->timer);
 	settle(call->client);
 }

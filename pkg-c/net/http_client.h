@@ -36,7 +36,7 @@ struct td_http_request {
 
 	/* Given: whoever answers must be in this pod, at this IP or at any that the kernel knows as its own; "": at one of those. Else
 	 * nothing is sent, which is a TD_ERR_CONNECT. Borrowed until done. */
-	const char *home;
+	const char *require_local_ip;
 
 	const char *user, *password; /* basic authentication; copied; NULL: none */
 	const char *const *headers;  /* "Name: value", ended by NULL; may be NULL */

@@ -16,7 +16,7 @@ static char *take_line(char **rest)
 	return line[strcspn(line, "\r\n")] == '\0' ? line : NULL;
 }
 
-static int parse_request_line(char *line, struct td_http_head *head)
+static int parse_request_line(char *line, struct td_http_request_head *head)
 {
 	char *target = strchr(line, ' '), *version = target ? strchr(target + 1, ' ') : NULL;
 
@@ -37,7 +37,7 @@ static const char *value_of(const char *line, const char *name)
 	return strncasecmp(line, name, len) == 0 && line[len] == ':' ? line + len + 1 + strspn(line + len + 1, " \t") : NULL;
 }
 
-static int parse_header(char *line, struct td_http_head *head)
+static int parse_header(char *line, struct td_http_request_head *head)
 {
 	size_t name_len = strcspn(line, ": \t"), len = strlen(line);
 	const char *value;
@@ -47,7 +47,7 @@ static int parse_header(char *line, struct td_http_head *head)
 	while (line[len - 1] == ' ' || line[len - 1] == '\t')
 		line[--len] = '\0';
 	if ((value = value_of(line, "Content-Length")) != NULL)
-		return head->body_len < 0 && td_text_to_int64(value, 0, INT64_MAX, &head->body_len) ? 0 : 400;
+		return head->body_len < 0 && td_parse_int64(value, 0, INT64_MAX, &head->body_len) ? 0 : 400;
 	if (value_of(line, "Transfer-Encoding"))
 		return 411;
 	if ((value = value_of(line, "Connection")) != NULL && strcasestr(value, "close"))
@@ -55,12 +55,12 @@ static int parse_header(char *line, struct td_http_head *head)
 	return 0;
 }
 
-int td_http_head_parse(char *text, size_t len, struct td_http_head *ret)
+int td_http_request_head_parse(char *text, size_t len, struct td_http_request_head *ret)
 {
 	char *line;
 	int status;
 
-	*ret = (struct td_http_head){.body_len = -1, .end = text + len};
+	*ret = (struct td_http_request_head){.body_len = -1, .end = text + len};
 	if (strlen(text) != len)
 		return 400;
 	line = take_line(&text);
@@ -75,7 +75,7 @@ int td_http_head_parse(char *text, size_t len, struct td_http_head *ret)
 	return status;
 }
 
-const char *td_http_head_find(const struct td_http_head *head, const char *name)
+const char *td_http_request_head_find(const struct td_http_request_head *head, const char *name)
 {
 	for (const char *line = head->headers; line < head->end; line += strlen(line) + 1) {
 		const char *value = value_of(line, name);

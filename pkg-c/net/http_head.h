@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct td_http_head {
+struct td_http_request_head {
 	const char *method;
 	const char *path; /* as it came, percent signs and all, without the query */
 	const char *headers, *end;
@@ -16,9 +16,9 @@ struct td_http_head {
 
 /* text: all up to the empty line and with it, and a 0. It is cut up in place and must outlive *ret. Returns 0, or the status to refuse the
  * request with. */
-int td_http_head_parse(char *text, size_t len, struct td_http_head *ret);
+int td_http_request_head_parse(char *text, size_t len, struct td_http_request_head *ret);
 
 /* The value of the first header of that name; NULL: none. */
-const char *td_http_head_find(const struct td_http_head *head, const char *name);
+const char *td_http_request_head_find(const struct td_http_request_head *head, const char *name);
 
 #endif

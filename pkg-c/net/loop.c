@@ -58,7 +58,7 @@ static void *resize_for_openssl(void *memory, size_t size, const char *file, int
 {
 	(void)file;
 	(void)line;
-	return td_resize(memory, size);
+	return td_realloc(memory, size);
 }
 
 static void free_for_openssl(void *memory, const char *file, int line)
@@ -71,7 +71,7 @@ static void free_for_openssl(void *memory, const char *file, int line)
 /* Before they are called for the first time. */
 __attribute__((constructor)) static void share_memory(void)
 {
-	event_set_mem_functions(td_alloc, td_resize, free);
+	event_set_mem_functions(td_alloc, td_realloc, free);
 	(void)CRYPTO_set_mem_functions(alloc_for_openssl, resize_for_openssl, free_for_openssl);
 }
 

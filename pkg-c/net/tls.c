@@ -54,14 +54,14 @@ static bool use_key(SSL_CTX *ctx, BIO *text)
 
 static bool use_file(SSL_CTX *ctx, const char *path, bool (*use)(SSL_CTX *ctx, BIO *text), struct td_error *err)
 {
-	char *text = td_file_load(path, TD_PEM_MAX, err);
+	char *text = td_file_read(path, TD_PEM_MAX, err);
 	BIO *bio = text ? BIO_new_mem_buf(text, -1) : NULL;
 	bool is_good = bio && use(ctx, bio);
 
 	if (text && !is_good)
 		explain(err, path);
 	BIO_free(bio);
-	td_file_free(text);
+	td_secret_free(text);
 	return is_good;
 }
 
@@ -91,8 +91,8 @@ struct td_tls_server *td_tls_server_new(const char *certificate_file, const char
 {
 	struct td_tls_server *tls = td_alloc(sizeof(*tls));
 
-	tls->certificate_file = td_copy_text(certificate_file);
-	tls->key_file = td_copy_text(key_file);
+	tls->certificate_file = td_strdup(certificate_file);
+	tls->key_file = td_strdup(key_file);
 	refresh(tls, err);
 	return tls->ctx ? tls : td_tls_server_free(tls);
 }

@@ -91,7 +91,7 @@ static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *
 
 		if (!yaml_parser_load(parser, &document)) {
 			if (parser->error == YAML_MEMORY_ERROR)
-				td_no_memory();
+				td_oom();
 			return explain(parser, text, err);
 		}
 		root = yaml_document_get_root_node(&document);
@@ -106,14 +106,14 @@ static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *
 	return err->code;
 }
 
-enum td_error_code td_settings_apply(struct td_config *ret, const struct td_config *options, const char *text, size_t len,
+enum td_error_code td_settings_parse(struct td_config *ret, const struct td_config *options, const char *text, size_t len,
 				     struct td_error *err)
 {
 	yaml_parser_t parser;
 
 	td_config_copy(ret, options);
 	if (!yaml_parser_initialize(&parser))
-		td_no_memory();
+		td_oom();
 	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
 	(void)apply_stream(ret, &parser, text, err);
 	yaml_parser_delete(&parser);

@@ -17,7 +17,7 @@
 struct td_settings_file {
 	struct td_settings_file_options options;
 	struct td_timer *timer;
-	struct td_watch *watch;
+	struct td_file_watch *watch;
 	struct td_settings_text seen;
 	bool is_right;
 };
@@ -28,13 +28,13 @@ static enum td_error_code read_text(struct td_settings_text *ret, const char *pa
 	char *text;
 
 	td_error_clear(err);
-	text = path[0] ? td_file_load(path, TD_FILE_MAX, err) : NULL;
+	text = path[0] ? td_file_read(path, TD_FILE_MAX, err) : NULL;
 	if (err->sys_errno == ENOENT)
 		td_error_clear(err);
-	if (!td_text_copy(ret->text, sizeof(ret->text), text))
+	if (!td_strlcpy_utf8(ret->text, sizeof(ret->text), text))
 		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %d bytes", path, TD_FILE_MAX); /* in UTF-8 */
 	ret->len = strlen(ret->text);
-	td_file_free(text);
+	td_secret_free(text);
 	return err->code;
 }
 
@@ -43,11 +43,11 @@ static bool is_same(const struct td_settings_text *a, const struct td_settings_t
 	return a->len == b->len && memcmp(a->text, b->text, a->len) == 0;
 }
 
-void td_settings_recall(struct td_config *ret, const struct td_config *options, const struct td_settings_text *text)
+void td_settings_restore(struct td_config *ret, const struct td_config *options, const struct td_settings_text *text)
 {
 	struct td_error err;
 
-	if (td_settings_apply(ret, options, text->text, text->len, &err) != TD_OK)
+	if (td_settings_parse(ret, options, text->text, text->len, &err) != TD_OK)
 		td_config_copy(ret, options);
 }
 
@@ -57,10 +57,10 @@ void td_settings_load(struct td_config *ret, const struct td_config *options, st
 	struct td_error err;
 
 	if (read_text(&now, options->settings, &err) == TD_OK &&
-	    td_settings_apply(ret, options, now.text, now.len, &err) == TD_OK)
+	    td_settings_parse(ret, options, now.text, now.len, &err) == TD_OK)
 		*in_use = now;
 	else
-		td_settings_recall(ret, options, in_use);
+		td_settings_restore(ret, options, in_use);
 }
 
 static void on_change(void *userdata)
@@ -79,8 +79,8 @@ static void look(void *userdata)
 	struct td_config config;
 	struct td_error err;
 
-	td_watch_free(file->watch);
-	file->watch = td_watch_new(o->loop, o->config->settings, on_change, file);
+	td_file_watch_free(file->watch);
+	file->watch = td_file_watch_new(o->loop, o->config->settings, on_change, file);
 	if (read_text(&now, o->config->settings, &err) != TD_OK) /* which is then what is seen */
 		now.len = (size_t)snprintf(now.text, sizeof(now.text), "%s", err.text);
 	if (!file->watch || err.code != TD_OK)
@@ -88,7 +88,7 @@ static void look(void *userdata)
 	if (is_same(&now, &file->seen))
 		return;
 	file->seen = now;
-	if (err.code == TD_OK && td_settings_apply(&config, o->config, now.text, now.len, &err) == TD_OK)
+	if (err.code == TD_OK && td_settings_parse(&config, o->config, now.text, now.len, &err) == TD_OK)
 		td_config_done(&config);
 	else if (err.code == TD_ERR_INVALID)
 		td_error_wrap(&err, "%s", o->config->settings);
@@ -114,13 +114,13 @@ struct td_settings_file *td_settings_file_free(struct td_settings_file *file)
 {
 	if (!file)
 		return NULL;
-	td_watch_free(file->watch);
+	td_file_watch_free(file->watch);
 	td_timer_free(file->timer);
 	free(file);
 	return NULL;
 }
 
-bool td_settings_file_is_right(const struct td_settings_file *file)
+bool td_settings_file_is_valid(const struct td_settings_file *file)
 {
 	return file->is_right;
 }

@@ -19,7 +19,7 @@ struct td_settings_text {
 void td_settings_load(struct td_config *ret, const struct td_config *options, struct td_settings_text *in_use);
 
 /* The options with the settings of a text over them that was in use. */
-void td_settings_recall(struct td_config *ret, const struct td_config *options, const struct td_settings_text *text);
+void td_settings_restore(struct td_config *ret, const struct td_config *options, const struct td_settings_text *text);
 
 struct td_settings_file;
 
@@ -37,6 +37,6 @@ struct td_settings_file *td_settings_file_new(const struct td_settings_file_opti
 struct td_settings_file *td_settings_file_free(struct td_settings_file *file); /* NULL is fine; returns NULL */
 
 /* False: what it says now was refused. */
-bool td_settings_file_is_right(const struct td_settings_file *file);
+bool td_settings_file_is_valid(const struct td_settings_file *file);
 
 #endif

@@ -27,7 +27,7 @@ static enum td_error_code check_address(const char *flag, const char *value, str
 	const char *colon = strrchr(value, ':');
 	int64_t port;
 
-	if (!value[0] || (colon && is_host(value, (size_t)(colon - value)) && td_text_to_int64(colon + 1, 1, 65535, &port)))
+	if (!value[0] || (colon && is_host(value, (size_t)(colon - value)) && td_parse_int64(colon + 1, 1, 65535, &port)))
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID, "--%s: not host:port (127.0.0.1:8300, [::1]:8300; no http://): \"%s\"",
 			    flag, value);
@@ -38,7 +38,7 @@ static enum td_error_code check_file(const char *flag, const char *path, char *t
 {
 	if (text && !text[0])
 		(void)td_error_set(err, TD_ERR_INVALID, "%s: is empty", path);
-	td_file_free(text);
+	td_secret_free(text);
 	if (err->code == TD_OK)
 		return TD_OK;
 	td_error_wrap(err, "--%s", flag);
@@ -47,12 +47,12 @@ static enum td_error_code check_file(const char *flag, const char *path, char *t
 
 static enum td_error_code check_pem(const char *flag, const char *path, struct td_error *err)
 {
-	return path[0] ? check_file(flag, path, td_file_load(path, TD_PEM_MAX, err), err) : TD_OK;
+	return path[0] ? check_file(flag, path, td_file_read(path, TD_PEM_MAX, err), err) : TD_OK;
 }
 
 static enum td_error_code check_word(const char *flag, const char *path, struct td_error *err)
 {
-	return path[0] ? check_file(flag, path, td_file_read(path, err), err) : TD_OK;
+	return path[0] ? check_file(flag, path, td_file_read_trimmed(path, err), err) : TD_OK;
 }
 
 static enum td_error_code check_pair(const char *a_name, const char *a, const char *b_name, const char *b,
@@ -122,7 +122,7 @@ static enum td_error_code check_api(const struct td_config *config, struct td_er
 		config->listen);
 }
 
-enum td_error_code td_config_check(const struct td_config *config, struct td_error *err)
+enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)
 {
 	if (check_words(config, err) != TD_OK || check_address("ticdc-address", config->ticdc_address, err) != TD_OK ||
 	    check_address("ticdc-server-name", config->ticdc_server_name, err) != TD_OK)
@@ -136,7 +136,7 @@ enum td_error_code td_config_check(const struct td_config *config, struct td_err
 	return TD_OK;
 }
 
-enum td_error_code td_config_check_files(const struct td_config *config, struct td_error *err)
+enum td_error_code td_config_validate_files(const struct td_config *config, struct td_error *err)
 {
 	td_error_clear(err);
 	if (check_pem("ticdc-ca", config->ticdc_ca, err) != TD_OK ||

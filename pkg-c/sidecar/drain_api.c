@@ -60,9 +60,9 @@ static void end_with_object(struct request *request, int status, const json_t *o
 {
 	reply(request->exchange, status,
 	      json_pack("{s:s, s:s, s:s, s:s, s:O*, s:O*}", "capture_id", request->capture, "drain_request", request->name,
-			"phase", td_json_text_or(object, "status.phase", "Pending"), "message",
-			td_json_text_or(object, "status.message", ""), "changefeeds",
-			td_json_at(object, "status.changefeeds"), "tables", td_json_at(object, "status.tables")));
+			"phase", td_json_get_string_or(object, "status.phase", "Pending"), "message",
+			td_json_get_string_or(object, "status.message", ""), "changefeeds",
+			td_json_get_path(object, "status.changefeeds"), "tables", td_json_get_path(object, "status.tables")));
 	request_free(request);
 }
 
@@ -124,7 +124,7 @@ static void on_made(json_t *object, const struct td_error *err, void *userdata)
 
 static void make_object(struct request *request)
 {
-	json_t *body = td_drain_new_request(request->name, request->capture);
+	json_t *body = td_drainrequest_new(request->name, request->capture);
 
 	ask_kube(request,
 		 &(struct td_kube_request){
@@ -168,7 +168,7 @@ static struct request *begin(struct td_http_exchange *exchange, const struct td_
 	request = len && len < TD_ID_MAX && strspn(id, "0123456789abcdef-") >= len && id[len - 1] != '-'
 			  ? td_alloc(sizeof(*request))
 			  : NULL;
-	if (!request || !td_text_copy(request->token, sizeof(request->token), authorization + strlen(BEARER))) {
+	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token), authorization + strlen(BEARER))) {
 		refuse(exchange, 400, "CDC:ErrAPIInvalidParam", "no capture id, or a token that is too long");
 		free(request);
 		return NULL;
@@ -197,8 +197,8 @@ static void on_get(struct td_http_exchange *exchange, void *userdata)
 		read_object(request);
 }
 
-void td_api_register(struct td_context *context, struct td_http_server *server)
+void td_drain_api_register(struct td_context *context, struct td_http_server *server)
 {
-	td_http_server_on(server, "PUT", "/api/v2/captures/{}/drain", on_put, context);
-	td_http_server_on(server, "GET", "/api/v2/captures/{}/drain", on_get, context);
+	td_http_server_route(server, "PUT", "/api/v2/captures/{}/drain", on_put, context);
+	td_http_server_route(server, "GET", "/api/v2/captures/{}/drain", on_get, context);
 }

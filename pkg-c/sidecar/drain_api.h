@@ -7,6 +7,6 @@
 #include "api/context.h"
 
 /* The context is borrowed and outlives the server. */
-void td_api_register(struct td_context *context, struct td_http_server *server);
+void td_drain_api_register(struct td_context *context, struct td_http_server *server);
 
 #endif

@@ -18,7 +18,7 @@ struct restart {
 	int64_t hook_ms; /* the arrival of the hook for which TiCDC was read */
 	struct td_ticdc_call *call;
 	bool has_counts;
-	struct td_counts counts;
+	struct td_work_counts counts;
 };
 
 struct td_local_drain {
@@ -36,7 +36,7 @@ static int64_t earlier(int64_t a_ms, int64_t b_ms)
 
 /* ---- a restart of TiCDC's container ---- */
 
-static void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct restart *restart = userdata;
 
@@ -53,7 +53,7 @@ static int64_t read_before_restart(struct td_local_drain *drain, const struct td
 	struct restart *restart = &drain->restart;
 	int64_t hook_ms = input->waiting_since_ms[TD_HOOK_TICDC];
 
-	if (input->ending->ends || hook_ms == INT64_MAX || hook_ms == restart->hook_ms)
+	if (input->termination->is_terminating || hook_ms == INT64_MAX || hook_ms == restart->hook_ms)
 		return INT64_MAX;
 	if (input->now_ms < hook_ms + PROBABLY_ALONE_MS)
 		return hook_ms + PROBABLY_ALONE_MS;
@@ -71,28 +71,28 @@ static void record_restart(const struct td_local_drain *drain)
 	const struct restart *restart = &drain->restart;
 	char message[TD_MESSAGE_MAX];
 
-	if (restart->has_counts && !td_counts_hold_work(&restart->counts))
+	if (restart->has_counts && !td_work_counts_nonzero(&restart->counts))
 		return;
-	td_summary_describe_restart(context->pod_name, *drain->options.family, restart->has_counts ? &restart->counts : NULL,
+	td_drain_status_describe_restart(context->pod_name, *drain->options.family, restart->has_counts ? &restart->counts : NULL,
 				    message);
 	td_log(TD_LOG_WARN, "restarts_undrained", "pod", context->pod_name, "message", message, NULL);
-	td_context_record(context, "Warning", "RestartedUndrained", message);
+	td_event_record(context, "Warning", "RestartedUndrained", message);
 }
 
 /* ---- the hooks ---- */
 
 static void release_ticdc_hook(struct td_local_drain *drain)
 {
-	const struct td_summary *summary = td_target_summary(drain->target);
+	const struct td_drain_status *summary = td_target_status(drain->target);
 
-	if (!drain->options.ending->ends) {
+	if (!drain->options.termination->is_terminating) {
 		record_restart(drain);
-		td_gate_open(drain->options.gate, TD_HOOK_TICDC, RESTARTS);
+		td_gate_release(drain->options.gate, TD_HOOK_TICDC, RESTARTS);
 		return;
 	}
 	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod", drain->options.context->pod_name,
 	       "phase", summary->phase, "reason", summary->reason, "message", summary->message, NULL);
-	td_gate_open(drain->options.gate, TD_HOOK_TICDC, summary->message);
+	td_gate_release(drain->options.gate, TD_HOOK_TICDC, summary->message);
 }
 
 /* Releases the hooks that are due, and writes the status between them. Returns when to call
@@ -102,14 +102,14 @@ static int64_t release_hooks_and_report(struct td_local_drain *drain, const stru
 	struct td_prestop_decision ticdc = td_prestop_decide_ticdc(&drain->prestop, input);
 	struct td_prestop_decision sidecar;
 
-	if (input->ending->ends)
-		td_gate_tell(drain->options.gate, td_target_summary(drain->target)->message);
+	if (input->termination->is_terminating)
+		td_gate_set_progress(drain->options.gate, td_target_status(drain->target)->message);
 	if (ticdc.release)
 		release_ticdc_hook(drain);
 	td_target_sync_status(drain->target, td_prestop_is_final(&drain->prestop, input) ? TD_FINAL : TD_IN_PROGRESS);
 	sidecar = td_prestop_decide_sidecar(&drain->prestop, input, td_target_flush(drain->target) != TD_FLUSH_PENDING);
 	if (sidecar.release)
-		td_gate_open(drain->options.gate, TD_HOOK_SIDECAR, input->ending->ends ? "the drain is over" : RESTARTS);
+		td_gate_release(drain->options.gate, TD_HOOK_SIDECAR, input->termination->is_terminating ? "the drain is over" : RESTARTS);
 	return earlier(ticdc.wake_ms, sidecar.wake_ms);
 }
 
@@ -123,7 +123,7 @@ static void reconcile(void *userdata)
 	int64_t sidecar_hook_ms = td_gate_waiting_since_ms(options->gate, TD_HOOK_SIDECAR);
 	const struct td_prestop_input input = {
 		.core = td_target_core(drain->target),
-		.ending = options->ending,
+		.termination = options->termination,
 		.waiting_since_ms = {[TD_HOOK_TICDC] = ticdc_hook_ms, [TD_HOOK_SIDECAR] = sidecar_hook_ms},
 		.probe_grace_ms = pod ? td_pod_of(pod)->probe_grace_ms : 0,
 		.now_ms = td_loop_now_ms(context->loop)};
@@ -131,11 +131,11 @@ static void reconcile(void *userdata)
 
 	if (pod)
 		*options->network = td_pod_of(pod)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
-	td_ending_look(options->ending, pod, ticdc_hook_ms, sidecar_hook_ms, context->config, input.now_ms);
+	td_termination_update(options->termination, pod, ticdc_hook_ms, sidecar_hook_ms, context->config, input.now_ms);
 	if (*options->family == TD_FAMILY_MANAGED)
 		td_target_enable_managed(drain->target);
-	td_target_reconcile(drain->target, options->ending, ticdc_hook_ms != INT64_MAX);
-	td_core_remember(input.core, options->process);
+	td_target_reconcile(drain->target, options->termination, ticdc_hook_ms != INT64_MAX);
+	td_core_snapshot(input.core, options->process);
 	wake_ms = read_before_restart(drain, &input);
 	wake_ms = earlier(wake_ms, release_hooks_and_report(drain, &input));
 	if (wake_ms != INT64_MAX)

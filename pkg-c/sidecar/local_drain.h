@@ -12,8 +12,8 @@ struct td_local_drain;
 struct td_local_drain_options {
 	const struct td_context *context;
 	struct td_gate *gate;
-	struct td_ending *ending;
-	struct td_memory *process;
+	struct td_termination *termination;
+	struct td_core_snapshot *process;
 	enum td_network *network;     /* is set once the pod has been seen */
 	const enum td_family *family; /* as the readiness check has found it */
 };

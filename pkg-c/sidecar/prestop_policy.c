@@ -44,14 +44,14 @@ static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 /* True if the time is up, and --on-timeout=Hold keeps TiCDC's hook. */
 static bool is_held(const struct td_prestop_input *input)
 {
-	return input->core->state == TD_STATE_TIMED_OUT && input->core->goal.hook_waits && input->ending->stays_shut;
+	return input->core->state == TD_STATE_TIMED_OUT && input->core->desired.hook_waits && input->termination->holds_gate;
 }
 
 static bool may_stop(const struct td_prestop_input *input)
 {
-	if (!input->core->goal.hook_waits || is_held(input))
+	if (!input->core->desired.hook_waits || is_held(input))
 		return false;
-	return td_core_is_empty(input->core, input->now_ms) || td_state_is_end(input->core->state);
+	return td_core_has_valid_proof(input->core, input->now_ms) || td_state_is_terminal(input->core->state);
 }
 
 static void finish(struct td_prestop *prestop, const struct td_prestop_input *input, bool was_released)
@@ -76,9 +76,9 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 	const struct td_core *core = input->core;
 	struct td_prestop_decision alone = release_after(input, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS);
 
-	if (prestop->is_finished || (core->state != TD_STATE_DRAINED && !td_state_is_end(core->state)))
+	if (prestop->is_finished || (core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state)))
 		return INT64_MAX;
-	if (!core->goal.is_down && !alone.release)
+	if (!core->desired.is_down && !alone.release)
 		return alone.wake_ms;
 	finish(prestop, input, false);
 	return INT64_MAX;
@@ -86,9 +86,9 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 
 struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
-	if (!input->ending->ends || begins_again(prestop, input))
+	if (!input->termination->is_terminating || begins_again(prestop, input))
 		*prestop = (struct td_prestop){0};
-	if (!input->ending->ends)
+	if (!input->termination->is_terminating)
 		return release_after(input, TD_HOOK_TICDC, ticdc_alone_ms(input->probe_grace_ms));
 	if (!waits(input, TD_HOOK_TICDC))
 		return (struct td_prestop_decision){.wake_ms = finish_without_hook(prestop, input)};
@@ -103,7 +103,7 @@ struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *pr
 {
 	struct td_prestop_decision stayed = release_after(input, TD_HOOK_SIDECAR, RESTART_MS);
 
-	if (!input->ending->ends)
+	if (!input->termination->is_terminating)
 		return release_after(input, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS);
 	if (!prestop->is_finished || !waits(input, TD_HOOK_SIDECAR))
 		return hold;

@@ -23,7 +23,7 @@ struct td_prestop {
 
 struct td_prestop_input {
 	const struct td_core *core;
-	const struct td_ending *ending;
+	const struct td_termination *termination;
 	int64_t waiting_since_ms[TD_HOOK_COUNT]; /* INT64_MAX if the hook does not wait */
 	int64_t probe_grace_ms;			 /* see struct td_pod */
 	int64_t now_ms;

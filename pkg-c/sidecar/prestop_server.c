@@ -164,8 +164,8 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
 		td_error_wrap(err, "gate");
 		return false;
 	}
-	td_http_server_on(gate->server, "GET", "/stop", on_ticdc, gate);
-	td_http_server_on(gate->server, "GET", "/stop/sidecar", on_sidecar, gate);
+	td_http_server_route(gate->server, "GET", "/stop", on_ticdc, gate);
+	td_http_server_route(gate->server, "GET", "/stop/sidecar", on_sidecar, gate);
 	return true;
 }
 
@@ -174,7 +174,7 @@ struct td_gate *td_gate_free(struct td_gate *gate)
 	if (!gate)
 		return NULL;
 	while (gate->visitors) {
-		td_http_stream_cut(gate->visitors->exchange);
+		td_http_stream_abort(gate->visitors->exchange);
 		remove_visitor(gate->visitors);
 	}
 	td_http_server_free(gate->server);
@@ -188,15 +188,15 @@ int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook)
 	return gate->since_ms[hook];
 }
 
-void td_gate_tell(struct td_gate *gate, const char *text)
+void td_gate_set_progress(struct td_gate *gate, const char *text)
 {
 	if (strcmp(gate->text, text) == 0)
 		return;
-	(void)td_text_copy(gate->text, sizeof(gate->text), text);
+	(void)td_strlcpy_utf8(gate->text, sizeof(gate->text), text);
 	tell_all(gate);
 }
 
-void td_gate_open(struct td_gate *gate, enum td_hook hook, const char *text)
+void td_gate_release(struct td_gate *gate, enum td_hook hook, const char *text)
 {
 	for (struct visitor *visitor = gate->visitors, *next; visitor; visitor = next) {
 		next = visitor->next;

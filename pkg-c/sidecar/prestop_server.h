@@ -35,9 +35,9 @@ struct td_gate *td_gate_free(struct td_gate *gate); /* cuts who waits; NULL is f
 int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook);
 
 /* What all that wait are told, until it is something else. */
-void td_gate_tell(struct td_gate *gate, const char *text);
+void td_gate_set_progress(struct td_gate *gate, const char *text);
 
 /* Lets those that wait there go. */
-void td_gate_open(struct td_gate *gate, enum td_hook hook, const char *text);
+void td_gate_release(struct td_gate *gate, enum td_hook hook, const char *text);
 
 #endif

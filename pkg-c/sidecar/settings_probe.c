@@ -12,7 +12,7 @@
 #define REFUSED_MS 60000 /* a database may lock an account that is refused too often */
 #define NOBODY "ticdc-drain-probe"
 
-struct td_trial {
+struct td_settings_probe {
 	const struct td_context *context;
 	const struct td_config *in_use;
 	struct td_timer *timer;
@@ -20,7 +20,7 @@ struct td_trial {
 	void *userdata;
 };
 
-static void end(struct td_trial *trial, const struct td_error *err)
+static void end(struct td_settings_probe *trial, const struct td_error *err)
 {
 	if (err->code != TD_OK)
 		td_timer_arm(trial->timer, err->http_status == 401 ? REFUSED_MS : AGAIN_MS);
@@ -30,7 +30,7 @@ static void end(struct td_trial *trial, const struct td_error *err)
 /* ---- the user ---- */
 
 /* It is asked of what cannot exist, so any other answer is a good one. */
-static bool refuses_user(struct td_trial *trial, const struct td_error *err)
+static bool refuses_user(struct td_settings_probe *trial, const struct td_error *err)
 {
 	struct td_error why = *err;
 
@@ -41,9 +41,9 @@ static bool refuses_user(struct td_trial *trial, const struct td_error *err)
 	return true;
 }
 
-static void on_moved(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_moved(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	struct td_trial *trial = userdata;
+	struct td_settings_probe *trial = userdata;
 
 	(void)answer;
 	if (!refuses_user(trial, err))
@@ -51,9 +51,9 @@ static void on_moved(const struct td_answer *answer, const struct td_error *err,
 }
 
 /* Some families want a user for their drain, all of them for a move. */
-static void on_family(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_family(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	struct td_trial *trial = userdata;
+	struct td_settings_probe *trial = userdata;
 	const struct td_context *o = trial->context;
 
 	if (refuses_user(trial, err))
@@ -67,9 +67,9 @@ static void on_family(const struct td_answer *answer, const struct td_error *err
 
 /* ---- TiCDC ---- */
 
-static void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	struct td_trial *trial = userdata;
+	struct td_settings_probe *trial = userdata;
 	const struct td_context *o = trial->context;
 	struct td_error why = *err;
 
@@ -84,7 +84,7 @@ static void on_status(const struct td_answer *answer, const struct td_error *err
 	}
 }
 
-static void ask_ticdc(struct td_trial *trial)
+static void ask_ticdc(struct td_settings_probe *trial)
 {
 	const struct td_context *o = trial->context;
 
@@ -95,10 +95,10 @@ static void ask_ticdc(struct td_trial *trial)
 
 static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_trial *trial = userdata;
+	struct td_settings_probe *trial = userdata;
 	struct td_error why = *err;
 
-	if (err->code == TD_OK && json_array_size(td_json_at(object, "items")) == 0)
+	if (err->code == TD_OK && json_array_size(td_json_get_path(object, "items")) == 0)
 		(void)td_error_set(&why, TD_ERR_INVALID, "it does not select this pod");
 	if (why.code == TD_OK) {
 		ask_ticdc(trial);
@@ -110,9 +110,9 @@ static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 
 static void begin(void *userdata)
 {
-	struct td_trial *trial = userdata;
+	struct td_settings_probe *trial = userdata;
 	const struct td_context *o = trial->context;
-	char *name = td_format("metadata.name=%s", o->pod_name);
+	char *name = td_asprintf("metadata.name=%s", o->pod_name);
 	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector", name, NULL};
 	const struct td_kube_request pods = {.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
 
@@ -123,12 +123,12 @@ static void begin(void *userdata)
 	free(name);
 }
 
-struct td_trial *td_trial_new(const struct td_context *context, const struct td_config *in_use,
+struct td_settings_probe *td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
 			      void (*done)(const struct td_error *err, void *userdata), void *userdata)
 {
-	struct td_trial *trial = td_alloc(sizeof(*trial));
+	struct td_settings_probe *trial = td_alloc(sizeof(*trial));
 
-	*trial = (struct td_trial){.context = context, .in_use = in_use, .done = done, .userdata = userdata};
+	*trial = (struct td_settings_probe){.context = context, .in_use = in_use, .done = done, .userdata = userdata};
 	trial->timer = td_timer_new(context->loop, begin, trial);
 	td_timer_arm(trial->timer, 0);
 	return trial;

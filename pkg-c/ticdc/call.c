@@ -45,18 +45,18 @@ struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client)
 	return NULL;
 }
 
-void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, size_t size, td_ticdc_tell_fn tell,
+void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, size_t size, td_ticdc_tell_fn tell,
 			void (*release)(struct td_ticdc_call *call), void *userdata)
 {
 	struct td_ticdc_call *call = td_alloc(size);
 
 	call->userdata = userdata;
 	call->client = client;
-	call->home = peer->home;
+	call->home = peer->require_local_ip;
 	call->tell = tell;
 	call->release = release;
-	if (!td_text_copy(call->name, sizeof(call->name), peer->name) ||
-	    !td_text_copy(call->connect_to, sizeof(call->connect_to), peer->connect_to))
+	if (!td_strlcpy_utf8(call->name, sizeof(call->name), peer->name) ||
+	    !td_strlcpy_utf8(call->connect_to, sizeof(call->connect_to), peer->connect_to))
 		call->name[0] = '\0'; /* cut, it could be another one's address */
 	LIST_INSERT_HEAD(&client->calls, call, link);
 	return call;
@@ -110,10 +110,10 @@ static bool append_path(struct td_buf *url, const char *path, const char *change
 				       : td_http_append_escaped(url, slash + 1, strlen(slash + 1))))
 			return false;
 	}
-	return td_buf_append_text(url, path);
+	return td_buf_append_str(url, path);
 }
 
-static struct td_http_call *send_request(struct td_ticdc_call *call, const struct td_ticdc_question *question,
+static struct td_http_call *send_request(struct td_ticdc_call *call, const struct td_ticdc_request *question,
 					 const char *url, const char *user, const char *password)
 {
 	const char *const headers[] = {question->body ? "Content-Type: application/json" : NULL, NULL};
@@ -123,7 +123,7 @@ static struct td_http_call *send_request(struct td_ticdc_call *call, const struc
 				     .method = question->method,
 				     .url = url,
 				     .connect_to = call->connect_to[0] ? call->connect_to : NULL,
-				     .home = call->home,
+				     .require_local_ip = call->home,
 				     .user = user,
 				     .password = password,
 				     .headers = headers,
@@ -141,10 +141,10 @@ static struct td_http_call *send_request(struct td_ticdc_call *call, const struc
 /* Who asks, where TiCDC may want to know. False with *err set: a file cannot be read. */
 static bool read_user(const struct td_ticdc_options *o, char **ret_user, char **ret_password, struct td_error *err)
 {
-	*ret_user = o->user_file ? td_file_read(o->user_file, err) : td_copy_text(o->user);
+	*ret_user = o->user_file ? td_file_read_trimmed(o->user_file, err) : td_strdup(o->user);
 	if (!*ret_user)
 		return !o->user_file;
-	return !o->password_file || (*ret_password = td_file_read(o->password_file, err)) != NULL;
+	return !o->password_file || (*ret_password = td_file_read_trimmed(o->password_file, err)) != NULL;
 }
 
 /* For people: the address that is dialled, since the name may be there for the certificate alone. */
@@ -154,11 +154,11 @@ static void tell_asked(struct td_ticdc_call *call, const char *method, const cha
 		   *address = call->connect_to[0] ? call->connect_to : call->name;
 	const char *path = name ? name + strlen(call->name) : "";
 
-	td_text_format(call->asked, sizeof(call->asked), "%s %s://%s%.*s", method, scheme, address, (int)strcspn(path, "?"),
+	td_snprintf_utf8(call->asked, sizeof(call->asked), "%s %s://%s%.*s", method, scheme, address, (int)strcspn(path, "?"),
 		       path);
 }
 
-struct td_ticdc_call *td_ticdc_ask(struct td_ticdc_call *call, const struct td_ticdc_question *question,
+struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call, const struct td_ticdc_request *question,
 				   td_ticdc_step_fn step)
 {
 	const struct td_ticdc_options *options = &call->client->options;
@@ -175,10 +175,10 @@ struct td_ticdc_call *td_ticdc_ask(struct td_ticdc_call *call, const struct td_t
 		call->http = send_request(call, question, url.data, user, password);
 	if (!call->http)
 		call->http = td_http_fail(call->client->http, &err, on_answer, call);
-	td_file_free(user);
-	td_file_free(password);
+	td_secret_free(user);
+	td_secret_free(password);
 	call->step = step;
-	tell_asked(call, question->method, scheme, td_buf_text(&url));
+	tell_asked(call, question->method, scheme, td_buf_str(&url));
 	td_buf_done(&url);
 	return call;
 }
@@ -190,13 +190,13 @@ static void tell_one(struct td_ticdc_call *call, const struct td_error *err)
 	call->done(&call->answer, err, call->userdata);
 }
 
-struct td_ticdc_call *td_ticdc_call_for_one(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
-					    enum td_question_kind kind, const struct td_ticdc_question *question,
+struct td_ticdc_call *td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
+					    enum td_request_kind kind, const struct td_ticdc_request *question,
 					    td_ticdc_step_fn step, td_ticdc_answer_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = td_ticdc_call_new(client, peer, sizeof(*call), tell_one, NULL, userdata);
 
-	call->answer = (struct td_answer){.kind = kind, .left = -1};
+	call->answer = (struct td_response){.kind = kind, .left = -1};
 	call->done = done;
-	return td_ticdc_ask(call, question, step);
+	return td_ticdc_send(call, question, step);
 }

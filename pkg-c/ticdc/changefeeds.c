@@ -48,7 +48,7 @@ static bool is_wanted(const struct running_call *op, const char *state)
 
 	if (strcmp(state, "normal") == 0)
 		return true;
-	return op->with_failing && td_text_is_among(failing, sizeof(failing) / sizeof(failing[0]), state);
+	return op->with_failing && td_strv_contains(failing, sizeof(failing) / sizeof(failing[0]), state);
 }
 
 /* Why it is no list of changefeeds; NULL: it is. */
@@ -75,7 +75,7 @@ static const char *fill(struct running_call *op, const json_t *items)
 			return "changefeeds with more than 4 MiB of names";
 		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TSO_PER_MS);
 	}
-	name = td_buf_text(&op->text);
+	name = td_buf_str(&op->text);
 	for (i = 0; i < op->count; i++, name += strlen(name) + 1)
 		op->changefeeds[i].name = name;
 	qsort(op->changefeeds, op->count, sizeof(*op->changefeeds), by_name);
@@ -84,7 +84,7 @@ static const char *fill(struct running_call *op, const json_t *items)
 
 static void read_list(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
-	json_t *root = td_ticdc_answer_json(response, 200, JSON_DECODE_INT_AS_REAL, err); /* upstream_id is beyond int64 */
+	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err); /* upstream_id is beyond int64 */
 	const char *flaw = root ? fill((struct running_call *)call, json_object_get(root, "items")) : NULL;
 
 	if (flaw)
@@ -92,7 +92,7 @@ static void read_list(struct td_ticdc_call *call, const struct td_http_response 
 	json_decref(root);
 }
 
-static struct td_ticdc_call *list(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, bool with_failing,
+static struct td_ticdc_call *list(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, bool with_failing,
 				  td_ticdc_running_fn done, void *userdata)
 {
 	struct running_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
@@ -100,20 +100,20 @@ static struct td_ticdc_call *list(struct td_ticdc_client *client, const struct t
 	op->done = done;
 	op->with_failing = with_failing;
 	td_buf_init(&op->text, (size_t)4 * 1024 * 1024);
-	return td_ticdc_ask(
+	return td_ticdc_send(
 		&op->call,
-		&(struct td_ticdc_question){.method = "GET",
+		&(struct td_ticdc_request){.method = "GET",
 					    .path = "/api/v2/changefeeds?keyspace=" KEYSPACE "&namespace=" KEYSPACE},
 		read_list);
 }
 
-struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_running_fn done, void *userdata)
 {
 	return list(client, peer, false, done, userdata);
 }
 
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 						td_ticdc_running_fn done, void *userdata)
 {
 	return list(client, peer, true, done, userdata);

@@ -31,8 +31,8 @@ struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call); /* no callbac
 /* Which capture to ask. name: "host:port" for the Host header, SNI and the check of its certificate, best its advertise address: TiCDC
  * calls itself back by it. connect_to: "host:port" to dial instead, or NULL. Both are copied. home: NULL, or for the capture of my own pod:
  * see td_http_request. */
-struct td_ticdc_peer {
-	const char *name, *connect_to, *home;
+struct td_ticdc_endpoint {
+	const char *name, *connect_to, *require_local_ip;
 };
 
 /* Each done is called once, later, never from inside a start; by then the handle is gone, and done may start and cancel calls and free
@@ -47,9 +47,9 @@ static inline bool td_ticdc_is_no_leader(const struct td_error *err)
 }
 
 /* One value, in the words of the core. It is borrowed. */
-typedef void (*td_ticdc_answer_fn)(const struct td_answer *answer, const struct td_error *err, void *userdata);
+typedef void (*td_ticdc_answer_fn)(const struct td_response *answer, const struct td_error *err, void *userdata);
 
-struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					  td_ticdc_answer_fn done, void *userdata);
 
 struct td_capture {
@@ -63,35 +63,35 @@ const struct td_capture *td_capture_find(const struct td_capture *captures, size
 /* Sorted by id. Never empty: whoever answers is itself a capture. */
 typedef void (*td_ticdc_captures_fn)(const struct td_capture *captures, size_t count, const struct td_error *err,
 				     void *userdata);
-struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					    td_ticdc_captures_fn done, void *userdata);
 
 /* What a process really holds, by its metrics. id: that it was known by before; there is a value only if it says the same after them. There is
  * no total deadline for the metrics, only one for silence. */
-typedef void (*td_ticdc_load_fn)(const struct td_load *load, const struct td_error *err, void *userdata);
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, const char *id,
+typedef void (*td_ticdc_load_fn)(const struct td_capture_load *load, const struct td_error *err, void *userdata);
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, const char *id,
 					td_ticdc_load_fn done, void *userdata);
 
 /* Do other captures read through the event broker of this one? By its own settings. */
-struct td_ticdc_call *td_ticdc_get_sharing(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_answer_fn done, void *userdata);
 
 /* Asks TiCDC's coordinator, through peer, to drain a capture; to be repeated. left: what remains, exactly as it says it.
  * unknown_capture: with an error, that TiCDC knows none of that id (CDC:ErrCaptureNotExist). */
-struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					 const char *capture, td_ticdc_answer_fn done, void *userdata);
 
 /* Asks TiCDC's coordinator, whoever it is, to give up its office; and a move of one table. "ok" means accepted, never done. */
-struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_answer_fn done, void *userdata);
 
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, enum td_family family,
-					       const struct td_ticdc_peer *peer, const char *changefeed,
+					       const struct td_ticdc_endpoint *peer, const char *changefeed,
 					       struct td_table table, const char *to_capture, td_ticdc_answer_fn done,
 					       void *userdata);
 
 /* Managed family: the maintainer of a changefeed goes to another capture, with its trigger. */
-struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 						    const char *changefeed, const char *to_capture, td_ticdc_answer_fn done,
 						    void *userdata);
 
@@ -100,7 +100,7 @@ struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *clie
 typedef void (*td_ticdc_tables_fn)(const struct td_table *tables, size_t count, bool no_maintainer,
 				   const struct td_error *err, void *userdata);
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
-					  const struct td_ticdc_peer *peer, const char *changefeed, const char *capture,
+					  const struct td_ticdc_endpoint *peer, const char *changefeed, const char *capture,
 					  td_ticdc_tables_fn done, void *userdata);
 
 /* All changefeeds that should have a maintainer, sorted by name. Live for the time of the call. */
@@ -110,18 +110,18 @@ struct td_changefeed {
 };
 typedef void (*td_ticdc_running_fn)(const struct td_changefeed *changefeeds, size_t count, const struct td_error *err,
 				    void *userdata);
-struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_running_fn done, void *userdata);
 
 /* The same, with the changefeeds that wait for a retry or have failed: all that the user has not
  * stopped, and that have not finished. */
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 						td_ticdc_running_fn done, void *userdata);
 
 /* By behaviour, never by version: a status without liveness at /status: classic; a move_maintainer route: managed; a drain
  * of a capture that cannot exist: accepted is undrainable, CDC:ErrCaptureNotExist is native. Any unclear answer is an error, never a
  * guess. */
-struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					     td_ticdc_answer_fn done, void *userdata);
 
 #endif

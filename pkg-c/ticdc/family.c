@@ -21,48 +21,48 @@
  * come from in front of it, and never a success: nothing of that name exists. */
 static void read_move(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
-	if (td_ticdc_answer_refuses(response, 400, NULL) || td_ticdc_answer_refuses(response, 500, NULL))
+	if (td_ticdc_response_has_error_code(response, 400, NULL) || td_ticdc_response_has_error_code(response, 500, NULL))
 		call->answer.family = TD_FAMILY_MANAGED;
-	else if (call->answer.left >= 0 && td_ticdc_answer_is_unknown_route(response))
+	else if (call->answer.left >= 0 && td_ticdc_response_is_unknown_route(response))
 		call->answer.family = TD_FAMILY_UNDRAINABLE;
 	else
-		td_ticdc_answer_explain(response, err);
+		td_ticdc_response_error(response, err);
 }
 
 static void read_drain(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
-	static const struct td_ticdc_question move = {
+	static const struct td_ticdc_request move = {
 		.method = "POST",
 		.path = "/api/v2/changefeeds/$N/move_maintainer?keyspace=$K&namespace=$K&targetNodeID=" NOBODY "&wait=false",
 		.changefeed = "default/" NOBODY};
 
-	if (td_ticdc_answer_refuses(response, 400, "CDC:ErrCaptureNotExist")) {
+	if (td_ticdc_response_has_error_code(response, 400, "CDC:ErrCaptureNotExist")) {
 		call->answer.family = TD_FAMILY_NATIVE;
 		return;
 	}
-	if (td_ticdc_answer_is_unknown_route(response) || td_ticdc_read_left(response, &call->answer.left, err))
-		td_ticdc_ask(call, &move, read_move);
+	if (td_ticdc_response_is_unknown_route(response) || td_ticdc_parse_remaining(response, &call->answer.left, err))
+		td_ticdc_send(call, &move, read_move);
 }
 
 static void read_status(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
-	static const struct td_ticdc_question drain = {
+	static const struct td_ticdc_request drain = {
 		.method = "PUT", .path = "/api/v1/captures/drain", .body = "{\"capture_id\":\"" NOBODY "\"}"};
-	struct td_status status;
+	struct td_capture_status status;
 	bool classic;
 
-	if (!td_ticdc_read_status(response, &status, &classic, err))
+	if (!td_ticdc_parse_status(response, &status, &classic, err))
 		return;
 	if (classic)
 		call->answer.family = TD_FAMILY_CLASSIC;
 	else
-		td_ticdc_ask(call, &drain, read_drain);
+		td_ticdc_send(call, &drain, read_drain);
 }
 
-struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					     td_ticdc_answer_fn done, void *userdata)
 {
-	static const struct td_ticdc_question question = {.method = "GET", .path = "/status"};
+	static const struct td_ticdc_request question = {.method = "GET", .path = "/status"};
 
-	return td_ticdc_call_for_one(client, peer, TD_ASK_FAMILY, &question, read_status, done, userdata);
+	return td_ticdc_call_simple(client, peer, TD_REQUEST_FAMILY, &question, read_status, done, userdata);
 }

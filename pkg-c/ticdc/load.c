@@ -20,7 +20,7 @@ struct load_call {
 	td_ticdc_load_fn done;
 	char id[TD_ID_MAX]; /* before */
 	struct td_ticdc_metrics metrics;
-	struct td_load load;
+	struct td_capture_load load;
 	const char **names[TD_WORK_COUNT]; /* point into the metrics */
 };
 
@@ -43,12 +43,12 @@ static void release(struct td_ticdc_call *call)
 /* Sorted, and each once: ordinary and redo dispatchers have a series each. */
 static const char **list(const struct td_buf *texts, size_t text_count, size_t *ret_count)
 {
-	const char **names = td_alloc(text_count * sizeof(*names)), *name = td_buf_text(texts);
+	const char **names = td_alloc(text_count * sizeof(*names)), *name = td_buf_str(texts);
 	size_t count = 0;
 
 	for (size_t i = 0; i < text_count; i++, name += strlen(name) + 1)
 		names[i] = name;
-	td_text_sort(names, text_count);
+	td_strv_sort(names, text_count);
 	for (size_t i = 0; i < text_count; i++)
 		if (count == 0 || strcmp(names[count - 1], names[i]) != 0)
 			names[count++] = names[i];
@@ -73,28 +73,28 @@ static void read_liveness(struct td_ticdc_call *call, const struct td_http_respo
 {
 	struct load_call *op = (struct load_call *)call;
 
-	if (td_ticdc_read_status(response, &op->load.status, NULL, err))
+	if (td_ticdc_parse_status(response, &op->load.status, NULL, err))
 		finish(op, true, err);
 }
 
 static void read_status(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
-	static const struct td_ticdc_question liveness = {.method = "GET", .path = "/api/v1/status"};
+	static const struct td_ticdc_request liveness = {.method = "GET", .path = "/api/v1/status"};
 	struct load_call *op = (struct load_call *)call;
 	bool classic;
 
-	if (!td_ticdc_read_status(response, &op->load.status, &classic, err))
+	if (!td_ticdc_parse_status(response, &op->load.status, &classic, err))
 		return;
 	if (classic)
-		td_ticdc_ask(call, &liveness, read_liveness);
+		td_ticdc_send(call, &liveness, read_liveness);
 	else
 		finish(op, false, err);
 }
 
 static void read_metrics(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
-	if (td_ticdc_answer_is(response, 200, "text/plain", err))
-		td_ticdc_ask(call, &(struct td_ticdc_question){.method = "GET", .path = "/status"}, read_status);
+	if (td_ticdc_response_check(response, 200, "text/plain", err))
+		td_ticdc_send(call, &(struct td_ticdc_request){.method = "GET", .path = "/status"}, read_status);
 }
 
 static bool feed_metrics(const char *bytes, size_t len, void *userdata)
@@ -103,15 +103,15 @@ static bool feed_metrics(const char *bytes, size_t len, void *userdata)
 	return true;
 }
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, const char *id,
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, const char *id,
 					td_ticdc_load_fn done, void *userdata)
 {
-	static const struct td_ticdc_question metrics = {
+	static const struct td_ticdc_request metrics = {
 		.method = "GET", .path = "/metrics", .total_ms = METRICS_MS, .on_data = feed_metrics};
 	struct load_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
 
-	(void)td_text_copy(op->id, sizeof(op->id), id);
+	(void)td_strlcpy_utf8(op->id, sizeof(op->id), id);
 	op->done = done;
 	td_ticdc_metrics_init(&op->metrics);
-	return td_ticdc_ask(&op->call, &metrics, read_metrics);
+	return td_ticdc_send(&op->call, &metrics, read_metrics);
 }

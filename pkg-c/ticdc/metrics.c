@@ -153,7 +153,7 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 
 static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series series, const struct labels *labels)
 {
-	enum td_work work = series == TD_SERIES_MAINTAINERS ? TD_WORK_MAINTAINERS : TD_WORK_DISPATCHERS;
+	enum td_work_kind work = series == TD_SERIES_MAINTAINERS ? TD_WORK_MAINTAINERS : TD_WORK_DISPATCHERS;
 
 	if ((series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS || series == TD_SERIES_TABLES) &&
 	    labels->changefeed.len && labels->keyspace.len &&
@@ -241,7 +241,7 @@ static const char *find_flaw(const struct td_ticdc_metrics *metrics, bool classi
 	return NULL;
 }
 
-const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic, struct td_counts *ret)
+const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic, struct td_work_counts *ret)
 {
 	const char *flaw = find_flaw(metrics, classic);
 	/* TiCDC tells the broker's total for the first time up to 5 s after its first dispatcher: until then whoever has ever been
@@ -249,7 +249,7 @@ const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool
 	enum td_ticdc_series brokers = metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
 
 	if (!flaw)
-		*ret = (struct td_counts){
+		*ret = (struct td_work_counts){
 			.maintainers = (uint32_t)metrics->sum[TD_SERIES_MAINTAINERS],
 			.dispatchers = (uint32_t)metrics->sum[classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS],
 			.triggers = (uint32_t)metrics->sum[TD_SERIES_TRIGGERS],

@@ -39,6 +39,6 @@ void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, 
 
 /* After the last piece. NULL, or why the scrape tells nothing: it must be whole, good, and of the right architecture. classic: its tables
  * are counted as dispatchers. */
-const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic, struct td_counts *ret);
+const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic, struct td_work_counts *ret);
 
 #endif

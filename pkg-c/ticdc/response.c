@@ -24,7 +24,7 @@ static json_t *parse(const struct td_http_response *response, size_t flags, stru
 	return td_json_parse(response->body, response->body_len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL | flags, err);
 }
 
-bool td_ticdc_answer_refuses(const struct td_http_response *response, int status, const char *code)
+bool td_ticdc_response_has_error_code(const struct td_http_response *response, int status, const char *code)
 {
 	struct td_error ignored;
 	json_t *root = response->status == status ? parse(response, 0, &ignored) : NULL;
@@ -35,7 +35,7 @@ bool td_ticdc_answer_refuses(const struct td_http_response *response, int status
 	return refuses;
 }
 
-bool td_ticdc_answer_is_unknown_route(const struct td_http_response *response)
+bool td_ticdc_response_is_unknown_route(const struct td_http_response *response)
 {
 	static const char page[] = "404 page not found";
 
@@ -53,7 +53,7 @@ static bool wants_tls(const struct td_http_response *response)
 }
 
 /* Whatever its content type: some errors come as text/plain, a panic comes empty. */
-void td_ticdc_answer_explain(const struct td_http_response *response, struct td_error *err)
+void td_ticdc_response_error(const struct td_http_response *response, struct td_error *err)
 {
 	struct td_error ignored;
 	json_t *root = parse(response, 0, &ignored);
@@ -63,7 +63,7 @@ void td_ticdc_answer_explain(const struct td_http_response *response, struct td_
 	if (!message && wants_tls(response))
 		message = "TiCDC speaks TLS here (ticdc.tls.secretName)";
 	if (!message)
-		message = td_ticdc_answer_is_unknown_route(response) ? "this build does not know the route"
+		message = td_ticdc_response_is_unknown_route(response) ? "this build does not know the route"
 								     : "without an explanation";
 	td_error_set(err, response->status >= 400 ? TD_ERR_HTTP : TD_ERR_PROTOCOL, "%s%s",
 		     response->status == 401 ? "the credentials are missing or wrong (ticdc.basicAuth.secretName): " : "",
@@ -71,12 +71,12 @@ void td_ticdc_answer_explain(const struct td_http_response *response, struct td_
 	json_decref(root);
 }
 
-bool td_ticdc_answer_is(const struct td_http_response *response, int status, const char *media_type, struct td_error *err)
+bool td_ticdc_response_check(const struct td_http_response *response, int status, const char *media_type, struct td_error *err)
 {
 	size_t len = media_type ? strlen(media_type) : 0;
 
 	if (response->status != status)
-		td_ticdc_answer_explain(response, err);
+		td_ticdc_response_error(response, err);
 	else if (len &&
 		 (strncasecmp(response->content_type, media_type, len) != 0 || !strchr("; ", response->content_type[len])))
 		td_error_set(err, TD_ERR_PROTOCOL, "the content type is not %s", media_type);
@@ -85,9 +85,9 @@ bool td_ticdc_answer_is(const struct td_http_response *response, int status, con
 	return false;
 }
 
-json_t *td_ticdc_answer_json(const struct td_http_response *response, int status, size_t flags, struct td_error *err)
+json_t *td_ticdc_response_json(const struct td_http_response *response, int status, size_t flags, struct td_error *err)
 {
-	return td_ticdc_answer_is(response, status, "application/json", err) ? parse(response, flags, err) : NULL;
+	return td_ticdc_response_check(response, status, "application/json", err) ? parse(response, flags, err) : NULL;
 }
 
 bool td_ticdc_is_id(const char *text)
@@ -101,21 +101,21 @@ bool td_ticdc_is_address(const char *text)
 	int64_t port;
 
 	return colon && colon != text && strlen(text) < TD_ADDRESS_MAX && text[strspn(text, PLAIN ":[]")] == '\0' &&
-	       td_text_to_int64(colon + 1, 1, 65535, &port);
+	       td_parse_int64(colon + 1, 1, 65535, &port);
 }
 
-bool td_ticdc_read_status(const struct td_http_response *response, struct td_status *ret, bool *ret_classic,
+bool td_ticdc_parse_status(const struct td_http_response *response, struct td_capture_status *ret, bool *ret_classic,
 			  struct td_error *err)
 {
-	json_t *root = td_ticdc_answer_json(response, 200, 0, err);
+	json_t *root = td_ticdc_response_json(response, 200, 0, err);
 	const char *id = td_ticdc_text(root, "id");
 	bool classic = ret_classic && !json_object_get(root, "liveness"), whole;
 	int64_t liveness = 0;
 
-	whole = id && (id[0] == '\0' || td_ticdc_is_id(id)) && td_json_bool(root, "is_owner", &ret->is_coordinator) &&
-		(classic || td_json_int(root, "liveness", &liveness)) && liveness >= 0 && liveness < TD_LIVENESS_COUNT;
+	whole = id && (id[0] == '\0' || td_ticdc_is_id(id)) && td_json_get_bool(root, "is_owner", &ret->is_coordinator) &&
+		(classic || td_json_get_int(root, "liveness", &liveness)) && liveness >= 0 && liveness < TD_LIVENESS_COUNT;
 	if (whole) {
-		(void)td_text_copy(ret->id, sizeof(ret->id), id);
+		(void)td_strlcpy_utf8(ret->id, sizeof(ret->id), id);
 		ret->liveness = (int)liveness;
 		if (ret_classic)
 			*ret_classic = classic;
@@ -127,11 +127,11 @@ bool td_ticdc_read_status(const struct td_http_response *response, struct td_sta
 }
 
 /* Exactly 202, and the integer must be there. */
-bool td_ticdc_read_left(const struct td_http_response *response, int64_t *ret, struct td_error *err)
+bool td_ticdc_parse_remaining(const struct td_http_response *response, int64_t *ret, struct td_error *err)
 {
-	json_t *root = td_ticdc_answer_json(response, 202, 0, err);
+	json_t *root = td_ticdc_response_json(response, 202, 0, err);
 	int64_t left;
-	bool whole = td_json_int(root, "current_table_count", &left) && left >= 0;
+	bool whole = td_json_get_int(root, "current_table_count", &left) && left >= 0;
 
 	if (whole)
 		*ret = left;

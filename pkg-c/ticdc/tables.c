@@ -76,7 +76,7 @@ static bool read_nodes(struct tables_call *op, const json_t *root)
 static bool read_answer(struct tables_call *op, const struct td_http_response *response,
 			bool (*read_root)(struct tables_call *op, const json_t *root), struct td_error *err)
 {
-	json_t *root = td_ticdc_answer_json(response, 200, 0, err);
+	json_t *root = td_ticdc_response_json(response, 200, 0, err);
 	bool whole = root && read_root(op, root);
 
 	if (root && !whole)
@@ -94,8 +94,8 @@ static void ask_for_list(struct tables_call *op)
 	char path[96];
 
 	(void)snprintf(path, sizeof(path), "/api/v2/changefeeds/$N/tables?keyspace=$K&namespace=$K&mode=%d", op->mode);
-	td_ticdc_ask(&op->call,
-		     &(struct td_ticdc_question){
+	td_ticdc_send(&op->call,
+		     &(struct td_ticdc_request){
 			     .method = "GET", .path = path, .changefeed = op->changefeed, .total_ms = LIST_MS},
 		     read_list);
 }
@@ -114,12 +114,12 @@ static void read_list(struct td_ticdc_call *call, const struct td_http_response 
 static void read_detail(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
-	json_t *root = td_ticdc_answer_json(response, 200, JSON_DECODE_INT_AS_REAL, err); /* its gid is beyond int64 */
+	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err); /* its gid is beyond int64 */
 	const char *id, *maintainer, *level;
 	size_t id_len, maintainer_len = 0, level_len = 0;
 
 	if (!root) {
-		op->no_maintainer = td_ticdc_answer_refuses(response, 400, "CDC:ErrChangeFeedNotExists");
+		op->no_maintainer = td_ticdc_response_has_error_code(response, 400, "CDC:ErrChangeFeedNotExists");
 		return;
 	}
 	if (json_unpack(root, "{s:s%, s?s%, s?{s?{s?s%}}}", "id", &id, &id_len, "maintainer_addr", &maintainer,
@@ -142,15 +142,15 @@ static void read_processor(struct td_ticdc_call *call, const struct td_http_resp
 	struct tables_call *op = (struct tables_call *)call;
 
 	if (!read_answer(op, response, read_ids, err))
-		op->no_maintainer = td_ticdc_answer_refuses(response, 400, "CDC:ErrAPIInvalidParam");
+		op->no_maintainer = td_ticdc_response_has_error_code(response, 400, "CDC:ErrAPIInvalidParam");
 }
 
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
-					  const struct td_ticdc_peer *peer, const char *changefeed, const char *capture,
+					  const struct td_ticdc_endpoint *peer, const char *changefeed, const char *capture,
 					  td_ticdc_tables_fn done, void *userdata)
 {
 	struct tables_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
-	struct td_ticdc_question question = {.method = "GET", .changefeed = changefeed, .total_ms = LIST_MS};
+	struct td_ticdc_request question = {.method = "GET", .changefeed = changefeed, .total_ms = LIST_MS};
 	bool classic = family == TD_FAMILY_CLASSIC;
 	char path[TD_ID_MAX + 64];
 
@@ -159,8 +159,8 @@ struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum t
 	(void)snprintf(path, sizeof(path),
 		       classic ? "/api/v2/processors/$N/%s?namespace=$K" : "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
 		       capture);
-	if (td_ticdc_is_id(capture) && td_text_copy(op->capture, sizeof(op->capture), capture) &&
-	    td_text_copy(op->changefeed, sizeof(op->changefeed), changefeed))
+	if (td_ticdc_is_id(capture) && td_strlcpy_utf8(op->capture, sizeof(op->capture), capture) &&
+	    td_strlcpy_utf8(op->changefeed, sizeof(op->changefeed), changefeed))
 		question.path = path;
-	return td_ticdc_ask(&op->call, &question, classic ? read_processor : read_detail);
+	return td_ticdc_send(&op->call, &question, classic ? read_processor : read_detail);
 }

@@ -29,19 +29,19 @@ static const char *const restarting_probes[] = {"livenessProbe", "startupProbe"}
 /* Returns the member of parent, borrowed. If it is missing, create makes it. */
 static json_t *ensure_member(json_t *parent, const char *name, json_t *(*create)(void))
 {
-	if (!td_json_at(parent, name))
+	if (!td_json_get_path(parent, name))
 		(void)json_object_set_new(parent, name, create());
 	return json_object_get(parent, name);
 }
 
 static const char *annotation(const json_t *pod, const char *key)
 {
-	return td_json_text_of(pod, "metadata.annotations", key);
+	return td_json_get_map_value(pod, "metadata.annotations", key);
 }
 
 static void annotate(json_t *pod, const char *key, const char *value)
 {
-	json_t *annotations = ensure_member(td_json_at(pod, "metadata"), "annotations", json_object);
+	json_t *annotations = ensure_member(td_json_get_path(pod, "metadata"), "annotations", json_object);
 
 	(void)json_object_set_new(annotations, key, json_string(value));
 }
@@ -61,7 +61,7 @@ static bool is_eligible(const json_t *pod)
 {
 	const char *inject = annotation(pod, INJECT);
 	bool opts_out = inject && strcmp(inject, "false") == 0;
-	bool is_meant_to_end = strcmp(td_json_text_or(pod, "spec.restartPolicy", "Always"), "Always") != 0;
+	bool is_meant_to_end = strcmp(td_json_get_string_or(pod, "spec.restartPolicy", "Always"), "Always") != 0;
 
 	return !opts_out && !is_meant_to_end && !annotation(pod, MIRROR);
 }
@@ -69,7 +69,7 @@ static bool is_eligible(const json_t *pod)
 static bool has_sidecar(const json_t *pod)
 {
 	for (size_t i = 0; i < COUNT(container_lists); i++)
-		if (td_json_named(td_json_at(pod, container_lists[i]), SIDECAR))
+		if (td_json_find_by_name(td_json_get_path(pod, container_lists[i]), SIDECAR))
 			return true;
 	return false;
 }
@@ -81,7 +81,7 @@ bool td_mutate_needs_templates(const json_t *pod)
 
 static const char *rollout_mode(const json_t *template)
 {
-	return td_json_text_or(template, "spec.rollout", "NewPods");
+	return td_json_get_string_or(template, "spec.rollout", "NewPods");
 }
 
 static bool is_wanted(const json_t *template, bool is_dry_run)
@@ -95,11 +95,11 @@ static bool is_wanted(const json_t *template, bool is_dry_run)
 
 static bool has_the_labels(const json_t *pod, const json_t *template)
 {
-	const json_t *labels = td_json_at(pod, "metadata.labels");
+	const json_t *labels = td_json_get_path(pod, "metadata.labels");
 	const char *label;
 	json_t *value;
 
-	json_object_foreach (td_json_at(template, "spec.podLabels"), label, value)
+	json_object_foreach (td_json_get_path(template, "spec.podLabels"), label, value)
 		if (!json_equal(json_object_get(labels, label), value))
 			return false;
 	return true;
@@ -107,14 +107,14 @@ static bool has_the_labels(const json_t *pod, const json_t *template)
 
 static json_t *ticdc_container(const json_t *pod, const json_t *template)
 {
-	return td_json_named(td_json_at(pod, "spec.containers"), td_json_text(template, "spec.containerName"));
+	return td_json_find_by_name(td_json_get_path(pod, "spec.containers"), td_json_get_string(template, "spec.containerName"));
 }
 
 /* True if the controller has found that the API server refuses this generation's sidecar. */
 static bool is_refused(const json_t *template)
 {
-	return json_equal(td_json_at(template, "status.sidecarRefusedGeneration"),
-			  td_json_at(template, "metadata.generation"));
+	return json_equal(td_json_get_path(template, "status.sidecarRefusedGeneration"),
+			  td_json_get_path(template, "metadata.generation"));
 }
 
 /* ---- what they get ---- */
@@ -130,8 +130,8 @@ static json_t *expand(const char *word, const struct td_mutate_request *request)
 		(void)td_buf_append(&out, word, (size_t)(at - word));
 		(void)td_buf_append_format(&out, "%s/%s", request->namespace_, request->name);
 	}
-	(void)td_buf_append_text(&out, word);
-	expanded = json_string(td_buf_text(&out));
+	(void)td_buf_append_str(&out, word);
+	expanded = json_string(td_buf_str(&out));
 	td_buf_done(&out);
 	return expanded;
 }
@@ -142,7 +142,7 @@ static void add_hook(json_t *pod, const json_t *template, const struct td_mutate
 	const json_t *word;
 	size_t i;
 
-	json_array_foreach (td_json_at(template, "spec.hook"), i, word)
+	json_array_foreach (td_json_get_path(template, "spec.hook"), i, word)
 		if (json_is_string(word))
 			(void)json_array_append_new(command, expand(json_string_value(word), request));
 	set_hook(ticdc_container(pod, template), command);
@@ -153,16 +153,16 @@ static void add_hook(json_t *pod, const json_t *template, const struct td_mutate
  * resources for all of its containers together, the sidecar requests no more. */
 static void add_sidecar(json_t *pod, const json_t *template)
 {
-	json_t *sidecar = json_deep_copy(td_json_at(template, "spec.sidecar"));
-	json_t *security = td_json_at(sidecar, "securityContext");
+	json_t *sidecar = json_deep_copy(td_json_get_path(template, "spec.sidecar"));
+	json_t *security = td_json_get_path(sidecar, "securityContext");
 	int64_t user;
-	bool is_root = td_json_int(pod, "spec.securityContext.runAsUser", &user) && user == 0;
+	bool is_root = td_json_get_int(pod, "spec.securityContext.runAsUser", &user) && user == 0;
 
-	if (is_root && !td_json_at(security, "runAsUser"))
+	if (is_root && !td_json_get_path(security, "runAsUser"))
 		(void)json_object_set_new(security, "runAsUser", json_integer(IMAGE_USER));
-	if (td_json_at(pod, "spec.resources"))
+	if (td_json_get_path(pod, "spec.resources"))
 		(void)json_object_del(sidecar, "resources");
-	(void)json_array_append_new(td_json_at(pod, "spec.containers"), sidecar);
+	(void)json_array_append_new(td_json_get_path(pod, "spec.containers"), sidecar);
 }
 
 static void raise_grace_period(json_t *pod, const json_t *template)
@@ -171,33 +171,33 @@ static void raise_grace_period(json_t *pod, const json_t *template)
 	int64_t wanted_s = 0;
 	char former[24];
 
-	(void)td_json_int(pod, "spec." GRACE, &former_s);
-	(void)td_json_int(template, "spec." GRACE, &wanted_s);
+	(void)td_json_get_int(pod, "spec." GRACE, &former_s);
+	(void)td_json_get_int(template, "spec." GRACE, &wanted_s);
 	if (former_s >= wanted_s)
 		return;
-	td_text_format(former, sizeof(former), "%" PRId64, former_s);
+	td_snprintf_utf8(former, sizeof(former), "%" PRId64, former_s);
 	annotate(pod, FORMER_GRACE, former);
-	(void)json_object_set_new(td_json_at(pod, "spec"), GRACE, json_integer(wanted_s));
+	(void)json_object_set_new(td_json_get_path(pod, "spec"), GRACE, json_integer(wanted_s));
 }
 
 /* Appends the items of the template's list whose names the pod's list does not have. */
 static void add_missing(json_t *pod, const json_t *template, const char *list)
 {
-	json_t *spec = td_json_at(pod, "spec");
+	json_t *spec = td_json_get_path(pod, "spec");
 	json_t *item;
 	size_t i;
 
-	json_array_foreach (td_json_at(td_json_at(template, "spec"), list), i, item)
-		if (!td_json_named(td_json_at(spec, list), td_json_text(item, "name")))
+	json_array_foreach (td_json_get_path(td_json_get_path(template, "spec"), list), i, item)
+		if (!td_json_find_by_name(td_json_get_path(spec, list), td_json_get_string(item, "name")))
 			(void)json_array_append(ensure_member(spec, list, json_array), item);
 }
 
 static void inject(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
-	annotate(pod, MADE_WITH, td_json_text_or(template, "spec.madeWith", ""));
+	annotate(pod, MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
 	if (request->is_dry_run)
 		annotate(pod, ROLLOUT, rollout_mode(template));
-	(void)json_object_del(td_json_at(pod, "metadata.annotations"), LEFT_OUT);
+	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), LEFT_OUT);
 	add_hook(pod, template, request);
 	add_sidecar(pod, template);
 	raise_grace_period(pod, template);
@@ -233,7 +233,7 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates, co
 /* Sets the probe's grace period, unless it has its own. True if the probe has changed. */
 static bool default_probe_grace(json_t *probe, int64_t grace_s)
 {
-	if (!json_is_object(probe) || td_json_at(probe, GRACE))
+	if (!json_is_object(probe) || td_json_get_path(probe, GRACE))
 		return false;
 	(void)json_object_set_new(probe, GRACE, json_integer(grace_s));
 	return true;
@@ -245,7 +245,7 @@ static bool read_former_grace(const json_t *pod, int64_t *ret_s)
 
 	if (!text || strlen(text) > GRACE_DIGITS_MAX || text[strspn(text, "0123456789")] != '\0')
 		return false;
-	return td_text_to_int64(text, 0, INT64_MAX, ret_s);
+	return td_parse_int64(text, 0, INT64_MAX, ret_s);
 }
 
 /* After a failed probe the kubelet waits for the pod's grace period, unless the probe has its own.
@@ -263,11 +263,11 @@ static bool keep_probes_fast(json_t *pod)
 	if (grace_s == 0)
 		grace_s = 1; /* the least that a probe may have */
 	for (size_t list = 0; list < COUNT(container_lists); list++) {
-		json_array_foreach (td_json_at(pod, container_lists[list]), i, container) {
-			if (td_json_is(container, "name", SIDECAR))
+		json_array_foreach (td_json_get_path(pod, container_lists[list]), i, container) {
+			if (td_json_string_equals(container, "name", SIDECAR))
 				continue;
 			for (size_t probe = 0; probe < COUNT(restarting_probes); probe++)
-				changed |= default_probe_grace(td_json_at(container, restarting_probes[probe]), grace_s);
+				changed |= default_probe_grace(td_json_get_path(container, restarting_probes[probe]), grace_s);
 		}
 	}
 	return changed;
@@ -291,31 +291,31 @@ enum td_mutation td_mutate_create(json_t *pod, const json_t *templates, const st
 
 static void keep_container(json_t *container, const json_t *old)
 {
-	json_t *command = td_json_at(old, "lifecycle.preStop.exec.command");
+	json_t *command = td_json_get_path(old, "lifecycle.preStop.exec.command");
 	int64_t grace_s;
 
 	if (command)
 		set_hook(container, command);
 	for (size_t i = 0; i < COUNT(restarting_probes); i++)
-		if (td_json_int(td_json_at(old, restarting_probes[i]), GRACE, &grace_s))
-			(void)default_probe_grace(td_json_at(container, restarting_probes[i]), grace_s);
+		if (td_json_get_int(td_json_get_path(old, restarting_probes[i]), GRACE, &grace_s))
+			(void)default_probe_grace(td_json_get_path(container, restarting_probes[i]), grace_s);
 }
 
 /* Containers are paired by position: the API server refuses an update that adds, removes or
  * reorders them. */
 enum td_mutation td_mutate_update(json_t *pod, const json_t *old)
 {
-	json_t *spec = td_json_at(pod, "spec");
+	json_t *spec = td_json_get_path(pod, "spec");
 	json_t *container;
 	size_t i;
 
 	if (!annotation(old, MADE_WITH) || !spec)
 		return TD_MUTATION_NONE;
-	(void)json_object_set(spec, GRACE, td_json_at(old, "spec." GRACE));
+	(void)json_object_set(spec, GRACE, td_json_get_path(old, "spec." GRACE));
 	for (size_t list = 0; list < COUNT(container_lists); list++) {
-		const json_t *old_containers = td_json_at(old, container_lists[list]);
+		const json_t *old_containers = td_json_get_path(old, container_lists[list]);
 
-		json_array_foreach (td_json_at(pod, container_lists[list]), i, container) {
+		json_array_foreach (td_json_get_path(pod, container_lists[list]), i, container) {
 			keep_container(container, json_array_get(old_containers, i));
 		}
 	}

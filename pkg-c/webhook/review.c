@@ -21,8 +21,8 @@ static bool is_namespace(const char *text)
 /* Returns what is wrong with the review, or NULL. */
 static const char *validate(const struct td_review *review)
 {
-	size_t containers = json_array_size(td_json_at(review->pod, "spec.containers")) +
-			    json_array_size(td_json_at(review->pod, "spec.initContainers"));
+	size_t containers = json_array_size(td_json_get_path(review->pod, "spec.containers")) +
+			    json_array_size(td_json_get_path(review->pod, "spec.initContainers"));
 
 	if (!json_is_object(review->pod))
 		return "request.object is missing";
@@ -44,12 +44,12 @@ bool td_review_init(struct td_review *review, const char *body, size_t len, stru
 		return false;
 	*review = (struct td_review){
 		.root = root,
-		.pod = td_json_at(root, "request.object"),
-		.request.namespace_ = td_json_text_or(root, "request.namespace", ""),
-		.request.name = td_json_text_or(root, "request.name", ""),
-		.is_create = td_json_is(root, "request.operation", "CREATE"),
+		.pod = td_json_get_path(root, "request.object"),
+		.request.namespace_ = td_json_get_string_or(root, "request.namespace", ""),
+		.request.name = td_json_get_string_or(root, "request.name", ""),
+		.is_create = td_json_string_equals(root, "request.operation", "CREATE"),
 	};
-	(void)td_json_bool(root, "request.dryRun", &review->request.is_dry_run);
+	(void)td_json_get_bool(root, "request.dryRun", &review->request.is_dry_run);
 	problem = validate(review);
 	if (problem) {
 		(void)td_error_set(err, TD_ERR_INVALID, "%s", problem);
@@ -84,8 +84,8 @@ static json_t *encode_patch(const json_t *pod)
 	unsigned char *base64;
 	char *text;
 
-	add_operation(patch, "/metadata/annotations", td_json_at(pod, "metadata.annotations"));
-	add_operation(patch, "/spec", td_json_at(pod, "spec"));
+	add_operation(patch, "/metadata/annotations", td_json_get_path(pod, "metadata.annotations"));
+	add_operation(patch, "/spec", td_json_get_path(pod, "spec"));
 	text = json_dumps(patch, JSON_COMPACT);
 	base64 = td_alloc(strlen(text) / 3 * 4 + 5);
 	(void)EVP_EncodeBlock(base64, (const unsigned char *)text, (int)strlen(text));
@@ -108,7 +108,7 @@ static const char *warning_for(const struct td_review *review, enum td_mutation 
 
 char *td_review_respond(struct td_review *review, const json_t *templates, enum td_mutation *ret_mutation)
 {
-	const char *uid = td_json_text_or(review->root, "request.uid", "");
+	const char *uid = td_json_get_string_or(review->root, "request.uid", "");
 	json_t *response = json_pack("{s:s, s:b}", "uid", uid, "allowed", true);
 	enum td_mutation mutation;
 	const char *warning;
@@ -118,7 +118,7 @@ char *td_review_respond(struct td_review *review, const json_t *templates, enum 
 	if (review->is_create)
 		mutation = td_mutate_create(review->pod, templates, &review->request);
 	else
-		mutation = td_mutate_update(review->pod, td_json_at(review->root, "request.oldObject"));
+		mutation = td_mutate_update(review->pod, td_json_get_path(review->root, "request.oldObject"));
 	if (mutation != TD_MUTATION_NONE) {
 		(void)json_object_set_new(response, "patchType", json_string("JSONPatch"));
 		(void)json_object_set_new(response, "patch", encode_patch(review->pod));

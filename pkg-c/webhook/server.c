@@ -111,7 +111,7 @@ static void on_templates(json_t *list, const struct td_error *err, void *userdat
 	struct pending *pending = userdata;
 
 	pending->call = NULL;
-	pending->templates = json_incref(td_json_at(list, "items"));
+	pending->templates = json_incref(td_json_get_path(list, "items"));
 	if (err->code != TD_OK)
 		fail(pending, 500, err->text);
 	else if (!json_is_array(pending->templates))
@@ -201,7 +201,7 @@ static void beat(void *userdata)
 	++*webhook->beats;
 	if (webhook->left_s != INT64_MAX && webhook->left_s-- <= 0)
 		td_loop_stop(webhook->loop);
-	td_timer_arm(webhook->beat, TD_BEAT_MS);
+	td_timer_arm(webhook->beat, TD_HEARTBEAT_MS);
 }
 
 static void on_signal(int signo, void *userdata)
@@ -234,8 +234,8 @@ int td_webhook_run(const struct td_config *config, uint64_t *beats)
 	TAILQ_INIT(&webhook.queue);
 	webhook.worker = td_timer_new(webhook.loop, process_queue, &webhook);
 	webhook.beat = td_timer_new(webhook.loop, beat, &webhook);
-	td_http_server_on(server, "POST", "/", on_review, &webhook);
-	td_http_server_on(server, "GET", "/healthz", on_probe, NULL);
+	td_http_server_route(server, "POST", "/", on_review, &webhook);
+	td_http_server_route(server, "GET", "/healthz", on_probe, NULL);
 	td_loop_on_signal(webhook.loop, SIGTERM, on_signal, &webhook);
 	td_loop_on_signal(webhook.loop, SIGINT, on_signal, &webhook);
 	beat(&webhook);

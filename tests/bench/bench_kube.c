@@ -48,8 +48,8 @@ static void append_each(struct td_buf *pod, const char *format)
 
 		(void)td_buf_append(pod, ",", i > 0);
 		(void)td_buf_append(pod, format, (size_t)(name - format));
-		(void)td_buf_append_text(pod, names[i]);
-		(void)td_buf_append_text(pod, name + 2);
+		(void)td_buf_append_str(pod, names[i]);
+		(void)td_buf_append_str(pod, name + 2);
 	}
 }
 
@@ -72,14 +72,14 @@ static void send_pod(FILE *to, const char *before, int number, int version, int 
 		"'resourceVersion':'%d','managedFields':[{'manager':'operator','fieldsV1':{'f:containers':{",
 		before, number, number, version);
 	append_each(&pod, managed);
-	(void)td_buf_append_text(&pod, "}}}]},'spec':{'containers':[");
+	(void)td_buf_append_str(&pod, "}}}]},'spec':{'containers':[");
 	append_each(&pod, container);
 	(void)td_buf_append_format(&pod, "]},'status':{'podIP':'10.0.0.%d','conditions':[{'type':'Ready','status':'True'}],",
 				   ip);
-	(void)td_buf_append_text(&pod, "'containerStatuses':[");
+	(void)td_buf_append_str(&pod, "'containerStatuses':[");
 	append_each(&pod, running);
 	(void)td_buf_append_format(&pod, "]}}%s", after);
-	send_chunk(to, td_buf_text(&pod));
+	send_chunk(to, td_buf_str(&pod));
 	td_buf_done(&pod);
 }
 
@@ -216,7 +216,7 @@ static void measure(char *server, int pods)
 	const struct td_informer_options options = {.resource = &td_pods,
 						    .namespace_ = "ns",
 						    .value_size = sizeof(struct td_pod),
-						    .project = td_pod_project,
+						    .transform = td_pod_from_json,
 						    .changed = changed,
 						    .failed = failed,
 						    .userdata = &bench};

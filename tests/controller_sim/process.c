@@ -75,10 +75,10 @@ void process_start(void)
 	parts->pods = follow(parts, (struct td_informer_options){.resource = &td_pods,
 								 .label_selector = SELECTOR,
 								 .value_size = sizeof(struct td_pod_info),
-								 .project = td_pod_info_from_json});
+								 .transform = td_pod_info_from_json});
 	parts->requests = follow(parts, (struct td_informer_options){.resource = &td_drainrequests,
-								     .value_size = sizeof(struct td_drain),
-								     .project = td_drain_project});
+								     .value_size = sizeof(struct td_drainrequest),
+								     .transform = td_drainrequest_from_json});
 	parts->context.pods = parts->pods;
 	parts->context.drains = parts->requests;
 	parts->controller = td_controller_new(&parts->context, json_string_value(parts->made_with), "");

@@ -34,7 +34,7 @@ struct td_ticdc_call {
 
 	bool has_arrived;
 	struct td_error err;
-	struct td_load load;
+	struct td_capture_load load;
 	struct td_changefeed changefeeds[CHANGEFEEDS];
 	struct td_capture *captures;
 	size_t capture_count;
@@ -170,8 +170,8 @@ static void deliver(struct td_ticdc_call *pending)
 {
 	struct td_ticdc_call call = *pending;
 	bool is_ok = call.err.code == TD_OK;
-	const struct td_answer answer = {
-		.kind = TD_ASK_STATUS,
+	const struct td_response answer = {
+		.kind = TD_REQUEST_STATUS,
 		.why = is_ok ? NULL : call.err.text,
 		.refused = call.err.sys_errno == ECONNREFUSED,
 		.status = call.load.status,
@@ -214,7 +214,7 @@ static void on_timer(void *userdata)
 	td_timer_arm(call->timer, call->err.code == TD_ERR_TIMEOUT ? TIMEOUT_MS : latency_ms);
 }
 
-static struct td_ticdc_call *start(struct td_ticdc_client *client, enum call_kind kind, const struct td_ticdc_peer *peer,
+static struct td_ticdc_call *start(struct td_ticdc_client *client, enum call_kind kind, const struct td_ticdc_endpoint *peer,
 				   void *userdata)
 {
 	struct td_ticdc_call *call = calloc(1, sizeof(*call));
@@ -229,7 +229,7 @@ static struct td_ticdc_call *start(struct td_ticdc_client *client, enum call_kin
 	return call;
 }
 
-struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					  td_ticdc_answer_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = start(client, CALL_STATUS, peer, userdata);
@@ -238,7 +238,7 @@ struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const 
 	return call;
 }
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, const char *id,
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, const char *id,
 					td_ticdc_load_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = start(client, CALL_LOAD, peer, userdata);
@@ -248,7 +248,7 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const st
 	return call;
 }
 
-struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					    td_ticdc_captures_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = start(client, CALL_CAPTURES, peer, userdata);
@@ -257,7 +257,7 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, cons
 	return call;
 }
 
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 						td_ticdc_running_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = start(client, CALL_CHANGEFEEDS, peer, userdata);

@@ -3,7 +3,7 @@
 #include "ticdc/metrics.h"
 
 static const char *read_pieces(struct td_ticdc_metrics *metrics, const uint8_t *bytes, size_t len, size_t piece,
-			       struct td_counts *ret)
+			       struct td_work_counts *ret)
 {
 	td_ticdc_metrics_init(metrics);
 	for (size_t at = 0; at < len; at += piece) {
@@ -19,7 +19,7 @@ static const char *read_pieces(struct td_ticdc_metrics *metrics, const uint8_t *
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
 	struct td_ticdc_metrics whole, cut;
-	struct td_counts a = {0}, b = {0};
+	struct td_work_counts a = {0}, b = {0};
 	const char *why, *why_cut;
 
 	if (!len)

@@ -6,22 +6,22 @@
 
 #include <stdio.h>
 
-static void answer(const struct td_drain *drain)
+static void answer(const struct td_drainrequest *drain)
 {
 	static const struct td_core core;
-	struct td_summary summary = {.phase = "Failed", .reason = "InvalidRequest"};
-	const struct td_drain_facts facts = {.namespace_ = "db",
+	struct td_drain_status summary = {.phase = "Failed", .reason = "InvalidRequest"};
+	const struct td_drainrequest_status_input facts = {.namespace_ = "db",
 					     .pod = drain->pod,
 					     .pod_uid = drain->taken_by,
 					     .selector = "a=b",
 					     .core = &core,
-					     .summary = &summary,
-					     .is_over = true};
+					     .status = &summary,
+					     .is_finished = true};
 	json_t *status;
 	char *text;
 
 	(void)snprintf(summary.message, sizeof(summary.message), "%s", drain->invalid);
-	status = td_drain_status(&facts);
+	status = td_drainrequest_status_patch(&facts);
 	text = json_dumps(status, 0);
 	must(text != NULL);
 	free(text);
@@ -32,17 +32,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
 	char *text = copy_of(bytes, len);
 	json_t *object = json_loads(text, 0, NULL);
-	struct td_drain drain = {.invalid = ""};
+	struct td_drainrequest drain = {.invalid = ""};
 	struct td_pod pod = {.grace_ms = 0};
-	struct td_record record;
+	struct td_drain_state record;
 
 	td_lease_decode(text, &record);
 	must(record.stopping_count <= TD_STOPPING_MAX);
-	td_record_shut_down(&record, "mine");
-	must(td_record_liveness(&record, "mine") == TD_STOPPING);
+	td_drain_state_mark_stopping(&record, "mine");
+	must(td_drain_state_liveness(&record, "mine") == TD_STOPPING);
 	if (object) {
-		td_drain_project(object, &drain);
-		td_pod_project(object, &pod);
+		td_drainrequest_from_json(object, &drain);
+		td_pod_from_json(object, &pod);
 		must(pod.grace_ms >= 0);
 		answer(&drain);
 	}

@@ -15,7 +15,7 @@ static char *respond(const char *body, size_t len)
 
 	if (!td_review_init(&review, body, len, &err))
 		return NULL;
-	response = td_review_respond(&review, td_json_at(review.root, "templates"), &mutation);
+	response = td_review_respond(&review, td_json_get_path(review.root, "templates"), &mutation);
 	must(response != NULL);
 	td_review_done(&review);
 	return response;
@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 		char *second = respond(body, len);
 		json_t *response = json_loads(first, 0, NULL);
 
-		must(json_is_true(td_json_at(response, "response.allowed")));
+		must(json_is_true(td_json_get_path(response, "response.allowed")));
 		must(second && strcmp(first, second) == 0);
 		json_decref(response);
 		free(second);

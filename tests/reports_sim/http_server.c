@@ -125,7 +125,7 @@ struct td_http_server *td_http_server_new(struct td_loop *loop, const struct td_
 	return server;
 }
 
-void td_http_server_on(struct td_http_server *server, const char *method, const char *path, td_http_handler_fn fn,
+void td_http_server_route(struct td_http_server *server, const char *method, const char *path, td_http_handler_fn fn,
 		       void *userdata)
 {
 	(void)method;
@@ -165,7 +165,7 @@ void td_http_stream_begin(struct td_http_exchange *exchange, int status, const c
 void td_http_stream_send(struct td_http_exchange *exchange, const char *text)
 {
 	exchange->heard_ms = sim_now_ms();
-	td_text_format(exchange->line, sizeof(exchange->line), "%.*s", (int)strcspn(text, "\n"), text);
+	td_snprintf_utf8(exchange->line, sizeof(exchange->line), "%.*s", (int)strcspn(text, "\n"), text);
 }
 
 void td_http_stream_end(struct td_http_exchange *exchange)
@@ -175,7 +175,7 @@ void td_http_stream_end(struct td_http_exchange *exchange)
 		exchange->on_end(exchange->daemon->pod, exchange->line);
 }
 
-void td_http_stream_cut(struct td_http_exchange *exchange)
+void td_http_stream_abort(struct td_http_exchange *exchange)
 {
 	exchange->state = EXCHANGE_FAILED;
 }

@@ -77,9 +77,9 @@ struct request {
 static void follow_request(void *userdata)
 {
 	struct request *request = userdata;
-	const json_t *status = td_json_at(api_get("drainrequests", request->name), "status");
-	bool is_drained = td_json_is(status, "phase", "Drained");
-	bool is_open = !td_json_at(status, "completionTime");
+	const json_t *status = td_json_get_path(api_get("drainrequests", request->name), "status");
+	bool is_drained = td_json_string_equals(status, "phase", "Drained");
+	bool is_open = !td_json_get_path(status, "completionTime");
 
 	if (is_open && !is_drained && sim_now_ms() < request->applied_ms + REQUEST_PATIENCE_MS) {
 		sim_after(sim_range(SECOND, 20 * SECOND), follow_request, request);

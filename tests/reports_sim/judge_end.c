@@ -18,7 +18,7 @@ static bool is_about_last_process(const struct pod *pod, const json_t *status)
 	char capture[TD_ID_MAX];
 
 	(void)snprintf(capture, sizeof(capture), "capture-%d", pod->capture);
-	return td_json_is(status, "captureID", capture);
+	return td_json_string_equals(status, "captureID", capture);
 }
 
 /* ---- reports ---- */
@@ -27,7 +27,7 @@ static void judge_numbers(const struct pod *pod, const struct ending *ending, co
 {
 	int moved = 0, total = 0;
 
-	if (sscanf(td_json_text_or(status, "tables", ""), "%d/%d", &moved, &total) != 2)
+	if (sscanf(td_json_get_string_or(status, "tables", ""), "%d/%d", &moved, &total) != 2)
 		return;
 	sim_count("report: its numbers were checked");
 	if (total - moved < ending->tables_min || total - moved > ending->tables_max)
@@ -59,15 +59,15 @@ static bool states_work_was_left(const char *message)
  * that has stopped from a TiCDC that is slow to respond, and reports its last read. */
 static bool timed_out_on_last_read(const struct pod *pod, const struct record *report)
 {
-	return report->writer != pod && td_json_is(report->object, "status.reason", "TimedOut") &&
+	return report->writer != pod && td_json_string_equals(report->object, "status.reason", "TimedOut") &&
 	       truth_of(pod)->ending.tables_max > 0;
 }
 
 static void judge_witnessed_report(const struct pod *pod, const struct record *report, bool says_drained)
 {
 	const struct ending *ending = &truth_of(pod)->ending;
-	const json_t *status = td_json_at(report->object, "status");
-	const char *message = td_json_text_or(status, "message", "");
+	const json_t *status = td_json_get_path(report->object, "status");
+	const char *message = td_json_get_string_or(status, "message", "");
 	/* A helper that has never read TiCDC can only say so. */
 	bool could_not_read = !ending->was_readable && strstr(message, "could read its TiCDC");
 
@@ -85,9 +85,9 @@ static void judge_report(const struct pod *pod)
 {
 	const struct ending *ending = &truth_of(pod)->ending;
 	const struct record *report = report_of(pod);
-	const json_t *status = report ? td_json_at(report->object, "status") : NULL;
-	const char *message = td_json_text_or(status, "message", "");
-	bool says_drained = td_json_is(status, "phase", "Drained");
+	const json_t *status = report ? td_json_get_path(report->object, "status") : NULL;
+	const char *message = td_json_get_string_or(status, "message", "");
+	bool says_drained = td_json_string_equals(status, "phase", "Drained");
 	/* Work cannot be known if it arrived after the last read, or while TiCDC did not respond. */
 	bool held_known_work = ending->held_work && ending->known_ms > READ_MS;
 
@@ -97,7 +97,7 @@ static void judge_report(const struct pod *pod)
 		sim_count("report: none, for lack of a witness");
 		return;
 	}
-	if (!td_json_at(status, "completionTime") || !(says_drained || td_json_is(status, "phase", "Undrained")))
+	if (!td_json_get_path(status, "completionTime") || !(says_drained || td_json_string_equals(status, "phase", "Undrained")))
 		sim_fail("the report of %s is not closed: %s", pod->name, message);
 	/* A pod whose TiCDC had ended before the deletion held nothing while it stopped. */
 	if (ending->at_ms < pod->deleted_ms)
@@ -127,14 +127,14 @@ static bool can_be_served(const struct pod *subject)
 
 static void judge_request(const struct record *request)
 {
-	const json_t *status = td_json_at(request->object, "status");
-	const char *name = td_json_text(request->object, "metadata.name");
+	const json_t *status = td_json_get_path(request->object, "status");
+	const char *name = td_json_get_string(request->object, "metadata.name");
 	const struct pod *pod = request->subject;
 
-	if (td_json_at(status, "completionTime") || !can_be_served(pod))
+	if (td_json_get_path(status, "completionTime") || !can_be_served(pod))
 		return;
-	if (!td_json_is(status, "phase", "Drained"))
-		sim_fail("%s is not served: %s", name, td_json_text_or(status, "message", "it has no status"));
+	if (!td_json_string_equals(status, "phase", "Drained"))
+		sim_fail("%s is not served: %s", name, td_json_get_string_or(status, "message", "it has no status"));
 	else if (pod->ended_ms != NEVER || !is_about_last_process(pod, status))
 		sim_fail("%s is open and says Drained of a process that has ended", name);
 }

@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* A proof is valid for 2 s, so work that has arrived since then cannot be known. */
-#define PROOF_MS (TD_PROOF_LASTS_MS + 500)
+#define PROOF_MS (TD_PROOF_VALID_MS + 500)
 /* The first helper has begun by then. */
 #define HELP_MS (35 * SECOND)
 
@@ -151,10 +151,10 @@ static bool writes_report(const struct pod *writer, const struct record *request
 static void judge_takeover(const struct record *record, const struct pod *writer, const json_t *before,
 			   const struct api_request *cause)
 {
-	const char *name = td_json_text(before, "metadata.name");
+	const char *name = td_json_get_string(before, "metadata.name");
 	const struct pod *holder = holder_of(record);
 
-	if (!td_json_at(cause->body, "metadata.resourceVersion"))
+	if (!td_json_get_path(cause->body, "metadata.resourceVersion"))
 		sim_fail("%s takes %s over from %s without a resourceVersion", writer->name, name, holder->name);
 	else if (writer == record->subject)
 		sim_count("takeover: the pod's own sidecar, from a helper");
@@ -173,13 +173,13 @@ static void judge_takeover(const struct record *record, const struct pod *writer
  * sidecar once the pod is removed. A status that asks for help has no writer. */
 static void judge_name(const struct record *record, const struct pod *writer)
 {
-	const json_t *helped = td_json_find(td_json_at(record->object, "status.conditions"), "type", "Helped");
-	bool is_named = helped ? asks_for_help(record->object) || td_json_is(helped, "message", writer->name)
+	const json_t *helped = td_json_find(td_json_get_path(record->object, "status.conditions"), "type", "Helped");
+	bool is_named = helped ? asks_for_help(record->object) || td_json_string_equals(helped, "message", writer->name)
 			       : writer == record->subject || record->subject->is_removed;
 
 	if (!is_named)
 		sim_fail("%s writes %s, which names another writer", writer->name,
-			 td_json_text(record->object, "metadata.name"));
+			 td_json_get_string(record->object, "metadata.name"));
 }
 
 /* After a forced deletion the pod's own sidecar runs on for a moment. It may correct the closed report
@@ -187,22 +187,22 @@ static void judge_name(const struct record *record, const struct pod *writer)
 static void judge_reopening(const struct record *record, const struct pod *writer, const json_t *before)
 {
 	bool is_reopened =
-		td_json_at(before, "status.completionTime") && !td_json_at(record->object, "status.completionTime");
+		td_json_get_path(before, "status.completionTime") && !td_json_get_path(record->object, "status.completionTime");
 	bool knows_of_removal = !is_recent(record->subject->removed_ms, SECOND) && has_been_sound(writer, CAUSE_MS);
 
 	if (is_reopened && record->subject->is_removed && knows_of_removal)
-		sim_fail("%s reopens %s after the pod's removal", writer->name, td_json_text(before, "metadata.name"));
+		sim_fail("%s reopens %s after the pod's removal", writer->name, td_json_get_string(before, "metadata.name"));
 }
 
 static void trace_status(const struct pod *writer, const json_t *object)
 {
-	const json_t *status = td_json_at(object, "status");
+	const json_t *status = td_json_get_path(object, "status");
 
-	sim_trace(writer->name, "writes %s: %s/%s%s%s, %s, tables %s: %s", td_json_text(object, "metadata.name"),
-		  td_json_text_or(status, "phase", "-"), td_json_text_or(status, "reason", "-"),
-		  td_json_at(status, "completionTime") ? " (closed)" : "", asks_for_help(object) ? " (asks for help)" : "",
-		  td_json_text_or(status, "captureID", "no capture"), td_json_text_or(status, "tables", "-"),
-		  td_json_text_or(status, "message", ""));
+	sim_trace(writer->name, "writes %s: %s/%s%s%s, %s, tables %s: %s", td_json_get_string(object, "metadata.name"),
+		  td_json_get_string_or(status, "phase", "-"), td_json_get_string_or(status, "reason", "-"),
+		  td_json_get_path(status, "completionTime") ? " (closed)" : "", asks_for_help(object) ? " (asks for help)" : "",
+		  td_json_get_string_or(status, "captureID", "no capture"), td_json_get_string_or(status, "tables", "-"),
+		  td_json_get_string_or(status, "message", ""));
 }
 
 static void judge_status(struct record *record, const json_t *before, const struct api_request *cause)

@@ -182,12 +182,12 @@ struct pod *pod_create(int ordinal, bool has_sidecar, enum flaw flaw)
 		(struct container){.name = is_controller ? NULL : "ticdc", .due_ms = sim_now_ms() + sim_range(500, 3000)};
 	pod->sidecar = (struct container){.name = has_sidecar ? "ticdc-drain" : NULL, .due_ms = pod->ticdc.due_ms};
 	if (is_controller)
-		(void)td_text_copy(pod->name, sizeof(pod->name), "controller");
+		(void)td_strlcpy_utf8(pod->name, sizeof(pod->name), "controller");
 	else
 		(void)snprintf(pod->name, sizeof(pod->name), "ticdc-%c", '0' + ordinal);
 	(void)snprintf(pod->ip, sizeof(pod->ip), "10.0.0.%d", (unsigned char)world.pod_count);
-	(void)td_text_copy(pod->uid, sizeof(pod->uid),
-			   td_json_text(api_create("pods", pod_object_new(pod)), "metadata.uid"));
+	(void)td_strlcpy_utf8(pod->uid, sizeof(pod->uid),
+			   td_json_get_string(api_create("pods", pod_object_new(pod)), "metadata.uid"));
 	sim_trace(pod->name, "* is created: uid %s, IP %s%s", pod->uid, pod->ip, has_sidecar ? "" : ", no sidecar");
 	post_status(pod);
 	truth_note_new_pod();
@@ -240,7 +240,7 @@ static void create_successor(struct pod *pod)
 		return;
 	successor = pod_create(pod->ordinal, true, FLAW_NONE);
 	if (sim_chance(300)) {
-		(void)td_text_copy(successor->ip, sizeof(successor->ip), pod->ip);
+		(void)td_strlcpy_utf8(successor->ip, sizeof(successor->ip), pod->ip);
 		post_status(successor);
 	}
 }

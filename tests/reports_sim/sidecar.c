@@ -17,13 +17,13 @@
 
 static void load_options(const struct pod *pod, struct td_config *ret)
 {
-	char *argv[] = {td_copy_text("ticdc-drain-sidecar"),
-			td_format("--pod-name=%s", pod->name),
-			td_format("--pod-uid=%s", pod->uid),
-			td_copy_text("--pod-selector=app=ticdc"),
-			td_format("--ticdc-address=127.0.0.1:%d", pod->flaw == FLAW_TICDC_PORT ? 1 : TICDC_PORT),
-			td_format("--listen=0.0.0.0:%d", metrics_port(pod)),
-			td_format("--preflight=%s", pod->ticdc.name ? "false" : "true")};
+	char *argv[] = {td_strdup("ticdc-drain-sidecar"),
+			td_asprintf("--pod-name=%s", pod->name),
+			td_asprintf("--pod-uid=%s", pod->uid),
+			td_strdup("--pod-selector=app=ticdc"),
+			td_asprintf("--ticdc-address=127.0.0.1:%d", pod->flaw == FLAW_TICDC_PORT ? 1 : TICDC_PORT),
+			td_asprintf("--listen=0.0.0.0:%d", metrics_port(pod)),
+			td_asprintf("--preflight=%s", pod->ticdc.name ? "false" : "true")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);
 	bool show_help, show_version;
 	struct td_error err;
@@ -65,8 +65,8 @@ void sidecar_freeze(struct pod *pod, int64_t until_ms)
 		return;
 	pod->daemon->frozen_until_ms = until_ms;
 	sim_freeze(pod->daemon->loop, until_ms);
-	if (!has_trouble(pod, TROUBLE_SIDECAR_HUNG) && until_ms > sim_now_ms() + TD_HANGS_MS)
-		pod->daemon_due_ms = sim_now_ms() + TD_HANGS_MS;
+	if (!has_trouble(pod, TROUBLE_SIDECAR_HUNG) && until_ms > sim_now_ms() + TD_WATCHDOG_TIMEOUT_MS)
+		pod->daemon_due_ms = sim_now_ms() + TD_WATCHDOG_TIMEOUT_MS;
 }
 
 void sidecar_start(struct pod *pod)
@@ -130,12 +130,12 @@ enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *f
 {
 	(void)folder;
 	(void)err;
-	(void)td_text_copy(namespace_, TD_NAMESPACE_MAX, API_NAMESPACE);
+	(void)td_strlcpy_utf8(namespace_, TD_NAMESPACE_MAX, API_NAMESPACE);
 	*ret = (struct td_kube_config){.namespace_ = namespace_};
 	return TD_OK;
 }
 
-enum td_error_code td_kube_config_find_account(struct td_kube_config *config, struct td_error *err)
+enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config, struct td_error *err)
 {
 	(void)config;
 	td_error_clear(err);
@@ -143,7 +143,7 @@ enum td_error_code td_kube_config_find_account(struct td_kube_config *config, st
 }
 
 /* No daemon has a settings file, so none watches a file. */
-struct td_watch *td_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
+struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
 {
 	(void)loop;
 	(void)path;
@@ -152,7 +152,7 @@ struct td_watch *td_watch_new(struct td_loop *loop, const char *path, void (*cha
 	abort();
 }
 
-struct td_watch *td_watch_free(struct td_watch *watch)
+struct td_file_watch *td_file_watch_free(struct td_file_watch *watch)
 {
 	assert(!watch);
 	return watch;

@@ -47,14 +47,14 @@ struct td_ticdc_call {
 	int64_t table;
 
 	struct td_error err;
-	struct td_answer answer;
+	struct td_response answer;
 	size_t count;
 	union {
 		struct td_capture *captures;
 		struct td_table tables[TABLES];
 		const char *changefeeds[TD_WORK_COUNT][FEEDS];
 	} items;
-	struct td_load load;
+	struct td_capture_load load;
 };
 
 /* ---- names ---- */
@@ -213,7 +213,7 @@ static void deliver(void *userdata)
 }
 
 /* The caller sets `done` and the arguments afterwards: the request arrives in a later turn. */
-static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					  const struct endpoint *endpoint, int64_t timeout_ms, void *userdata)
 {
 	struct td_ticdc_call *call = td_alloc(sizeof(*call));
@@ -223,7 +223,7 @@ static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const 
 	call->endpoint = endpoint;
 	call->userdata = userdata;
 	call->deadline_ms = sim_now_ms() + timeout_ms;
-	(void)td_text_copy(call->address, sizeof(call->address), peer->connect_to ? peer->connect_to : peer->name);
+	(void)td_strlcpy_utf8(call->address, sizeof(call->address), peer->connect_to ? peer->connect_to : peer->name);
 	time_out(call);
 	call->timer = td_timer_new(call->daemon->loop, deliver, call);
 	td_timer_arm(call->timer, timeout_ms);
@@ -264,32 +264,32 @@ static void deliver_answer(struct td_ticdc_call *call)
 	call->done.answer(&call->answer, &call->err, call->userdata);
 }
 
-static struct td_ticdc_call *send_simple(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
-					 const struct endpoint *endpoint, enum td_question_kind kind,
+static struct td_ticdc_call *send_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
+					 const struct endpoint *endpoint, enum td_request_kind kind,
 					 td_ticdc_answer_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = send_request(client, peer, endpoint, TIMEOUT_MS, userdata);
 
-	call->answer = (struct td_answer){.kind = kind, .left = -1};
+	call->answer = (struct td_response){.kind = kind, .left = -1};
 	call->done.answer = done;
 	return call;
 }
 
 static void serve_status(struct td_ticdc_call *call, int capture)
 {
-	struct td_status *status = &call->answer.status;
+	struct td_capture_status *status = &call->answer.status;
 
 	(void)snprintf(status->id, sizeof(status->id), "capture-%d", capture);
 	status->is_coordinator = world.ticdc.coordinator == capture;
 	status->liveness = world.ticdc.captures[capture].liveness;
 }
 
-struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					  td_ticdc_answer_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_PROCESS, serve_status, deliver_answer};
 
-	return send_simple(client, peer, &endpoint, TD_ASK_STATUS, done, userdata);
+	return send_simple(client, peer, &endpoint, TD_REQUEST_STATUS, done, userdata);
 }
 
 static void serve_sharing(struct td_ticdc_call *call, int capture)
@@ -300,12 +300,12 @@ static void serve_sharing(struct td_ticdc_call *call, int capture)
 	call->answer.shares_data = world.ticdc.shares_data;
 }
 
-struct td_ticdc_call *td_ticdc_get_sharing(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_answer_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_PROCESS, serve_sharing, deliver_answer};
 
-	return send_simple(client, peer, &endpoint, TD_ASK_SHARING, done, userdata);
+	return send_simple(client, peer, &endpoint, TD_REQUEST_SHARING, done, userdata);
 }
 
 static void serve_family(struct td_ticdc_call *call, int capture)
@@ -318,13 +318,13 @@ static void serve_family(struct td_ticdc_call *call, int capture)
 }
 
 /* A classic process shows its family in its status. The others are probed with a drain call. */
-struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					     td_ticdc_answer_fn done, void *userdata)
 {
 	static const struct endpoint by_status = {REACH_PROCESS, serve_family, deliver_answer};
 	static const struct endpoint by_probe = {REACH_COORDINATOR_WITH_PASSWORD, serve_family, deliver_answer};
 
-	return send_simple(client, peer, world.ticdc.arch == CLASSIC ? &by_status : &by_probe, TD_ASK_FAMILY, done,
+	return send_simple(client, peer, world.ticdc.arch == CLASSIC ? &by_status : &by_probe, TD_REQUEST_FAMILY, done,
 			   userdata);
 }
 
@@ -346,11 +346,11 @@ static void serve_drain(struct td_ticdc_call *call, int capture)
 	}
 }
 
-struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					 const char *capture, td_ticdc_answer_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_drain, deliver_answer};
-	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_ASK_DRAIN, done, userdata);
+	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_REQUEST_DRAIN, done, userdata);
 
 	call->capture = parse_capture(capture);
 	if (call->capture != NOBODY)
@@ -366,12 +366,12 @@ static void serve_resign(struct td_ticdc_call *call, int capture)
 	ticdc_resign(&world.ticdc);
 }
 
-struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_answer_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_resign, deliver_answer};
 
-	return send_simple(client, peer, &endpoint, TD_ASK_RESIGN, done, userdata);
+	return send_simple(client, peer, &endpoint, TD_REQUEST_RESIGN, done, userdata);
 }
 
 static bool has_maintainer(int feed)
@@ -398,12 +398,12 @@ static void serve_move(struct td_ticdc_call *call, int capture)
 }
 
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, enum td_family family,
-					       const struct td_ticdc_peer *peer, const char *changefeed,
+					       const struct td_ticdc_endpoint *peer, const char *changefeed,
 					       struct td_table table, const char *to_capture, td_ticdc_answer_fn done,
 					       void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_move, deliver_answer};
-	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_ASK_MOVE, done, userdata);
+	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_REQUEST_MOVE, done, userdata);
 
 	(void)family;
 	call->feed = parse_changefeed(changefeed);
@@ -413,7 +413,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, e
 }
 
 /* Only the managed family has this route. */
-struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 						    const char *changefeed, const char *to_capture, td_ticdc_answer_fn done,
 						    void *userdata)
 {
@@ -470,7 +470,7 @@ static void free_call(struct td_ticdc_call *call)
 	free(call);
 }
 
-struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					    td_ticdc_captures_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = send_request(client, peer, &captures_endpoint, TIMEOUT_MS, userdata);
@@ -499,7 +499,7 @@ static size_t list_tables(int feed, int capture, struct td_table ret[TABLES])
 	return count;
 }
 
-static void add_changefeed(struct td_ticdc_call *call, enum td_work work, int feed)
+static void add_changefeed(struct td_ticdc_call *call, enum td_work_kind work, int feed)
 {
 	call->items.changefeeds[work][call->load.changefeed_counts[work]++] = changefeed_names[feed];
 }
@@ -515,7 +515,7 @@ static void serve_load(struct td_ticdc_call *call, int capture)
 	}
 	serve_status(call, capture);
 	call->load.status = call->answer.status;
-	call->load.counts = (struct td_counts){.maintainers = (uint32_t)holding.maintainers,
+	call->load.counts = (struct td_work_counts){.maintainers = (uint32_t)holding.maintainers,
 					       .dispatchers = (uint32_t)holding.tables,
 					       .triggers = (uint32_t)holding.triggers,
 					       .brokers = (uint32_t)world.ticdc.captures[capture].gauge};
@@ -534,7 +534,7 @@ static void deliver_load(struct td_ticdc_call *call)
 	call->done.load(call->err.code == TD_OK ? &call->load : NULL, &call->err, call->userdata);
 }
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_peer *peer, const char *id,
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, const char *id,
 					td_ticdc_load_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_PROCESS, serve_load, deliver_load};
@@ -564,7 +564,7 @@ static void deliver_tables(struct td_ticdc_call *call)
 }
 
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
-					  const struct td_ticdc_peer *peer, const char *changefeed, const char *capture,
+					  const struct td_ticdc_endpoint *peer, const char *changefeed, const char *capture,
 					  td_ticdc_tables_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_tables, deliver_tables};
@@ -594,7 +594,7 @@ static void deliver_running(struct td_ticdc_call *call)
 	call->done.running(is_ok ? changefeeds : NULL, is_ok ? call->count : 0, &call->err, call->userdata);
 }
 
-struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 					   td_ticdc_running_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_running, deliver_running};
@@ -605,8 +605,8 @@ struct td_ticdc_call *td_ticdc_get_running(struct td_ticdc_client *client, const
 }
 
 /* No changefeed of this world fails. */
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_peer *peer,
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
 						td_ticdc_running_fn done, void *userdata)
 {
-	return td_ticdc_get_running(client, peer, done, userdata);
+	return td_ticdc_list_normal_changefeeds(client, peer, done, userdata);
 }

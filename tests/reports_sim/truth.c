@@ -48,12 +48,12 @@ bool has_been_sound(const struct pod *pod, int64_t span_ms)
 
 bool is_report(const json_t *object)
 {
-	return td_json_at(object, "spec.podUID") != NULL;
+	return td_json_get_path(object, "spec.podUID") != NULL;
 }
 
 bool asks_for_help(const json_t *object)
 {
-	return td_json_is(td_json_find(td_json_at(object, "status.conditions"), "type", "Helped"), "status", "False");
+	return td_json_string_equals(td_json_find(td_json_get_path(object, "status.conditions"), "type", "Helped"), "status", "False");
 }
 
 struct record *record_at(int index)
@@ -63,7 +63,7 @@ struct record *record_at(int index)
 
 static struct record *record_of(const json_t *object)
 {
-	const char *uid = td_json_text(object, "metadata.uid");
+	const char *uid = td_json_get_string(object, "metadata.uid");
 	struct record *record;
 
 	for (int i = 0; (record = record_at(i)); i++)
@@ -71,18 +71,18 @@ static struct record *record_of(const json_t *object)
 			return record;
 	assert(record_count < RECORDS_MAX);
 	record = &records[record_count++];
-	(void)td_text_copy(record->uid, sizeof(record->uid), uid);
+	(void)td_strlcpy_utf8(record->uid, sizeof(record->uid), uid);
 	return record;
 }
 
 /* The pod that a DrainRequest is about: by its uid, or else the newest pod of that name. */
 static struct pod *find_subject(const json_t *object)
 {
-	const char *uid = td_json_text_or(object, is_report(object) ? "spec.podUID" : "status.podUID", "");
+	const char *uid = td_json_get_string_or(object, is_report(object) ? "spec.podUID" : "status.podUID", "");
 	struct pod *found = NULL;
 
 	FOR_EACH_POD (pod)
-		if (uid[0] ? strcmp(pod->uid, uid) == 0 : td_json_is(object, "spec.podName", pod->name))
+		if (uid[0] ? strcmp(pod->uid, uid) == 0 : td_json_string_equals(object, "spec.podName", pod->name))
 			found = pod;
 	return found;
 }
@@ -99,7 +99,7 @@ static void resolve(struct record *record)
 	const json_t *object = record->object;
 
 	record->subject = object ? find_subject(object) : NULL;
-	if (!record->subject || is_report(object) || json_is_true(td_json_at(object, "spec.dryRun")))
+	if (!record->subject || is_report(object) || json_is_true(td_json_get_path(object, "spec.dryRun")))
 		return;
 	note_wanted(record->subject);
 	truth_of(record->subject)->is_requested = true;
@@ -108,7 +108,7 @@ static void resolve(struct record *record)
 void truth_note_new_pod(void)
 {
 	for (int i = 0; i < record_count; i++)
-		if (!td_json_at(records[i].object, "status"))
+		if (!td_json_get_path(records[i].object, "status"))
 			resolve(&records[i]);
 }
 

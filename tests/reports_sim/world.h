@@ -91,7 +91,7 @@ struct pod {
 	struct container ticdc, sidecar;
 	int capture;	       /* of the TiCDC process that runs or ran last; NOBODY before the first */
 	struct daemon *daemon; /* NULL while none runs */
-	struct td_kept *kept;
+	struct td_shared_state *kept;
 	const struct td_loop *first_loop; /* all of its daemons have this clock */
 	int64_t daemon_due_ms;		  /* the supervisor starts or kills a daemon then */
 	struct api_link link;

@@ -45,7 +45,7 @@ static void look(struct world *w, struct pod *pod)
 {
 	struct holding holding = {0};
 	bool runs = pod->capture != NOBODY, holds, is_used;
-	struct td_others others;
+	struct td_peers others;
 
 	if (runs)
 		holding = ticdc_holding(&w->ticdc, pod->capture);
@@ -62,9 +62,9 @@ static void look(struct world *w, struct pod *pod)
 	others = world_others(w, pod);
 	note(w, &pod->listed_ms, others.registered);
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
-	note(w, &pod->placed_ms, others.able && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
+	note(w, &pod->placed_ms, others.available && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
 	note(w, &pod->expected_ms, world_peers(w, pod).starting);
-	note(w, &pod->alone_ms, pod->core.goal.hook_waits && is_well(w, pod) && is_alone(w, pod));
+	note(w, &pod->alone_ms, pod->core.desired.hook_waits && is_well(w, pod) && is_alone(w, pod));
 	note(w, &pod->nowhere_ms, !for_long(w, pod->placed_ms, OLD_NEWS_MS)); /* a moment may be missed */
 	note(w, &pod->movable_ms, runs && !ticdc_is_stranded(&w->ticdc, pod->capture));
 	note(w, &pod->stranded_ms, runs && !for_long(w, pod->movable_ms, OLD_NEWS_MS)); /* here, too */
@@ -73,7 +73,7 @@ static void look(struct world *w, struct pod *pod)
 /* Why this end has no reason in the truth; NULL: it has one. */
 static const char *object(const struct world *w, const struct pod *pod)
 {
-	enum td_state state = pod->core.state;
+	enum td_core_state state = pod->core.state;
 	bool is_old = w->ticdc.arch == UNDRAINABLE;
 
 	for (int c = 0; c < w->ticdc.capture_count; c++)
@@ -126,7 +126,7 @@ void judge_resignation(struct world *w, struct pod *pod)
 		w->complaint = "TiCDC's coordinator changes all the time";
 	if (t->target != NOBODY && other < w->pods + w->pod_count && other != pod && other->leave_ms < w->now_ms - 4000 &&
 	    t->captures[t->target].liveness && w->now_ms - t->target_ms > 4000 && !w->has_old_news && !pod->deadline_ms &&
-	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && pod->core.asks[TD_ASK_CAPTURES].failing_ms == INT64_MAX)
+	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && pod->core.polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX)
 		w->complaint = "a running drain is broken off, or a drained pod may be refilled";
 }
 
@@ -136,15 +136,15 @@ void judge(struct world *w, struct pod *pod)
 
 	look(w, pod);
 	if (for_long(w, pod->died_ms, 10000 + (w->has_old_news ? OLD_NEWS_MS + 90000 : 0)) &&
-	    !td_state_is_end(pod->core.state) && pod->core.state != TD_STATE_DRAINED)
+	    !td_state_is_terminal(pod->core.state) && pod->core.state != TD_STATE_DRAINED)
 		w->complaint = "a pod stays in which nothing runs";
 	if (for_long(w, pod->alone_ms, ALONE_MS) && pod->released == TD_STATE_COUNT)
 		w->complaint = "a pod stays although its peers are lost";
-	if (td_core_is_empty(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
+	if (td_core_has_valid_proof(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
 		w->complaint = "a gate opens while work is there";
 	if (pod->core.state == pod->state)
 		return;
-	if (td_state_is_end(pod->core.state) && object(w, pod))
+	if (td_state_is_terminal(pod->core.state) && object(w, pod))
 		w->complaint = object(w, pod);
 	if (pod->core.state == TD_STATE_MOVING)
 		pod->drain_ms = w->now_ms;

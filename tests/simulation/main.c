@@ -45,7 +45,7 @@ static void draw_fault(struct world *w, struct fault *f)
 
 	f->kind = (enum fault_kind)rng_range(rng, 0, FAULT_COUNT - 1);
 	f->pod = (int)rng_range(rng, 0, w->pod_count - 1);
-	f->question = (enum td_question_kind)rng_range(rng, 0, TD_ASK_MOVE);
+	f->question = (enum td_request_kind)rng_range(rng, 0, TD_REQUEST_MOVE);
 	f->from_ms = rng_range(rng, BEGIN_MS - 5000, BEGIN_MS + 60000) / TICK_MS * TICK_MS;
 	f->until_ms = f->from_ms + rng_range(rng, 1000, rng_chance(rng, 200) ? 90000 : 20000);
 	if (f->kind == FAULT_LOSS && rng_chance(rng, 500))
@@ -109,7 +109,7 @@ static void draw_case(struct world *w, uint64_t number)
 
 		f->kind = (enum fault_kind)take(&number, FAULT_COUNT);
 		f->pod = w->fault_count;
-		f->question = w->fault_count ? TD_ASK_COUNTS : TD_ASK_DRAIN;
+		f->question = w->fault_count ? TD_REQUEST_COUNTS : TD_REQUEST_DRAIN;
 		f->from_ms = BEGIN_MS + moments_ms[take(&number, MOMENTS)];
 		f->until_ms = f->from_ms + (f->kind == FAULT_LOSS ? LONG_LOSS_MS : 20000);
 		w->healed_ms = f->until_ms > w->healed_ms ? f->until_ms : w->healed_ms;
@@ -123,7 +123,7 @@ static bool is_over(const struct world *w)
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
 		if (pod->exists &&
 		    (pod->leave_ms != NEVER ||
-		     (pod->core.goal.requested && pod->core.state != TD_STATE_DRAINED && !td_state_is_end(pod->core.state))))
+		     (pod->core.desired.requested && pod->core.state != TD_STATE_DRAINED && !td_state_is_terminal(pod->core.state))))
 			return false;
 	return w->now_ms > w->healed_ms;
 }
@@ -138,8 +138,8 @@ static bool live(struct world *w, draw_fn *draw, uint64_t number, bool verbose)
 			w->complaint = "a drain does not end";
 	}
 	for (const struct pod *pod = w->pods; w->complaint && verbose && pod < w->pods + w->pod_count; pod++)
-		trace(w, pod, "= %s%s%s", td_state_name(pod->core.state), pod->core.goal.pod_leaves ? ", leaves" : "",
-		      pod->core.goal.requested ? ", requested" : "");
+		trace(w, pod, "= %s%s%s", td_state_name(pod->core.state), pod->core.desired.pod_terminating ? ", leaves" : "",
+		      pod->core.desired.requested ? ", requested" : "");
 	if (w->complaint)
 		(void)printf("%s %llu: after %.2f s: %s\n", draw == draw_case ? "--case" : "--seed",
 			     (unsigned long long)number, (double)w->now_ms / 1000, w->complaint);
@@ -210,9 +210,9 @@ static bool show(const struct tally *all)
 		     (double)all->proof_ms / (double)(all->proofs ? all->proofs : 1) / 1000,
 		     (double)all->proof_worst_ms / 1000);
 	for (int i = 0; i < TD_STATE_COUNT; i++)
-		if (i == TD_STATE_EMPTY || (td_state_is_end((enum td_state)i) && i != TD_STATE_DRY_RUN)) {
+		if (i == TD_STATE_EMPTY || (td_state_is_terminal((enum td_core_state)i) && i != TD_STATE_DRY_RUN)) {
 			whole = whole && all->releases[i];
-			(void)printf("  let go: %-36s %8llu\n", td_state_name((enum td_state)i),
+			(void)printf("  let go: %-36s %8llu\n", td_state_name((enum td_core_state)i),
 				     (unsigned long long)all->releases[i]);
 		}
 	for (int i = 0; i < FAULT_COUNT; i++) {

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const names[TD_ASK_COUNT] = {"status", "counts", "sharing", "captures", "family",
+static const char *const names[TD_REQUEST_COUNT] = {"status", "counts", "sharing", "captures", "family",
 						"resign", "drain",  "move",    "peers",	   "network"};
 
 void trace(const struct world *w, const struct pod *pod, const char *format, ...)
@@ -29,45 +29,45 @@ void trace_state(const struct world *w, struct pod *pod)
 	pod->shown_state = pod->core.state;
 }
 
-void trace_question(const struct world *w, struct pod *pod, const struct td_question *question)
+void trace_question(const struct world *w, struct pod *pod, const struct td_request *question)
 {
 	trace_state(w, pod);
 	if (pod->shown_event[question->kind] <= pod->core.entered_event)
-		trace(w, pod, "? %s%s", names[question->kind], question->detour ? ", through another capture" : "");
+		trace(w, pod, "? %s%s", names[question->kind], question->via_peer ? ", through another capture" : "");
 	pod->shown_event[question->kind] = pod->core.events;
 }
 
-static void say(const struct td_answer *a, char *into, size_t size)
+static void say(const struct td_response *a, char *into, size_t size)
 {
 	static const char *const liveness[] = {"", ", Draining", ", Stopping"};
 
-	if (a->why)
-		(void)snprintf(into, size, "%s", a->why);
-	else if (a->kind == TD_ASK_STATUS)
+	if (a->error)
+		(void)snprintf(into, size, "%s", a->error);
+	else if (a->kind == TD_REQUEST_STATUS)
 		(void)snprintf(into, size, "%s%s%s", a->status.id, liveness[a->status.liveness],
 			       a->status.is_coordinator ? ", coordinates TiCDC" : "");
-	else if (a->kind == TD_ASK_COUNTS)
+	else if (a->kind == TD_REQUEST_COUNTS)
 		(void)snprintf(into, size, "%u maintainers, %u tables, %u broker entries%s", a->counts.maintainers,
 			       a->counts.dispatchers, a->counts.brokers, liveness[a->status.liveness]);
-	else if (a->kind == TD_ASK_CAPTURES)
-		(void)snprintf(into, size, "%.20s coordinates, %u others can take work%s%s%s", a->others.coordinator,
-			       a->others.able, a->others.starting && !a->others.able ? ", one may soon" : "",
-			       a->others.registered ? "" : ", mine is not among them",
-			       a->others.slot_pod_stays ? ", a drained one stays" : "");
-	else if (a->kind == TD_ASK_DRAIN)
-		(void)snprintf(into, size, "%lld left", (long long)a->left);
-	else if (a->kind == TD_ASK_PEERS)
-		(void)snprintf(into, size, "%s", a->peers.alive ? "alive" : a->peers.starting ? "one may come" : "lost");
-	else if (a->kind == TD_ASK_SHARING)
+	else if (a->kind == TD_REQUEST_CAPTURES)
+		(void)snprintf(into, size, "%.20s coordinates, %u others can take work%s%s%s", a->peers.coordinator,
+			       a->peers.available, a->peers.starting && !a->peers.available ? ", one may soon" : "",
+			       a->peers.registered ? "" : ", mine is not among them",
+			       a->peers.slot_pod_stays ? ", a drained one stays" : "");
+	else if (a->kind == TD_REQUEST_DRAIN)
+		(void)snprintf(into, size, "%lld left", (long long)a->remaining);
+	else if (a->kind == TD_REQUEST_PEERS)
+		(void)snprintf(into, size, "%s", a->probe.alive ? "alive" : a->probe.starting ? "one may come" : "lost");
+	else if (a->kind == TD_REQUEST_SHARING)
 		(void)snprintf(into, size, a->shares_data ? "data is shared" : "no");
 	else
 		(void)snprintf(into, size, "%s",
-			       a->kind == TD_ASK_FAMILY ? td_family_name(a->family)
+			       a->kind == TD_REQUEST_FAMILY ? td_family_name(a->family)
 			       : a->unmovable		? "nothing can be"
 							: "yes");
 }
 
-void trace_answer(const struct world *w, struct pod *pod, const struct td_answer *answer)
+void trace_answer(const struct world *w, struct pod *pod, const struct td_response *answer)
 {
 	char text[TRACE_MAX];
 

@@ -55,11 +55,11 @@ static bool leaves_before(const struct pod *a, const struct pod *b)
 	return a->leave_ms < b->leave_ms || (a->leave_ms == b->leave_ms && a < b);
 }
 
-static struct td_goal goal_of(const struct world *w, const struct pod *mine)
+static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 {
 	bool leaves = is_leaving(w, mine), requested = mine->request_ms <= w->now_ms && w->now_ms < mine->withdraw_ms;
 	bool has_ended = mine->died_ms <= w->now_ms - STATUS_MS;
-	struct td_goal goal = {.pod_leaves = leaves,
+	struct td_desired goal = {.pod_terminating = leaves,
 			       .requested = requested,
 			       .hook_waits = mine->hook_ms <= w->now_ms && mine->released == TD_STATE_COUNT &&
 					     mine->capture != NOBODY,
@@ -71,14 +71,14 @@ static struct td_goal goal_of(const struct world *w, const struct pod *mine)
 			       .deadline_ms = leaves ? mine->deadline_ms : 0};
 
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
-		goal.others_leave += pod != mine && is_leaving(w, pod);
+		goal.peers_terminating += pod != mine && is_leaving(w, pod);
 	return goal;
 }
 
-struct td_others world_others(const struct world *w, const struct pod *mine)
+struct td_peers world_others(const struct world *w, const struct pod *mine)
 {
 	const struct ticdc *t = &w->ticdc;
-	struct td_others others = {.registered = mine->capture != NOBODY && t->captures[mine->capture].listed};
+	struct td_peers others = {.registered = mine->capture != NOBODY && t->captures[mine->capture].listed};
 
 	name(others.coordinator, t->coordinator);
 	for (int c = 0; c < t->capture_count; c++) {
@@ -89,14 +89,14 @@ struct td_others world_others(const struct world *w, const struct pod *mine)
 
 		if (c == mine->capture || !capture->listed)
 			continue;
-		others.ended = others.ended || !capture->runs || world_has_fault(w, FAULT_HANG, pod);
-		others.stopping = others.stopping || (capture->runs && capture->liveness == 2 && leaves);
-		others.leave = others.leave || (capture->runs && leaves);
-		others.before = others.before || (capture->runs && before);
-		others.draining = others.draining || (capture->runs && capture->liveness == 1 && leaves);
+		others.has_unresponsive = others.has_unresponsive || !capture->runs || world_has_fault(w, FAULT_HANG, pod);
+		others.has_drained = others.has_drained || (capture->runs && capture->liveness == 2 && leaves);
+		others.has_terminating = others.has_terminating || (capture->runs && leaves);
+		others.has_earlier_deadline = others.has_earlier_deadline || (capture->runs && before);
+		others.has_draining = others.has_draining || (capture->runs && capture->liveness == 1 && leaves);
 		others.slot_pod_stays = others.slot_pod_stays || (capture->runs && capture->liveness == 2 && pod && !leaves);
 		if (w->is_silent[c] || (capture->runs && !capture->liveness && !before))
-			others.able++;
+			others.available++;
 		else
 			others.starting++;
 	}
@@ -156,7 +156,7 @@ static void end_process(struct world *w, struct pod *pod, bool crash)
  * has a successor. */
 static void run_kubelet(struct world *w, struct pod *pod)
 {
-	if (td_state_is_end(pod->core.state) && pod->core.goal.requested)
+	if (td_state_is_terminal(pod->core.state) && pod->core.desired.requested)
 		pod->withdraw_ms = w->now_ms;
 	if (pod->core.state == TD_STATE_DRAINED && pod->leave_ms == NEVER) {
 		pod->leave_ms = pod->hook_ms = w->now_ms + rng_range(&w->rng, 0, 60000);
@@ -166,7 +166,7 @@ static void run_kubelet(struct world *w, struct pod *pod)
 		end_process(w, pod, false);
 		pod->stop_ms = NEVER;
 	}
-	if (pod->died_ms != NEVER && pod->core.state != TD_STATE_DRAINED && !td_state_is_end(pod->core.state))
+	if (pod->died_ms != NEVER && pod->core.state != TD_STATE_DRAINED && !td_state_is_terminal(pod->core.state))
 		return;
 	if (is_leaving(w, pod) && pod->capture == NOBODY) {
 		w->tally.releases[pod->core.state] += pod->died_ms != NEVER;
@@ -176,14 +176,14 @@ static void run_kubelet(struct world *w, struct pod *pod)
 		pod->capture = ticdc_start(&w->ticdc, pod->is_old);
 		pod->start_ms = NEVER;
 		if (rng_chance(&w->rng, 500)) /* else the API server's watch is silent */
-			td_core_restarted(&pod->core, w->now_ms);
+			td_core_capture_restarted(&pod->core, w->now_ms);
 		pod->anew_ms = w->now_ms;
 	}
 }
 
 /* ---- the sidecar ---- */
 
-static void release(struct world *w, struct pod *pod, enum td_state how)
+static void release(struct world *w, struct pod *pod, enum td_core_state how)
 {
 	pod->released = how;
 	pod->stop_ms = w->now_ms + rng_range(&w->rng, 100, 2000);
@@ -198,12 +198,12 @@ static bool is_detour(const struct world *w, int capture)
 }
 
 /* Whom does a question of mine reach? NOBODY: an error; else who does not answer it is in *ret_hangs. */
-static const char *reach(struct world *w, const struct pod *pod, const struct td_question *question, bool *ret_hangs)
+static const char *reach(struct world *w, const struct pod *pod, const struct td_request *question, bool *ret_hangs)
 {
 	const struct ticdc *t = &w->ticdc;
 	int through = pod->capture;
 
-	for (int c = 0; c < t->capture_count && question->detour; c++)
+	for (int c = 0; c < t->capture_count && question->via_peer; c++)
 		if (c != pod->capture && is_detour(w, c) && (through == pod->capture || rng_chance(&w->rng, 500)))
 			through = c;
 	*ret_hangs = through != NOBODY && w->is_silent[through];
@@ -213,7 +213,7 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 	if (!pod || through == NOBODY)
 		return "connection refused";
 	*ret_hangs = is_on(w, FAULT_HANG, index_of(w, pod));
-	if (question->kind == TD_ASK_STATUS || question->kind == TD_ASK_COUNTS || question->kind == TD_ASK_SHARING)
+	if (question->kind == TD_REQUEST_STATUS || question->kind == TD_REQUEST_COUNTS || question->kind == TD_REQUEST_SHARING)
 		return NULL;
 	if (is_on(w, FAULT_CUT_OFF, index_of(w, pod)))
 		return "dial: i/o timeout";
@@ -226,11 +226,11 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 	return NULL;
 }
 
-static void answer_counts(struct world *w, int capture, struct td_counts *ret)
+static void answer_counts(struct world *w, int capture, struct td_work_counts *ret)
 {
 	struct holding holding = ticdc_holding(&w->ticdc, capture);
 
-	*ret = (struct td_counts){.maintainers = (uint32_t)(holding.maintainers + w->ticdc.captures[capture].miscount),
+	*ret = (struct td_work_counts){.maintainers = (uint32_t)(holding.maintainers + w->ticdc.captures[capture].miscount),
 				  .dispatchers = (uint32_t)holding.tables,
 				  .triggers = (uint32_t)holding.triggers,
 				  .brokers = (uint32_t)w->ticdc.captures[capture].gauge};
@@ -244,95 +244,95 @@ static enum td_family family_of(const struct ticdc *t)
 	return t->arch == NATIVE && t->captures[t->coordinator].is_old ? TD_FAMILY_UNDRAINABLE : families[t->arch];
 }
 
-static void answer_drain(struct world *w, const struct td_question *question, struct td_answer *answer)
+static void answer_drain(struct world *w, const struct td_request *question, struct td_response *answer)
 {
 	int capture = 0, left = 0;
 
 	(void)sscanf(question->capture, "capture-%d", &capture);
 	switch (ticdc_drain(&w->ticdc, capture, &left)) {
 	case ACCEPTED:
-		answer->left = left;
+		answer->remaining = left;
 		break;
 	case UNKNOWN_CAPTURE:
 		answer->unknown_capture = true;
-		answer->why = "CDC:ErrCaptureNotExist";
+		answer->error = "CDC:ErrCaptureNotExist";
 		break;
 	case REFUSED:
-		answer->why = "CDC:ErrSchedulerRequestFailed";
+		answer->error = "CDC:ErrSchedulerRequestFailed";
 	}
 }
 
 static void serve(struct world *w, struct pod *pod, struct call *call)
 {
-	struct td_answer *answer = &call->answer;
+	struct td_response *answer = &call->answer;
 	bool hangs = false;
 
 	call->served = true;
-	if (call->question.kind == TD_ASK_PEERS) {
-		*answer = (struct td_answer){.kind = TD_ASK_PEERS, .peers = world_peers(w, pod)};
+	if (call->question.kind == TD_REQUEST_PEERS) {
+		*answer = (struct td_response){.kind = TD_REQUEST_PEERS, .probe = world_peers(w, pod)};
 		/* The worst case: if no peer is alive, some peer is silent. */
-		if (!answer->peers.alive || call->due_ms > call->asked_ms + TD_PROBE_MS)
+		if (!answer->probe.alive || call->due_ms > call->asked_ms + TD_PROBE_MS)
 			call->due_ms = call->asked_ms + TD_PROBE_MS;
 		return;
 	}
-	*answer = (struct td_answer){.kind = call->question.kind, .why = reach(w, pod, &call->question, &hangs)};
+	*answer = (struct td_response){.kind = call->question.kind, .why = reach(w, pod, &call->question, &hangs)};
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
 		if (f->kind == FAULT_ERRORS && f->question == answer->kind && is_on(w, FAULT_ERRORS, f->pod) &&
 		    f->pod == index_of(w, pod))
-			answer->why = "500";
-	if (hangs && !answer->why) {
-		answer->why = "timeout";
+			answer->error = "500";
+	if (hangs && !answer->error) {
+		answer->error = "timeout";
 		call->due_ms = call->asked_ms + TIMEOUT_MS;
-	} else if (answer->kind == TD_ASK_CAPTURES && answer->why && strstr(answer->why, "no leader")) {
-		*answer = (struct td_answer){.kind = TD_ASK_CAPTURES, .others = {.registered = true}};
+	} else if (answer->kind == TD_REQUEST_CAPTURES && answer->error && strstr(answer->error, "no leader")) {
+		*answer = (struct td_response){.kind = TD_REQUEST_CAPTURES, .others = {.registered = true}};
 	}
-	answer->no_leader = answer->why && strstr(answer->why, "no leader");
-	answer->refused = answer->kind == TD_ASK_STATUS && pod->capture == NOBODY;
-	if (answer->why)
+	answer->no_leader = answer->error && strstr(answer->error, "no leader");
+	answer->refused = answer->kind == TD_REQUEST_STATUS && pod->capture == NOBODY;
+	if (answer->error)
 		return;
 	switch (answer->kind) {
-	case TD_ASK_COUNTS:
+	case TD_REQUEST_COUNTS:
 		answer_counts(w, pod->capture, &answer->counts);
 		/* fall through */
-	case TD_ASK_STATUS:
+	case TD_REQUEST_STATUS:
 		name(answer->status.id, pod->capture);
 		answer->status.is_coordinator = w->ticdc.coordinator == pod->capture;
 		answer->status.liveness = w->ticdc.captures[pod->capture].liveness;
-		if (answer->kind == TD_ASK_COUNTS && strcmp(answer->status.id, call->question.capture) != 0)
-			answer->why = "another process answers";
+		if (answer->kind == TD_REQUEST_COUNTS && strcmp(answer->status.id, call->question.capture) != 0)
+			answer->error = "another process answers";
 		break;
-	case TD_ASK_SHARING:
-		answer->why = w->ticdc.arch == CLASSIC ? "it is not said" : NULL;
+	case TD_REQUEST_SHARING:
+		answer->error = w->ticdc.arch == CLASSIC ? "it is not said" : NULL;
 		answer->shares_data = w->ticdc.shares_data;
 		break;
-	case TD_ASK_CAPTURES:
+	case TD_REQUEST_CAPTURES:
 		if (w->ticdc.coordinator != NOBODY)
-			answer->others = world_others(w, pod);
+			answer->peers = world_others(w, pod);
 		break;
-	case TD_ASK_FAMILY:
+	case TD_REQUEST_FAMILY:
 		answer->family = family_of(&w->ticdc);
 		break;
-	case TD_ASK_RESIGN:
+	case TD_REQUEST_RESIGN:
 		judge_resignation(w, pod);
 		ticdc_resign(&w->ticdc);
 		trace(w, pod, "* TiCDC's coordinator resigns");
 		break;
-	case TD_ASK_DRAIN:
+	case TD_REQUEST_DRAIN:
 		answer_drain(w, &call->question, answer);
 		break;
-	case TD_ASK_MOVE:
+	case TD_REQUEST_MOVE:
 		answer->moved = ticdc_move(&w->ticdc, pod->capture);
 		answer->unmovable = ticdc_is_stranded(&w->ticdc, pod->capture);
 		answer->covers_all = true;
 		break;
-	case TD_ASK_PEERS:
-	case TD_ASK_NETWORK:
-	case TD_ASK_COUNT:
+	case TD_REQUEST_PEERS:
+	case TD_REQUEST_NETWORK:
+	case TD_REQUEST_COUNT:
 		break;
 	}
 }
 
-static void ask(struct world *w, struct pod *pod, const struct td_question *question)
+static void ask(struct world *w, struct pod *pod, const struct td_request *question)
 {
 	struct call *call = &pod->calls[question->kind];
 	int64_t takes_ms = rng_range(&w->rng, 5, w->latency_ms);
@@ -341,7 +341,7 @@ static void ask(struct world *w, struct pod *pod, const struct td_question *ques
 		w->complaint = "two questions of a kind are under way";
 	if (is_on(w, FAULT_LATE, index_of(w, pod)))
 		takes_ms = rng_range(&w->rng, 5, 9000);
-	if (question->kind == TD_ASK_COUNTS && is_on(w, FAULT_SCRAPE, index_of(w, pod)))
+	if (question->kind == TD_REQUEST_COUNTS && is_on(w, FAULT_SCRAPE, index_of(w, pod)))
 		takes_ms = 11000;
 	*call = (struct call){
 		.under_way = true, .asked_ms = w->now_ms, .question = *question, .due_ms = w->now_ms + takes_ms};
@@ -353,16 +353,16 @@ static bool take_answers(struct world *w, struct pod *pod)
 {
 	bool any = false;
 
-	for (struct call *call = pod->calls; call < pod->calls + TD_ASK_COUNT; call++) {
+	for (struct call *call = pod->calls; call < pod->calls + TD_REQUEST_COUNT; call++) {
 		if (call->under_way && !call->served && call->serve_ms <= w->now_ms)
 			serve(w, pod, call);
 		if (!call->under_way || !call->served || call->due_ms > w->now_ms || pod->awake_ms > w->now_ms)
 			continue;
 		call->under_way = false;
-		if (call->question.kind == TD_ASK_STATUS && !call->answer.why)
+		if (call->question.kind == TD_REQUEST_STATUS && !call->answer.why)
 			pod->answered_ms = w->now_ms;
 		trace_answer(w, pod, &call->answer);
-		td_core_answer(&pod->core, &call->answer, w->now_ms);
+		td_core_handle_response(&pod->core, &call->answer, w->now_ms);
 		if (strcmp(pod->core.status.id, "") == 0)
 			pod->anew_ms = w->now_ms; /* about another process */
 		any = true;
@@ -370,17 +370,17 @@ static bool take_answers(struct world *w, struct pod *pod)
 	return any;
 }
 
-static bool is_same(const struct td_goal *a, const struct td_goal *b)
+static bool is_same(const struct td_desired *a, const struct td_desired *b)
 {
-	return a->pod_leaves == b->pod_leaves && a->hook_waits == b->hook_waits && a->requested == b->requested &&
-	       a->others_leave == b->others_leave && a->deadline_ms == b->deadline_ms && a->is_down == b->is_down;
+	return a->pod_terminating == b->pod_terminating && a->hook_waits == b->hook_waits && a->requested == b->requested &&
+	       a->peers_terminating == b->peers_terminating && a->deadline_ms == b->deadline_ms && a->is_down == b->is_down;
 }
 
 /* It turns when an answer comes, when something else is wanted, and when the core wants to look again. */
 static void run_sidecar(struct world *w, struct pod *pod)
 {
-	struct td_goal goal = goal_of(w, pod);
-	struct td_question question;
+	struct td_desired goal = goal_of(w, pod);
+	struct td_request question;
 	int questions = 0;
 	bool turns = take_answers(w, pod) || td_core_wake_ms(&pod->core) <= w->now_ms;
 
@@ -388,19 +388,19 @@ static void run_sidecar(struct world *w, struct pod *pod)
 		judge(w, pod);
 		return;
 	}
-	if (!is_same(&goal, &pod->core.goal)) {
-		td_core_want(&pod->core, &goal, w->now_ms);
+	if (!is_same(&goal, &pod->core.desired)) {
+		td_core_set_desired(&pod->core, &goal, w->now_ms);
 		pod->anew_ms = w->now_ms;
 	}
-	while ((turns || pod->anew_ms == w->now_ms) && td_core_next(&pod->core, w->now_ms, &question) &&
-	       ++questions <= 2 * TD_ASK_COUNT)
+	while ((turns || pod->anew_ms == w->now_ms) && td_core_next_request(&pod->core, w->now_ms, &question) &&
+	       ++questions <= 2 * TD_REQUEST_COUNT)
 		ask(w, pod, &question);
-	if (questions > 2 * TD_ASK_COUNT || td_core_wake_ms(&pod->core) <= w->now_ms)
+	if (questions > 2 * TD_REQUEST_COUNT || td_core_wake_ms(&pod->core) <= w->now_ms)
 		w->complaint = "a busy loop";
 	trace_state(w, pod);
 	judge(w, pod);
 	pod->state = pod->core.state;
-	if (goal.hook_waits && (td_core_is_empty(&pod->core, w->now_ms) || td_state_is_end(pod->core.state)))
+	if (goal.hook_waits && (td_core_has_valid_proof(&pod->core, w->now_ms) || td_state_is_terminal(pod->core.state)))
 		release(w, pod, pod->core.state);
 }
 
@@ -449,12 +449,12 @@ static void begin_fault(struct world *w, const struct fault *f)
 	struct pod *pod = &w->pods[f->pod];
 	struct ticdc *t = &w->ticdc;
 	struct feed *feed = &t->feeds[f->question % FEEDS];
-	struct td_memory memory;
+	struct td_core_snapshot memory;
 
 	w->tally.met[f->kind]++;
 	trace(w, pod, "* fault: %s for %.1f s", world_fault_name(f->kind), (double)(f->until_ms - f->from_ms) / 1000);
 	if (f->kind == FAULT_SIDECAR) {
-		td_core_remember(&pod->core, &memory);
+		td_core_snapshot(&pod->core, &memory);
 		td_core_init(&pod->core, f->question % 2 ? &memory : NULL,
 			     w->now_ms); /* or its whole container was killed */
 		memset(pod->calls, 0, sizeof(pod->calls));

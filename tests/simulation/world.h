@@ -31,15 +31,15 @@ enum fault_kind {
 struct fault {
 	enum fault_kind kind;
 	int pod;
-	enum td_question_kind question;
+	enum td_request_kind question;
 	int64_t from_ms, until_ms;
 };
 
 struct call {
 	bool under_way, served;
 	int64_t asked_ms, serve_ms, due_ms;
-	struct td_question question;
-	struct td_answer answer;
+	struct td_request question;
+	struct td_response answer;
 };
 
 struct pod {
@@ -54,7 +54,7 @@ struct pod {
 	bool returns;	  /* what replaces it is a new pod of the same name */
 
 	struct td_core core;
-	struct call calls[TD_ASK_COUNT];
+	struct call calls[TD_REQUEST_COUNT];
 	int64_t awake_ms; /* its machine stands still until then */
 	int64_t anew_ms;  /* when what the core asked before was given up */
 
@@ -76,12 +76,12 @@ struct pod {
 	unsigned resigns;    /* that its sidecar asked for */
 
 	/* For the trace: what was shown last. */
-	char shown[TD_ASK_COUNT][TRACE_MAX];
-	enum td_state shown_state;
-	uint64_t shown_event[TD_ASK_COUNT];
+	char shown[TD_REQUEST_COUNT][TRACE_MAX];
+	enum td_core_state shown_state;
+	uint64_t shown_event[TD_REQUEST_COUNT];
 
-	enum td_state released; /* how its gate opened; TD_STATE_COUNT: it has not */
-	enum td_state state;	/* as last seen */
+	enum td_core_state released; /* how its gate opened; TD_STATE_COUNT: it has not */
+	enum td_core_state state;	/* as last seen */
 };
 
 /* What happened, in one life or in many. All of one type, to be added up; but for the last, of which the highest counts. */
@@ -115,7 +115,7 @@ void world_init(struct world *w, enum arch arch, int pods, uint64_t seed);
 void world_step(struct world *w);
 
 /* The others as my sidecar would see them, in truth. */
-struct td_others world_others(const struct world *w, const struct pod *mine);
+struct td_peers world_others(const struct world *w, const struct pod *mine);
 
 /* What a direct probe of the other pods finds. */
 struct td_peer_probe world_peers(const struct world *w, const struct pod *mine);
@@ -131,7 +131,7 @@ void judge_resignation(struct world *w, struct pod *pod);
 /* trace.c: lines for people, when w->verbose. */
 void trace(const struct world *w, const struct pod *pod, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void trace_state(const struct world *w, struct pod *pod);
-void trace_question(const struct world *w, struct pod *pod, const struct td_question *question);
-void trace_answer(const struct world *w, struct pod *pod, const struct td_answer *answer);
+void trace_question(const struct world *w, struct pod *pod, const struct td_request *question);
+void trace_answer(const struct world *w, struct pod *pod, const struct td_response *answer);
 
 #endif

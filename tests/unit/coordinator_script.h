@@ -18,12 +18,12 @@
 struct script {
 	struct td_core core;
 	int64_t now_ms;
-	struct td_goal goal;
+	struct td_desired goal;
 
 	/* What is true. */
-	struct td_status status;
-	struct td_counts counts;
-	struct td_others others;
+	struct td_capture_status status;
+	struct td_work_counts counts;
+	struct td_peers others;
 	struct td_peer_probe peers;
 	bool is_cut_off; /* from the API server */
 	enum td_family family;
@@ -32,40 +32,40 @@ struct script {
 	bool moved, unmovable, unknown_capture, no_leader;
 	bool has_more_tables;		 /* than one pass moves */
 	bool refuses;			 /* nobody listens at my process' port: an error */
-	const char *fails[TD_ASK_COUNT]; /* with this error */
-	bool silent[TD_ASK_COUNT];	 /* never answers: the owner gives up */
+	const char *fails[TD_REQUEST_COUNT]; /* with this error */
+	bool silent[TD_REQUEST_COUNT];	 /* never answers: the owner gives up */
 	bool detour_helps;		 /* through another capture nothing fails and nobody is silent */
-	int64_t takes_ms[TD_ASK_COUNT];
+	int64_t takes_ms[TD_REQUEST_COUNT];
 
 	/* What happened. */
-	unsigned asked[TD_ASK_COUNT];
-	int64_t asked_ms[TD_ASK_COUNT];
-	struct td_question last[TD_ASK_COUNT];
-	struct td_answer answers[TD_ASK_COUNT];
-	int64_t due_ms[TD_ASK_COUNT]; /* INT64_MAX: nothing is under way */
+	unsigned asked[TD_REQUEST_COUNT];
+	int64_t asked_ms[TD_REQUEST_COUNT];
+	struct td_request last[TD_REQUEST_COUNT];
+	struct td_response answers[TD_REQUEST_COUNT];
+	int64_t due_ms[TD_REQUEST_COUNT]; /* INT64_MAX: nothing is under way */
 };
 
-static inline void script_ask(struct script *s, const struct td_question *question)
+static inline void script_ask(struct script *s, const struct td_request *question)
 {
-	enum td_question_kind kind = question->kind;
-	bool helped = question->detour && s->detour_helps;
-	bool is_another = kind == TD_ASK_COUNTS && strcmp(question->capture, s->status.id) != 0;
+	enum td_request_kind kind = question->kind;
+	bool helped = question->via_peer && s->detour_helps;
+	bool is_another = kind == TD_REQUEST_COUNTS && strcmp(question->capture, s->status.id) != 0;
 
 	s->asked[kind]++;
 	s->asked_ms[kind] = s->now_ms;
 	s->last[kind] = *question;
 	s->due_ms[kind] = s->now_ms + (s->silent[kind] && !helped ? SCRIPT_TIMEOUT_MS : s->takes_ms[kind]);
-	s->answers[kind] = (struct td_answer){.kind = kind,
+	s->answers[kind] = (struct td_response){.kind = kind,
 					      .why = helped	       ? NULL
 						     : s->silent[kind] ? "timeout"
 						     : is_another      ? "another process answers"
-						     : s->refuses && (kind == TD_ASK_STATUS || kind == TD_ASK_COUNTS)
+						     : s->refuses && (kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS)
 							     ? "connection refused"
 							     : s->fails[kind],
-					      .refused = s->refuses && kind == TD_ASK_STATUS,
+					      .refused = s->refuses && kind == TD_REQUEST_STATUS,
 					      .unknown_capture = s->unknown_capture,
 					      .no_leader = s->no_leader,
-					      .peers = s->peers,
+					      .probe = s->peers,
 					      .connected = !s->is_cut_off,
 					      .covers_all = !s->has_more_tables,
 					      .status = s->status,
@@ -81,12 +81,12 @@ static inline void script_ask(struct script *s, const struct td_question *questi
 /* One turn of the driver's loop. */
 static inline void script_turn(struct script *s)
 {
-	struct td_question question;
+	struct td_request question;
 	int questions = 0;
 
-	while (td_core_next(&s->core, s->now_ms, &question)) {
+	while (td_core_next_request(&s->core, s->now_ms, &question)) {
 		script_ask(s, &question);
-		assert_true(++questions <= TD_ASK_COUNT); /* each kind once, or it would never end */
+		assert_true(++questions <= TD_REQUEST_COUNT); /* each kind once, or it would never end */
 	}
 	assert_true(td_core_wake_ms(&s->core) > s->now_ms);
 }
@@ -103,8 +103,8 @@ static inline void script_begin(struct script *s, enum td_family family)
 			     .left = 10,
 			     .shares_data = true};
 	if (family == TD_FAMILY_CLASSIC)
-		s->counts = (struct td_counts){.dispatchers = 10};
-	for (int i = 0; i < TD_ASK_COUNT; i++) {
+		s->counts = (struct td_work_counts){.dispatchers = 10};
+	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		s->takes_ms[i] = 10;
 		s->due_ms[i] = INT64_MAX;
 	}
@@ -116,11 +116,11 @@ static inline bool script_deliver(struct script *s)
 {
 	bool any = false;
 
-	for (int i = 0; i < TD_ASK_COUNT; i++) {
+	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		if (s->due_ms[i] > s->now_ms)
 			continue;
 		s->due_ms[i] = INT64_MAX;
-		td_core_answer(&s->core, &s->answers[i], s->now_ms);
+		td_core_handle_response(&s->core, &s->answers[i], s->now_ms);
 		any = true;
 	}
 	return any;
@@ -136,20 +136,20 @@ static inline void script_pass(struct script *s, int64_t span_ms)
 
 static inline void script_want(struct script *s)
 {
-	td_core_want(&s->core, &s->goal, s->now_ms);
+	td_core_set_desired(&s->core, &s->goal, s->now_ms);
 	script_turn(s);
 }
 
 /* The pod is deleted, and its hook waits. */
 static inline void script_delete(struct script *s)
 {
-	s->goal.pod_leaves = s->goal.hook_waits = true;
+	s->goal.pod_terminating = s->goal.hook_waits = true;
 	s->goal.since_ms = s->now_ms;
 	script_want(s);
 }
 
 /* How long it takes until the core is there. Fails after limit_ms. */
-static inline int64_t script_until(struct script *s, enum td_state state, int64_t limit_ms)
+static inline int64_t script_until(struct script *s, enum td_core_state state, int64_t limit_ms)
 {
 	int64_t begin_ms = s->now_ms;
 
@@ -173,13 +173,13 @@ static inline void script_request(struct script *s)
 
 static inline bool script_is_empty(const struct script *s)
 {
-	return td_core_is_empty(&s->core, s->now_ms);
+	return td_core_has_valid_proof(&s->core, s->now_ms);
 }
 
 /* All work has gone, and TiCDC says so. */
 static inline void script_leave_nothing(struct script *s)
 {
-	s->counts = (struct td_counts){0};
+	s->counts = (struct td_work_counts){0};
 	s->left = 0;
 	s->status.liveness = s->family == TD_FAMILY_CLASSIC ? s->status.liveness : TD_STOPPING;
 }

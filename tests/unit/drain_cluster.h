@@ -29,7 +29,7 @@ struct cluster {
 static inline void cluster_store(struct cluster *cluster, json_t *objects, json_t *object)
 {
 	json_object_set_new(json_object_get(object, "metadata"), "resourceVersion", json_sprintf("%d", ++cluster->version));
-	json_object_set_new(objects, td_json_text(object, "metadata.name"), object);
+	json_object_set_new(objects, td_json_get_string(object, "metadata.name"), object);
 }
 
 /* texts: objects between commas. */
@@ -49,7 +49,7 @@ static inline void cluster_put(struct cluster *cluster, json_t *objects, const c
 /* A field of a DrainRequest, or "". */
 static inline const char *cluster_field(const struct cluster *cluster, const char *name, const char *path)
 {
-	return td_json_text_or(json_object_get(cluster->drains, name), path, "");
+	return td_json_get_string_or(json_object_get(cluster->drains, name), path, "");
 }
 
 static inline void cluster_merge(json_t *into, json_t *patch)
@@ -84,12 +84,12 @@ static inline void cluster_list(struct cluster *cluster, const struct peer_reque
 
 static inline void cluster_note_patch(struct cluster *cluster, const json_t *patch)
 {
-	const char *mark = td_json_text_of(patch, "metadata.annotations", "drain.ticdc.dev/ended");
+	const char *mark = td_json_get_map_value(patch, "metadata.annotations", "drain.ticdc.dev/ended");
 
-	if (td_json_at(patch, "status"))
-		(void)td_buf_append_format(&cluster->writes, "%s %s%s; ", td_json_text(patch, "status.phase"),
-					   td_json_text(patch, "status.message"),
-					   td_json_text(patch, "status.completionTime") ? ", over" : "");
+	if (td_json_get_path(patch, "status"))
+		(void)td_buf_append_format(&cluster->writes, "%s %s%s; ", td_json_get_string(patch, "status.phase"),
+					   td_json_get_string(patch, "status.message"),
+					   td_json_get_string(patch, "status.completionTime") ? ", over" : "");
 	else
 		(void)td_buf_append_format(&cluster->writes, "mark %s; ", mark ? mark : "removed");
 }
@@ -100,7 +100,7 @@ static inline int cluster_write(struct cluster *cluster, const char *method, jso
 	if (strcmp(method, "POST") == 0) {
 		if (object)
 			return 409;
-		(void)td_buf_append_text(&cluster->writes, "new; ");
+		(void)td_buf_append_str(&cluster->writes, "new; ");
 		cluster_store(cluster, cluster->drains, json_incref(body));
 		return 200;
 	}
@@ -108,8 +108,8 @@ static inline int cluster_write(struct cluster *cluster, const char *method, jso
 		return 404;
 	if (strcmp(method, "GET") == 0)
 		return 200;
-	assert_non_null(td_json_text(body, "metadata.resourceVersion"));
-	if (!td_json_is(body, "metadata.resourceVersion", td_json_text(object, "metadata.resourceVersion")))
+	assert_non_null(td_json_get_string(body, "metadata.resourceVersion"));
+	if (!td_json_string_equals(body, "metadata.resourceVersion", td_json_get_string(object, "metadata.resourceVersion")))
 		return 409;
 	cluster_note_patch(cluster, body);
 	cluster_merge(object, body);
@@ -126,7 +126,7 @@ static inline void cluster_serve(struct cluster *cluster, const struct peer_requ
 	int status = cluster->api_status;
 
 	if (sscanf(rest, "/%253[^/]", name) != 1)
-		(void)snprintf(name, sizeof(name), "%s", td_json_text_or(body, "metadata.name", ""));
+		(void)snprintf(name, sizeof(name), "%s", td_json_get_string_or(body, "metadata.name", ""));
 	if (rest[0] == '?') {
 		cluster_list(cluster, request, objects);
 		return;
@@ -206,7 +206,7 @@ static inline const char *cluster_run(struct cluster *cluster, int64_t ms)
 	td_buf_clear(&cluster->writes);
 	td_buf_clear(&cluster->peer.log);
 	peer_run_for(&cluster->peer, ms);
-	return td_buf_text(&cluster->writes);
+	return td_buf_str(&cluster->writes);
 }
 
 static inline void cluster_stop(struct cluster *cluster)

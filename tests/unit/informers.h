@@ -13,11 +13,11 @@ static inline void follow(struct td_context *context, struct td_informer_options
 	options.namespace_ = context->namespace_;
 	options.resource = &td_pods;
 	options.value_size = sizeof(struct td_pod);
-	options.project = td_pod_project;
+	options.transform = td_pod_from_json;
 	context->pods = *ret_pods = td_informer_new(context->loop, context->kube, &options);
 	options.resource = &td_drainrequests;
-	options.value_size = sizeof(struct td_drain);
-	options.project = td_drain_project;
+	options.value_size = sizeof(struct td_drainrequest);
+	options.transform = td_drainrequest_from_json;
 	context->drains = *ret_drains = td_informer_new(context->loop, context->kube, &options);
 }
 

@@ -199,7 +199,7 @@ static inline void peer_run(struct peer *peer)
 	td_loop_run(peer->loop);
 	td_timer_disarm(peer->watchdog);
 	if (peer->hung)
-		fail_msg("hung; requests so far:\n%s", td_buf_text(&peer->log));
+		fail_msg("hung; requests so far:\n%s", td_buf_str(&peer->log));
 }
 
 static inline void peer_on_pause(void *userdata)

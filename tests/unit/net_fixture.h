@@ -180,7 +180,7 @@ static inline void raw_on_readable(evutil_socket_t fd, short what, void *userdat
 	}
 	assert_true(td_buf_append(&peer->seen, bytes, (size_t)got));
 	assert_true(td_buf_append(&connection->request, bytes, (size_t)got));
-	if (strstr(td_buf_text(&connection->request), "\r\n\r\n") && !connection->script) {
+	if (strstr(td_buf_str(&connection->request), "\r\n\r\n") && !connection->script) {
 		int n = peer->requests++;
 
 		td_buf_clear(&connection->request);

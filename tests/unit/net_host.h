@@ -57,7 +57,7 @@ static inline const char *converse(struct host *host, struct raw_client *client,
 {
 	ask(host, client, text);
 	rig_run(&host->rig);
-	return td_buf_text(&client->got);
+	return td_buf_str(&client->got);
 }
 
 #endif

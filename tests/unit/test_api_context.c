@@ -31,7 +31,7 @@ static void record(struct test *test, const char *pod, const char *message)
 					    .namespace_ = "ns",
 					    .pod_name = pod,
 					    .pod_uid = "u"};
-	td_context_record(&test->context, "Warning", "DrainStuck", message);
+	td_event_record(&test->context, "Warning", "DrainStuck", message);
 	peer_run_for(&test->peer, 100);
 }
 
@@ -62,12 +62,12 @@ static void event_says_all_that_people_look_for(void **state)
 
 	(void)state;
 	record(&test, "cdc-0", "three tables left");
-	assert_memory_equal(td_buf_text(&test.peer.log), "POST /api/v1/namespaces/ns/events {", 35);
+	assert_memory_equal(td_buf_str(&test.peer.log), "POST /api/v1/namespaces/ns/events {", 35);
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
-		assert_string_equal(td_json_text(test.last, fields[i][0]), fields[i][1]);
-	assert_int_equal(strlen(td_json_text(test.last, "firstTimestamp")), 20);
-	assert_int_equal(strlen(td_json_text(test.last, "lastTimestamp")), 20);
-	assert_true(td_json_int(test.last, "count", &count));
+		assert_string_equal(td_json_get_string(test.last, fields[i][0]), fields[i][1]);
+	assert_int_equal(strlen(td_json_get_string(test.last, "firstTimestamp")), 20);
+	assert_int_equal(strlen(td_json_get_string(test.last, "lastTimestamp")), 20);
+	assert_true(td_json_get_int(test.last, "count", &count));
 	assert_int_equal(count, 1);
 	stop(&test);
 }
@@ -83,12 +83,12 @@ static void event_of_another_object(void **state)
 
 	(void)state;
 	record(&test, "cdc-0", "x");
-	td_context_record_of(&test.context,
-			     &(struct td_event_subject){"drain.ticdc.dev/v1alpha1", "SidecarTemplate", "a", "b"}, "Normal",
+	td_event_record_for(&test.context,
+			     &(struct td_object_reference){"drain.ticdc.dev/v1alpha1", "SidecarTemplate", "a", "b"}, "Normal",
 			     "Complete", "done");
 	peer_run_for(&test.peer, 100);
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
-		assert_string_equal(td_json_text(test.last, fields[i][0]), fields[i][1]);
+		assert_string_equal(td_json_get_string(test.last, fields[i][0]), fields[i][1]);
 	stop(&test);
 }
 
@@ -99,7 +99,7 @@ static void event_takes_any_text_and_keeps_within_its_limits(void **state)
 
 	(void)state;
 	record(&test, "cdc-0", "bad \xff byte \"quoted\"");
-	assert_string_equal(td_json_text(test.last, "message"), "bad ? byte \"quoted\"");
+	assert_string_equal(td_json_get_string(test.last, "message"), "bad ? byte \"quoted\"");
 	stop(&test);
 	memset(name, 'x', sizeof(name));
 	name[253] = '\0';
@@ -108,8 +108,8 @@ static void event_takes_any_text_and_keeps_within_its_limits(void **state)
 	message[sizeof(message) - 1] = '\0';
 	test.last = NULL;
 	record(&test, name, message);
-	assert_int_equal(strlen(td_json_text(test.last, "metadata.name")), 253);
-	assert_int_equal(strlen(td_json_text(test.last, "message")), 1023);
+	assert_int_equal(strlen(td_json_get_string(test.last, "metadata.name")), 253);
+	assert_int_equal(strlen(td_json_get_string(test.last, "message")), 1023);
 	stop(&test);
 }
 

@@ -38,13 +38,13 @@ static json_t *to_json(yaml_document_t *document, int index)
 		return json_string(text);
 	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
 		return json_boolean(text[0] == 't');
-	return td_text_to_int64(text, INT64_MIN, INT64_MAX, &number) ? json_integer(number) : json_string(text);
+	return td_parse_int64(text, INT64_MIN, INT64_MAX, &number) ? json_integer(number) : json_string(text);
 }
 
 static const json_t *schema_of(const json_t *definition, const char *path)
 {
-	const json_t *version = json_array_get(td_json_at(definition, "spec.versions"), 0);
-	const json_t *found = td_json_at(td_json_at(version, "schema.openAPIV3Schema.properties"), path);
+	const json_t *version = json_array_get(td_json_get_path(definition, "spec.versions"), 0);
+	const json_t *found = td_json_get_path(td_json_get_path(version, "schema.openAPIV3Schema.properties"), path);
 
 	assert_non_null(found);
 	return found;
@@ -69,7 +69,7 @@ static bool is_one_of(const json_t *options, const json_t *value)
 /* The API server drops what the schema does not know, and refuses what does not fit. */
 static void assert_fits(const json_t *kind, json_t *value, const char *name)
 {
-	const char *type = td_json_text(kind, "type"), *key;
+	const char *type = td_json_get_string(kind, "type"), *key;
 	json_t *below;
 	size_t i;
 
@@ -77,16 +77,16 @@ static void assert_fits(const json_t *kind, json_t *value, const char *name)
 		fail_msg("%s is not in the schema", name);
 	if (json_is_null(value)) /* of a merge patch: the field is taken out */
 		return;
-	if (!is_one_of(td_json_at(kind, "enum"), value))
+	if (!is_one_of(td_json_get_path(kind, "enum"), value))
 		fail_msg("%s has a value that the schema does not know", name);
 	if (strcmp(type, "object") == 0) {
 		assert_true(json_is_object(value));
 		json_object_foreach (value, key, below)
-			if (td_json_at(kind, "properties"))
-				assert_fits(json_object_get(td_json_at(kind, "properties"), key), below, key);
+			if (td_json_get_path(kind, "properties"))
+				assert_fits(json_object_get(td_json_get_path(kind, "properties"), key), below, key);
 	} else if (strcmp(type, "array") == 0) {
 		json_array_foreach (value, i, below)
-			assert_fits(td_json_at(kind, "items"), below, name);
+			assert_fits(td_json_get_path(kind, "items"), below, name);
 	} else {
 		assert_true(strcmp(type, "integer") == 0 ? json_is_integer(value) : json_is_string(value));
 	}
@@ -94,12 +94,12 @@ static void assert_fits(const json_t *kind, json_t *value, const char *name)
 
 static void a_report_fits(void **state)
 {
-	json_t *report = td_drain_new_report("ticdc-1-0123", "ticdc-1", "0123");
+	json_t *report = td_drainrequest_new_report("ticdc-1-0123", "ticdc-1", "0123");
 
 	(void)state;
 	assert_non_null(report);
 	assert_fits(schema("spec"), json_object_get(report, "spec"), "spec");
-	assert_string_equal(td_json_text(report, "kind"), td_json_text(crd, "spec.names.kind"));
+	assert_string_equal(td_json_get_string(report, "kind"), td_json_get_string(crd, "spec.names.kind"));
 	json_decref(report);
 }
 
@@ -110,19 +110,19 @@ static void every_status_fits_and_fills_the_schema(void **state)
 
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
-		struct td_core core = {.initial_known = true, .status = {.id = "c"}, .state = (enum td_state)i};
-		struct td_summary summary;
-		const struct td_drain_facts facts = {.namespace_ = "db",
+		struct td_core core = {.initial_known = true, .status = {.id = "c"}, .state = (enum td_core_state)i};
+		struct td_drain_status summary;
+		const struct td_drainrequest_status_input facts = {.namespace_ = "db",
 						     .pod = "ticdc-1",
 						     .pod_uid = "0123",
 						     .selector = "app=ticdc",
 						     .core = &core,
-						     .summary = &summary,
-						     .is_over = true};
+						     .status = &summary,
+						     .is_finished = true};
 		json_t *patch;
 
-		td_summary_make(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
-		patch = td_drain_status(&facts);
+		td_drain_status_compute(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
+		patch = td_drainrequest_status_patch(&facts);
 		assert_non_null(patch);
 		assert_fits(schema("status"), json_object_get(patch, "status"), "status");
 		json_object_foreach (json_object_get(schema("status"), "properties"), key, ignored)
@@ -136,7 +136,7 @@ static void a_rollout_fits_and_fills_the_schemas(void **state)
 {
 	struct td_sidecartemplate_status status = {.pod = "ticdc-1", .pod_uid = "u", .reason = "Refused", .message = "why"};
 	struct td_last_transition since[TD_CONDITION_COUNT] = {0};
-	json_t *request = td_drain_new_rollout("rollout-ticdc-1", "ticdc-1", 600, 100), *patch, *ignored;
+	json_t *request = td_drainrequest_new_for_rollout("rollout-ticdc-1", "ticdc-1", 600, 100), *patch, *ignored;
 	const char *key;
 
 	(void)state;
@@ -172,11 +172,11 @@ static void people_find_every_phase_and_reason(void **state)
 	assert_in_range(fread(guide, 1, sizeof(guide) - 1, file), 1, sizeof(guide) - 2);
 	(void)fclose(file);
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
-		const struct td_core core = {.state = (enum td_state)i};
-		struct td_summary summary;
+		const struct td_core core = {.state = (enum td_core_state)i};
+		struct td_drain_status summary;
 		char reason[64], phase[64];
 
-		td_summary_make(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
+		td_drain_status_compute(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
 		(void)snprintf(reason, sizeof(reason), "`%s`", summary.reason);
 		(void)snprintf(phase, sizeof(phase), "| %s |", summary.phase);
 		if (!strstr(guide, reason) || !strstr(guide, phase))
@@ -187,12 +187,12 @@ static void people_find_every_phase_and_reason(void **state)
 static bool is_taken(const char *field, json_t *value)
 {
 	json_t *object = json_pack("{s:{s:o}}", "spec", field, value);
-	struct td_drain drain = {0};
+	struct td_drainrequest drain = {0};
 
 	assert_non_null(object);
 	if (strcmp(field, "podName") != 0 && strcmp(field, "captureID") != 0)
 		assert_int_equal(json_object_set_new(json_object_get(object, "spec"), "podName", json_string("ticdc-1")), 0);
-	td_drain_project(object, &drain);
+	td_drainrequest_from_json(object, &drain);
 	json_decref(object);
 	return drain.invalid[0] == '\0';
 }
@@ -213,7 +213,7 @@ static void both_refuse_the_same_specs(void **state)
 
 	(void)state;
 	json_object_foreach (json_object_get(schema("spec"), "properties"), field, kind) {
-		const char *type = td_json_text(kind, "type");
+		const char *type = td_json_get_string(kind, "type");
 		int64_t least = 0, most = 0;
 
 		if (strcmp(field, "reason") == 0) /* for people: it is not read */
@@ -223,11 +223,11 @@ static void both_refuse_the_same_specs(void **state)
 			assert_true(is_taken(field, json_true()));
 			assert_false(is_taken(field, json_string("true")));
 		} else if (strcmp(type, "string") == 0) {
-			assert_true(td_json_int(kind, "minLength", &least) && td_json_int(kind, "maxLength", &most));
+			assert_true(td_json_get_int(kind, "minLength", &least) && td_json_get_int(kind, "maxLength", &most));
 			assert_true(is_taken(field, text_of(least)) && is_taken(field, text_of(most)));
 			assert_false(is_taken(field, text_of(least - 1)) || is_taken(field, text_of(most + 1)));
 		} else {
-			assert_true(td_json_int(kind, "minimum", &least) && td_json_int(kind, "maximum", &most));
+			assert_true(td_json_get_int(kind, "minimum", &least) && td_json_get_int(kind, "maximum", &most));
 			assert_true(is_taken(field, json_integer(least)) && is_taken(field, json_integer(most)));
 			assert_false(is_taken(field, json_integer(least - 1)) || is_taken(field, json_integer(most + 1)));
 		}

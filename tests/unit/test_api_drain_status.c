@@ -12,28 +12,28 @@
 static const char *const nobody[] = {NULL};
 
 /* Nothing that is "since when" is so. */
-static struct td_core core_in(enum td_state state)
+static struct td_core core_in(enum td_core_state state)
 {
 	struct td_core core = {.state = state,
 			       .initial_known = true,
 			       .initial = {.maintainers = 1, .dispatchers = 40},
 			       .counts = {.maintainers = 0, .dispatchers = 3},
-			       .why = "no answer in 3 s",
+			       .last_error = "no answer in 3 s",
 			       .peer_loss.since_ms = INT64_MAX,
-			       .nowhere_ms = INT64_MAX,
+			       .no_destination_ms = INT64_MAX,
 			       .blocked_ms = INT64_MAX,
 			       .unmovable_ms = INT64_MAX};
 
-	for (int i = 0; i < TD_ASK_COUNT; i++)
-		core.asks[i].failing_ms = INT64_MAX;
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
+		core.polls[i].failing_ms = INT64_MAX;
 	return core;
 }
 
-static struct td_summary words_for(const struct td_core *core, const char *pod)
+static struct td_drain_status words_for(const struct td_core *core, const char *pod)
 {
-	struct td_summary summary;
+	struct td_drain_status summary;
 
-	td_summary_make(core, pod, nobody, 90000, &summary);
+	td_drain_status_compute(core, pod, nobody, 90000, &summary);
 	return summary;
 }
 
@@ -48,8 +48,8 @@ static void every_state_has_words_and_all_that_concern_the_pod_name_it(void **st
 
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
-		const struct td_core core = core_in((enum td_state)i);
-		struct td_summary summary = words_for(&core, POD);
+		const struct td_core core = core_in((enum td_core_state)i);
+		struct td_drain_status summary = words_for(&core, POD);
 		bool known = false;
 
 		assert_non_null(summary.phase);
@@ -68,13 +68,13 @@ static void messages_fit_with_the_longest_names(void **state)
 {
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
-		struct td_core core = core_in((enum td_state)i);
+		struct td_core core = core_in((enum td_core_state)i);
 
-		core.goal.requested = true;
-		core.nowhere_ms = 0;
-		core.counts = core.initial = (struct td_counts){UINT32_MAX, UINT32_MAX, 0, 0};
-		(void)strcpy(core.others.slot_pod, LONG_POD);
-		core.others.slot_pod_stays = true;
+		core.desired.requested = true;
+		core.no_destination_ms = 0;
+		core.counts = core.initial = (struct td_work_counts){UINT32_MAX, UINT32_MAX, 0, 0};
+		(void)strcpy(core.peers.slot_pod, LONG_POD);
+		core.peers.slot_pod_stays = true;
 		for (int family = 0; family < TD_FAMILY_COUNT; family++) {
 			core.family = (enum td_family)family;
 			assert_in_range(strlen(words_for(&core, LONG_POD).message), 1, TD_MESSAGE_MAX / 2);
@@ -90,10 +90,10 @@ static void an_error_that_is_cut_is_still_text(void **state)
 	for (size_t shift = 0; shift < 2; shift++) {
 		json_t *text;
 
-		memset(core.why, 0, sizeof(core.why));
-		memset(core.why, 'x', shift);
-		for (size_t i = shift; i + 2 < sizeof(core.why); i += 2)
-			memcpy(core.why + i, "\xc3\xa9", 2);
+		memset(core.last_error, 0, sizeof(core.last_error));
+		memset(core.last_error, 'x', shift);
+		for (size_t i = shift; i + 2 < sizeof(core.last_error); i += 2)
+			memcpy(core.last_error + i, "\xc3\xa9", 2);
 		text = json_string(words_for(&core, POD).message); /* NULL: half a character; no status could be written */
 		assert_non_null(text);
 		json_decref(text);
@@ -120,30 +120,30 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 	assert_says(&core, "TiCDC is asked to drain ticdc-1");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForTiCDC");
 	core.blocked_ms = 1; /* by one that is not there any more */
-	core.asks[TD_ASK_STATUS].fresh_ms = 1001;
+	core.polls[TD_REQUEST_STATUS].fresh_ms = 1001;
 	assert_says(&core, "ticdc-1 waits for its turn: TiCDC drains one capture at a time");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
-	(void)strcpy(core.others.slot_pod, "ticdc-0");
+	(void)strcpy(core.peers.slot_pod, "ticdc-0");
 	assert_says(&core, "waits for ticdc-0, which TiCDC drains first");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
-	core.others.slot_pod_stays = true;
+	core.peers.slot_pod_stays = true;
 	assert_says(&core, "waits for ticdc-0, which was drained and still runs");
-	core.asks[TD_ASK_DRAIN].failing_ms = 0;
-	core.asks[TD_ASK_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
+	core.polls[TD_REQUEST_DRAIN].failing_ms = 0;
+	core.polls[TD_REQUEST_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
 	assert_says(&core, "waits for ticdc-0, which was drained and still runs");
-	core.asks[TD_ASK_DRAIN].failed_ms = 5000;
+	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
 	assert_says(&core, "TiCDC does not accept the drain of ticdc-1: no answer in 3 s");
 
 	core = core_in(TD_STATE_IDENTIFYING);
 	assert_says(&core, "looking at TiCDC");
-	core.nowhere_ms = 0;
+	core.no_destination_ms = 0;
 	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
-	(void)strcpy(core.others.slot_pod, "ticdc-0");
+	(void)strcpy(core.peers.slot_pod, "ticdc-0");
 	assert_says(&core,
 		    "waits for another TiCDC capture that can take the work of ticdc-1"); /* ticdc-0 is being drained */
-	core.others.slot_pod_stays = true;
+	core.peers.slot_pod_stays = true;
 	assert_says(&core, "ticdc-0 was drained and must restart before it can take the work of ticdc-1");
-	core.others.draining = true; /* it leaves by itself */
+	core.peers.has_draining = true; /* it leaves by itself */
 	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
 }
 
@@ -152,12 +152,12 @@ static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
 	struct td_core core = core_in(TD_STATE_DRAINED);
 
 	(void)state;
-	core.goal.requested = true;
+	core.desired.requested = true;
 	assert_says(&core,
 		    "ticdc-1 is empty. TiCDC makes full use of it again only after a restart: kubectl delete pod ticdc-1");
-	core.goal.pod_leaves = true;
+	core.desired.pod_terminating = true;
 	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved");
-	core.initial = (struct td_counts){0}; /* another sidecar had moved it all */
+	core.initial = (struct td_work_counts){0}; /* another sidecar had moved it all */
 	assert_says(&core, "ticdc-1 is empty");
 }
 
@@ -167,13 +167,13 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 
 	(void)state;
 	assert_string_equal(words_for(&core, POD).phase, "Drained"); /* nothing runs there */
-	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_string_equal(words_for(&core, POD).phase, "Undrained");
 	assert_says(&core,
 		    "ticdc-1 stops UNDRAINED: TiCDC treats its capture as lost, 0 changefeeds and 3 tables were not moved");
 	core = core_in(TD_STATE_DIED);
-	core.goal.pod_leaves = true;
-	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	core.desired.pod_terminating = true;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. When it was last asked it "
 			   "held 0 changefeeds and 3 tables");
 	assert_true(words_for(&core, POD).is_fault);
@@ -182,7 +182,7 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 static void a_pod_that_has_gone_is_drained_or_it_is_not(void **state)
 {
 	static const struct {
-		enum td_state state;
+		enum td_core_state state;
 		const char *phase, *reason;
 	} cases[] = {{TD_STATE_DRAINED, "Drained", "ProvenEmpty"},
 		     {TD_STATE_MOVING, "Undrained", "SidecarLost"},
@@ -192,9 +192,9 @@ static void a_pod_that_has_gone_is_drained_or_it_is_not(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct td_core core = core_in(cases[i].state);
-		struct td_summary summary = words_for(&core, POD);
+		struct td_drain_status summary = words_for(&core, POD);
 
-		td_summary_when_gone(&core, POD, &summary);
+		td_drain_status_for_deleted_pod(&core, POD, &summary);
 		assert_string_equal(summary.phase, cases[i].phase);
 		assert_string_equal(summary.reason, cases[i].reason);
 	}
@@ -205,16 +205,16 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	struct td_core core = core_in(TD_STATE_TIMED_OUT);
 
 	(void)state;
-	core.goal.pod_leaves = true;
-	core.goal.since_ms = 30000;
+	core.desired.pod_terminating = true;
+	core.desired.since_ms = 30000;
 	core.counts.maintainers = 2;
-	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. 2 changefeeds and 3 tables were not moved");
-	core.asks[TD_ASK_COUNTS].fresh_ms = 0;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 0;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. How much work it holds is not known");
 	core.state = TD_STATE_UNRESPONSIVE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer: no answer in 3 s");
-	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer any more. When it was last asked it held 2 "
 			   "changefeeds and 3 tables. Its last error: no answer in 3 s");
 	core.state = TD_STATE_UNDRAINABLE;
@@ -224,10 +224,10 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 tables "
 			   "were not moved. Upgrade TiCDC");
-	core.goal.pod_leaves = false;
+	core.desired.pod_terminating = false;
 	core.state = TD_STATE_TIMED_OUT;
 	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough. 2 changefeeds and 3 tables were not moved");
-	core.counts = (struct td_counts){0};
+	core.counts = (struct td_work_counts){0};
 	assert_says(&core, "ticdc-1 looked empty, but 60 s were not enough to make sure");
 }
 
@@ -235,7 +235,7 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 {
 	static const struct {
-		enum td_state state;
+		enum td_core_state state;
 		enum td_family family;
 		const char *message;
 	} cases[] = {
@@ -255,10 +255,10 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		struct td_core core = core_in(cases[i].state);
 
 		core.family = cases[i].family;
-		core.goal.pod_leaves = true;
-		core.goal.since_ms = 30000;
-		core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-		core.counts = (struct td_counts){0};
+		core.desired.pod_terminating = true;
+		core.desired.since_ms = 30000;
+		core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+		core.counts = (struct td_work_counts){0};
 		assert_says(&core, cases[i].message);
 		assert_string_equal(words_for(&core, POD).phase, "Undrained"); /* it is still no proof */
 	}
@@ -268,18 +268,18 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **state)
 {
 	struct td_core core = core_in(TD_STATE_PROVING);
-	struct td_summary summary = words_for(&core, POD);
+	struct td_drain_status summary = words_for(&core, POD);
 
 	(void)state;
-	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-	core.counts = (struct td_counts){0};
-	td_summary_when_gone(&core, POD, &summary);
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.counts = (struct td_work_counts){0};
+	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(summary.phase, "Undrained");
 	assert_string_equal(summary.message, "ticdc-1 has stopped, and its own sidecar wrote no last report. It looked "
 					     "empty to another pod's sidecar, which had no time to prove that");
 	core.counts.dispatchers = 3;
 	summary = words_for(&core, POD);
-	td_summary_when_gone(&core, POD, &summary);
+	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped before another pod's sidecar could finish its drain, so it is probably "
 			    "UNDRAINED. When it was last asked it held 0 changefeeds and 3 tables");
@@ -291,10 +291,10 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 	struct td_core core = core_in(TD_STATE_TIMED_OUT);
 
 	(void)state;
-	core.goal.pod_leaves = true;
-	core.goal.since_ms = 30000;
-	core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-	core.counts = (struct td_counts){.triggers = 2};
+	core.desired.pod_terminating = true;
+	core.desired.since_ms = 30000;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.counts = (struct td_work_counts){.triggers = 2};
 	assert_says(&core,
 		    "ticdc-1 stops UNDRAINED: 60 s were not enough. The schema changes of 2 changefeeds were not moved");
 	core.state = TD_STATE_MOVING;
@@ -303,18 +303,18 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 
 static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 {
-	static const enum td_question_kind kinds[] = {TD_ASK_DRAIN, TD_ASK_MOVE};
+	static const enum td_request_kind kinds[] = {TD_REQUEST_DRAIN, TD_REQUEST_MOVE};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(kinds); i++) {
 		struct td_core core = core_in(TD_STATE_TIMED_OUT);
 
-		core.goal.pod_leaves = true;
-		core.goal.since_ms = 30000;
-		core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-		core.asks[kinds[i]].failing_ms = 40000;
-		core.asks[kinds[i]].failed_ms = 80000;
-		(void)strcpy(core.why, "401 the credentials are wrong");
+		core.desired.pod_terminating = true;
+		core.desired.since_ms = 30000;
+		core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+		core.polls[kinds[i]].failing_ms = 40000;
+		core.polls[kinds[i]].failed_ms = 80000;
+		(void)strcpy(core.last_error, "401 the credentials are wrong");
 		assert_says(&core, "ticdc-1 stops UNDRAINED after 60 s. 0 changefeeds and 3 tables were not moved. The last "
 				   "error: 401 the credentials are wrong");
 	}
@@ -330,13 +330,13 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 		struct td_core core = core_in(TD_STATE_UNDRAINABLE);
 
 		core.family = families[i];
-		core.goal.pod_leaves = true;
-		core.asks[TD_ASK_COUNTS].fresh_ms = 1;
-		core.asks[TD_ASK_MOVE].failing_ms = 40000;
-		core.asks[TD_ASK_MOVE].failed_ms = 44999; /* once, as while its coordinator changes */
+		core.desired.pod_terminating = true;
+		core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+		core.polls[TD_REQUEST_MOVE].failing_ms = 40000;
+		core.polls[TD_REQUEST_MOVE].failed_ms = 44999; /* once, as while its coordinator changes */
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
-		core.asks[TD_ASK_MOVE].failed_ms = 45000;
-		(void)strcpy(core.why, "401 the credentials are wrong");
+		core.polls[TD_REQUEST_MOVE].failed_ms = 45000;
+		(void)strcpy(core.last_error, "401 the credentials are wrong");
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
 		assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables "
 				   "were not moved. The last error: 401 the credentials are wrong");
@@ -347,15 +347,15 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 static void who_cannot_ask_ticdc_for_5_s_wants_help(void **state)
 {
 	static const struct {
-		enum td_question_kind kind;
+		enum td_request_kind kind;
 		bool is_known;
 		int64_t failed_ms;
 		bool wants_help;
 	} cases[] = {
-		{TD_ASK_STATUS, false, 14999, false}, {TD_ASK_STATUS, false, 15000, true},
-		{TD_ASK_STATUS, true, 90000, false}, /* others can be asked for it */
-		{TD_ASK_DRAIN, true, 15000, true},    {TD_ASK_FAMILY, true, 15000, true},
-		{TD_ASK_COUNTS, true, 15000, false},
+		{TD_REQUEST_STATUS, false, 14999, false}, {TD_REQUEST_STATUS, false, 15000, true},
+		{TD_REQUEST_STATUS, true, 90000, false}, /* others can be asked for it */
+		{TD_REQUEST_DRAIN, true, 15000, true},    {TD_REQUEST_FAMILY, true, 15000, true},
+		{TD_REQUEST_COUNTS, true, 15000, false},
 	};
 
 	(void)state;
@@ -363,12 +363,12 @@ static void who_cannot_ask_ticdc_for_5_s_wants_help(void **state)
 		struct td_core core = core_in(TD_STATE_IDENTIFYING);
 
 		(void)strcpy(core.status.id, cases[i].is_known ? "mine" : "");
-		core.asks[cases[i].kind].failing_ms = 10000;
-		core.asks[cases[i].kind].failed_ms = cases[i].failed_ms;
-		(void)strcpy(core.others.coordinator, "other");
+		core.polls[cases[i].kind].failing_ms = 10000;
+		core.polls[cases[i].kind].failed_ms = cases[i].failed_ms;
+		(void)strcpy(core.peers.coordinator, "other");
 		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help);
-		core.others.coordinator[0] = '\0'; /* no other sidecar gets more out of TiCDC then */
-		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help && cases[i].kind == TD_ASK_STATUS);
+		core.peers.coordinator[0] = '\0'; /* no other sidecar gets more out of TiCDC then */
+		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help && cases[i].kind == TD_REQUEST_STATUS);
 		core.state = TD_STATE_TIMED_OUT; /* there is nothing left to help with */
 		assert_false(words_for(&core, POD).wants_help);
 	}
@@ -380,9 +380,9 @@ static void a_pod_that_stays_keeps_the_work_that_nobody_can_take(void **state)
 	struct td_core core = core_in(TD_STATE_NOWHERE_TO_GO);
 
 	(void)state;
-	core.goal.requested = true;
+	core.desired.requested = true;
 	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1, so the pod keeps it");
-	core.goal.pod_leaves = true;
+	core.desired.pod_terminating = true;
 	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1: replication continues from its checkpoint "
 			   "when one is back");
 }
@@ -393,11 +393,11 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 
 	(void)state;
 	assert_says(&core, "no other TiCDC capture could take the 0 changefeeds and 3 tables of ticdc-1");
-	core.others.able = 1;
+	core.peers.available = 1;
 	assert_says(&core, "a drain would move 0 changefeeds and 3 tables off ticdc-1; nothing was moved");
 	core.counts.dispatchers = 0;
 	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
-	core.others.able = 0; /* nor does it need anybody */
+	core.peers.available = 0; /* nor does it need anybody */
 	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
@@ -408,7 +408,7 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 static void a_dry_run_without_an_answer_has_failed(void **state)
 {
 	static const struct {
-		enum td_state state;
+		enum td_core_state state;
 		const char *reason, *message;
 	} cases[] = {
 		{TD_STATE_UNRESPONSIVE, "NoAnswer",
@@ -422,8 +422,8 @@ static void a_dry_run_without_an_answer_has_failed(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct td_core core = core_in(cases[i].state);
 
-		core.goal.dry_run = true;
-		core.goal.since_ms = 30000;
+		core.desired.dry_run = true;
+		core.desired.since_ms = 30000;
 		assert_string_equal(words_for(&core, POD).phase, "Failed");
 		assert_string_equal(words_for(&core, POD).reason, cases[i].reason);
 		assert_says(&core, cases[i].message);
@@ -436,21 +436,21 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	static char names[20][32];
 	const char *many[COUNT(names) + 1] = {NULL};
 	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
-	struct td_summary summary;
+	struct td_drain_status summary;
 	const char *last;
 
 	(void)state;
-	td_summary_make(&core, POD, two, 0, &summary);
+	td_drain_status_compute(&core, POD, two, 0, &summary);
 	assert_null(strstr(summary.message, "orders")); /* they can be moved */
 	core.unmovable_ms = 0;
-	td_summary_make(&core, POD, two, 0, &summary);
+	td_drain_status_compute(&core, POD, two, 0, &summary);
 	assert_non_null(strstr(summary.message, ", because these have no maintainer: orders, bills"));
 
 	for (size_t i = 0; i < COUNT(names); i++) {
 		(void)snprintf(names[i], sizeof(names[i]), "changefeed-of-team-%zu-end", i + 10);
 		many[i] = names[i];
 	}
-	td_summary_make(&core, POD, many, 0, &summary);
+	td_drain_status_compute(&core, POD, many, 0, &summary);
 	last = summary.message + strlen(summary.message) - strlen("-end");
 	assert_string_equal(last, "-end"); /* "changefeed-of-team-1" would be another one */
 }

@@ -5,21 +5,21 @@
 
 #include "base_test.h"
 
-static struct td_drain read_drain(const char *json)
+static struct td_drainrequest read_drain(const char *json)
 {
 	json_t *object = json_loads(json, 0, NULL);
-	struct td_drain drain = {0};
+	struct td_drainrequest drain = {0};
 
 	if (!object)
 		fail_msg("no JSON: %s", json);
-	td_drain_project(object, &drain);
+	td_drainrequest_from_json(object, &drain);
 	json_decref(object);
 	return drain;
 }
 
 static void what_is_left_out_has_a_default(void **state)
 {
-	struct td_drain drain = read_drain("{\"spec\": {\"podName\": \"ticdc-1\", \"reason\": \"new disks\"}}");
+	struct td_drainrequest drain = read_drain("{\"spec\": {\"podName\": \"ticdc-1\", \"reason\": \"new disks\"}}");
 
 	(void)state;
 	assert_string_equal(drain.invalid, "");
@@ -28,12 +28,12 @@ static void what_is_left_out_has_a_default(void **state)
 	assert_string_equal(drain.report_of, "");
 	assert_int_equal(drain.timeout_s, 0);
 	assert_int_equal(drain.ttl_s, -1);
-	assert_false(drain.dry_run || drain.is_answered || drain.is_over);
+	assert_false(drain.dry_run || drain.has_status || drain.is_finished);
 }
 
 static void every_field_is_read(void **state)
 {
-	struct td_drain drain =
+	struct td_drainrequest drain =
 		read_drain("{\"metadata\": {\"creationTimestamp\": \"1970-01-01T00:00:01Z\"},"
 			   " \"spec\": {\"captureID\": \"c-1\", \"podUID\": \"u-1\", \"timeoutSeconds\": 60,"
 			   " \"ttlSecondsAfterFinished\": 0, \"dryRun\": true},"
@@ -46,11 +46,11 @@ static void every_field_is_read(void **state)
 	assert_string_equal(drain.report_of, "u-1");
 	assert_int_equal(drain.timeout_s, 60);
 	assert_int_equal(drain.ttl_s, 0);
-	assert_true(drain.dry_run && drain.is_answered && drain.is_over);
+	assert_true(drain.dry_run && drain.has_status && drain.is_finished);
 	assert_string_equal(drain.taken_by, "u-2");
 	assert_int_equal(drain.created_wall_ms, 1000);
 	assert_int_equal(drain.began_wall_ms, 1000);
-	assert_int_equal(drain.over_wall_ms, 2000);
+	assert_int_equal(drain.finished_wall_ms, 2000);
 }
 
 static void a_bad_field_is_named_with_its_value(void **state)
@@ -75,7 +75,7 @@ static void a_bad_field_is_named_with_its_value(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char json[256];
-		struct td_drain drain;
+		struct td_drainrequest drain;
 
 		(void)snprintf(json, sizeof(json), "{\"spec\": %s}", cases[i].spec);
 		drain = read_drain(json);
@@ -110,50 +110,50 @@ static void a_complaint_about_a_long_text_is_still_text(void **state)
 
 static void a_status_that_makes_no_sense_is_none(void **state)
 {
-	struct td_drain drain = read_drain("{\"spec\": {\"podName\": \"p\"}, \"status\": {\"phase\": 1, \"podUID\": [],"
+	struct td_drainrequest drain = read_drain("{\"spec\": {\"podName\": \"p\"}, \"status\": {\"phase\": 1, \"podUID\": [],"
 					   " \"completionTime\": \"yesterday\"}}");
 
 	(void)state;
 	assert_string_equal(drain.invalid, "");
 	assert_string_equal(drain.taken_by, "");
-	assert_false(drain.is_answered || drain.is_over);
+	assert_false(drain.has_status || drain.is_finished);
 }
 
 /* Backups keep annotations, and drop the status. */
 static void an_ended_request_from_a_backup_does_not_run_again(void **state)
 {
-	json_t *object = td_drain_new_request("r", "c-1"), *mark = td_drain_end_mark("Drained");
-	struct td_drain drain = {0};
+	json_t *object = td_drainrequest_new("r", "c-1"), *mark = td_drainrequest_finished_patch("Drained");
+	struct td_drainrequest drain = {0};
 
 	(void)state;
-	td_drain_project(object, &drain);
-	assert_false(drain.is_over);
+	td_drainrequest_from_json(object, &drain);
+	assert_false(drain.is_finished);
 	assert_int_equal(json_object_update_recursive(object, mark), 0);
-	td_drain_project(object, &drain);
-	assert_true(drain.is_over);
+	td_drainrequest_from_json(object, &drain);
+	assert_true(drain.is_finished);
 	json_decref(object);
 	json_decref(mark);
 }
 
 static void what_we_make_we_can_read(void **state)
 {
-	json_t *request = td_drain_new_request("r", "c-1"), *report = td_drain_new_report("r", "ticdc-1", "u-1"),
-	       *question = td_drain_new_dry_run("r", "ticdc-1", 600);
-	struct td_drain drain = {0};
+	json_t *request = td_drainrequest_new("r", "c-1"), *report = td_drainrequest_new_report("r", "ticdc-1", "u-1"),
+	       *question = td_drainrequest_new_dry_run("r", "ticdc-1", 600);
+	struct td_drainrequest drain = {0};
 
 	(void)state;
-	td_drain_project(request, &drain);
+	td_drainrequest_from_json(request, &drain);
 	assert_string_equal(drain.invalid, "");
 	assert_string_equal(drain.capture, "c-1");
 	assert_string_equal(drain.report_of, "");
 	assert_int_equal(drain.ttl_s, 604800); /* each restart has a new id, and may have one more */
-	drain = (struct td_drain){0};
-	td_drain_project(report, &drain);
+	drain = (struct td_drainrequest){0};
+	td_drainrequest_from_json(report, &drain);
 	assert_string_equal(drain.invalid, "");
 	assert_string_equal(drain.pod, "ticdc-1");
 	assert_string_equal(drain.report_of, "u-1");
-	drain = (struct td_drain){0};
-	td_drain_project(question, &drain);
+	drain = (struct td_drainrequest){0};
+	td_drainrequest_from_json(question, &drain);
 	assert_string_equal(drain.invalid, "");
 	assert_string_equal(drain.pod, "ticdc-1");
 	assert_true(drain.dry_run);
@@ -166,29 +166,29 @@ static void what_we_make_we_can_read(void **state)
 static void a_status_turns_our_times_into_dates_and_counts_what_has_moved(void **state)
 {
 	const struct td_core core = {.state = TD_STATE_MOVING,
-				     .goal = {.since_ms = 5000, .deadline_ms = 65000},
+				     .desired = {.since_ms = 5000, .deadline_ms = 65000},
 				     .initial_known = true,
 				     .initial = {.maintainers = 2, .dispatchers = 40},
 				     .counts = {.maintainers = 3, .dispatchers = 16}};
-	const struct td_summary summary = {
+	const struct td_drain_status summary = {
 		.phase = "Draining", .reason = "MovingTables", .message = "kubectl logs a, then kubectl -n other get b"};
-	const struct td_drain_facts facts = {.namespace_ = "db",
+	const struct td_drainrequest_status_input facts = {.namespace_ = "db",
 					     .pod = "ticdc-1",
 					     .pod_uid = "u-1",
 					     .selector = "app=ticdc",
 					     .core = &core,
-					     .summary = &summary,
+					     .status = &summary,
 					     .now_ms = 6000,
 					     .wall_ms = 61000};
-	json_t *patch = td_drain_status(&facts);
+	json_t *patch = td_drainrequest_status_patch(&facts);
 
 	(void)state;
-	assert_non_null(strstr(td_json_text(patch, "status.startTime"), "1970-01-01T00:01:00"));
-	assert_non_null(strstr(td_json_text(patch, "status.deadline"), "1970-01-01T00:02:00"));
+	assert_non_null(strstr(td_json_get_string(patch, "status.startTime"), "1970-01-01T00:01:00"));
+	assert_non_null(strstr(td_json_get_string(patch, "status.deadline"), "1970-01-01T00:02:00"));
 	assert_true(json_is_null(json_object_get(json_object_get(patch, "status"), "completionTime")));
-	assert_string_equal(td_json_text(patch, "status.message"), "kubectl -n db logs a, then kubectl -n other get b");
-	assert_string_equal(td_json_text(patch, "status.tables"), "24/40");
-	assert_string_equal(td_json_text(patch, "status.changefeeds"), "0/2"); /* one has come since */
+	assert_string_equal(td_json_get_string(patch, "status.message"), "kubectl -n db logs a, then kubectl -n other get b");
+	assert_string_equal(td_json_get_string(patch, "status.tables"), "24/40");
+	assert_string_equal(td_json_get_string(patch, "status.changefeeds"), "0/2"); /* one has come since */
 	json_decref(patch);
 }
 
@@ -199,13 +199,13 @@ static void a_classic_capture_has_no_changefeeds_to_count(void **state)
 				     .family = TD_FAMILY_CLASSIC,
 				     .initial_known = true,
 				     .initial = {.dispatchers = 40}};
-	const struct td_summary summary = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
-	const struct td_drain_facts facts = {
-		.pod = "ticdc-1", .pod_uid = "u-1", .selector = "app=ticdc", .core = &core, .summary = &summary};
-	json_t *patch = td_drain_status(&facts);
+	const struct td_drain_status summary = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
+	const struct td_drainrequest_status_input facts = {
+		.pod = "ticdc-1", .pod_uid = "u-1", .selector = "app=ticdc", .core = &core, .status = &summary};
+	json_t *patch = td_drainrequest_status_patch(&facts);
 
 	(void)state;
-	assert_string_equal(td_json_text(patch, "status.tables"), "40/40");
+	assert_string_equal(td_json_get_string(patch, "status.tables"), "40/40");
 	assert_true(json_is_null(json_object_get(json_object_get(patch, "status"), "changefeeds")));
 	json_decref(patch);
 }
@@ -214,7 +214,7 @@ static void who_wants_help_and_who_gives_it_can_be_read(void **state)
 {
 	static const struct {
 		bool wants_help, helps;
-		enum td_help help;
+		enum td_remote_drain_state help;
 	} cases[] = {{false, false, TD_HELP_NONE},
 		     {true, false, TD_HELP_WANTED},
 		     {false, true, TD_HELP_GIVEN},
@@ -222,20 +222,20 @@ static void who_wants_help_and_who_gives_it_can_be_read(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct td_summary summary = {
+		const struct td_drain_status summary = {
 			.phase = "Pending", .reason = "R", .message = "m", .wants_help = cases[i].wants_help};
-		const struct td_drain_facts facts = {.pod = "ticdc-1",
+		const struct td_drainrequest_status_input facts = {.pod = "ticdc-1",
 						     .pod_uid = "u-1",
 						     .selector = "s",
-						     .summary = &summary,
+						     .status = &summary,
 						     .helper = cases[i].helps ? "ticdc-0" : NULL};
-		json_t *object = td_drain_new_request("r", "c-1"), *status = td_drain_status(&facts);
-		struct td_drain drain = {0};
+		json_t *object = td_drainrequest_new("r", "c-1"), *status = td_drainrequest_status_patch(&facts);
+		struct td_drainrequest drain = {0};
 
 		assert_int_equal(json_object_update(object, status), 0);
-		td_drain_project(object, &drain);
+		td_drainrequest_from_json(object, &drain);
 		assert_int_equal(drain.help, cases[i].help);
-		assert_int_equal(drain.helper == td_drain_hash("ticdc-0"), cases[i].help == TD_HELP_GIVEN);
+		assert_int_equal(drain.helper == td_hash_string("ticdc-0"), cases[i].help == TD_HELP_GIVEN);
 		assert_string_equal(drain.pod, "ticdc-1"); /* as whoever took it up has said */
 		json_decref(status);
 		json_decref(object);
@@ -262,7 +262,7 @@ const struct td_kube_object *td_informer_get(const struct td_informer *informer,
 }
 
 /* Of my pod ticdc-1, uid u-1. "SERVED", or "SERVED OTHER". */
-static const char *choose(struct td_drain *drains, size_t count, const char *capture)
+static const char *choose(struct td_drainrequest *drains, size_t count, const char *capture)
 {
 	static const char *const names[] = {"a", "b", "c", "d"};
 	static char text[8];
@@ -272,7 +272,7 @@ static const char *choose(struct td_drain *drains, size_t count, const char *cap
 	assert_in_range(count, 1, COUNT(names));
 	for (size_t i = 0; i < count; i++)
 		informer.objects[i] = (struct td_kube_object){.name = names[i], .value = &drains[i]};
-	chosen = td_drain_choose(&informer, "ticdc-1", "u-1", capture, &other);
+	chosen = td_drainrequest_active_for_pod(&informer, "ticdc-1", "u-1", capture, &other);
 	(void)snprintf(text, sizeof(text), "%s%s%s", chosen ? chosen->name : "none", other ? " " : "",
 		       other ? other->name : "");
 	return text;
@@ -282,7 +282,7 @@ static void a_request_is_mine_when_it_is_open_and_names_my_pod_or_its_capture(vo
 {
 	static const struct {
 		const char *what;
-		struct td_drain drain;
+		struct td_drainrequest drain;
 		bool mine;
 	} cases[] = {
 		{"names my pod", {.pod = "ticdc-1"}, true},
@@ -292,7 +292,7 @@ static void a_request_is_mine_when_it_is_open_and_names_my_pod_or_its_capture(vo
 		{"I have taken it up", {.pod = "ticdc-1", .taken_by = "u-1"}, true},
 		{"a former pod of my name had taken it up", {.pod = "ticdc-1", .taken_by = "u-0"}, false},
 		{"was about the process before", {.taken_by = "u-1", .capture = "c-0"}, true},
-		{"is over", {.pod = "ticdc-1", .is_over = true}, false},
+		{"is over", {.pod = "ticdc-1", .is_finished = true}, false},
 		{"is invalid", {.pod = "ticdc-1", .invalid = "spec.dryRun"}, false},
 		{"is my own report", {.pod = "ticdc-1", .report_of = "u-1"}, false},
 		{"is the report of a former pod", {.pod = "ticdc-1", .report_of = "u-0"}, false},
@@ -301,7 +301,7 @@ static void a_request_is_mine_when_it_is_open_and_names_my_pod_or_its_capture(vo
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_drain drain = cases[i].drain;
+		struct td_drainrequest drain = cases[i].drain;
 
 		if (strcmp(choose(&drain, 1, "c-1"), cases[i].mine ? "a" : "none") != 0)
 			fail_msg("one that %s", cases[i].what);
@@ -310,7 +310,7 @@ static void a_request_is_mine_when_it_is_open_and_names_my_pod_or_its_capture(vo
 
 static void a_capture_without_a_name_yet_has_no_request(void **state)
 {
-	struct td_drain drains[] = {{.capture = "c-1"}, {.capture = ""}};
+	struct td_drainrequest drains[] = {{.capture = "c-1"}, {.capture = ""}};
 
 	(void)state;
 	assert_string_equal(choose(drains, COUNT(drains), ""), "none");
@@ -318,7 +318,7 @@ static void a_capture_without_a_name_yet_has_no_request(void **state)
 
 static void the_oldest_goes_first_and_drains_before_dry_runs(void **state)
 {
-	struct td_drain drains[] = {{.pod = "ticdc-1", .created_wall_ms = 1, .dry_run = true},
+	struct td_drainrequest drains[] = {{.pod = "ticdc-1", .created_wall_ms = 1, .dry_run = true},
 				    {.pod = "ticdc-1", .created_wall_ms = 3},
 				    {.capture = "c-1", .created_wall_ms = 2},
 				    {.pod = "ticdc-1", .created_wall_ms = 2}};
@@ -333,30 +333,30 @@ static void the_oldest_goes_first_and_drains_before_dry_runs(void **state)
 
 static void a_predecessor_left_when_the_last_report_of_my_pods_name_says(void **state)
 {
-	struct td_drain drains[] = {{.pod = "ticdc-1", .report_of = "u-a", .began_wall_ms = 10},
+	struct td_drainrequest drains[] = {{.pod = "ticdc-1", .report_of = "u-a", .began_wall_ms = 10},
 				    {.pod = "ticdc-1", .report_of = "u-b", .began_wall_ms = 20},
 				    {.pod = "ticdc-1", .report_of = "u-1", .began_wall_ms = 30}, /* my own */
 				    {.pod = "ticdc-2", .report_of = "u-2", .began_wall_ms = 40}};
-	struct td_drain request = {.pod = "ticdc-1", .began_wall_ms = 50};
+	struct td_drainrequest request = {.pod = "ticdc-1", .began_wall_ms = 50};
 	struct td_informer informer = {.count = COUNT(drains)};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(drains); i++)
 		informer.objects[i] = (struct td_kube_object){.name = "a", .value = &drains[i]};
-	assert_int_equal(td_drain_predecessor_left_wall_ms(&informer, "ticdc-1", "u-1"), 20);
+	assert_int_equal(td_drainrequest_previous_pod_deleted_wall_ms(&informer, "ticdc-1", "u-1"), 20);
 	informer.objects[1].value = &request;
-	assert_int_equal(td_drain_predecessor_left_wall_ms(&informer, "ticdc-1", "u-1"), 10);
+	assert_int_equal(td_drainrequest_previous_pod_deleted_wall_ms(&informer, "ticdc-1", "u-1"), 10);
 	informer.count = 0;
-	assert_int_equal(td_drain_predecessor_left_wall_ms(&informer, "ticdc-1", "u-1"), 0);
+	assert_int_equal(td_drainrequest_previous_pod_deleted_wall_ms(&informer, "ticdc-1", "u-1"), 0);
 }
 
 /* By that id a sidecar that has just started again knows that the totals so far are those of its own process. */
 static void an_unknown_capture_id_leaves_the_one_that_was_told(void **state)
 {
 	const struct td_core core = {.state = TD_STATE_IDENTIFYING};
-	const struct td_summary summary = {.phase = "Pending", .reason = "Identifying"};
-	json_t *patch = td_drain_status(
-		&(struct td_drain_facts){.pod = "p", .pod_uid = "u", .selector = "s", .core = &core, .summary = &summary});
+	const struct td_drain_status summary = {.phase = "Pending", .reason = "Identifying"};
+	json_t *patch = td_drainrequest_status_patch(
+		&(struct td_drainrequest_status_input){.pod = "p", .pod_uid = "u", .selector = "s", .core = &core, .status = &summary});
 
 	(void)state;
 	assert_null(json_object_get(json_object_get(patch, "status"), "captureID"));

@@ -34,7 +34,7 @@ static void a_message_is_one_line_without_control_characters(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		json_t *message = td_message_new(cases[i].text, "db");
+		json_t *message = td_message_with_namespace(cases[i].text, "db");
 
 		assert_string_equal(json_string_value(message), cases[i].message);
 		json_decref(message);
@@ -43,7 +43,7 @@ static void a_message_is_one_line_without_control_characters(void **state)
 
 static void a_namespace_that_is_no_name_stays_out_of_a_command(void **state)
 {
-	json_t *message = td_message_new("kubectl get drains", "db; id");
+	json_t *message = td_message_with_namespace("kubectl get drains", "db; id");
 
 	(void)state;
 	assert_string_equal(json_string_value(message), "kubectl -n NAMESPACE get drains");

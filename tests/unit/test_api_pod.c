@@ -11,7 +11,7 @@ static struct td_pod read_pod(const char *json)
 	struct td_pod pod = {0};
 
 	assert_non_null(object);
-	td_pod_project(object, &pod);
+	td_pod_from_json(object, &pod);
 	json_decref(object);
 	return pod;
 }
@@ -19,12 +19,12 @@ static struct td_pod read_pod(const char *json)
 static void a_pod_stays_until_it_has_a_deletion_timestamp(void **state)
 {
 	(void)state;
-	assert_int_equal(read_pod("{}").leaves_wall_ms, 0);
-	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": null}}").leaves_wall_ms, 0);
-	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": \"1970-01-01T00:01:00Z\"}}").leaves_wall_ms,
+	assert_int_equal(read_pod("{}").deletion_deadline_wall_ms, 0);
+	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": null}}").deletion_deadline_wall_ms, 0);
+	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": \"1970-01-01T00:01:00Z\"}}").deletion_deadline_wall_ms,
 			 60000);
 	/* One that nobody can read is one all the same. */
-	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": \"soon\"}}").leaves_wall_ms, INT64_MAX);
+	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": \"soon\"}}").deletion_deadline_wall_ms, INT64_MAX);
 }
 
 static void the_grace_is_what_the_deletion_granted_and_before_it_what_the_spec_says(void **state)
@@ -69,7 +69,7 @@ static void a_sidecar_runs_or_is_down_or_there_is_none(void **state)
 {
 	static const struct {
 		const char *json;
-		enum td_sidecar sidecar;
+		enum td_sidecar_state sidecar;
 	} cases[] = {
 		{"{}", TD_SIDECAR_NONE},
 		{"{\"spec\": {\"containers\": [{\"name\": \"ticdc\"}]}}", TD_SIDECAR_NONE},
@@ -251,14 +251,14 @@ static void a_pod_of_the_same_name_elsewhere_is_another_one(void **state)
 
 static void the_order_is_by_deletion_then_by_name(void **state)
 {
-	struct td_pod early = {.leaves_wall_ms = 1000}, late = {.leaves_wall_ms = 2000};
+	struct td_pod early = {.deletion_deadline_wall_ms = 1000}, late = {.deletion_deadline_wall_ms = 2000};
 	const struct td_kube_object a = {.name = "a", .value = &late}, b = {.name = "b", .value = &early},
 				    c = {.name = "c", .value = &late};
 
 	(void)state;
-	assert_true(td_pod_leaves_before(&b, &a) && td_pod_leaves_before(&b, &c) && td_pod_leaves_before(&a, &c));
-	assert_false(td_pod_leaves_before(&a, &b) || td_pod_leaves_before(&c, &b) || td_pod_leaves_before(&c, &a));
-	assert_false(td_pod_leaves_before(&a, &a));
+	assert_true(td_pod_deadline_before(&b, &a) && td_pod_deadline_before(&b, &c) && td_pod_deadline_before(&a, &c));
+	assert_false(td_pod_deadline_before(&a, &b) || td_pod_deadline_before(&c, &b) || td_pod_deadline_before(&c, &a));
+	assert_false(td_pod_deadline_before(&a, &a));
 }
 
 static void a_hook_is_found_by_its_command_in_the_containers_that_are_meant(void **state)

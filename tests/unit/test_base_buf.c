@@ -10,13 +10,13 @@ static void limit_is_exact_for_every_way_to_append(void **state)
 	(void)state;
 	td_buf_init(&buf, 10);
 	assert_true(td_buf_append(&buf, "12345", 5));
-	assert_true(td_buf_append_text(&buf, "678"));
+	assert_true(td_buf_append_str(&buf, "678"));
 	assert_true(td_buf_append_format(&buf, "%d", 90));
 	assert_false(td_buf_append(&buf, "x", 1));
-	assert_false(td_buf_append_text(&buf, "x"));
+	assert_false(td_buf_append_str(&buf, "x"));
 	assert_false(td_buf_append_format(&buf, "%d", 1));
 	assert_false(td_buf_append(&buf, "x", SIZE_MAX));
-	assert_string_equal(td_buf_text(&buf), "1234567890");
+	assert_string_equal(td_buf_str(&buf), "1234567890");
 	assert_int_equal(buf.len, 10);
 	assert_true(td_buf_append(&buf, "", 0));
 	td_buf_done(&buf);
@@ -28,7 +28,7 @@ static void buffer_of_nothing_takes_nothing(void **state)
 
 	(void)state;
 	td_buf_init(&buf, 0);
-	assert_string_equal(td_buf_text(&buf), "");
+	assert_string_equal(td_buf_str(&buf), "");
 	assert_true(td_buf_append(&buf, NULL, 0));
 	assert_false(td_buf_append(&buf, "x", 1));
 	td_buf_done(&buf);
@@ -60,12 +60,12 @@ static void take_hands_over_and_leaves_an_empty_buffer_with_its_limit(void **sta
 	(void)state;
 	td_buf_init(&buf, 4);
 	assert_null(td_buf_take(&buf));
-	assert_true(td_buf_append_text(&buf, "1234"));
+	assert_true(td_buf_append_str(&buf, "1234"));
 	taken = td_buf_take(&buf);
 	assert_string_equal(taken, "1234");
 	assert_int_equal(buf.len, 0);
-	assert_true(td_buf_append_text(&buf, "5678"));
-	assert_false(td_buf_append_text(&buf, "9"));
+	assert_true(td_buf_append_str(&buf, "5678"));
+	assert_false(td_buf_append_str(&buf, "9"));
 	assert_string_equal(taken, "1234");
 	free(taken);
 	td_buf_done(&buf);
@@ -79,9 +79,9 @@ static void clear_keeps_memory_and_forgets_content(void **state)
 	(void)state;
 	td_buf_init(&buf, 100);
 	td_buf_clear(&buf);
-	assert_true(td_buf_append_text(&buf, "something"));
+	assert_true(td_buf_append_str(&buf, "something"));
 	td_buf_clear(&buf);
-	assert_string_equal(td_buf_text(&buf), "");
+	assert_string_equal(td_buf_str(&buf), "");
 	assert_true(buf.cap > 0);
 	td_buf_done(&buf);
 }

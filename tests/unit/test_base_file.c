@@ -64,7 +64,7 @@ static void text_is_read_as_it_was_meant(void **state)
 		char *text;
 
 		write_bytes(cases[i].bytes, cases[i].len);
-		text = td_file_read(path, &err);
+		text = td_file_read_trimmed(path, &err);
 		if (cases[i].text) {
 			assert_non_null(text);
 			assert_string_equal(text, cases[i].text);
@@ -74,8 +74,8 @@ static void text_is_read_as_it_was_meant(void **state)
 			assert_non_null(strstr(err.text, path));
 			assert_non_null(strstr(err.text, "save it as UTF-8"));
 		}
-		td_file_free(text);
-		assert_int_equal(td_file_is_marked(path), cases[i].len && (unsigned char)cases[i].bytes[0] > 0x7F);
+		td_secret_free(text);
+		assert_int_equal(td_file_has_bom(path), cases[i].len && (unsigned char)cases[i].bytes[0] > 0x7F);
 	}
 }
 
@@ -86,19 +86,19 @@ static void file_that_cannot_be_read_is_an_error(void **state)
 	char *text;
 
 	(void)state;
-	assert_null(td_file_read("/tmp", &err));
+	assert_null(td_file_read_trimmed("/tmp", &err));
 	assert_int_equal(err.code, TD_ERR_SYSTEM);
-	assert_null(td_file_read("/nope", &err));
+	assert_null(td_file_read_trimmed("/nope", &err));
 	assert_int_equal(err.sys_errno, ENOENT);
-	assert_false(td_file_is_marked("/nope"));
+	assert_false(td_file_has_bom("/nope"));
 	memset(large, 'x', sizeof(large));
 	write_bytes(large, sizeof(large));
-	assert_null(td_file_read(path, &err));
+	assert_null(td_file_read_trimmed(path, &err));
 	assert_int_equal(err.code, TD_ERR_TOO_LARGE);
-	text = td_file_load(path, TD_PEM_MAX, &err);
+	text = td_file_read(path, TD_PEM_MAX, &err);
 	assert_int_equal(strlen(text), sizeof(large));
-	td_file_free(text);
-	td_file_free(NULL);
+	td_secret_free(text);
+	td_secret_free(NULL);
 }
 
 int main(void)

@@ -25,31 +25,31 @@ static int unload(void **state)
 static void path_walks_objects_only(void **state)
 {
 	(void)state;
-	assert_true(json_is_object(td_json_at(root, "metadata")));
-	assert_true(json_is_string(td_json_at(root, "metadata.name")));
-	assert_string_equal(td_json_text(root, "metadata.labels."), "empty");
-	assert_null(td_json_at(root, "metadata.nam"));
-	assert_null(td_json_at(root, "metadata.name.more"));
-	assert_null(td_json_at(root, "metadata.none.more"));
-	assert_null(td_json_at(root, "list.0"));
-	assert_null(td_json_at(root, ""));
-	assert_null(td_json_at(root, "."));
-	assert_null(td_json_at(NULL, "metadata"));
+	assert_true(json_is_object(td_json_get_path(root, "metadata")));
+	assert_true(json_is_string(td_json_get_path(root, "metadata.name")));
+	assert_string_equal(td_json_get_string(root, "metadata.labels."), "empty");
+	assert_null(td_json_get_path(root, "metadata.nam"));
+	assert_null(td_json_get_path(root, "metadata.name.more"));
+	assert_null(td_json_get_path(root, "metadata.none.more"));
+	assert_null(td_json_get_path(root, "list.0"));
+	assert_null(td_json_get_path(root, ""));
+	assert_null(td_json_get_path(root, "."));
+	assert_null(td_json_get_path(NULL, "metadata"));
 }
 
 static void null_is_missing(void **state)
 {
 	(void)state;
-	assert_null(td_json_at(root, "metadata.deletionTimestamp"));
-	assert_null(td_json_text(root, "metadata.deletionTimestamp"));
+	assert_null(td_json_get_path(root, "metadata.deletionTimestamp"));
+	assert_null(td_json_get_string(root, "metadata.deletionTimestamp"));
 }
 
 static void text_is_only_a_string(void **state)
 {
 	(void)state;
-	assert_string_equal(td_json_text(root, "metadata.name"), "x");
-	assert_null(td_json_text(root, "replicas"));
-	assert_null(td_json_text(root, "metadata"));
+	assert_string_equal(td_json_get_string(root, "metadata.name"), "x");
+	assert_null(td_json_get_string(root, "replicas"));
+	assert_null(td_json_get_string(root, "metadata"));
 }
 
 static void integer_keeps_64_bits_and_zero_and_refuses_the_rest(void **state)
@@ -57,14 +57,14 @@ static void integer_keeps_64_bits_and_zero_and_refuses_the_rest(void **state)
 	int64_t value = 7;
 
 	(void)state;
-	assert_false(td_json_int(root, "ratio", &value));
-	assert_false(td_json_int(root, "metadata.name", &value));
-	assert_false(td_json_int(root, "none", &value));
-	assert_false(td_json_int(root, "ready", &value));
+	assert_false(td_json_get_int(root, "ratio", &value));
+	assert_false(td_json_get_int(root, "metadata.name", &value));
+	assert_false(td_json_get_int(root, "none", &value));
+	assert_false(td_json_get_int(root, "ready", &value));
 	assert_int_equal(value, 7);
-	assert_true(td_json_int(root, "replicas", &value));
+	assert_true(td_json_get_int(root, "replicas", &value));
 	assert_int_equal(value, 0);
-	assert_true(td_json_int(root, "metadata.generation", &value));
+	assert_true(td_json_get_int(root, "metadata.generation", &value));
 	assert_true(value == INT64_MAX);
 }
 
@@ -73,12 +73,12 @@ static void boolean_refuses_the_rest(void **state)
 	bool value = true;
 
 	(void)state;
-	assert_false(td_json_bool(root, "replicas", &value));
-	assert_false(td_json_bool(root, "none", &value));
+	assert_false(td_json_get_bool(root, "replicas", &value));
+	assert_false(td_json_get_bool(root, "none", &value));
 	assert_true(value);
-	assert_true(td_json_bool(root, "paused", &value));
+	assert_true(td_json_get_bool(root, "paused", &value));
 	assert_false(value);
-	assert_true(td_json_bool(root, "ready", &value));
+	assert_true(td_json_get_bool(root, "ready", &value));
 	assert_true(value);
 }
 

@@ -49,7 +49,7 @@ static void take_yaml(void)
 
 	(void)td_config_load(&options, 3, argv, &help, &version, &err);
 	memset(text, 'x', MEMORY / 4);
-	(void)td_settings_apply(&config, &options, text, MEMORY / 4, &err);
+	(void)td_settings_parse(&config, &options, text, MEMORY / 4, &err);
 }
 
 static void process_without_memory_ends(void **state)
@@ -69,7 +69,7 @@ static void process_without_memory_ends(void **state)
 		}
 		assert_int_equal(waitpid(child, &status, 0), child);
 		assert_true(WIFEXITED(status));
-		assert_int_equal(WEXITSTATUS(status), TD_EXIT_NO_MEMORY);
+		assert_int_equal(WEXITSTATUS(status), TD_EXIT_OOM);
 	}
 #else
 	(void)takers;

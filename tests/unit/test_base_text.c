@@ -8,13 +8,13 @@ static void copy_tells_when_it_cut(void **state)
 	char into[6];
 
 	(void)state;
-	assert_true(td_text_copy(into, sizeof(into), "hello"));
+	assert_true(td_strlcpy_utf8(into, sizeof(into), "hello"));
 	assert_string_equal(into, "hello");
-	assert_false(td_text_copy(into, sizeof(into), "hello!"));
+	assert_false(td_strlcpy_utf8(into, sizeof(into), "hello!"));
 	assert_string_equal(into, "hello");
-	assert_true(td_text_copy(into, sizeof(into), NULL));
+	assert_true(td_strlcpy_utf8(into, sizeof(into), NULL));
 	assert_string_equal(into, "");
-	assert_false(td_text_copy(into, 1, "x"));
+	assert_false(td_strlcpy_utf8(into, 1, "x"));
 	assert_string_equal(into, "");
 }
 
@@ -27,7 +27,7 @@ static void copy_never_cuts_a_character_in_half(void **state)
 	for (size_t size = 1; size <= 11; size++) {
 		char into[16];
 
-		assert_int_equal(td_text_copy(into, size, text), size == 11);
+		assert_int_equal(td_strlcpy_utf8(into, size, text), size == 11);
 		assert_int_equal(strlen(into), kept[size - 1]);
 	}
 }
@@ -65,7 +65,7 @@ static void numbers_are_read_strictly(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int64_t value = 99;
 
-		assert_int_equal(td_text_to_int64(cases[i].text, cases[i].min, cases[i].max, &value), cases[i].ok);
+		assert_int_equal(td_parse_int64(cases[i].text, cases[i].min, cases[i].max, &value), cases[i].ok);
 		assert_true(value == (cases[i].ok ? cases[i].value : 99));
 	}
 }

@@ -43,7 +43,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 {
 	struct test *test = peer->test;
 	json_t *body = json_loads(request->body, 0, NULL);
-	const char *name = td_json_text(body, "metadata.name");
+	const char *name = td_json_get_string(body, "metadata.name");
 
 	if (strcmp(request->method, "GET") == 0) {
 		peer_reply_list(peer, request, strstr(request->uri, "/pods?") ? PODS : test->drains);
@@ -96,7 +96,7 @@ static void start(struct test *test)
 					    .pod_name = "preflight",
 					    .pod_uid = "u"};
 	test->pods_informer = watch(test, &td_pods, sizeof(struct td_pod_info), td_pod_info_from_json);
-	test->drains_informer = watch(test, &td_drainrequests, sizeof(struct td_drain), td_drain_project);
+	test->drains_informer = watch(test, &td_drainrequests, sizeof(struct td_drainrequest), td_drainrequest_from_json);
 	test->context.pods = test->pods_informer;
 	test->context.drains = test->drains_informer;
 	test->controller = td_controller_new(&test->context, "", "");
@@ -116,7 +116,7 @@ static void assert_done(struct test *test, int64_t ms, const char *story)
 {
 	td_buf_clear(&test->story);
 	peer_run_for(&test->peer, ms);
-	assert_string_equal(td_buf_text(&test->story), story);
+	assert_string_equal(td_buf_str(&test->story), story);
 }
 
 #define ASKED "ask preflight-ticdc-0; ask preflight-ticdc-2; "

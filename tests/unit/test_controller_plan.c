@@ -46,8 +46,8 @@ static bool has(const char *words, const char *word)
 {
 	char padded[256], wanted[64];
 
-	td_text_format(padded, sizeof(padded), " %s ", words);
-	td_text_format(wanted, sizeof(wanted), " %s ", word);
+	td_snprintf_utf8(padded, sizeof(padded), " %s ", words);
+	td_snprintf_utf8(wanted, sizeof(wanted), " %s ", word);
 	return strstr(padded, wanted) != NULL;
 }
 
@@ -148,7 +148,7 @@ static void make_checks(const char *words, struct world *world)
 		if (!has(words, refusals[i].word))
 			continue;
 		*condition = (struct td_condition){.status = TD_STATUS_FALSE, .cause = refusals[i].cause};
-		(void)td_text_copy(condition->message, sizeof(condition->message), refusals[i].word);
+		(void)td_strlcpy_utf8(condition->message, sizeof(condition->message), refusals[i].word);
 		checks->conditions[refusals[i].type] = condition;
 	}
 }
@@ -192,8 +192,8 @@ static void make_world(const struct example *example, struct world *world)
 		size_t len = strcspn(at, "|");
 		char words[200];
 
-		td_text_format(words, sizeof(words), "%.*s", (int)len, at);
-		td_text_format(world->names[index], sizeof(world->names[index]), "ticdc-%zu", index);
+		td_snprintf_utf8(words, sizeof(words), "%.*s", (int)len, at);
+		td_snprintf_utf8(world->names[index], sizeof(world->names[index]), "ticdc-%zu", index);
 		make_pod(words, world->names[index], &world->pods[index]);
 		at += len;
 	}
@@ -213,7 +213,7 @@ static void assert_examples(const struct example *examples, size_t count)
 		make_world(example, &world);
 		plan = td_plan_next_action(&world.snapshot);
 		td_plan_message(&world.snapshot, &plan, message);
-		td_text_format(state, sizeof(state), "%s%s", td_situation_reason(plan.situation),
+		td_snprintf_utf8(state, sizeof(state), "%s%s", td_situation_reason(plan.situation),
 			       marks[td_situation_health(plan.situation)]);
 		if (strcmp(state, example->state) != 0 || plan.action != example->action || !strstr(message, example->says))
 			fail_msg("%s: %s, action %d: %s", example->claim, state, plan.action, message);

@@ -77,11 +77,11 @@ static void the_refusal_mark_counts_for_its_generation(void **state)
 	json_t *patch = td_sidecartemplate_status_patch(&status, transitions, 0);
 
 	(void)state;
-	assert_true(json_is_null(json_object_get(td_json_at(patch, "status"), "sidecarRefusedGeneration")));
+	assert_true(json_is_null(json_object_get(td_json_get_path(patch, "status"), "sidecarRefusedGeneration")));
 	json_decref(patch);
 	status.sidecar_refused = true;
 	patch = td_sidecartemplate_status_patch(&status, transitions, 0);
-	assert_int_equal(json_integer_value(td_json_at(patch, "status.sidecarRefusedGeneration")), 3);
+	assert_int_equal(json_integer_value(td_json_get_path(patch, "status.sidecarRefusedGeneration")), 3);
 	json_decref(patch);
 	assert_true(
 		read_template("{'metadata': {'generation': 3}, 'status': {'sidecarRefusedGeneration': 3}}").sidecar_refused);
@@ -195,7 +195,7 @@ static void its_labels_are_compared_with_the_selector(void **state)
 
 static const char *since(const json_t *status, size_t i)
 {
-	return td_json_text(json_array_get(td_json_at(status, "status.conditions"), i), "lastTransitionTime");
+	return td_json_get_string(json_array_get(td_json_get_path(status, "status.conditions"), i), "lastTransitionTime");
 }
 
 static void a_condition_that_stays_keeps_its_time(void **state)
@@ -216,17 +216,17 @@ static void a_condition_that_stays_keeps_its_time(void **state)
 							    .message = "none",
 							    .set = "podSelector=a=b"}}};
 	json_t *patch = td_sidecartemplate_status_patch(&status, before, 5000);
-	const json_t *conditions = td_json_at(patch, "status.conditions");
+	const json_t *conditions = td_json_get_path(patch, "status.conditions");
 
 	(void)state;
 	assert_int_equal(json_array_size(conditions), 3); /* an open one is left out, and keeps its time all the same */
 	assert_int_equal(before[TD_CONDITION_PEERS_FOUND].wall_ms, 1000);
-	assert_string_equal(td_json_text(patch, "status.podUID"), "u");
+	assert_string_equal(td_json_get_string(patch, "status.podUID"), "u");
 	assert_string_equal(since(patch, 0), "1970-01-01T00:00:01Z");
 	assert_string_equal(since(patch, 1), "1970-01-01T00:00:05Z");
-	assert_string_equal(td_json_text(json_array_get(conditions, 1), "message"), "a budget");
-	assert_null(td_json_at(json_array_get(conditions, 1), "set"));
-	assert_string_equal(td_json_text(json_array_get(conditions, 2), "set"), "podSelector=a=b");
+	assert_string_equal(td_json_get_string(json_array_get(conditions, 1), "message"), "a budget");
+	assert_null(td_json_get_path(json_array_get(conditions, 1), "set"));
+	assert_string_equal(td_json_get_string(json_array_get(conditions, 2), "set"), "podSelector=a=b");
 	json_decref(patch);
 }
 
@@ -242,7 +242,7 @@ static void commands_in_a_status_have_its_namespace(void **state)
 	json_t *patch = td_sidecartemplate_status_patch(&status, since, 0);
 
 	(void)state;
-	assert_string_equal(td_json_text(patch, "status.message"),
+	assert_string_equal(td_json_get_string(patch, "status.message"),
 			    "a: kubectl -n db delete pod b. Or kubectl ticdc-drain -n db upgrade");
 	json_decref(patch);
 }

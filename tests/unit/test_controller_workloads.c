@@ -138,7 +138,7 @@ static void other_workloads_are_not_kept(void **state)
 	for (int page = 0; page < 100; page++)
 		td_workloads_keep(cache.lists[0], TD_WORKLOAD_STATEFULSETS, page == 50 ? own : others, &filter);
 	assert_int_equal(json_array_size(cache.lists[0]), 2);
-	assert_string_equal(td_json_text(td_workloads_suggest_labels(&cache, "ticdc"), "app"), "cdc");
+	assert_string_equal(td_json_get_string(td_workloads_suggest_labels(&cache, "ticdc"), "app"), "cdc");
 	td_workload_cache_done(&cache);
 	json_decref(others);
 	json_decref(own);
@@ -194,8 +194,8 @@ static void a_replacement_is_made_from_the_owners_current_template(void **state)
 		     "");
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		json_t *pod = json_loads(cases[i].pod, 0, NULL);
-		const json_t *found = td_json_at(td_workloads_owner(&cache, pod), "spec.template");
-		const char *label = td_json_text(found, "metadata.labels.is");
+		const json_t *found = td_json_get_path(td_workloads_owner(&cache, pod), "spec.template");
+		const char *label = td_json_get_string(found, "metadata.labels.is");
 
 		if (!cases[i].label ? found != NULL : !label || strcmp(label, cases[i].label) != 0)
 			fail_msg("%s", cases[i].pod);

@@ -12,14 +12,14 @@ static void a_question_that_hangs_is_asked_through_another_capture(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	for (int kind = TD_ASK_CAPTURES; kind < TD_ASK_COUNT; kind++)
+	for (int kind = TD_REQUEST_CAPTURES; kind < TD_REQUEST_COUNT; kind++)
 		s.silent[kind] = true;
 	s.detour_helps = true;
 	script_delete(&s);
 	script_until(&s, TD_STATE_ASKING, 4000);
 	script_pass(&s, 1000);
-	assert_true(s.last[TD_ASK_DRAIN].detour);
-	assert_in_range(s.core.left, 10, 10);
+	assert_true(s.last[TD_REQUEST_DRAIN].via_peer);
+	assert_in_range(s.core.remaining, 10, 10);
 }
 
 static void errors_that_last_are_taken_to_another_capture(void **state)
@@ -29,13 +29,13 @@ static void errors_that_last_are_taken_to_another_capture(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.fails[TD_ASK_DRAIN] = "500";
+	s.fails[TD_REQUEST_DRAIN] = "500";
 	script_pass(&s, 900);
-	assert_false(s.last[TD_ASK_DRAIN].detour);
+	assert_false(s.last[TD_REQUEST_DRAIN].via_peer);
 	script_pass(&s, 1000);
-	assert_true(s.last[TD_ASK_DRAIN].detour);
+	assert_true(s.last[TD_REQUEST_DRAIN].via_peer);
 	script_pass(&s, 1500); /* which does not help: so not for ever */
-	assert_false(s.last[TD_ASK_DRAIN].detour);
+	assert_false(s.last[TD_REQUEST_DRAIN].via_peer);
 }
 
 /* TiCDC may need longer than 3 s, and a call that is cut off each time never gets anywhere. */
@@ -47,9 +47,9 @@ static void through_another_capture_ticdc_has_time(void **state)
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
 	s.left = 5;
-	s.takes_ms[TD_ASK_DRAIN] = 6000;
+	s.takes_ms[TD_REQUEST_DRAIN] = 6000;
 	script_pass(&s, 12000);
-	assert_int_equal(s.core.left, 5);
+	assert_int_equal(s.core.remaining, 5);
 }
 
 static void nothing_is_asked_when_nothing_is_wanted(void **state)
@@ -60,11 +60,11 @@ static void nothing_is_asked_when_nothing_is_wanted(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_pass(&s, 15000); /* so long a drain call of a sidecar that died may still have an effect */
-	for (int i = 0; i < TD_ASK_COUNT; i++)
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		asked += s.asked[i];
 	assert_in_range(asked, 1, 7);
 	script_pass(&s, 100000);
-	for (int i = 0; i < TD_ASK_COUNT; i++)
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		asked -= s.asked[i];
 	assert_int_equal(asked, 0);
 	assert_true(td_core_wake_ms(&s.core) == INT64_MAX);
@@ -73,11 +73,11 @@ static void nothing_is_asked_when_nothing_is_wanted(void **state)
 /* A status, a scrape between two of them, a list with the status of each of four others, three probes; the rest one. */
 static unsigned requests(const struct script *s)
 {
-	static const unsigned cost[TD_ASK_COUNT] = {[TD_ASK_STATUS] = 1, [TD_ASK_COUNTS] = 3, [TD_ASK_CAPTURES] = 5,
-						    [TD_ASK_FAMILY] = 3, [TD_ASK_RESIGN] = 1, [TD_ASK_DRAIN] = 1};
+	static const unsigned cost[TD_REQUEST_COUNT] = {[TD_REQUEST_STATUS] = 1, [TD_REQUEST_COUNTS] = 3, [TD_REQUEST_CAPTURES] = 5,
+						    [TD_REQUEST_FAMILY] = 3, [TD_REQUEST_RESIGN] = 1, [TD_REQUEST_DRAIN] = 1};
 	unsigned sum = 0;
 
-	for (int i = 0; i < TD_ASK_COUNT; i++)
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		sum += cost[i] * s->asked[i];
 	return sum;
 }
@@ -118,7 +118,7 @@ static void there_are_eight_requests_a_second_at_most(void **state)
 	before = requests(&s);
 	script_pass(&s, 20000);
 	assert_true(requests(&s) - before <= 8 * 20); /* while work leaves */
-	s.counts = (struct td_counts){0};
+	s.counts = (struct td_work_counts){0};
 	script_pass(&s, 2000);
 	before = requests(&s);
 	script_pass(&s, 10000);
@@ -129,22 +129,22 @@ static void there_are_eight_requests_a_second_at_most(void **state)
 
 static void answers_about_another_process_count_for_nothing(void **state)
 {
-	struct td_answer status = {.kind = TD_ASK_STATUS, .status = {.id = "new"}},
-			 drain = {.kind = TD_ASK_DRAIN, .left = 0};
+	struct td_response status = {.kind = TD_REQUEST_STATUS, .status = {.id = "new"}},
+			 drain = {.kind = TD_REQUEST_DRAIN, .left = 0};
 	struct script s;
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	td_core_answer(&s.core, &status, s.now_ms);
-	assert_int_equal(s.core.left, -1);
-	td_core_answer(&s.core, &drain, s.now_ms); /* it was asked about the one before */
-	assert_int_equal(s.core.left, -1);
+	td_core_handle_response(&s.core, &status, s.now_ms);
+	assert_int_equal(s.core.remaining, -1);
+	td_core_handle_response(&s.core, &drain, s.now_ms); /* it was asked about the one before */
+	assert_int_equal(s.core.remaining, -1);
 	s.status = status.status;
 	script_turn(&s);
 	script_until(&s, TD_STATE_ASKING, 1000);
 	script_pass(&s, 100);
-	assert_string_equal(s.last[TD_ASK_DRAIN].capture, "new");
+	assert_string_equal(s.last[TD_REQUEST_DRAIN].capture, "new");
 }
 
 static void what_it_held_at_first_is_remembered(void **state)
@@ -170,9 +170,9 @@ static void a_container_that_restarts_is_asked_anew(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	td_core_restarted(&s.core, s.now_ms);
+	td_core_capture_restarted(&s.core, s.now_ms);
 	assert_string_equal(s.core.status.id, "");
-	assert_int_equal(s.core.left, -1);
+	assert_int_equal(s.core.remaining, -1);
 	script_turn(&s);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING); /* the hook still waits */
 }
@@ -191,15 +191,15 @@ static void a_sidecar_that_starts_in_the_middle_goes_on(void **state)
 
 /* ---- what was found out for another goal ---- */
 
-static enum td_state next_state(enum td_state from, const struct td_goal *goal)
+static enum td_core_state next_state(enum td_core_state from, const struct td_desired *goal)
 {
-	struct td_question question;
+	struct td_request question;
 	struct td_core core;
 
 	td_core_init(&core, NULL, 1000);
 	td_core_become(&core, from);
-	td_core_want(&core, goal, 1000);
-	(void)td_core_next(&core, 1000, &question);
+	td_core_set_desired(&core, goal, 1000);
+	(void)td_core_next_request(&core, 1000, &question);
 	return core.state;
 }
 
@@ -224,9 +224,9 @@ static void a_new_goal_begins_anew(void **state)
 /* What the core does at once, when it has nothing but this goal and is in that state. */
 static void each_goal_begins_anew_but_for_a_drain_that_goes_on(void **state)
 {
-	static const struct td_goal nothing,
+	static const struct td_desired nothing,
 		dry_run = {.dry_run = true},
-		drains[] = {{.requested = true}, {.pod_leaves = true}, {.pod_leaves = true, .hook_waits = true}};
+		drains[] = {{.requested = true}, {.pod_terminating = true}, {.pod_terminating = true, .hook_waits = true}};
 	static const bool goes_on[TD_STATE_COUNT] = {[TD_STATE_ASKING] = true,
 						     [TD_STATE_MOVING] = true,
 						     [TD_STATE_PROVING] = true,
@@ -235,10 +235,10 @@ static void each_goal_begins_anew_but_for_a_drain_that_goes_on(void **state)
 
 	(void)state;
 	for (int from = 0; from < TD_STATE_COUNT; from++) {
-		assert_int_equal(next_state((enum td_state)from, &nothing), TD_STATE_IDLE);
-		assert_int_equal(next_state((enum td_state)from, &dry_run), TD_STATE_IDENTIFYING);
+		assert_int_equal(next_state((enum td_core_state)from, &nothing), TD_STATE_IDLE);
+		assert_int_equal(next_state((enum td_core_state)from, &dry_run), TD_STATE_IDENTIFYING);
 		for (size_t i = 0; i < COUNT(drains); i++)
-			assert_int_equal(next_state((enum td_state)from, &drains[i]) == TD_STATE_IDENTIFYING,
+			assert_int_equal(next_state((enum td_core_state)from, &drains[i]) == TD_STATE_IDENTIFYING,
 					 !goes_on[from]);
 	}
 }
@@ -252,11 +252,11 @@ static void the_first_one_is_not_yet_a_wait(void **state)
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 1;
 	script_delete(&s);
-	while (s.core.left != 1)
+	while (s.core.remaining != 1)
 		script_pass(&s, 10);
-	assert_false(td_core_is_blocked(&s.core));
+	assert_false(td_core_waits_for_slot(&s.core));
 	script_pass(&s, 3000);
-	assert_true(td_core_is_blocked(&s.core));
+	assert_true(td_core_waits_for_slot(&s.core));
 }
 
 /* TiCDC brings back within seconds what is moved off a capture that it cannot drain. */
@@ -266,16 +266,16 @@ static void nothing_is_handed_off_before_the_hook_waits(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_UNDRAINABLE);
-	s.goal.pod_leaves = true;
+	s.goal.pod_terminating = true;
 	s.goal.since_ms = s.now_ms;
 	script_want(&s);
 	script_pass(&s, 5000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
 	s.goal.hook_waits = true;
 	script_want(&s);
 	script_pass(&s, 1000);
-	assert_int_not_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
 }
 
 /* ---- time ---- */
@@ -289,12 +289,12 @@ static void time_that_nobody_lived_through_ends_nothing(void **state)
 
 		script_begin(&s, TD_FAMILY_NATIVE);
 		script_drain(&s);
-		for (int i = 0; i < TD_ASK_COUNT && fails; i++)
+		for (int i = 0; i < TD_REQUEST_COUNT && fails; i++)
 			s.fails[i] = "connection reset"; /* all connections of before are dead */
 		s.now_ms += 600000;
 		script_pass(&s, 2000);
 		assert_int_equal(s.core.state, TD_STATE_MOVING);
-		for (int i = 0; i < TD_ASK_COUNT; i++)
+		for (int i = 0; i < TD_REQUEST_COUNT; i++)
 			s.fails[i] = NULL;
 		script_pass(&s, 2000);
 		assert_int_equal(s.core.state, TD_STATE_MOVING);
@@ -311,11 +311,11 @@ static void what_was_heard_before_a_pause_ends_nothing(void **state)
 	s.left = 0;
 	script_delete(&s);
 	script_pass(&s, 2000);
-	s.fails[TD_ASK_STATUS] = s.fails[TD_ASK_COUNTS] = "refused";
+	s.fails[TD_REQUEST_STATUS] = s.fails[TD_REQUEST_COUNTS] = "refused";
 	script_pass(&s, 6000);
 	s.now_ms += 60000;
-	s.fails[TD_ASK_STATUS] = NULL;
-	s.silent[TD_ASK_DRAIN] = true;
+	s.fails[TD_REQUEST_STATUS] = NULL;
+	s.silent[TD_REQUEST_DRAIN] = true;
 	script_pass(&s, 1000);
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
 }
@@ -329,17 +329,17 @@ static void old_answers_after_a_pause_end_nothing(void **state)
 
 		script_begin(&s, TD_FAMILY_NATIVE);
 		s.others.registered = false;
-		s.counts = (struct td_counts){0};
-		s.takes_ms[TD_ASK_CAPTURES] = late ? 1000 : 10;
-		s.takes_ms[TD_ASK_COUNTS] = 1000;
+		s.counts = (struct td_work_counts){0};
+		s.takes_ms[TD_REQUEST_CAPTURES] = late ? 1000 : 10;
+		s.takes_ms[TD_REQUEST_COUNTS] = 1000;
 		script_delete(&s);
 		script_pass(&s, 500);
 		s.others.registered = true;
-		s.takes_ms[TD_ASK_CAPTURES] = 1000;
-		s.takes_ms[TD_ASK_COUNTS] = 10;
+		s.takes_ms[TD_REQUEST_CAPTURES] = 1000;
+		s.takes_ms[TD_REQUEST_COUNTS] = 10;
 		s.now_ms += 20000;
 		script_pass(&s, 1500);
-		assert_false(td_state_is_end(s.core.state));
+		assert_false(td_state_is_terminal(s.core.state));
 	}
 }
 
@@ -349,7 +349,7 @@ static void time_that_stands_still_makes_no_busy_loop(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	for (int i = 0; i < TD_ASK_COUNT; i++)
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		s.takes_ms[i] = 0;
 	script_delete(&s);
 	while (script_deliver(&s))
@@ -364,7 +364,7 @@ static void every_state_has_a_name(void **state)
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++)
 		for (int j = 0; j < i; j++)
-			assert_string_not_equal(td_state_name((enum td_state)i), td_state_name((enum td_state)j));
+			assert_string_not_equal(td_state_name((enum td_core_state)i), td_state_name((enum td_core_state)j));
 	for (int i = 0; i < TD_FAMILY_COUNT; i++)
 		for (int j = 0; j < i; j++)
 			assert_string_not_equal(td_family_name((enum td_family)i), td_family_name((enum td_family)j));
@@ -393,10 +393,10 @@ static void a_second_request_does_not_get_the_end_of_the_first(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	td_core_want(&s.core, &(struct td_goal){.requested = true, .since_ms = 1, .deadline_ms = 2}, s.now_ms);
+	td_core_set_desired(&s.core, &(struct td_desired){.requested = true, .since_ms = 1, .deadline_ms = 2}, s.now_ms);
 	script_pass(&s, 100);
 	assert_int_equal(s.core.state, TD_STATE_TIMED_OUT);
-	td_core_want(&s.core, &(struct td_goal){.requested = true, .since_ms = 3}, s.now_ms);
+	td_core_set_desired(&s.core, &(struct td_desired){.requested = true, .since_ms = 3}, s.now_ms);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
 }
 
@@ -410,7 +410,7 @@ static void another_process_is_not_drained_for_an_old_request(void **state)
 	memcpy(s.status.id, "anew", 5);
 	script_pass(&s, 20000);
 	assert_int_equal(s.core.state, TD_STATE_IDLE);
-	assert_string_equal(s.last[TD_ASK_DRAIN].capture, "mine");
+	assert_string_equal(s.last[TD_REQUEST_DRAIN].capture, "mine");
 	script_want(&s); /* now it is */
 	script_until(&s, TD_STATE_ASKING, 1000);
 }
@@ -418,34 +418,34 @@ static void another_process_is_not_drained_for_an_old_request(void **state)
 /* As one that this sidecar knew before it was started again. */
 static void a_silent_process_that_was_known_is_drained_through_another_capture(void **state)
 {
-	const struct td_memory memory = {.capture = "mine"};
+	const struct td_core_snapshot memory = {.capture = "mine"};
 	struct script s;
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	td_core_init(&s.core, &memory, s.now_ms);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 20000);
 	script_pass(&s, 20000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
-	assert_string_equal(s.last[TD_ASK_DRAIN].capture, "mine");
+	assert_string_equal(s.last[TD_REQUEST_DRAIN].capture, "mine");
 }
 
 /* "200 tables were moved", and not only those that were left when the sidecar was started again. */
 static void it_is_remembered_when_the_sidecar_is_started_again(void **state)
 {
-	struct td_memory memory;
+	struct td_core_snapshot memory;
 	struct script s;
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.counts = (struct td_counts){3, 200, 3, 200};
+	s.counts = (struct td_work_counts){3, 200, 3, 200};
 	script_drain(&s);
 	script_pass(&s, 1000);
-	td_core_remember(&s.core, &memory);
+	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);
-	s.counts = (struct td_counts){0, 7, 0, 7};
+	s.counts = (struct td_work_counts){0, 7, 0, 7};
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 20000);
 	script_pass(&s, 2000);

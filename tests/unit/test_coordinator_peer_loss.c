@@ -8,20 +8,20 @@
 static void lose_peers(struct script *s)
 {
 	s->peers = (struct td_peer_probe){0};
-	s->takes_ms[TD_ASK_PEERS] = TD_PROBE_MS;
-	for (int kind = TD_ASK_CAPTURES; kind <= TD_ASK_MOVE; kind++)
+	s->takes_ms[TD_REQUEST_PEERS] = TD_PROBE_MS;
+	for (int kind = TD_REQUEST_CAPTURES; kind <= TD_REQUEST_MOVE; kind++)
 		s->silent[kind] = true;
 }
 
 /* The lease of the dead coordinator has ended. */
 static void lose_leader(struct script *s)
 {
-	for (int kind = TD_ASK_CAPTURES; kind <= TD_ASK_MOVE; kind++) {
+	for (int kind = TD_REQUEST_CAPTURES; kind <= TD_REQUEST_MOVE; kind++) {
 		s->silent[kind] = false;
-		s->fails[kind] = kind == TD_ASK_CAPTURES ? NULL : "election: no leader";
+		s->fails[kind] = kind == TD_REQUEST_CAPTURES ? NULL : "election: no leader";
 	}
 	s->no_leader = true;
-	s->others = (struct td_others){.registered = true};
+	s->others = (struct td_peers){.registered = true};
 }
 
 static void begin_drain(struct script *s, enum td_family family)
@@ -35,7 +35,7 @@ static void begin_as_last_capture(struct script *s, struct td_peer_probe peers)
 {
 	script_begin(s, TD_FAMILY_NATIVE);
 	s->status.is_coordinator = true;
-	s->others = (struct td_others){.registered = true, .coordinator = "mine", .starting = 1};
+	s->others = (struct td_peers){.registered = true, .coordinator = "mine", .starting = 1};
 	s->peers = peers;
 	script_delete(s);
 }
@@ -44,7 +44,7 @@ static void the_drain_ends_in_every_state_and_family(void **state)
 {
 	static const struct {
 		enum td_family family;
-		enum td_state state;
+		enum td_core_state state;
 		bool is_coordinator;
 		int64_t left;
 	} cases[] = {
@@ -67,7 +67,7 @@ static void the_drain_ends_in_every_state_and_family(void **state)
 		script_delete(&s);
 		script_until(&s, cases[i].state, 1000);
 		lose_peers(&s);
-		s.silent[TD_ASK_DRAIN] = cases[i].family != TD_FAMILY_MANAGED;
+		s.silent[TD_REQUEST_DRAIN] = cases[i].family != TD_FAMILY_MANAGED;
 		assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS), 12000, BOUND_MS);
 	}
 }
@@ -82,7 +82,7 @@ static void it_ends_sooner_when_ticdc_has_no_leader(void **state)
 	script_pass(&s, 4000);
 	lose_leader(&s);
 	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS), 4000, 14000);
-	assert_false(s.last[TD_ASK_DRAIN].detour);
+	assert_false(s.last[TD_REQUEST_DRAIN].via_peer);
 }
 
 static void no_leader_is_no_reason_for_a_detour(void **state)
@@ -94,7 +94,7 @@ static void no_leader_is_no_reason_for_a_detour(void **state)
 	lose_leader(&s);
 	for (int i = 0; i < 100; i++) {
 		script_pass(&s, 100);
-		assert_false(s.last[TD_ASK_DRAIN].detour);
+		assert_false(s.last[TD_REQUEST_DRAIN].via_peer);
 	}
 }
 
@@ -134,14 +134,14 @@ static void a_coordinator_that_responds_is_a_live_peer(void **state)
 	(void)state;
 	begin_drain(&s, TD_FAMILY_NATIVE);
 	s.peers.alive = false;
-	s.silent[TD_ASK_CAPTURES] = true;
+	s.silent[TD_REQUEST_CAPTURES] = true;
 	script_pass(&s, 50000);
-	s.silent[TD_ASK_CAPTURES] = false;
-	s.fails[TD_ASK_DRAIN] = "401";
-	s.others.ended = true;
+	s.silent[TD_REQUEST_CAPTURES] = false;
+	s.fails[TD_REQUEST_DRAIN] = "401";
+	s.others.has_unresponsive = true;
 	script_pass(&s, 50000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
-	assert_in_range(s.asked[TD_ASK_PEERS], 0, 3);
+	assert_in_range(s.asked[TD_REQUEST_PEERS], 0, 3);
 }
 
 static void peers_that_are_only_listed_are_lost(void **state)
@@ -150,10 +150,10 @@ static void peers_that_are_only_listed_are_lost(void **state)
 
 	(void)state;
 	begin_as_last_capture(&s, (struct td_peer_probe){0});
-	s.others = (struct td_others){.registered = true, .coordinator = "mine", .able = 2};
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .available = 2};
 	script_pass(&s, 40000);
-	assert_int_equal(s.asked[TD_ASK_PEERS], 0);
-	s.others.ended = true;
+	assert_int_equal(s.asked[TD_REQUEST_PEERS], 0);
+	s.others.has_unresponsive = true;
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS);
 }
 
@@ -187,7 +187,7 @@ static void a_managed_capture_waits_for_a_pod_that_is_starting(void **state)
 
 	(void)state;
 	begin_drain(&s, TD_FAMILY_MANAGED);
-	s.others = (struct td_others){.registered = true, .coordinator = "mine", .starting = 1};
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .starting = 1};
 	s.peers = (struct td_peer_probe){.starting = true};
 	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 80000), 60000, 80000);
 }
@@ -214,7 +214,7 @@ static void an_empty_capture_is_proven_first(void **state)
 
 	(void)state;
 	begin_drain(&s, TD_FAMILY_NATIVE);
-	s.counts = (struct td_counts){0};
+	s.counts = (struct td_work_counts){0};
 	lose_peers(&s);
 	lose_leader(&s);
 	script_until(&s, TD_STATE_EMPTY, 18000);
@@ -222,16 +222,16 @@ static void an_empty_capture_is_proven_first(void **state)
 
 static void the_loss_is_remembered_when_the_sidecar_restarts(void **state)
 {
-	struct td_memory memory;
+	struct td_core_snapshot memory;
 	struct script s;
 
 	(void)state;
 	begin_drain(&s, TD_FAMILY_NATIVE);
 	lose_peers(&s);
 	script_pass(&s, 18000);
-	td_core_remember(&s.core, &memory);
+	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);
-	for (int i = 0; i < TD_ASK_COUNT; i++)
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		s.due_ms[i] = INT64_MAX;
 	script_want(&s);
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS - 18000);
@@ -257,7 +257,7 @@ static void cut_off(struct script *s, bool is_cut_off)
 {
 	s->is_cut_off = is_cut_off;
 	s->peers.alive = !is_cut_off;
-	for (int kind = TD_ASK_STATUS; kind <= TD_ASK_MOVE; kind++)
+	for (int kind = TD_REQUEST_STATUS; kind <= TD_REQUEST_MOVE; kind++)
 		s->silent[kind] = is_cut_off;
 }
 
@@ -297,7 +297,7 @@ static void the_gate_needs_no_api_server(void **state)
 	begin_drain(&s, TD_FAMILY_NATIVE);
 	cut_off(&s, true);
 	script_until(&s, TD_STATE_UNRESPONSIVE, 80000);
-	assert_int_equal(s.asked[TD_ASK_NETWORK], 0);
+	assert_int_equal(s.asked[TD_REQUEST_NETWORK], 0);
 }
 
 int main(void)

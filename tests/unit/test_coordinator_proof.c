@@ -36,7 +36,7 @@ static void a_zero_that_was_asked_for_before_the_read_proves_nothing(void **stat
 	s.left = 0; /* TiCDC does not count what is here */
 	s.status.liveness = TD_STOPPING;
 	script_pass(&s, 1100);
-	s.silent[TD_ASK_DRAIN] = true;
+	s.silent[TD_REQUEST_DRAIN] = true;
 	script_leave_nothing(&s);
 	script_pass(&s, 10000);
 	assert_false(script_is_empty(&s));
@@ -61,11 +61,11 @@ static void an_error_is_no_zero(void **state)
 	(void)state;
 	begin_empty(&s, TD_FAMILY_NATIVE, 11);
 	s.counts.brokers = 0;
-	s.fails[TD_ASK_COUNTS] = "500";
+	s.fails[TD_REQUEST_COUNTS] = "500";
 	script_pass(&s, 60000);
 	assert_false(script_is_empty(&s));
-	s.fails[TD_ASK_COUNTS] = NULL;
-	s.fails[TD_ASK_DRAIN] = "500";
+	s.fails[TD_REQUEST_COUNTS] = NULL;
+	s.fails[TD_REQUEST_DRAIN] = "500";
 	script_pass(&s, 10000);
 	assert_false(script_is_empty(&s));
 }
@@ -76,7 +76,7 @@ static void a_trigger_is_work(void **state)
 
 	(void)state;
 	begin_empty(&s, TD_FAMILY_NATIVE, 11);
-	s.counts = (struct td_counts){.triggers = 1};
+	s.counts = (struct td_work_counts){.triggers = 1};
 	script_pass(&s, 10000);
 	assert_false(script_is_empty(&s));
 }
@@ -88,7 +88,7 @@ static void a_zero_that_was_long_on_its_way_proves_nothing(void **state)
 	(void)state;
 	begin_empty(&s, TD_FAMILY_NATIVE, 11);
 	s.counts.brokers = 0;
-	s.takes_ms[TD_ASK_DRAIN] = 2500;
+	s.takes_ms[TD_REQUEST_DRAIN] = 2500;
 	script_pass(&s, 10000);
 	assert_false(script_is_empty(&s));
 }
@@ -111,7 +111,7 @@ static void a_new_drain_waits_for_the_broker_anew(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.counts = (struct td_counts){0};
+	s.counts = (struct td_work_counts){0};
 	s.left = 1;
 	script_delete(&s);
 	script_pass(&s, 5000);
@@ -136,7 +136,7 @@ static void a_broker_that_nobody_else_reads_through_is_not_waited_for(void **sta
 
 		script_begin(&s, TD_FAMILY_NATIVE);
 		s.shares_data = cases[i].shares_data;
-		s.fails[TD_ASK_SHARING] = cases[i].fails;
+		s.fails[TD_REQUEST_SHARING] = cases[i].fails;
 		script_drain(&s);
 		script_leave_nothing(&s);
 		s.counts.brokers = 11;
@@ -154,7 +154,7 @@ static void another_process_may_share_its_data(void **state)
 	s.shares_data = false;
 	script_drain(&s);
 	(void)strcpy(s.status.id, "another");
-	s.silent[TD_ASK_SHARING] = true;
+	s.silent[TD_REQUEST_SHARING] = true;
 	script_pass(&s, 2000);
 	script_delete(&s);
 	script_leave_nothing(&s);
@@ -243,7 +243,7 @@ static void a_read_of_before_a_pause_proves_nothing(void **state)
 	begin_empty(&s, TD_FAMILY_NATIVE, 0);
 	s.left = 1;
 	script_pass(&s, 14600);
-	s.takes_ms[TD_ASK_COUNTS] = 1000;
+	s.takes_ms[TD_REQUEST_COUNTS] = 1000;
 	script_pass(&s, 600);
 	s.counts.dispatchers = 1;
 	s.now_ms += 60000;
@@ -276,7 +276,7 @@ static void fifteen_seconds_without_reads_do_not(void **state)
 	s.counts.brokers = 0;
 	s.left = 1;
 	script_pass(&s, 2000);
-	s.fails[TD_ASK_COUNTS] = "500";
+	s.fails[TD_REQUEST_COUNTS] = "500";
 	for (int i = 0; i < 60; i++) {
 		script_pass(&s, 1000);
 		assert_false(script_is_empty(&s));
@@ -294,8 +294,8 @@ static void classic_process_is_read_twice(void **state)
 	script_leave_nothing(&s); /* it never held anything, so TiCDC does not mark it */
 	script_delete(&s);
 	script_until(&s, TD_STATE_EMPTY, 2000);
-	assert_true(s.asked[TD_ASK_COUNTS] >= 3); /* the first read tells what there is to move */
-	assert_true(s.asked_ms[TD_ASK_DRAIN] >= s.asked_ms[TD_ASK_COUNTS]);
+	assert_true(s.asked[TD_REQUEST_COUNTS] >= 3); /* the first read tells what there is to move */
+	assert_true(s.asked_ms[TD_REQUEST_DRAIN] >= s.asked_ms[TD_REQUEST_COUNTS]);
 }
 
 /* A new owner counts changefeeds until it is initialized. Then it says 0, and places all tables. */
@@ -313,7 +313,7 @@ static void tables_that_follow_the_first_zero_are_seen(void **state)
 		for (int i = 0; i < 300; i++) {
 			s.counts.dispatchers = i < 90 ? 0 : 600;
 			script_pass(&s, 10);
-			assert_false(s.core.left == 0 && script_is_empty(&s));
+			assert_false(s.core.remaining == 0 && script_is_empty(&s));
 		}
 	}
 }
@@ -355,14 +355,14 @@ static void a_proof_lasts_two_seconds_and_is_made_anew(void **state)
 	begin_empty(&s, TD_FAMILY_NATIVE, 11);
 	s.counts.brokers = 0;
 	script_until(&s, TD_STATE_EMPTY, 1000);
-	assert_false(td_core_is_empty(&s.core, s.now_ms + TD_PROOF_LASTS_MS));
+	assert_false(td_core_has_valid_proof(&s.core, s.now_ms + TD_PROOF_VALID_MS));
 	s.goal.hook_waits = false;
-	td_core_want(&s.core, &s.goal, s.now_ms);
+	td_core_set_desired(&s.core, &s.goal, s.now_ms);
 	assert_false(script_is_empty(&s));
 	s.goal.hook_waits = true;
-	td_core_want(&s.core, &s.goal, s.now_ms);
-	s.silent[TD_ASK_COUNTS] = true;
-	script_pass(&s, TD_PROOF_LASTS_MS);
+	td_core_set_desired(&s.core, &s.goal, s.now_ms);
+	s.silent[TD_REQUEST_COUNTS] = true;
+	script_pass(&s, TD_PROOF_VALID_MS);
 	assert_false(script_is_empty(&s));
 	script_pass(&s, 5000);
 	assert_false(script_is_empty(&s));
@@ -394,11 +394,11 @@ static void an_old_proof_opens_nothing_for_a_hook_that_comes_later(void **state)
 	s.counts.brokers = 0;
 	script_until(&s, TD_STATE_DRAINED, 1000);
 	s.goal.hook_waits = true;
-	s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_COUNTS] = true;
 	script_want(&s);
 	script_pass(&s, 5000);
 	assert_false(script_is_empty(&s));
-	s.silent[TD_ASK_COUNTS] = false;
+	s.silent[TD_REQUEST_COUNTS] = false;
 }
 
 static void metrics_that_take_eleven_seconds_are_read_all_the_same(void **state)
@@ -407,7 +407,7 @@ static void metrics_that_take_eleven_seconds_are_read_all_the_same(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.takes_ms[TD_ASK_COUNTS] = 11000;
+	s.takes_ms[TD_REQUEST_COUNTS] = 11000;
 	script_drain(&s);
 	script_pass(&s, 20000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
@@ -417,13 +417,13 @@ static void metrics_that_take_eleven_seconds_are_read_all_the_same(void **state)
 
 static void any_kind_of_work_keeps_a_capture_from_being_empty(void **state)
 {
-	static const struct td_counts none, brokers = {.brokers = 1},
+	static const struct td_work_counts none, brokers = {.brokers = 1},
 					    works[] = {{.maintainers = 1}, {.dispatchers = 1}, {.triggers = 1}};
 
 	(void)state;
-	assert_false(td_counts_hold_work(&none) || td_counts_hold_work(&brokers));
+	assert_false(td_work_counts_nonzero(&none) || td_work_counts_nonzero(&brokers));
 	for (size_t i = 0; i < sizeof(works) / sizeof(works[0]); i++)
-		assert_true(td_counts_hold_work(&works[i]));
+		assert_true(td_work_counts_nonzero(&works[i]));
 }
 
 int main(void)

@@ -11,17 +11,17 @@ static void nothing_is_asked_about_a_capture_before_its_name_is_known(void **sta
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.takes_ms[TD_ASK_STATUS] = 1000;
+	s.takes_ms[TD_REQUEST_STATUS] = 1000;
 	script_delete(&s);
 	script_pass(&s, 500);
-	assert_int_equal(s.asked[TD_ASK_CAPTURES], 0);
+	assert_int_equal(s.asked[TD_REQUEST_CAPTURES], 0);
 	script_until(&s, TD_STATE_ASKING, 2000);
-	assert_string_equal(s.last[TD_ASK_CAPTURES].capture, "mine");
+	assert_string_equal(s.last[TD_REQUEST_CAPTURES].capture, "mine");
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.fails[TD_ASK_STATUS] = "connection refused";
+	s.fails[TD_REQUEST_STATUS] = "connection refused";
 	script_delete(&s);
 	script_pass(&s, 5000);
-	assert_int_equal(s.asked[TD_ASK_CAPTURES], 0);
+	assert_int_equal(s.asked[TD_REQUEST_CAPTURES], 0);
 }
 
 static void a_process_that_is_not_registered_and_holds_nothing_may_go_at_once(void **state)
@@ -31,7 +31,7 @@ static void a_process_that_is_not_registered_and_holds_nothing_may_go_at_once(vo
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.others.registered = false;
-	s.counts = (struct td_counts){0};
+	s.counts = (struct td_work_counts){0};
 	script_delete(&s);
 	script_until(&s, TD_STATE_GONE, 500);
 }
@@ -53,7 +53,7 @@ static void an_unknown_family_does_not_stop_a_drain(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.fails[TD_ASK_FAMILY] = "an odd answer";
+	s.fails[TD_REQUEST_FAMILY] = "an odd answer";
 	script_delete(&s);
 	script_until(&s, TD_STATE_ASKING, 15000);
 }
@@ -64,7 +64,7 @@ static void an_odd_list_of_captures_does_not_stop_a_drain(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.fails[TD_ASK_CAPTURES] = "an odd answer";
+	s.fails[TD_REQUEST_CAPTURES] = "an odd answer";
 	script_delete(&s);
 	script_until(&s, TD_STATE_ASKING, 15000);
 	s.status.liveness = TD_DRAINING;
@@ -86,7 +86,7 @@ static void a_dry_run_changes_nothing(void **state)
 	script_until(&s, TD_STATE_DRY_RUN, 1000);
 	script_pass(&s, 20000);
 	assert_int_equal(s.core.counts.dispatchers, 10);
-	assert_int_equal(s.asked[TD_ASK_RESIGN] + s.asked[TD_ASK_DRAIN] + s.asked[TD_ASK_MOVE], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN] + s.asked[TD_REQUEST_DRAIN] + s.asked[TD_REQUEST_MOVE], 0);
 	s.goal.dry_run = false;
 	script_want(&s);
 	assert_int_equal(s.core.state, TD_STATE_IDLE);
@@ -101,26 +101,26 @@ static void a_request_that_is_withdrawn_moves_nothing(void **state)
 	s.status.is_coordinator = true;
 	(void)strcpy(s.others.coordinator, "mine");
 	s.goal.requested = true;
-	s.goal.others_leave = s.others.leave = 1;
+	s.goal.peers_terminating = s.others.has_terminating = 1;
 	script_want(&s);
 	script_until(&s, TD_STATE_MOVING_OWNERSHIP, 1000);
 	s.goal.requested = false;
 	script_want(&s);
 	assert_int_equal(s.core.state, TD_STATE_IDLE);
 	script_pass(&s, 20000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN] + s.asked[TD_ASK_DRAIN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN] + s.asked[TD_REQUEST_DRAIN], 0);
 }
 
 /* ---- somewhere to go ---- */
 
-static int64_t time_until_nowhere(struct td_others others, unsigned others_leave, bool everything_goes)
+static int64_t time_until_nowhere(struct td_peers others, unsigned others_leave, bool everything_goes)
 {
 	struct script s;
 
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.others = others;
-	s.goal.others_leave = others_leave;
-	s.goal.everything_goes = everything_goes;
+	s.goal.peers_terminating = others_leave;
+	s.goal.namespace_terminating = everything_goes;
 	script_delete(&s);
 	return script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000);
 }
@@ -129,19 +129,19 @@ static void somewhere_to_go_is_waited_for_as_long_as_it_may_come(void **state)
 {
 	(void)state;
 	/* Alone: a second look, in case that the first one fell into a change. */
-	assert_in_range(time_until_nowhere((struct td_others){.registered = true, .coordinator = "mine"}, 0, false), 1000,
+	assert_in_range(time_until_nowhere((struct td_peers){.registered = true, .coordinator = "mine"}, 0, false), 1000,
 			3000);
 	/* Another one is starting, or all leave: what replaces them may take the work. */
 	assert_in_range(
-		time_until_nowhere((struct td_others){.registered = true, .coordinator = "mine", .starting = 1}, 0, false),
+		time_until_nowhere((struct td_peers){.registered = true, .coordinator = "mine", .starting = 1}, 0, false),
 		60000, 63000);
-	assert_in_range(time_until_nowhere((struct td_others){.registered = true, .coordinator = "other"}, 1, false), 60000,
+	assert_in_range(time_until_nowhere((struct td_peers){.registered = true, .coordinator = "other"}, 1, false), 60000,
 			63000);
 	/* TiCDC has no coordinator: that may be a change, and they take up to 15 s. */
-	assert_in_range(time_until_nowhere((struct td_others){.registered = true}, 0, false), 20000, 23000);
+	assert_in_range(time_until_nowhere((struct td_peers){.registered = true}, 0, false), 20000, 23000);
 	/* Everything is being deleted. */
 	assert_in_range(
-		time_until_nowhere((struct td_others){.registered = true, .coordinator = "other", .able = 2}, 2, true), 0,
+		time_until_nowhere((struct td_peers){.registered = true, .coordinator = "other", .available = 2}, 2, true), 0,
 		500);
 }
 
@@ -152,7 +152,7 @@ static void a_change_of_coordinators_does_not_end_the_wait(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.others = (struct td_others){.registered = true, .coordinator = "other", .starting = 1};
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .starting = 1};
 	script_delete(&s);
 	script_pass(&s, 40000);
 	s.others.coordinator[0] = '\0';
@@ -164,13 +164,13 @@ static int64_t time_without_a_coordinator(struct script *s, enum td_family famil
 {
 	script_begin(s, family);
 	script_drain(s);
-	s->others = (struct td_others){.registered = true};
-	s->takes_ms[TD_ASK_CAPTURES] = 1000;
-	s->fails[TD_ASK_DRAIN] = "500";
+	s->others = (struct td_peers){.registered = true};
+	s->takes_ms[TD_REQUEST_CAPTURES] = 1000;
+	s->fails[TD_REQUEST_DRAIN] = "500";
 	script_pass(s, answer_ms);
-	s->fails[TD_ASK_DRAIN] = NULL;
+	s->fails[TD_REQUEST_DRAIN] = NULL;
 	script_pass(s, 510);
-	s->fails[TD_ASK_DRAIN] = "500";
+	s->fails[TD_REQUEST_DRAIN] = "500";
 	return script_until(s, TD_STATE_NOWHERE_TO_GO, 60000) + answer_ms;
 }
 
@@ -194,18 +194,18 @@ static void a_successor_takes_a_moment(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.others = (struct td_others){.registered = true, .coordinator = "mine"};
-	s.goal.others_leave = 1;
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine"};
+	s.goal.peers_terminating = 1;
 	script_delete(&s);
 	script_pass(&s, 20000);
-	s.goal.others_leave = 0;
+	s.goal.peers_terminating = 0;
 	script_want(&s);
 	script_pass(&s, 8000);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
-	s.silent[TD_ASK_CAPTURES] = true; /* nor does anybody say so */
+	s.silent[TD_REQUEST_CAPTURES] = true; /* nor does anybody say so */
 	script_pass(&s, 3000);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
-	s.silent[TD_ASK_CAPTURES] = false;
+	s.silent[TD_REQUEST_CAPTURES] = false;
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 10000);
 }
 
@@ -215,12 +215,12 @@ static void waiting_for_ones_place_is_not_waiting_for_somewhere_to_go(void **sta
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.others = (struct td_others){.registered = true, .coordinator = "other", .before = true, .draining = true};
-	s.goal.others_leave = 1;
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_earlier_deadline = true, .has_draining = true};
+	s.goal.peers_terminating = 1;
 	script_delete(&s);
 	script_pass(&s, 100000);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
-	s.others.draining = false;
+	s.others.has_draining = false;
 	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 57000, 63000);
 }
 
@@ -231,8 +231,8 @@ static void who_leaves_first_waits_for_nobody(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.others = (struct td_others){.registered = true, .coordinator = "other", .draining = true};
-	s.goal.others_leave = 1;
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_draining = true};
+	s.goal.peers_terminating = 1;
 	script_delete(&s);
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 63000);
 }
@@ -244,9 +244,9 @@ static void a_marked_capture_waits_for_no_place(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.goal.others_leave = s.others.leave = s.others.before = 1;
+	s.goal.peers_terminating = s.others.has_terminating = s.others.has_earlier_deadline = 1;
 	script_drain(&s);
-	s.others = (struct td_others){.registered = true, .coordinator = "other", .before = true, .draining = true};
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_earlier_deadline = true, .has_draining = true};
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 90000);
 }
 
@@ -257,8 +257,8 @@ static void a_drained_capture_needs_nowhere_to_go(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_leave_nothing(&s);
-	s.others = (struct td_others){.registered = true, .coordinator = "other", .draining = true};
-	s.goal.others_leave = 2;
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_draining = true};
+	s.goal.peers_terminating = 2;
 	script_delete(&s);
 	script_until(&s, TD_STATE_EMPTY, 8000);
 }
@@ -271,8 +271,8 @@ static void a_drained_capture_that_keeps_ticdc_without_a_coordinator_is_let_go(v
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.others = (struct td_others){.registered = true, .starting = 1};
-	s.fails[TD_ASK_DRAIN] = "election: no leader";
+	s.others = (struct td_peers){.registered = true, .starting = 1};
+	s.fails[TD_REQUEST_DRAIN] = "election: no leader";
 	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 50000), 20000, 35000);
 }
 
@@ -283,8 +283,8 @@ static void begin_as_coordinator(struct script *s, unsigned others_leave)
 	script_begin(s, TD_FAMILY_NATIVE);
 	s->status.is_coordinator = true;
 	(void)strcpy(s->others.coordinator, "mine");
-	s->goal.others_leave = others_leave;
-	s->others.leave = others_leave;
+	s->goal.peers_terminating = others_leave;
+	s->others.has_terminating = others_leave;
 	script_delete(s);
 	script_until(s, TD_STATE_MOVING_OWNERSHIP, 1000);
 }
@@ -296,12 +296,12 @@ static void ownership_moves_before_the_drain(void **state)
 	(void)state;
 	begin_as_coordinator(&s, 0);
 	script_pass(&s, 1000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
-	assert_int_equal(s.asked[TD_ASK_DRAIN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 	s.status.is_coordinator = false;
 	(void)strcpy(s.others.coordinator, "other");
 	script_until(&s, TD_STATE_ASKING, 1500);
-	assert_int_equal(s.asked[TD_ASK_FAMILY], 2); /* another coordinator may be another build */
+	assert_int_equal(s.asked[TD_REQUEST_FAMILY], 2); /* another coordinator may be another build */
 }
 
 /* It gives its office back when it is empty, and until then no other pod's drain is lost by it. */
@@ -316,7 +316,7 @@ static void a_managed_coordinator_that_waits_for_the_lease_stays_one(void **stat
 	script_delete(&s);
 	script_pass(&s, 50000);
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 static int64_t time_to_empty_a_managed_coordinator(struct script *s, unsigned able, const char *refusal)
@@ -325,15 +325,15 @@ static int64_t time_to_empty_a_managed_coordinator(struct script *s, unsigned ab
 	s->status.is_coordinator = true;
 	(void)strcpy(s->others.coordinator, "mine");
 	script_drain(s);
-	s->others.able = able;
+	s->others.available = able;
 	s->others.starting = !able;
-	s->fails[TD_ASK_RESIGN] = refusal;
-	s->silent[TD_ASK_DRAIN] = true;
+	s->fails[TD_REQUEST_RESIGN] = refusal;
+	s->silent[TD_REQUEST_DRAIN] = true;
 	script_pass(s, 20000); /* nobody can take the work: that is seen */
-	s->silent[TD_ASK_DRAIN] = false;
-	assert_int_equal(s->asked[TD_ASK_RESIGN], 0);
+	s->silent[TD_REQUEST_DRAIN] = false;
+	assert_int_equal(s->asked[TD_REQUEST_RESIGN], 0);
 	script_leave_nothing(s);
-	while (s->core.state != TD_STATE_EMPTY && !s->asked[TD_ASK_RESIGN])
+	while (s->core.state != TD_STATE_EMPTY && !s->asked[TD_REQUEST_RESIGN])
 		script_pass(s, 10);
 	s->status.is_coordinator = refusal != NULL;
 	return script_until(s, TD_STATE_EMPTY, 20000);
@@ -345,10 +345,10 @@ static void a_managed_coordinator_resigns_when_it_is_empty(void **state)
 
 	(void)state;
 	assert_in_range(time_to_empty_a_managed_coordinator(&s, 2, NULL), 0, 3000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 	assert_in_range(time_to_empty_a_managed_coordinator(&s, 2, "500"), 14000, 17000);
 	(void)time_to_empty_a_managed_coordinator(&s, 0, NULL); /* there is no other */
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 static void an_office_that_comes_back_is_handed_over_less_and_less_often(void **state)
@@ -358,7 +358,7 @@ static void an_office_that_comes_back_is_handed_over_less_and_less_often(void **
 	(void)state;
 	begin_as_coordinator(&s, 0);
 	script_pass(&s, 300000);
-	assert_in_range(s.asked[TD_ASK_RESIGN], 6, 8);
+	assert_in_range(s.asked[TD_REQUEST_RESIGN], 6, 8);
 }
 
 static void who_coordinates_ticdc_leaves_last(void **state)
@@ -367,12 +367,12 @@ static void who_coordinates_ticdc_leaves_last(void **state)
 
 	(void)state;
 	begin_as_coordinator(&s, 2);
-	s.others.draining = true;
+	s.others.has_draining = true;
 	script_pass(&s, 100000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
-	s.others.draining = false;
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	s.others.has_draining = false;
 	script_pass(&s, 15000);
-	assert_int_not_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_not_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 /* A pod that hangs in its end has no capture any more. */
@@ -382,9 +382,9 @@ static void who_coordinates_ticdc_waits_for_captures_alone(void **state)
 
 	(void)state;
 	begin_as_coordinator(&s, 2);
-	s.others.leave = false;
+	s.others.has_terminating = false;
 	script_pass(&s, 2100);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
 static void who_coordinates_ticdc_leaves_when_half_of_its_time_is_over(void **state)
@@ -393,13 +393,13 @@ static void who_coordinates_ticdc_leaves_when_half_of_its_time_is_over(void **st
 
 	(void)state;
 	begin_as_coordinator(&s, 2);
-	s.others.draining = true;
+	s.others.has_draining = true;
 	s.goal.deadline_ms = s.goal.since_ms + 60000;
 	script_want(&s);
 	script_pass(&s, 29000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 	script_pass(&s, 2000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
 static void the_coordinator_waits_for_a_drained_terminating_pod_as_its_deadline_allows(void **state)
@@ -411,13 +411,13 @@ static void the_coordinator_waits_for_a_drained_terminating_pod_as_its_deadline_
 		struct script s;
 
 		begin_as_coordinator(&s, 1);
-		s.others.stopping = true;
+		s.others.has_drained = true;
 		s.goal.deadline_ms = s.goal.since_ms + deadline_and_wait_s[i][0] * 1000;
 		script_want(&s);
 		script_pass(&s, deadline_and_wait_s[i][1] * 1000 - 1000);
-		assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 		script_pass(&s, 2000);
-		assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 	}
 }
 
@@ -428,13 +428,13 @@ static void no_drain_is_requested_beside_a_drained_terminating_pod(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.goal.others_leave = s.others.leave = s.others.stopping = 1;
+	s.goal.peers_terminating = s.others.has_terminating = s.others.has_drained = 1;
 	script_delete(&s);
 	script_pass(&s, 50000);
-	assert_int_equal(s.asked[TD_ASK_DRAIN], 0);
-	s.goal.others_leave = 0;
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+	s.goal.peers_terminating = 0;
 	script_want(&s);
-	assert_int_equal(s.asked[TD_ASK_DRAIN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 1);
 }
 
 static void the_slot_is_not_freed_beside_a_drained_terminating_pod(void **state)
@@ -444,14 +444,14 @@ static void the_slot_is_not_freed_beside_a_drained_terminating_pod(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 1;
-	s.others.slot_pod_stays = s.others.stopping = true;
-	s.goal.others_leave = s.others.leave = s.others.before = 1;
+	s.others.slot_pod_stays = s.others.has_drained = true;
+	s.goal.peers_terminating = s.others.has_terminating = s.others.has_earlier_deadline = 1;
 	s.goal.deadline_ms = s.now_ms + 200000;
 	script_delete(&s);
 	script_pass(&s, 99000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 	script_pass(&s, 2000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
 static void a_pod_that_waits_for_others_has_current_counts(void **state)
@@ -460,7 +460,7 @@ static void a_pod_that_waits_for_others_has_current_counts(void **state)
 
 	(void)state;
 	begin_as_coordinator(&s, 1);
-	s.others.draining = true;
+	s.others.has_draining = true;
 	script_pass(&s, 3000);
 	s.counts.dispatchers = 300;
 	script_pass(&s, 1100);
@@ -483,10 +483,10 @@ static int64_t time_until_asked(unsigned others_leave, bool have_captures)
 	struct script s;
 
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.goal.others_leave = others_leave;
-	s.others.leave = s.others.before = have_captures;
+	s.goal.peers_terminating = others_leave;
+	s.others.has_terminating = s.others.has_earlier_deadline = have_captures;
 	script_delete(&s);
-	while (!s.asked[TD_ASK_DRAIN])
+	while (!s.asked[TD_REQUEST_DRAIN])
 		script_pass(&s, 10);
 	return s.now_ms - s.goal.since_ms;
 }
@@ -508,12 +508,12 @@ static void a_drained_capture_that_stays_gives_way(void **state)
 	s.left = 1;
 	s.others.slot_pod_stays = true;
 	(void)strcpy(s.others.slot_pod, "ticdc-3");
-	s.silent[TD_ASK_RESIGN] = true;
+	s.silent[TD_REQUEST_RESIGN] = true;
 	script_delete(&s);
 	script_pass(&s, 5000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 	script_pass(&s, 60000);
-	assert_in_range(s.asked[TD_ASK_RESIGN], 2, 3);
+	assert_in_range(s.asked[TD_REQUEST_RESIGN], 2, 3);
 }
 
 static void it_does_not_give_way_to_a_request(void **state)
@@ -526,7 +526,7 @@ static void it_does_not_give_way_to_a_request(void **state)
 	s.others.slot_pod_stays = s.goal.requested = true;
 	script_want(&s);
 	script_pass(&s, 60000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 static void a_running_drain_is_not_broken_off_for_a_capture_that_stays(void **state)
@@ -536,15 +536,15 @@ static void a_running_drain_is_not_broken_off_for_a_capture_that_stays(void **st
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 1;
-	s.others.slot_pod_stays = s.others.draining = true;
-	s.goal.others_leave = s.others.leave = s.others.before = 1;
+	s.others.slot_pod_stays = s.others.has_draining = true;
+	s.goal.peers_terminating = s.others.has_terminating = s.others.has_earlier_deadline = 1;
 	script_delete(&s);
 	script_pass(&s, 100000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
-	s.others.before = false; /* both may be in the way of the one that stays */
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	s.others.has_earlier_deadline = false; /* both may be in the way of the one that stays */
 	script_want(&s);
 	script_pass(&s, 5000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
 /* TiCDC's answer comes before its process knows. 1 is what it says to whom it has no time for. */
@@ -569,11 +569,11 @@ static void a_small_drain_is_not_taken_for_one_that_waits(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.counts = (struct td_counts){.maintainers = 1, .dispatchers = 1};
+	s.counts = (struct td_work_counts){.maintainers = 1, .dispatchers = 1};
 	s.left = 1;
-	s.goal.others_leave = 1;
+	s.goal.peers_terminating = 1;
 	script_want(&s);
-	s.goal.others_leave = 0;
+	s.goal.peers_terminating = 0;
 	script_delete(&s);
 	script_pass(&s, 1500);
 	s.status.liveness = TD_DRAINING;
@@ -588,18 +588,18 @@ static void ticdcs_slot_is_asked_for_often_when_it_gets_free(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 1;
-	s.goal.others_leave = 2;
+	s.goal.peers_terminating = 2;
 	script_want(&s);
-	s.goal.others_leave = 1; /* one has gone, and another one leaves */
+	s.goal.peers_terminating = 1; /* one has gone, and another one leaves */
 	script_delete(&s);
 	script_pass(&s, 4000);
-	asked = s.asked[TD_ASK_DRAIN];
+	asked = s.asked[TD_REQUEST_DRAIN];
 	assert_in_range(asked, 1, 4);
 	script_pass(&s, 5000);
-	assert_in_range(s.asked[TD_ASK_DRAIN], asked + 15, asked + 20);
-	asked = s.asked[TD_ASK_DRAIN];
+	assert_in_range(s.asked[TD_REQUEST_DRAIN], asked + 15, asked + 20);
+	asked = s.asked[TD_REQUEST_DRAIN];
 	script_pass(&s, 10000);
-	assert_in_range(s.asked[TD_ASK_DRAIN], asked + 9, asked + 11);
+	assert_in_range(s.asked[TD_REQUEST_DRAIN], asked + 9, asked + 11);
 }
 
 static void a_capture_that_holds_nothing_does_not_queue_for_ever(void **state)
@@ -609,7 +609,7 @@ static void a_capture_that_holds_nothing_does_not_queue_for_ever(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 1; /* TiCDC drains another one */
-	s.counts = (struct td_counts){0};
+	s.counts = (struct td_work_counts){0};
 	script_delete(&s);
 	assert_in_range(script_until(&s, TD_STATE_EMPTY, 30000), 14000, 22000);
 }
@@ -624,7 +624,7 @@ static void an_old_build_among_them_is_told_by_a_zero_that_changes_nothing(void 
 	script_delete(&s);
 	assert_in_range(script_until(&s, TD_STATE_HANDING_OFF, 20000), 11000, 12500);
 	script_pass(&s, 5000);
-	assert_int_not_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
 	s.counts.dispatchers = 0;		      /* these could move, maintainers cannot */
 	script_until(&s, TD_STATE_UNDRAINABLE, 1500); /* or TiCDC's balance would bring them back */
 }
@@ -637,7 +637,7 @@ static void an_empty_capture_is_proven_while_ticdc_says_0(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 0;
-	s.counts = (struct td_counts){0};
+	s.counts = (struct td_work_counts){0};
 	script_delete(&s);
 	assert_in_range(script_until(&s, TD_STATE_EMPTY, 30000), 14000, 22000);
 }
@@ -650,11 +650,11 @@ static void an_old_build_that_has_ended_is_no_reason_to_give_up(void **state)
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.left = 0;
-	s.others.ended = true;
+	s.others.has_unresponsive = true;
 	script_delete(&s);
 	script_pass(&s, 13000);
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
 	s.left = 1;
 	s.status.liveness = TD_DRAINING;
 	script_until(&s, TD_STATE_MOVING, 1500);
@@ -684,7 +684,7 @@ static void a_silent_process_tells_no_old_build(void **state)
 	s.left = 0;
 	script_delete(&s);
 	script_pass(&s, 2000);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	script_pass(&s, 14000);
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
 }
@@ -694,10 +694,10 @@ static void what_was_said_long_ago_does_not_last(void **state)
 	struct td_core core = {.now_ms = 20000};
 
 	(void)state;
-	core.asks[TD_ASK_DRAIN] = (struct td_ask){.fresh_ms = 20000, .heard_ms = 20000};
-	assert_true(td_core_lasts(&core, TD_ASK_DRAIN, 0, 15000));
-	core.now_ms += TD_OLD_NEWS_MS;
-	assert_false(td_core_lasts(&core, TD_ASK_DRAIN, 0, 15000));
+	core.polls[TD_REQUEST_DRAIN] = (struct td_poll){.fresh_ms = 20000, .received_ms = 20000};
+	assert_true(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000));
+	core.now_ms += TD_STALE_MS;
+	assert_false(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000));
 }
 
 /* ---- Moving ---- */
@@ -712,7 +712,7 @@ static void a_draining_capture_does_not_hand_over_an_office_that_it_gives_back_b
 	s.status.is_coordinator = true; /* it was queued in the election */
 	script_pass(&s, 3000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 /* TiCDC's new coordinator knows nothing of the drain of mine, and has taken up another one's. */
@@ -735,7 +735,7 @@ static void a_capture_that_stays_gives_way_to_a_marked_one(void **state)
 	drain_that_is_forgotten(&s);
 	for (int i = 0; i < 20; i++, s.counts.dispatchers ^= 1) /* tables come and go */
 		script_pass(&s, 1000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
 /* The last table may take its time. */
@@ -750,10 +750,10 @@ static void a_drain_of_my_own_is_not_broken_off(void **state)
 	script_until(&s, TD_STATE_MOVING, 2000);
 	script_pass(&s, 2000);
 	s.left = 1;
-	s.counts = (struct td_counts){.maintainers = 1, .dispatchers = 1};
+	s.counts = (struct td_work_counts){.maintainers = 1, .dispatchers = 1};
 	s.others.slot_pod_stays = true;
 	script_pass(&s, 40000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 0);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 /* What it still counts is a single maintainer, which may not be there: so 1 could mean that one. */
@@ -763,9 +763,9 @@ static void a_capture_that_stays_gives_way_to_one_that_has_stopped_moving(void *
 
 	(void)state;
 	drain_that_is_forgotten(&s);
-	s.counts = (struct td_counts){.maintainers = 1};
+	s.counts = (struct td_work_counts){.maintainers = 1};
 	script_pass(&s, 30000);
-	assert_int_equal(s.asked[TD_ASK_RESIGN], 1);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 	s.left = 0;
 	script_until(&s, TD_STATE_UNDRAINABLE, 40000);
 }
@@ -779,9 +779,9 @@ static void what_ticdc_forgets_is_moved_by_us(void **state)
 	script_drain(&s);
 	s.left = 0;
 	script_pass(&s, 4000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
 	script_pass(&s, 4000);
-	assert_int_not_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
 	script_pass(&s, 100000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 }
@@ -811,9 +811,9 @@ static void what_is_not_so_all_the_time_is_not_so(void **state)
 	s.counts.dispatchers--; /* somebody has moved a table */
 	script_pass(&s, 20000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
-	s.fails[TD_ASK_MOVE] = "500"; /* nor is it known in between */
+	s.fails[TD_REQUEST_MOVE] = "500"; /* nor is it known in between */
 	script_pass(&s, 20000);
-	s.fails[TD_ASK_MOVE] = NULL;
+	s.fails[TD_REQUEST_MOVE] = NULL;
 	script_pass(&s, 20000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 }
@@ -828,7 +828,7 @@ static void silence_about_what_can_be_moved_is_no_answer(void **state)
 	s.left = 0;
 	s.unmovable = true;
 	script_pass(&s, 10000);
-	s.fails[TD_ASK_MOVE] = "500";
+	s.fails[TD_REQUEST_MOVE] = "500";
 	script_pass(&s, 100000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 }
@@ -854,7 +854,7 @@ static void what_was_not_read_is_not_gone(void **state)
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.status.liveness = TD_STOPPING;
 	s.left = 0;
-	s.fails[TD_ASK_COUNTS] = "500";
+	s.fails[TD_REQUEST_COUNTS] = "500";
 	script_delete(&s);
 	script_pass(&s, 100000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
@@ -868,9 +868,9 @@ static void a_drain_that_stands_still_is_helped_after_a_minute(void **state)
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
 	script_pass(&s, 50000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 0); /* moves may take 40 s each */
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0); /* moves may take 40 s each */
 	script_pass(&s, 15000);
-	assert_int_not_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
 }
 
 static void ticdc_that_has_lost_the_capture_is_asked_who_is_there(void **state)
@@ -883,7 +883,7 @@ static void ticdc_that_has_lost_the_capture_is_asked_who_is_there(void **state)
 	script_leave_nothing(&s);
 	s.counts.brokers = 11;
 	script_until(&s, TD_STATE_PROVING, 2000);
-	s.fails[TD_ASK_DRAIN] = "CDC:ErrCaptureNotExist";
+	s.fails[TD_REQUEST_DRAIN] = "CDC:ErrCaptureNotExist";
 	s.unknown_capture = true;
 	s.others.registered = false;
 	s.counts.brokers = 0;
@@ -924,13 +924,13 @@ static void ticdc_is_reminded_of_a_drained_capture_that_stays(void **state)
 
 	(void)state;
 	drain_for_a_request(&s);
-	asked = s.asked[TD_ASK_DRAIN];
+	asked = s.asked[TD_REQUEST_DRAIN];
 	script_pass(&s, 100000);
-	assert_in_range(s.asked[TD_ASK_DRAIN] - asked, 9, 11);
+	assert_in_range(s.asked[TD_REQUEST_DRAIN] - asked, 9, 11);
 	s.goal.requested = false; /* it cannot be taken back */
 	script_want(&s);
 	script_pass(&s, 100000);
-	assert_in_range(s.asked[TD_ASK_DRAIN] - asked, 18, 22);
+	assert_in_range(s.asked[TD_REQUEST_DRAIN] - asked, 18, 22);
 }
 
 /* A classic TiCDC takes another id when it has lost its session. */
@@ -941,7 +941,7 @@ static void a_drained_capture_may_be_another_one_by_now(void **state)
 	(void)state;
 	drain_for_a_request(&s);
 	assert_int_equal(s.core.state, TD_STATE_DRAINED);
-	s.status = (struct td_status){.id = "another"};
+	s.status = (struct td_capture_status){.id = "another"};
 	script_until(&s, TD_STATE_IDLE, 15000);
 }
 
@@ -952,23 +952,23 @@ static void a_drained_capture_that_stays_is_silent_while_a_pod_leaves(void **sta
 
 	(void)state;
 	drain_for_a_request(&s);
-	asked = s.asked[TD_ASK_DRAIN];
-	s.goal.others_leave = s.others.leave = 1;
+	asked = s.asked[TD_REQUEST_DRAIN];
+	s.goal.peers_terminating = s.others.has_terminating = 1;
 	script_want(&s);
 	script_pass(&s, 30000);
 	s.counts.dispatchers = 3; /* TiCDC's new coordinator puts work onto it */
 	script_until(&s, TD_STATE_MOVING, 15000);
 	script_pass(&s, 30000);
-	assert_int_equal(s.asked[TD_ASK_DRAIN], asked);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 0);
-	s.goal.others_leave = 0;
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], asked);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+	s.goal.peers_terminating = 0;
 	script_want(&s);
-	assert_int_equal(s.asked[TD_ASK_DRAIN], asked + 1);
-	s.goal.others_leave = 1;
-	s.others.leave = false; /* its capture has ended, and the pod hangs */
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], asked + 1);
+	s.goal.peers_terminating = 1;
+	s.others.has_terminating = false; /* its capture has ended, and the pod hangs */
 	script_want(&s);
 	script_pass(&s, 20000);
-	assert_in_range(s.asked[TD_ASK_DRAIN], asked + 10, asked + 30);
+	assert_in_range(s.asked[TD_REQUEST_DRAIN], asked + 10, asked + 30);
 }
 
 /* An older build answers the drain call from a counter, and puts tables back as we move them. */
@@ -1010,17 +1010,17 @@ static void an_older_build_that_was_taken_for_a_newer_one_is_found_out(void **st
 
 /* TiCDC refuses the question for its family. Of ten answers to the drain call, the last ones are 10 instead of 0. Returns the state after a minute,
  * or the end that came before. */
-static enum td_state drain_an_unknown_family(unsigned tens, bool is_silent)
+static enum td_core_state drain_an_unknown_family(unsigned tens, bool is_silent)
 {
 	struct script s;
 
 	script_begin(&s, TD_FAMILY_MANAGED);
 	script_pass(&s, 100);
-	s.fails[TD_ASK_FAMILY] = "401";
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = is_silent;
+	s.fails[TD_REQUEST_FAMILY] = "401";
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = is_silent;
 	script_delete(&s);
-	for (int i = 0; i < 600 && !td_state_is_end(s.core.state); i++) {
-		s.left = s.asked[TD_ASK_DRAIN] % 10 < 10 - tens ? 0 : 10;
+	for (int i = 0; i < 600 && !td_state_is_terminal(s.core.state); i++) {
+		s.left = s.asked[TD_REQUEST_DRAIN] % 10 < 10 - tens ? 0 : 10;
 		script_pass(&s, 100);
 	}
 	return s.core.state;
@@ -1044,11 +1044,11 @@ static void nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains(vo
 		struct script s;
 
 		script_begin(&s, TD_FAMILY_MANAGED);
-		s.fails[TD_ASK_FAMILY] = "401";
+		s.fails[TD_REQUEST_FAMILY] = "401";
 		s.left = 0;
 		script_delete(&s);
 		script_pass(&s, helper_comes_ms);
-		s.goal.helped = true;
+		s.goal.drained_remotely = true;
 		script_want(&s);
 		for (; s.counts.dispatchers > 4; s.counts.dispatchers--)
 			script_pass(&s, 20000);
@@ -1064,14 +1064,14 @@ static void who_my_process_is_is_known_half_a_second_after_it_says_so(void **sta
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.silent[TD_ASK_STATUS] = true;
-	td_core_restarted(&s.core, s.now_ms);
+	s.silent[TD_REQUEST_STATUS] = true;
+	td_core_capture_restarted(&s.core, s.now_ms);
 	script_turn(&s);
-	s.due_ms[TD_ASK_STATUS] = INT64_MAX;
-	s.silent[TD_ASK_STATUS] = false;
-	s.fails[TD_ASK_STATUS] = "connection refused";
+	s.due_ms[TD_REQUEST_STATUS] = INT64_MAX;
+	s.silent[TD_REQUEST_STATUS] = false;
+	s.fails[TD_REQUEST_STATUS] = "connection refused";
 	script_pass(&s, 5000);
-	s.fails[TD_ASK_STATUS] = NULL;
+	s.fails[TD_REQUEST_STATUS] = NULL;
 	script_pass(&s, 600);
 	assert_string_equal(s.core.status.id, "mine");
 }
@@ -1098,12 +1098,12 @@ static void a_classic_pod_whose_hook_does_not_come_is_not_asked_without_end(void
 	(void)state;
 	script_begin(&s, TD_FAMILY_CLASSIC);
 	script_leave_nothing(&s);
-	s.goal.pod_leaves = true;
+	s.goal.pod_terminating = true;
 	script_want(&s);
 	script_until(&s, TD_STATE_DRAINED, 5000);
-	asked = s.asked[TD_ASK_COUNTS];
+	asked = s.asked[TD_REQUEST_COUNTS];
 	script_pass(&s, 60000);
-	assert_in_range(s.asked[TD_ASK_COUNTS] - asked, 18, 21);
+	assert_in_range(s.asked[TD_REQUEST_COUNTS] - asked, 18, 21);
 }
 
 /* ---- a process that ends by itself ---- */
@@ -1160,14 +1160,14 @@ static void one_witness_of_its_end_is_not_enough(void **state)
 /* A sidecar that was started again in the middle has never heard it. */
 static void what_is_remembered_of_a_process_tells_that_it_has_died(void **state)
 {
-	struct td_memory memory;
+	struct td_core_snapshot memory;
 	struct script s;
 
 	(void)state;
 	script_move(&s);
-	td_core_remember(&s.core, &memory);
+	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);
-	for (int i = 0; i < TD_ASK_COUNT; i++)
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		s.due_ms[i] = INT64_MAX;
 	s.refuses = true;
 	s.goal.is_down = true;
@@ -1198,7 +1198,7 @@ static void a_process_that_ticdc_has_given_up_and_that_refuses_has_died(void **s
 	s.refuses = true;
 	s.others.registered = false;
 	s.unknown_capture = true;
-	s.fails[TD_ASK_DRAIN] = "400";
+	s.fails[TD_REQUEST_DRAIN] = "400";
 	assert_in_range(script_until(&s, TD_STATE_DIED, 30000), 14000, 22000);
 }
 
@@ -1210,17 +1210,17 @@ static void what_can_move_does_so_when_the_hook_waits(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_UNDRAINABLE);
-	s.goal.pod_leaves = true;
+	s.goal.pod_terminating = true;
 	script_want(&s);
 	script_until(&s, TD_STATE_UNDRAINABLE, 1000);
 	script_pass(&s, 100000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 0); /* tables come back within seconds */
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0); /* tables come back within seconds */
 	s.goal.hook_waits = true;
 	script_want(&s);
 	script_until(&s, TD_STATE_HANDING_OFF, 1000);
 	script_pass(&s, 5000);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
-	assert_int_not_equal(s.asked[TD_ASK_MOVE], 0);
+	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
 	s.counts.dispatchers = 0;
 	script_until(&s, TD_STATE_UNDRAINABLE, 2000);
 }
@@ -1274,16 +1274,16 @@ static void a_hand_off_ends_after_two_rounds_and_counts_what_came_back(void **st
 	begin_hand_off(&s);
 	hold_tables(&s, 100, 500);
 	hold_tables(&s, 5, 500);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 1);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
 	hold_tables(&s, 25, 500);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
-	assert_int_equal(s.last[TD_ASK_MOVE].round, 2);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
+	assert_int_equal(s.last[TD_REQUEST_MOVE].round, 2);
 	hold_tables(&s, 30, 500); /* the second round has had no effect yet */
 	hold_tables(&s, 8, 500);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
 	hold_tables(&s, 10, 500);
 	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
 	assert_int_equal(s.core.hand_off.returned, 27);
 }
 
@@ -1296,7 +1296,7 @@ static void slow_moves_of_a_hand_off_are_waited_for_without_a_third_request(void
 	for (uint32_t count = 100; count > 0; count -= 25)
 		hold_tables(&s, count, 10000);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
 }
 
 static void a_round_of_a_hand_off_can_take_several_passes(void **state)
@@ -1305,31 +1305,31 @@ static void a_round_of_a_hand_off_can_take_several_passes(void **state)
 
 	(void)state;
 	begin_hand_off(&s);
-	s.answers[TD_ASK_MOVE].covers_all = false;
+	s.answers[TD_REQUEST_MOVE].covers_all = false;
 	s.has_more_tables = true;
 	script_pass(&s, 9000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 5);
-	assert_int_equal(s.last[TD_ASK_MOVE].round, 1);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 5);
+	assert_int_equal(s.last[TD_REQUEST_MOVE].round, 1);
 }
 
 static void a_restart_of_the_sidecar_adds_no_round(void **state)
 {
-	struct td_memory memory;
+	struct td_core_snapshot memory;
 	struct script s;
 
 	(void)state;
 	begin_hand_off(&s);
-	td_core_remember(&s.core, &memory);
+	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);
 	script_want(&s);
 	script_until(&s, TD_STATE_UNDRAINABLE, 20000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 2);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
 
-	s.goal = (struct td_goal){0}; /* the pod was only assumed to stop */
+	s.goal = (struct td_desired){0}; /* the pod was only assumed to stop */
 	script_want(&s);
 	script_delete(&s);
 	script_until(&s, TD_STATE_UNDRAINABLE, 20000);
-	assert_int_equal(s.asked[TD_ASK_MOVE], 4);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 4);
 }
 
 static void another_coordinator_may_be_able_to_drain(void **state)
@@ -1357,7 +1357,7 @@ static void a_silent_process_is_waited_for_while_ticdc_moves_its_work(void **sta
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_pass(&s, 100);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 5000); /* its work is moved all the same */
 	for (s.left = 30; s.left; s.left--)
@@ -1376,7 +1376,7 @@ static void a_silent_process_is_waited_for_when_ticdc_begins_late(void **state)
 	script_delete(&s);
 	script_until(&s, TD_STATE_ASKING, 1000);
 	script_pass(&s, 1000);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	script_pass(&s, 50000);
 	s.left = 10;
 	script_until(&s, TD_STATE_MOVING, 5000);
@@ -1392,7 +1392,7 @@ static void a_silent_process_is_waited_for_while_its_tables_are_moved_by_us(void
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	s.left = 0;
 	s.moved = true;
 	script_pass(&s, 30000);
@@ -1409,7 +1409,7 @@ static void a_silent_process_whose_tables_nobody_can_move_is_undrainable(void **
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	s.left = 0;
 	s.unmovable = true;
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 50000), 30000, 45000);
@@ -1422,7 +1422,7 @@ static void a_silent_process_whose_work_does_not_move_is_let_go_after_a_minute(v
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.silent[TD_ASK_STATUS] = s.silent[TD_ASK_COUNTS] = true;
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	assert_in_range(script_until(&s, TD_STATE_UNRESPONSIVE, 80000), 60000, 75000);
 }
 
@@ -1463,7 +1463,7 @@ static void a_remote_drain_begins_again_when_the_process_registers_late(void **s
 		script_begin(&s, TD_FAMILY_NATIVE);
 		s.goal.is_remote = is_remote;
 		s.others.registered = false;
-		s.counts = (struct td_counts){0};
+		s.counts = (struct td_work_counts){0};
 		script_delete(&s);
 		script_pass(&s, 10000);
 		assert_int_equal(s.core.state, TD_STATE_GONE);

@@ -45,7 +45,7 @@ struct test {
 	struct td_buf answer;
 };
 
-static void fill(struct td_informer *informer, struct td_drain drains[COUNT(informer->drains)])
+static void fill(struct td_informer *informer, struct td_drainrequest drains[COUNT(informer->drains)])
 {
 	/* Between reports that have ended: a request, a report whose pod still stops, and one with a word that is not ours. */
 	static const char *const reports[COUNT(informer->drains)] = {
@@ -62,7 +62,7 @@ static void fill(struct td_informer *informer, struct td_drain drains[COUNT(info
 	for (size_t i = 0; i < COUNT(reports); i++) {
 		json_t *object = json_loads(reports[i], 0, NULL);
 
-		td_drain_project(object, &drains[i]);
+		td_drainrequest_from_json(object, &drains[i]);
 		informer->drains[i].value = &drains[i];
 		informer->drains[i].name = "r";
 		json_decref(object);
@@ -87,7 +87,7 @@ static void look(struct td_endpoints_state *ret, void *userdata)
 					   .wall_ms = 11100000, /* 03:05:00 */
 					   .is_controller = test->is_controller,
 					   .protection_lost = test->protection_lost,
-					   .settings_are_right = test->settings_are_right};
+					   .settings_are_valid = test->settings_are_right};
 }
 
 static void on_answer(const struct td_http_response *response, const struct td_error *err, void *userdata)
@@ -110,14 +110,14 @@ static const char *get(struct test *test, const char *path)
 	(void)snprintf(url, sizeof(url), "http://127.0.0.1:%d%s", td_http_server_port(test->server), path);
 	assert_non_null(td_http_start(test->peer.http, &request, NULL, on_answer, test));
 	peer_run(&test->peer);
-	return td_buf_text(&test->answer);
+	return td_buf_str(&test->answer);
 }
 
 static void run(void (*body)(struct test *test))
 {
 	struct test test = {0};
-	struct td_drain drains[COUNT(test.drains.drains)] = {0};
-	struct td_endpoints endpoints = {.look = look, .userdata = &test};
+	struct td_drainrequest drains[COUNT(test.drains.drains)] = {0};
+	struct td_endpoints endpoints = {.get_state = look, .userdata = &test};
 	struct td_error err;
 
 	peer_start(&test.peer, on_request, &test);
@@ -175,9 +175,9 @@ static void tell_what_is_left(struct test *test)
 {
 	assert_null(strstr(get(test, "/metrics"), "\nticdc_drain_tables_left "));
 	test->core.initial_known = true;
-	test->core.counts = (struct td_counts){.maintainers = 2, .dispatchers = 40};
+	test->core.counts = (struct td_work_counts){.maintainers = 2, .dispatchers = 40};
 	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_tables_left 40\n"));
-	assert_non_null(strstr(td_buf_text(&test->answer), "\nticdc_drain_changefeeds_left 2\n"));
+	assert_non_null(strstr(td_buf_str(&test->answer), "\nticdc_drain_changefeeds_left 2\n"));
 }
 
 static void what_was_never_read_is_no_zero(void **state)

@@ -41,7 +41,7 @@ static void why_ticdc_does_not_run_is_told_once_with_the_way_out(void **state)
 		char text[TD_TEXT_MAX] = "";
 
 		assert_non_null(pod);
-		assert_int_equal(td_advice_for_ticdc(pod, text), cases[i].wanted != NULL);
+		assert_int_equal(td_check_ticdc_container(pod, text), cases[i].wanted != NULL);
 		assert_string_equal(text, cases[i].wanted ? cases[i].wanted : "");
 		json_decref(pod);
 	}
@@ -53,8 +53,8 @@ static void a_grace_period_that_is_too_short_for_the_reserve_is_named(void **sta
 	char text[TD_TEXT_MAX] = "";
 
 	(void)state;
-	assert_false(td_advice_for_grace(pod, 15, text));
-	assert_true(td_advice_for_grace(pod, 30, text));
+	assert_false(td_check_grace_period(pod, 15, text));
+	assert_true(td_check_grace_period(pod, 30, text));
 	assert_string_equal(text, "terminationGracePeriodSeconds of this pod is 60: that leaves 45 s for a drain, and "
 				  "TiCDC's own shutdown has less "
 				  "than shutdownReserveSeconds (30). Set it to 120 or more");
@@ -89,7 +89,7 @@ static void a_hook_that_names_another_pod_on_the_nodes_network_is_told(void **st
 			       "\"lifecycle\":{\"preStop\":{\"exec\":{\"command\":[\"curl\",\"--header\",\"%s\"]}}}}]}}",
 			       cases[i].network, cases[i].header);
 		pod = json_loads(json, 0, NULL);
-		if (td_advice_for_hook(pod, text) != cases[i].is_told)
+		if (td_check_hook_pod_name(pod, text) != cases[i].is_told)
 			fail_msg("%s %s", cases[i].network, cases[i].header);
 		assert_true(!cases[i].is_told ||
 			    (strstr(text, cases[i].header + 5) && strstr(text, "kubectl delete pod cdc-2")));

@@ -31,7 +31,7 @@ struct test {
 	struct td_ticdc_client *ticdc;
 	struct td_config config;
 	struct td_context context;
-	struct td_ready *ready;
+	struct td_readiness *ready;
 	enum lack lack;
 	int events;
 	bool was_ready;
@@ -169,13 +169,13 @@ static void start(struct test *test)
 				       .process.name = test->peer.server + strlen("http://")};
 	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
 	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed}, &test->pods, &test->drains);
-	test->ready = td_ready_new(context, &test->was_ready, &test->family);
+	test->ready = td_readiness_new(context, &test->was_ready, &test->family);
 	assert_non_null(test->ready);
 }
 
 static void stop(struct test *test)
 {
-	td_ready_free(test->ready);
+	td_readiness_free(test->ready);
 	td_informer_free(test->drains);
 	td_informer_free(test->pods);
 	td_ticdc_client_free(test->ticdc);
@@ -203,8 +203,8 @@ static void each_missing_thing_is_named_until_it_is_mended(void **state)
 
 		start(&test);
 		peer_run_for(&test.peer, 5000);
-		assert_non_null(td_ready_why_not_ready(test.ready));
-		assert_non_null(strstr(td_ready_why_not_ready(test.ready), words[lack]));
+		assert_non_null(td_readiness_not_ready_reason(test.ready));
+		assert_non_null(strstr(td_readiness_not_ready_reason(test.ready), words[lack]));
 		assert_int_equal(test.events, 0); /* everything starts at the same time */
 		peer_run_for(&test.peer, 20000);
 		assert_int_equal(test.events, 1);
@@ -212,7 +212,7 @@ static void each_missing_thing_is_named_until_it_is_mended(void **state)
 		test.lack = NOTHING;
 		test.config.ticdc_password_file = (char *)"";
 		peer_run_for(&test.peer, 31000); /* the longest pause of an informer */
-		assert_null(td_ready_why_not_ready(test.ready));
+		assert_null(td_readiness_not_ready_reason(test.ready));
 		assert_true(test.was_ready);
 		stop(&test);
 	}
@@ -225,7 +225,7 @@ static void selector_that_finds_other_pods_is_named(void **state)
 	(void)state;
 	start(&test);
 	peer_run_for(&test.peer, 5000);
-	assert_string_equal(td_ready_why_not_ready(test.ready),
+	assert_string_equal(td_readiness_not_ready_reason(test.ready),
 			    "podSelector app=ticdc does not select this pod: set it to labels that all TiCDC pods have");
 	stop(&test);
 }
@@ -244,14 +244,14 @@ static void a_ticdc_that_does_not_run_is_told_from_a_wrong_port(void **state)
 	(void)state;
 	start(&test);
 	peer_run_for(&test.peer, 30000);
-	assert_non_null(strstr(td_ready_why_not_ready(test.ready), "container capture does not run (ErrImageNeverPull)"));
+	assert_non_null(strstr(td_readiness_not_ready_reason(test.ready), "container capture does not run (ErrImageNeverPull)"));
 	assert_int_equal(test.events, 1);
 	test.said_of_ticdc = "{\"name\":\"capture\",\"state\":{\"waiting\":{\"reason\":\"ContainerCreating\"}}}";
 	peer_run_for(&test.peer, 5000);
-	assert_string_equal(td_ready_why_not_ready(test.ready), "TiCDC has not started in this pod yet");
+	assert_string_equal(td_readiness_not_ready_reason(test.ready), "TiCDC has not started in this pod yet");
 	test.lack = NOTHING;
 	peer_run_for(&test.peer, 5000);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	stop(&test);
 }
 
@@ -263,11 +263,11 @@ static void a_refused_user_is_told_from_a_missing_one(void **state)
 	(void)state;
 	start(&missing);
 	peer_run_for(&missing.peer, 5000);
-	assert_non_null(strstr(td_ready_why_not_ready(missing.ready), "TiCDC requires a user, and this sidecar has none"));
+	assert_non_null(strstr(td_readiness_not_ready_reason(missing.ready), "TiCDC requires a user, and this sidecar has none"));
 	stop(&missing);
 	start(&refused);
 	peer_run_for(&refused.peer, 5000);
-	assert_non_null(strstr(td_ready_why_not_ready(refused.ready), "TiCDC refuses the sidecar's user or password"));
+	assert_non_null(strstr(td_readiness_not_ready_reason(refused.ready), "TiCDC refuses the sidecar's user or password"));
 	stop(&refused);
 }
 
@@ -279,15 +279,15 @@ static void a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_noth
 	start(&test);
 	test.config.shutdown_reserve_seconds = 30;
 	peer_run_for(&test.peer, 5000);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	assert_int_equal(test.events, 1);
-	assert_non_null(strstr(td_buf_text(&test.peer.log), "ShortGracePeriod"));
+	assert_non_null(strstr(td_buf_str(&test.peer.log), "ShortGracePeriod"));
 	stop(&test);
 
 	start(&enough);
 	enough.config.shutdown_reserve_seconds = 30;
 	peer_run_for(&enough.peer, 5000);
-	assert_null(td_ready_why_not_ready(enough.ready));
+	assert_null(td_readiness_not_ready_reason(enough.ready));
 	assert_int_equal(enough.events, 0);
 	stop(&enough);
 }
@@ -299,7 +299,7 @@ static void preflight_pod_is_ready_before_there_is_a_ticdc(void **state)
 	(void)state;
 	start(&test);
 	peer_run_for(&test.peer, 5000);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	stop(&test);
 }
 
@@ -310,10 +310,10 @@ static void who_has_not_joined_for_a_minute_does_not_stop_the_rollout(void **sta
 	(void)state;
 	start(&test);
 	peer_run_for(&test.peer, 59000);
-	assert_non_null(td_ready_why_not_ready(test.ready));
+	assert_non_null(td_readiness_not_ready_reason(test.ready));
 	peer_run_for(&test.peer, 5000);
-	assert_null(td_ready_why_not_ready(test.ready));
-	assert_non_null(strstr(td_buf_text(&test.peer.log), "NotRegistered"));
+	assert_null(td_readiness_not_ready_reason(test.ready));
+	assert_non_null(strstr(td_buf_str(&test.peer.log), "NotRegistered"));
 	stop(&test);
 }
 
@@ -324,21 +324,21 @@ static void an_unclear_answer_does_not_stop_the_rollout_and_a_refused_user_does(
 	(void)state;
 	start(&unclear);
 	peer_run_for(&unclear.peer, 59000);
-	assert_non_null(td_ready_why_not_ready(unclear.ready));
+	assert_non_null(td_readiness_not_ready_reason(unclear.ready));
 	peer_run_for(&unclear.peer, 5000);
-	assert_null(td_ready_why_not_ready(unclear.ready));
+	assert_null(td_readiness_not_ready_reason(unclear.ready));
 	stop(&unclear);
 
 	start(&refused);
 	peer_run_for(&refused.peer, 600000);
-	assert_non_null(td_ready_why_not_ready(refused.ready));
+	assert_non_null(td_readiness_not_ready_reason(refused.ready));
 	assert_int_equal(refused.events, 1);
 	stop(&refused);
 }
 
 static bool has_event(const struct test *test, const char *type, const char *reason)
 {
-	const char *log = td_buf_text(&test->peer.log), *event = strstr(log, reason);
+	const char *log = td_buf_str(&test->peer.log), *event = strstr(log, reason);
 	const char *line = event;
 
 	while (line > log && line[-1] != '\n')
@@ -363,12 +363,12 @@ static void it_waits_for_changefeeds_that_replicated_when_its_predecessor_left(v
 	test.drains_json = drains;
 	start(&test);
 	peer_run_for(&test.peer, 20000);
-	assert_non_null(strstr(td_ready_why_not_ready(test.ready), "The slowest is default/orders, with a lag of 100 s"));
+	assert_non_null(strstr(td_readiness_not_ready_reason(test.ready), "The slowest is default/orders, with a lag of 100 s"));
 	assert_true(has_event(&test, "Normal", "CatchingUp"));
 	assert_int_equal(test.events, 1);
 	test.lag_ms = 1000;
 	peer_run_for(&test.peer, 4000);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	assert_int_equal(test.events, 1);
 	stop(&test);
 }
@@ -380,11 +380,11 @@ static void when_replication_does_not_come_back_in_time_that_is_said(void **stat
 	(void)state;
 	start(&test);
 	for (int second = 0; second < 29; second++, test.lag_ms += 1000) { /* it stands still */
-		assert_non_null(td_ready_why_not_ready(test.ready));
+		assert_non_null(td_readiness_not_ready_reason(test.ready));
 		peer_run_for(&test.peer, 1000);
 	}
 	peer_run_for(&test.peer, 5000);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	assert_true(has_event(&test, "Warning", "NotCaughtUp"));
 	stop(&test);
 }
@@ -396,13 +396,13 @@ static void nobody_asks_for_changefeeds_when_there_is_no_wait_or_no_membership(v
 	(void)state;
 	start(&none);
 	peer_run_for(&none.peer, 3000);
-	assert_null(td_ready_why_not_ready(none.ready));
-	assert_null(strstr(td_buf_text(&none.peer.log), "changefeeds?"));
+	assert_null(td_readiness_not_ready_reason(none.ready));
+	assert_null(strstr(td_buf_str(&none.peer.log), "changefeeds?"));
 	stop(&none);
 	start(&stranger);
 	peer_run_for(&stranger.peer, 70000);
-	assert_null(td_ready_why_not_ready(stranger.ready));
-	assert_null(strstr(td_buf_text(&stranger.peer.log), "changefeeds?"));
+	assert_null(td_readiness_not_ready_reason(stranger.ready));
+	assert_null(strstr(td_buf_str(&stranger.peer.log), "changefeeds?"));
 	stop(&stranger);
 }
 
@@ -412,9 +412,9 @@ static void once_ready_it_stays_so(void **state)
 
 	(void)state;
 	start(&test);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	peer_run_for(&test.peer, 30000);
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	stop(&test);
 }
 
@@ -425,15 +425,15 @@ static void a_password_that_has_changed_raises_the_alert_and_leaves_the_pod_in_s
 	(void)state;
 	start(&test);
 	peer_run_for(&test.peer, 20000);
-	assert_null(td_ready_why_not_drainable(test.ready));
+	assert_null(td_readiness_not_drainable_reason(test.ready));
 	test.lack = USER;
 	peer_run_for(&test.peer, 600000);
-	assert_non_null(strstr(td_ready_why_not_drainable(test.ready), "ticdc.basicAuth.secretName"));
-	assert_null(td_ready_why_not_ready(test.ready));
+	assert_non_null(strstr(td_readiness_not_drainable_reason(test.ready), "ticdc.basicAuth.secretName"));
+	assert_null(td_readiness_not_ready_reason(test.ready));
 	assert_int_equal(test.events, 1);
 	test.lack = NOTHING;
 	peer_run_for(&test.peer, 60000);
-	assert_null(td_ready_why_not_drainable(test.ready));
+	assert_null(td_readiness_not_drainable_reason(test.ready));
 	stop(&test);
 }
 

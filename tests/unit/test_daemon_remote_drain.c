@@ -212,7 +212,7 @@ static void the_successor_at_the_same_address_is_not_drained(void **state)
 	test.cluster.capture = "successor";
 	cluster_put(&test.cluster, test.cluster.pods, "{'metadata':{'name':'ticdc-1','uid':'next'}}");
 	(void)cluster_run(&test.cluster, 60000);
-	assert_null(strstr(td_buf_text(&test.cluster.peer.log), "successor"));
+	assert_null(strstr(td_buf_str(&test.cluster.peer.log), "successor"));
 	stop(&test);
 }
 

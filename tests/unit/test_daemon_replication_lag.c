@@ -8,7 +8,7 @@
 static const struct td_error fine = {.code = TD_OK};
 
 struct test {
-	struct td_catch_up catch_up;
+	struct td_replication_lag catch_up;
 	char text[TD_TEXT_MAX];
 };
 
@@ -26,7 +26,7 @@ static bool is_over(struct test *test, int64_t now_s, int64_t orders_s, int64_t 
 	const struct td_changefeed changefeeds[] = {{"default/orders", (WALL_S + orders_s) * 1000},
 						    {"default/search", (WALL_S + search_s) * 1000}};
 
-	return td_catch_up_is_over(&test->catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
+	return td_replication_lag_wait_is_over(&test->catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
 				   (WALL_S + now_s) * 1000, test->text);
 }
 
@@ -38,7 +38,7 @@ static void nobody_waits_while_all_replicate(void **state)
 	assert_true(is_over(&test, 5, 4, 3));
 	assert_string_equal(test.text, "");
 	test = begin();
-	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &fine, 5000, (WALL_S + 5) * 1000LL, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &fine, 5000, (WALL_S + 5) * 1000LL, test.text));
 	assert_string_equal(test.text, "");
 }
 
@@ -115,12 +115,12 @@ static void an_error_is_no_news_unless_it_is_for_ever(void **state)
 	struct test test = begin();
 
 	(void)state;
-	assert_false(td_catch_up_is_over(&test.catch_up, NULL, 0, &later, 299000, 0, test.text));
-	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &later, 300000, 0, test.text));
+	assert_false(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &later, 299000, 0, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &later, 300000, 0, test.text));
 	assert_non_null(strstr(test.text, "wait a moment"));
-	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &never, 5000, 0, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &never, 5000, 0, test.text));
 	assert_non_null(strstr(test.text, "no such route"));
-	assert_true(td_catch_up_is_over(&test.catch_up, NULL, 0, &(struct td_error){.code = TD_ERR_TOO_LARGE}, 5000, 0,
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &(struct td_error){.code = TD_ERR_TOO_LARGE}, 5000, 0,
 					test.text));
 }
 

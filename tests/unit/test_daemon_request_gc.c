@@ -25,7 +25,7 @@ struct test {
 	const char *drains;
 	struct td_informer *pods_informer, *drains_informer;
 	struct td_context context;
-	struct td_housekeeping *housekeeping;
+	struct td_request_gc *housekeeping;
 	const char *theirs;  /* a pod of the namespace that our selector does not find */
 	int asked;	     /* for single pods */
 	struct td_buf story; /* "close NAME REASON MESSAGE; delete NAME; " */
@@ -54,10 +54,10 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	if (strcmp(request->method, "DELETE") == 0) {
 		(void)td_buf_append_format(&test->story, "delete %s; ", name);
 	} else {
-		assert_string_equal(td_json_text(body, "metadata.resourceVersion"), "7");
-		assert_non_null(td_json_text(body, "status.completionTime"));
+		assert_string_equal(td_json_get_string(body, "metadata.resourceVersion"), "7");
+		assert_non_null(td_json_get_string(body, "status.completionTime"));
 		(void)td_buf_append_format(&test->story, "close %.*s %s %s; ", (int)strcspn(name, "/"), name,
-					   td_json_text(body, "status.reason"), td_json_text(body, "status.message"));
+					   td_json_get_string(body, "status.reason"), td_json_get_string(body, "status.message"));
 	}
 	if (test->status)
 		peer_refuse(request, test->status, "Reason", "m");
@@ -68,7 +68,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 
 static void on_change(void *userdata)
 {
-	td_housekeeping_changed(((struct test *)userdata)->housekeeping);
+	td_request_gc_enqueue(((struct test *)userdata)->housekeeping);
 }
 
 static void on_failed(const struct td_error *err, void *userdata)
@@ -89,13 +89,13 @@ static void start(struct test *test, const char *pod, const char *drains)
 		.config = &config, .loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns", .pod_name = pod};
 	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed, .userdata = test},
 	       &test->pods_informer, &test->drains_informer);
-	test->housekeeping = td_housekeeping_new(context);
+	test->housekeeping = td_request_gc_new(context);
 	assert_non_null(test->housekeeping);
 }
 
 static void stop(struct test *test)
 {
-	td_housekeeping_free(test->housekeeping);
+	td_request_gc_free(test->housekeeping);
 	td_informer_free(test->pods_informer);
 	td_informer_free(test->drains_informer);
 	td_buf_done(&test->story);
@@ -107,7 +107,7 @@ static void assert_done(struct test *test, int64_t ms, const char *story)
 {
 	td_buf_clear(&test->story);
 	peer_run_for(&test->peer, ms);
-	assert_string_equal(td_buf_text(&test->story), story);
+	assert_string_equal(td_buf_str(&test->story), story);
 }
 
 #define ANSWER                                                                                                              \

@@ -82,13 +82,13 @@ static void every_daemon_records_the_same_event_once(void **state)
 		(void)cluster_run(&test.cluster, 600000);
 		assert_int_equal(json_array_size(test.cluster.events), 1);
 		event = json_array_get(test.cluster.events, 0);
-		assert_string_equal(td_json_text(event, "type"), "Warning");
-		assert_string_equal(td_json_text(event, "reason"), "TiCDCStillRunning");
-		assert_string_equal(td_json_text(event, "involvedObject.uid"), "u-1");
-		assert_non_null(strstr(td_json_text(event, "message"), "Start it with exec"));
+		assert_string_equal(td_json_get_string(event, "type"), "Warning");
+		assert_string_equal(td_json_get_string(event, "reason"), "TiCDCStillRunning");
+		assert_string_equal(td_json_get_string(event, "involvedObject.uid"), "u-1");
+		assert_non_null(strstr(td_json_get_string(event, "message"), "Start it with exec"));
 		if (daemon == 0)
-			(void)snprintf(first_name, sizeof(first_name), "%s", td_json_text(event, "metadata.name"));
-		assert_string_equal(td_json_text(event, "metadata.name"), first_name);
+			(void)snprintf(first_name, sizeof(first_name), "%s", td_json_get_string(event, "metadata.name"));
+		assert_string_equal(td_json_get_string(event, "metadata.name"), first_name);
 		stop(&test);
 	}
 }

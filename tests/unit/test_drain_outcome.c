@@ -5,30 +5,30 @@
 
 struct test {
 	struct td_core core;
-	struct td_ending ending;
+	struct td_termination ending;
 	struct td_pod pod;
-	struct td_drain previous;
+	struct td_drainrequest previous;
 	struct td_outcome_input input;
 	struct td_outcome outcome;
 };
 
 /* The process c-1 of a terminating pod, 60 s into a drain. */
-static void start(struct test *test, enum td_state state)
+static void start(struct test *test, enum td_core_state state)
 {
 	static const char *const no_changefeeds[] = {NULL};
 
 	*test = (struct test){.core = {.state = state,
 				       .status.id = "c-1",
-				       .goal = {.pod_leaves = true, .since_ms = 30000},
+				       .desired = {.pod_terminating = true, .since_ms = 30000},
 				       .entered_ms = 80000,
-				       .nowhere_ms = INT64_MAX,
+				       .no_destination_ms = INT64_MAX,
 				       .unmovable_ms = INT64_MAX},
-			      .ending = {.ends = true, .grace_ms = 600000},
+			      .ending = {.is_terminating = true, .grace_ms = 600000},
 			      .pod.grace_ms = 600000};
-	for (int i = 0; i < TD_ASK_COUNT; i++)
-		test->core.asks[i].failing_ms = INT64_MAX;
+	for (int i = 0; i < TD_REQUEST_COUNT; i++)
+		test->core.polls[i].failing_ms = INT64_MAX;
 	test->input = (struct td_outcome_input){.core = &test->core,
-						.ending = &test->ending,
+						.termination = &test->ending,
 						.pod_name = "ticdc-1",
 						.pod = &test->pod,
 						.previous = &test->previous,
@@ -38,16 +38,16 @@ static void start(struct test *test, enum td_state state)
 
 static void read_tables(struct test *test, uint32_t left, uint32_t initial)
 {
-	test->core.asks[TD_ASK_COUNTS].fresh_ms = 1;
+	test->core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	test->core.counts.dispatchers = left;
 	test->core.initial.dispatchers = initial;
 	test->core.initial_known = true;
 }
 
-static const struct td_summary *summary(struct test *test)
+static const struct td_drain_status *summary(struct test *test)
 {
 	td_outcome_compute(&test->input, &test->outcome);
-	return &test->outcome.summary;
+	return &test->outcome.status;
 }
 
 static void assert_ends_with(struct test *test, const char *end)
@@ -65,7 +65,7 @@ static void totals_are_kept_only_for_the_same_process(void **state)
 	(void)state;
 	start(&test, TD_STATE_DRAINED);
 	read_tables(&test, 0, 50);
-	test.previous = (struct td_drain){.process = "c-1", .initial.dispatchers = 200, .is_drained = true};
+	test.previous = (struct td_drainrequest){.process = "c-1", .initial.dispatchers = 200, .is_drained = true};
 	assert_ends_with(&test, "200 tables were moved");
 	(void)strcpy(test.previous.process, "c-0");
 	assert_ends_with(&test, " 50 tables were moved");
@@ -90,7 +90,7 @@ static void an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_d
 	(void)state;
 	start(&test, TD_STATE_DRAINED);
 	read_tables(&test, 0, 0);
-	test.previous = (struct td_drain){.process = "c-0", .initial.dispatchers = 200};
+	test.previous = (struct td_drainrequest){.process = "c-0", .initial.dispatchers = 200};
 	assert_string_equal(summary(&test)->phase, "Undrained");
 	assert_string_equal(summary(&test)->reason, "CaptureGone");
 	assert_string_equal(test.outcome.core.status.id, "c-0");
@@ -110,7 +110,7 @@ static void a_successor_that_loses_work_is_reported_with_its_own_numbers(void **
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
 	read_tables(&test, 7, 94);
-	test.previous = (struct td_drain){.process = "c-0", .initial.dispatchers = 200};
+	test.previous = (struct td_drainrequest){.process = "c-0", .initial.dispatchers = 200};
 	assert_string_equal(summary(&test)->reason, "TimedOut");
 	assert_string_equal(test.outcome.core.status.id, "c-1");
 	assert_int_equal(test.outcome.core.initial.dispatchers, 94);
@@ -139,7 +139,7 @@ static void a_capture_that_vanished_with_work_is_not_called_drained(void **state
 	test.pod.is_node_lost = true;
 	assert_string_equal(summary(&test)->phase, "Undrained");
 	test.pod.is_node_lost = false;
-	test.previous = (struct td_drain){.process = "c-1", .initial.dispatchers = 40};
+	test.previous = (struct td_drainrequest){.process = "c-1", .initial.dispatchers = 40};
 	assert_string_equal(summary(&test)->phase, "Undrained");
 }
 
@@ -149,7 +149,7 @@ static void a_pod_that_is_held_says_that_its_time_is_over(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_MOVING);
-	test.ending.stays_shut = true;
+	test.ending.holds_gate = true;
 	test.ending.deadline_ms = 90001;
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 	test.ending.deadline_ms = 90000;
@@ -170,7 +170,7 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	test.pod.is_grace_cut = true;
 	assert_ends_with(&test,
 			 "were not moved. The pod was deleted with a grace period of 30 s, which is shorter than its own");
-	test.core.goal.pod_leaves = false;
+	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "were not moved. Set a longer timeoutSeconds");
 }
 
@@ -180,11 +180,11 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_ASKING);
-	test.core.others = (struct td_others){.slot_pod = "ticdc-0", .slot_pod_stays = true};
+	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
 	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs");
 	test.input.slot_pod_was_requested = true;
 	assert_ends_with(&test, "still runs: kubectl delete pod ticdc-0 (it is empty)");
-	(void)strcpy(test.core.others.slot_pod, "a; reboot");
+	(void)strcpy(test.core.peers.slot_pod, "a; reboot");
 	assert_ends_with(&test, "still runs: kubectl delete pod POD (it is empty)");
 }
 
@@ -207,7 +207,7 @@ static void ticdcs_error_brings_no_control_characters(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_UNRESPONSIVE);
-	(void)strcpy(test.core.why, "500\n\x1b[2Jrow");
+	(void)strcpy(test.core.last_error, "500\n\x1b[2Jrow");
 	assert_ends_with(&test, "500  [2Jrow");
 }
 

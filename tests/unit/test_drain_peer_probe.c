@@ -102,7 +102,7 @@ static enum verdict probe(const struct row *row)
 	char uid[] = "started", *uids[] = {uid, NULL};
 	struct td_node foreign = {.id = "x"};
 	const struct td_nodes nodes = {.at = &foreign, .count = row->lists_foreign_capture};
-	const struct td_texts started = {.at = uids, .count = 1};
+	const struct td_strv started = {.at = uids, .count = 1};
 	struct td_context context = {.namespace_ = "ns", .pod_name = "local", .pod_uid = "local"};
 	const struct td_prober_options options = {
 		.context = &context, .capture = "mine", .nodes = &nodes, .started = &started};
@@ -114,7 +114,7 @@ static enum verdict probe(const struct row *row)
 	context.kube = test.peer.client;
 	context.process.name = context.process.connect_to = test.peer.server + strlen("http://");
 	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
-	(void)td_text_copy(foreign.address, sizeof(foreign.address), context.process.name);
+	(void)td_strlcpy_utf8(foreign.address, sizeof(foreign.address), context.process.name);
 	follow(&context, (struct td_informer_options){.changed = on_changed, .failed = on_failed}, &pods, &drains);
 	peer_run_for(&test.peer, 1000);
 

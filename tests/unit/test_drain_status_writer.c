@@ -12,7 +12,7 @@ struct test {
 	struct td_status_writer *writer;
 	const char *uid; /* NULL for a report */
 	struct td_core core;
-	struct td_summary summary;
+	struct td_drain_status summary;
 	struct td_status_update update;
 	bool yields; /* it writes nothing into a closed object */
 };
@@ -20,11 +20,11 @@ struct test {
 static void reconcile(void *userdata)
 {
 	struct test *test = userdata;
-	const struct td_drain *object;
+	const struct td_drainrequest *object;
 
 	assert_true(td_status_writer_select(test->writer, NAME, test->uid));
 	object = td_status_writer_object(test->writer);
-	if (!test->update.summary || (test->yields && object && object->is_over))
+	if (!test->update.status || (test->yields && object && object->is_finished))
 		td_status_writer_sync(test->writer, NULL);
 	else
 		td_status_writer_sync(test->writer, &test->update);
@@ -32,9 +32,9 @@ static void reconcile(void *userdata)
 
 static void show(struct test *test, const char *phase, const char *message, enum td_finality finality)
 {
-	test->summary = (struct td_summary){.phase = phase, .reason = "R"};
+	test->summary = (struct td_drain_status){.phase = phase, .reason = "R"};
 	(void)snprintf(test->summary.message, sizeof(test->summary.message), "%s", message);
-	test->update = (struct td_status_update){.core = &test->core, .summary = &test->summary, .finality = finality};
+	test->update = (struct td_status_update){.core = &test->core, .status = &test->summary, .finality = finality};
 	reconcile(test);
 }
 

@@ -10,7 +10,7 @@
 struct test {
 	struct cluster cluster;
 	struct td_target *target;
-	struct td_ending ending;
+	struct td_termination ending;
 	enum td_finality finality;
 };
 
@@ -18,7 +18,7 @@ static void reconcile(void *userdata)
 {
 	struct test *test = userdata;
 
-	td_target_reconcile(test->target, &test->ending, test->ending.ends);
+	td_target_reconcile(test->target, &test->ending, test->ending.is_terminating);
 	td_target_sync_status(test->target, test->finality);
 }
 
@@ -34,8 +34,8 @@ static void start(struct test *test, const char *pod, const char *drains, const 
 	(void)cluster_run(&test->cluster, 100);
 	now_ms = td_loop_now_ms(test->cluster.peer.loop);
 	if (is_terminating)
-		test->ending = (struct td_ending){
-			.ends = true, .since_ms = now_ms, .deadline_ms = now_ms + 600000, .until_ms = now_ms + 600000};
+		test->ending = (struct td_termination){
+			.is_terminating = true, .since_ms = now_ms, .deadline_ms = now_ms + 600000, .until_ms = now_ms + 600000};
 	reconcile(test);
 }
 
@@ -93,7 +93,7 @@ static void a_sidecar_that_gets_help_waits_and_writes_nothing(void **state)
 	(void)state;
 	start(&test, "", REPORT(0, HELPED_BY("ticdc-2")), NULL, true);
 	assert_string_equal(cluster_run(&test.cluster, 60000), "");
-	assert_false(td_state_is_end(td_target_core(test.target)->state));
+	assert_false(td_state_is_terminal(td_target_core(test.target)->state));
 	stop(&test);
 	start(&test, "", REPORT(0, ""), NULL, true);
 	(void)cluster_run(&test.cluster, 40000);
@@ -139,7 +139,7 @@ static void the_time_of_a_request_goes_on_after_a_restart_of_the_sidecar(void **
 		(void)snprintf(request, sizeof(request),
 			       REQUEST(0, "'timeoutSeconds':100,", DRAINING ",'podUID':'u-0','startTime':'%s'"), began);
 		start(&test, "", request, NULL, false);
-		assert_in_range(td_target_core(test.target)->goal.deadline_ms - td_loop_now_ms(test.cluster.peer.loop),
+		assert_in_range(td_target_core(test.target)->desired.deadline_ms - td_loop_now_ms(test.cluster.peer.loop),
 				cases[i].left_ms - 2000, cases[i].left_ms);
 		stop(&test);
 	}
@@ -168,13 +168,13 @@ static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **sta
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct td_goal *goal;
+		const struct td_desired *goal;
 		struct test test;
 
 		start(&test, cases[i].pod, "", NULL, true);
-		test.ending.alone_ms = cases[i].is_alone ? td_loop_now_ms(test.cluster.peer.loop) - TD_HOOK_ALONE_MS : 0;
+		test.ending.sidecar_hook_alone_ms = cases[i].is_alone ? td_loop_now_ms(test.cluster.peer.loop) - TD_HOOK_ALONE_MS : 0;
 		reconcile(&test);
-		goal = &td_target_core(test.target)->goal;
+		goal = &td_target_core(test.target)->desired;
 		if (goal->is_down != cases[i].is_down || goal->has_ended != cases[i].has_ended)
 			fail_msg("case %zu: is_down %d, has_ended %d", i, goal->is_down, goal->has_ended);
 		stop(&test);
@@ -204,7 +204,7 @@ static void a_request_ends_with_its_process(void **state)
 		(void)cluster_run(&test.cluster, 5000);
 		assert_string_equal(cluster_field(&test.cluster, "r", "status.phase"), cases[i].phase);
 		assert_string_equal(cluster_field(&test.cluster, "r", "status.reason"), "CaptureGone");
-		assert_false(td_target_core(test.target)->goal.requested);
+		assert_false(td_target_core(test.target)->desired.requested);
 		stop(&test);
 	}
 }

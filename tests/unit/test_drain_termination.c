@@ -56,13 +56,13 @@ static void a_pod_ends_when_it_is_deleted_or_both_hooks_wait(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_pod pod = {.leaves_wall_ms = cases[i].deleted, .grace_ms = 600000};
+		struct td_pod pod = {.deletion_deadline_wall_ms = cases[i].deleted, .grace_ms = 600000};
 		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-		struct td_ending ending = {0};
+		struct td_termination ending = {0};
 
-		td_ending_look(&ending, cases[i].seen ? &mine : NULL, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms,
+		td_termination_update(&ending, cases[i].seen ? &mine : NULL, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms,
 			       config_with(RESERVE), 1000);
-		assert_int_equal(ending.ends, cases[i].ends);
+		assert_int_equal(ending.is_terminating, cases[i].ends);
 		assert_int_equal(ending.since_ms, cases[i].ends ? 1000 : 0);
 	}
 }
@@ -78,21 +78,21 @@ static void the_reserve_is_at_most_a_quarter_of_the_grace(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = cases[i].grace_ms};
+		struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = cases[i].grace_ms};
 		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-		struct td_ending ending = {0};
+		struct td_termination ending = {0};
 
-		td_ending_look(&ending, &mine, NEVER, NEVER, config_with(cases[i].reserve_seconds), 1000);
+		td_termination_update(&ending, &mine, NEVER, NEVER, config_with(cases[i].reserve_seconds), 1000);
 		assert_int_equal(ending.deadline_ms, cases[i].deadline_ms);
 	}
 }
 
 static void a_pod_that_was_never_seen_has_the_grace_that_is_configured(void **state)
 {
-	struct td_ending ending = {0};
+	struct td_termination ending = {0};
 
 	(void)state;
-	td_ending_look(&ending, NULL, 0, 0, config_with(0), 1000);
+	td_termination_update(&ending, NULL, 0, 0, config_with(0), 1000);
 	assert_int_equal(ending.deadline_ms, 601000);
 }
 
@@ -106,48 +106,48 @@ static void a_node_may_give_less_than_the_pod_asks_for(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_pod pod = {.leaves_wall_ms = cases[i].deleted, .grace_ms = 120000};
+		struct td_pod pod = {.deletion_deadline_wall_ms = cases[i].deleted, .grace_ms = 120000};
 		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
 		struct td_config config = *config_with(0);
-		struct td_ending ending = {0};
+		struct td_termination ending = {0};
 
 		config.node_shutdown_seconds = cases[i].node_seconds;
-		td_ending_look(&ending, &mine, 500, 500, &config, 1000);
-		td_ending_look(&ending, &mine, 500, 500, &config, 2000);
+		td_termination_update(&ending, &mine, 500, 500, &config, 1000);
+		td_termination_update(&ending, &mine, 500, 500, &config, 2000);
 		assert_int_equal(ending.deadline_ms, cases[i].deadline_ms);
 	}
 }
 
 static void who_is_held_is_drained_until_the_grace_ends_or_somebody_is_in_a_hurry(void **state)
 {
-	struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = 120000};
+	struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = 120000};
 	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
 	static char hold[] = "Hold";
 	struct td_config config = *config_with(RESERVE);
-	struct td_ending ending = {0};
+	struct td_termination ending = {0};
 
 	(void)state;
 	config.on_timeout = hold;
-	td_ending_look(&ending, &mine, 1000, NEVER, &config, 1000);
-	assert_true(ending.stays_shut);
+	td_termination_update(&ending, &mine, 1000, NEVER, &config, 1000);
+	assert_true(ending.holds_gate);
 	assert_int_equal(ending.deadline_ms, 91000);
 	assert_int_equal(ending.until_ms, 118000); /* but for the last word */
 	pod.grace_ms = 1000;
-	td_ending_look(&ending, &mine, 1000, NEVER, &config, 50000);
-	assert_false(ending.stays_shut);
+	td_termination_update(&ending, &mine, 1000, NEVER, &config, 50000);
+	assert_false(ending.holds_gate);
 	assert_int_equal(ending.until_ms, 50750);
 }
 
 /* Its label is taken off, or the watch has forgotten it. */
 static void a_pod_that_is_not_seen_any_more_keeps_its_grace(void **state)
 {
-	struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = 3600000};
+	struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = 3600000};
 	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-	struct td_ending ending = {0};
+	struct td_termination ending = {0};
 
 	(void)state;
-	td_ending_look(&ending, &mine, 500, 500, config_with(0), 1000);
-	td_ending_look(&ending, NULL, 500, 500, config_with(0), 2000);
+	td_termination_update(&ending, &mine, 500, 500, config_with(0), 1000);
+	td_termination_update(&ending, NULL, 500, 500, config_with(0), 2000);
 	assert_int_equal(ending.deadline_ms, 3601000);
 }
 
@@ -156,29 +156,29 @@ static void a_hook_alone_is_an_end_while_the_pod_cannot_be_seen(void **state)
 {
 	struct td_pod pod = {.grace_ms = 600000};
 	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-	struct td_ending ending = {0};
+	struct td_termination ending = {0};
 
 	(void)state;
-	td_ending_look(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS - 1);
-	assert_false(ending.ends);
-	td_ending_look(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS);
-	assert_true(ending.ends);
-	td_ending_look(&ending, &mine, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS + 1);
-	assert_false(ending.ends); /* it is there, and stays: the container restarts */
+	td_termination_update(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS - 1);
+	assert_false(ending.is_terminating);
+	td_termination_update(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS);
+	assert_true(ending.is_terminating);
+	td_termination_update(&ending, &mine, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS + 1);
+	assert_false(ending.is_terminating); /* it is there, and stays: the container restarts */
 }
 
 /* Or it leaves: not for one look may that be in doubt, or the hook is let go. */
 static void an_end_that_was_assumed_goes_on_when_it_is_seen(void **state)
 {
-	struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = 600000};
+	struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = 600000};
 	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-	struct td_ending ending = {0};
+	struct td_termination ending = {0};
 
 	(void)state;
-	td_ending_look(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS);
-	td_ending_look(&ending, &mine, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS + 20000);
-	assert_true(ending.ends);
-	assert_false(ending.assumed);
+	td_termination_update(&ending, NULL, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS);
+	td_termination_update(&ending, &mine, 0, NEVER, config_with(0), TD_HOOK_ALONE_MS + 20000);
+	assert_true(ending.is_terminating);
+	assert_false(ending.is_assumed);
 	assert_int_equal(ending.since_ms, TD_HOOK_ALONE_MS);
 	assert_int_equal(ending.deadline_ms, TD_HOOK_ALONE_MS + 600000);
 }
@@ -193,14 +193,14 @@ static void the_deadline_only_comes_nearer(void **state)
 		{305000, 10000, 310000},  {306000, 5000, 310000},   /* shorter, but it counts from now: no sooner */
 		{307000, 0, 307000},
 	};
-	struct td_pod pod = {.leaves_wall_ms = 1};
+	struct td_pod pod = {.deletion_deadline_wall_ms = 1};
 	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-	struct td_ending ending = {0};
+	struct td_termination ending = {0};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(looks); i++) {
 		pod.grace_ms = looks[i].grace_ms;
-		td_ending_look(&ending, &mine, NEVER, NEVER, config_with(0), looks[i].now_ms);
+		td_termination_update(&ending, &mine, NEVER, NEVER, config_with(0), looks[i].now_ms);
 		assert_int_equal(ending.deadline_ms, looks[i].deadline_ms);
 		assert_int_equal(ending.since_ms, 0);
 	}
@@ -219,13 +219,13 @@ static void a_hook_that_comes_late_has_time_for_a_proof(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_pod pod = {.leaves_wall_ms = 1, .grace_ms = cases[i].grace_ms};
+		struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = cases[i].grace_ms};
 		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
-		struct td_ending ending = {0};
+		struct td_termination ending = {0};
 
-		td_ending_look(&ending, &mine, NEVER, NEVER, config_with(0), 0);
-		td_ending_look(&ending, &mine, cases[i].hook_ms, NEVER, config_with(0), cases[i].hook_ms);
-		td_ending_look(&ending, &mine, cases[i].hook_ms, NEVER, config_with(0), cases[i].hook_ms + 5000);
+		td_termination_update(&ending, &mine, NEVER, NEVER, config_with(0), 0);
+		td_termination_update(&ending, &mine, cases[i].hook_ms, NEVER, config_with(0), cases[i].hook_ms);
+		td_termination_update(&ending, &mine, cases[i].hook_ms, NEVER, config_with(0), cases[i].hook_ms + 5000);
 		assert_int_equal(ending.deadline_ms, cases[i].deadline_ms);
 	}
 }
@@ -234,18 +234,18 @@ static void a_hook_that_comes_late_has_time_for_a_proof(void **state)
 
 static void a_goal_with_any_difference_is_another_one(void **state)
 {
-	static const struct td_goal none = {0}, others[] = {
-							{.pod_leaves = true}, {.hook_waits = true},	 {.requested = true},
-							{.dry_run = true},    {.everything_goes = true}, {.since_ms = 1},
-							{.deadline_ms = 1},   {.others_leave = 1},	 {.is_down = true},
-							{.helped = true},
+	static const struct td_desired none = {0}, others[] = {
+							{.pod_terminating = true}, {.hook_waits = true},	 {.requested = true},
+							{.dry_run = true},    {.namespace_terminating = true}, {.since_ms = 1},
+							{.deadline_ms = 1},   {.peers_terminating = 1},	 {.is_down = true},
+							{.drained_remotely = true},
 						};
 
 	(void)state;
-	assert_true(td_goal_is_same(&none, &none));
+	assert_true(td_desired_equal(&none, &none));
 	for (size_t i = 0; i < COUNT(others); i++) {
-		assert_true(td_goal_is_same(&others[i], &others[i]));
-		assert_false(td_goal_is_same(&none, &others[i]) || td_goal_is_same(&others[i], &none));
+		assert_true(td_desired_equal(&others[i], &others[i]));
+		assert_false(td_desired_equal(&none, &others[i]) || td_desired_equal(&others[i], &none));
 	}
 }
 

@@ -45,7 +45,7 @@ struct row {
 static enum td_write decide(const char *helper, enum object kind, enum td_access access, int flags)
 {
 	static const struct {
-		enum td_help help;
+		enum td_remote_drain_state help;
 		const char *helper;
 		bool is_over, has_end_mark;
 	} objects[OBJECT_COUNT] = {
@@ -57,12 +57,12 @@ static enum td_write decide(const char *helper, enum object kind, enum td_access
 		[BY_OTHER_PROVISIONAL] = {TD_HELP_GIVEN, OTHER, true, false},
 		[BY_OTHER_FINAL] = {TD_HELP_GIVEN, OTHER, true, true},
 	};
-	struct td_drain object = {.is_answered = kind != NO_STATUS,
+	struct td_drainrequest object = {.has_status = kind != NO_STATUS,
 				  .is_drained = flags & DRAINED,
 				  .help = objects[kind].help,
-				  .helper = objects[kind].helper ? td_drain_hash(objects[kind].helper) : 0,
-				  .is_over = objects[kind].is_over,
-				  .has_end_mark = objects[kind].has_end_mark};
+				  .helper = objects[kind].helper ? td_hash_string(objects[kind].helper) : 0,
+				  .is_finished = objects[kind].is_over,
+				  .has_finished_annotation = objects[kind].has_end_mark};
 	struct td_write_input input = {.object = kind == MISSING ? NULL : &object,
 				       .helper = helper,
 				       .access = access,
@@ -162,7 +162,7 @@ static void no_helper_replaces_a_helper_that_has_written_since(void **state)
 static void access_follows_from_what_ticdc_has_answered(void **state)
 {
 	static const struct {
-		enum td_state state;
+		enum td_core_state state;
 		int64_t age_ms;
 		bool has_answers, drain_call_fails;
 		enum td_access access;
@@ -181,13 +181,13 @@ static void access_follows_from_what_ticdc_has_answered(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_core core = {.state = cases[i].state, .nowhere_ms = INT64_MAX};
+		struct td_core core = {.state = cases[i].state, .no_destination_ms = INT64_MAX};
 
-		core.asks[TD_ASK_COUNTS].fresh_ms = cases[i].has_answers;
-		core.asks[TD_ASK_DRAIN].fresh_ms = cases[i].has_answers;
-		core.asks[TD_ASK_DRAIN].failing_ms = cases[i].drain_call_fails ? 0 : INT64_MAX;
-		assert_int_equal(td_access_of(&core, &(struct td_summary){0}, cases[i].age_ms), cases[i].access);
-		assert_int_equal(td_access_of(&core, &(struct td_summary){.wants_help = true}, 0), TD_ACCESS_REFUSED);
+		core.polls[TD_REQUEST_COUNTS].fresh_ms = cases[i].has_answers;
+		core.polls[TD_REQUEST_DRAIN].fresh_ms = cases[i].has_answers;
+		core.polls[TD_REQUEST_DRAIN].failing_ms = cases[i].drain_call_fails ? 0 : INT64_MAX;
+		assert_int_equal(td_access_of(&core, &(struct td_drain_status){0}, cases[i].age_ms), cases[i].access);
+		assert_int_equal(td_access_of(&core, &(struct td_drain_status){.wants_help = true}, 0), TD_ACCESS_REFUSED);
 	}
 }
 

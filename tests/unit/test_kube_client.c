@@ -79,11 +79,11 @@ static void client_builds_urls(void **state)
 		call(&peer, &cases[i].request, &result);
 		if (!cases[i].expected) {
 			assert_int_equal(result.err.code, TD_ERR_INVALID);
-			assert_string_equal(td_buf_text(&peer.log), "");
+			assert_string_equal(td_buf_str(&peer.log), "");
 			continue;
 		}
 		(void)snprintf(expected, sizeof(expected), "GET %s\n", cases[i].expected);
-		assert_string_equal(td_buf_text(&peer.log), expected);
+		assert_string_equal(td_buf_str(&peer.log), expected);
 	}
 	json_decref(result.object);
 	peer_stop(&peer);
@@ -138,7 +138,7 @@ static void client_sends_verbs_headers_and_bodies(void **state)
 		{TD_KUBE_GET, {"GET", "", ""}},
 		{TD_KUBE_LIST, {"GET", "", ""}},
 		{TD_KUBE_CREATE, {"POST", "application/json", "{\"a\":0}"}},
-		{TD_KUBE_PATCH, {"PATCH", "application/merge-patch+json", "{\"a\":0}"}},
+		{TD_KUBE_MERGE_PATCH, {"PATCH", "application/merge-patch+json", "{\"a\":0}"}},
 		{TD_KUBE_DELETE, {"DELETE", "", ""}},
 		{TD_KUBE_DELETE, {"DELETE", "application/json", "{\"a\":0}"}},
 	};
@@ -219,7 +219,7 @@ static void client_tells_what_the_server_said(void **state)
 		{200, NULL, "", "patch drainrequests/status ns/name: bad JSON at byte ", -1, TD_ERR_PROTOCOL},
 	};
 	const struct td_kube_request request = {
-		.verb = TD_KUBE_PATCH, .resource = &requests, .namespace_ = "ns", .name = "name", .subresource = "status"};
+		.verb = TD_KUBE_MERGE_PATCH, .resource = &requests, .namespace_ = "ns", .name = "name", .subresource = "status"};
 	struct peer peer;
 
 	(void)state;

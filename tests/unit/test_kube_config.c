@@ -102,15 +102,15 @@ static void account_is_found_when_all_its_files_are_there(void **state)
 	assert_int_equal(setenv("KUBERNETES_SERVICE_HOST", "h", 1), 0);
 	assert_int_equal(setenv("KUBERNETES_SERVICE_PORT", "1", 1), 0);
 	assert_int_equal(td_kube_config_load(&config, folder, name, &err), TD_OK);
-	assert_int_equal(td_kube_config_find_account(&config, &err), TD_ERR_SYSTEM);
+	assert_int_equal(td_kube_config_check_service_account(&config, &err), TD_ERR_SYSTEM);
 	assert_non_null(strstr(err.text, path_of("namespace")));
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		write_file(steps[i].name, steps[i].text);
-		assert_int_equal(td_kube_config_find_account(&config, &err) == TD_OK, steps[i].is_found);
+		assert_int_equal(td_kube_config_check_service_account(&config, &err) == TD_OK, steps[i].is_found);
 		assert_true(steps[i].is_found || strstr(err.text, folder));
 	}
 	(void)unlink(path_of("namespace"));
-	assert_int_equal(td_kube_config_find_account(&config, &err), TD_OK); /* it is known by now */
+	assert_int_equal(td_kube_config_check_service_account(&config, &err), TD_OK); /* it is known by now */
 	assert_string_equal(config.namespace_, "tidb");
 	assert_string_equal(name, "tidb");
 	td_kube_config_done(&config);

@@ -42,8 +42,8 @@ static void frame(enum td_framer_kind kind, const char *text, size_t first, size
 	assert_int_equal(td_framer_feed(&framer, text, first, take, &found), TD_OK);
 	assert_int_equal(td_framer_feed(&framer, text + first, second - first, take, &found), TD_OK);
 	assert_int_equal(td_framer_feed(&framer, text + second, strlen(text) - second, take, &found), TD_OK);
-	assert_string_equal(td_buf_text(&found.text), objects);
-	assert_string_equal(td_buf_text(&framer.rest), rest);
+	assert_string_equal(td_buf_str(&found.text), objects);
+	assert_string_equal(td_buf_str(&framer.rest), rest);
 	td_framer_done(&framer);
 	td_buf_done(&found.text);
 }
@@ -114,7 +114,7 @@ static void framer_stops_when_it_is_told_to(void **state)
 	td_buf_init(&found.text, 1000);
 	td_framer_init(&framer, TD_FRAMER_EVENTS, 16);
 	assert_int_equal(td_framer_feed(&framer, "[1][2][3]", 9, take, &found), TD_ERR_CANCELLED);
-	assert_string_equal(td_buf_text(&found.text), "<[1]><[2]>");
+	assert_string_equal(td_buf_str(&found.text), "<[1]><[2]>");
 	td_framer_done(&framer);
 	td_buf_done(&found.text);
 }
@@ -170,7 +170,7 @@ static void framer_finds_what_the_parser_wrote(void **state)
 		td_buf_init(&text, 1 << 20);
 		td_buf_init(&expected, 1 << 20);
 		td_framer_init(&framer, kind, 1 << 20);
-		assert_true(td_buf_append_text(&text, kind == TD_FRAMER_ITEMS ? "{\"items\":[" : ""));
+		assert_true(td_buf_append_str(&text, kind == TD_FRAMER_ITEMS ? "{\"items\":[" : ""));
 		for (uint64_t i = rng_below(&random, 5); i > 0; i--) {
 			json_t *object = json_pack("{s:o}", "a", make_value(&random, 3));
 			char *one = json_dumps(object, JSON_COMPACT);
@@ -184,13 +184,13 @@ static void framer_finds_what_the_parser_wrote(void **state)
 			free(one);
 			json_decref(object);
 		}
-		assert_true(td_buf_append_text(&text, kind == TD_FRAMER_ITEMS ? "]}" : ""));
+		assert_true(td_buf_append_str(&text, kind == TD_FRAMER_ITEMS ? "]}" : ""));
 		for (size_t at = 0, piece; at < text.len; at += piece) {
 			piece = 1 + rng_below(&random, text.len - at);
 			assert_int_equal(td_framer_feed(&framer, text.data + at, piece, take, &found), TD_OK);
 		}
-		assert_string_equal(td_buf_text(&found.text), td_buf_text(&expected));
-		assert_string_equal(td_buf_text(&framer.rest), kind == TD_FRAMER_ITEMS ? "{\"items\":[]}" : "");
+		assert_string_equal(td_buf_str(&found.text), td_buf_str(&expected));
+		assert_string_equal(td_buf_str(&framer.rest), kind == TD_FRAMER_ITEMS ? "{\"items\":[]}" : "");
 		td_framer_done(&framer);
 		td_buf_done(&found.text);
 		td_buf_done(&text);

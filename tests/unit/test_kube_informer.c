@@ -33,7 +33,7 @@ struct test {
 
 static void told(struct test *test)
 {
-	const char *text = td_buf_text(&test->told);
+	const char *text = td_buf_str(&test->told);
 	size_t len = strlen(text), end = strlen(test->until);
 
 	if (len >= end && !strcmp(text + len - end, test->until))
@@ -45,7 +45,7 @@ static void told(struct test *test)
 /* What is kept of an object: its "x". */
 static void project(const json_t *object, void *value)
 {
-	(void)td_json_int(object, "x", value);
+	(void)td_json_get_int(object, "x", value);
 }
 
 static void note(struct test *test, char sign, const char *name, const char *version)
@@ -67,8 +67,8 @@ static void changed(void *userdata)
 		const struct copy *old = test->before;
 
 		now[i].x = *(int64_t *)object->value;
-		assert_true(td_text_copy(now[i].name, 8, object->name) && td_text_copy(now[i].uid, 8, object->uid) &&
-			    td_text_copy(now[i].version, 8, object->version));
+		assert_true(td_strlcpy_utf8(now[i].name, 8, object->name) && td_strlcpy_utf8(now[i].uid, 8, object->uid) &&
+			    td_strlcpy_utf8(now[i].version, 8, object->version));
 		while (old->name[0] && (strcmp(old->name, object->name) != 0 || strcmp(old->uid, object->uid) != 0))
 			old++;
 		if (!old->name[0] || old->x != now[i].x)
@@ -77,7 +77,7 @@ static void changed(void *userdata)
 	memcpy(test->before, now, sizeof(now));
 	assert_true(td_informer_staleness_ms(test->informer) >= 0);
 	if (test->changes++ == 0)
-		assert_true(td_buf_append_text(&test->told, "!synced "));
+		assert_true(td_buf_append_str(&test->told, "!synced "));
 	told(test);
 }
 
@@ -108,7 +108,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	const struct step *step = test->steps;
 
 	if (!step->list)
-		fail_msg("told %s, but more requests than expected:\n%s", td_buf_text(&test->told), td_buf_text(&peer->log));
+		fail_msg("told %s, but more requests than expected:\n%s", td_buf_str(&test->told), td_buf_str(&peer->log));
 	if (!strstr(request->uri, step->list))
 		fail_msg("%s: not %s", request->uri, step->list);
 	test->steps++;
@@ -132,7 +132,7 @@ static void start(struct test *test, const struct step *steps, const char *until
 						    .namespace_ = "ns",
 						    .label_selector = test->selector,
 						    .value_size = sizeof(int64_t),
-						    .project = project,
+						    .transform = project,
 						    .changed = changed,
 						    .failed = failed,
 						    .userdata = test};
@@ -159,7 +159,7 @@ static void play(const struct step *steps, const char *expected)
 
 	start(&test, steps, expected);
 	peer_run(&test.peer);
-	assert_string_equal(td_buf_text(&test.told), expected);
+	assert_string_equal(td_buf_str(&test.told), expected);
 	stop(&test);
 }
 
@@ -187,7 +187,7 @@ static void informer_lists_then_watches(void **state)
 	(void)state;
 	start(&test, steps, "-b@2 ");
 	peer_run(&test.peer);
-	assert_string_equal(td_buf_text(&test.told), "+a@1 +b@2 !synced +c@11 ~a@12 -b@2 ");
+	assert_string_equal(td_buf_str(&test.told), "+a@1 +b@2 !synced +c@11 ~a@12 -b@2 ");
 	assert_int_equal(*(int64_t *)td_informer_get(test.informer, "a")->value, 12);
 	assert_string_equal(td_informer_at(test.informer, 0)->name, "a");
 	assert_string_equal(td_informer_at(test.informer, 1)->name, "c");
@@ -211,7 +211,7 @@ static void informer_reads_events_cut_anywhere(void **state)
 
 		start(&test, steps, "+b@12 ");
 		peer_run(&test.peer);
-		assert_string_equal(td_buf_text(&test.told), "!synced +a@11 +b@12 ");
+		assert_string_equal(td_buf_str(&test.told), "!synced +a@11 +b@12 ");
 		stop(&test);
 	}
 }
@@ -230,7 +230,7 @@ static void informer_is_silent_about_what_nobody_kept(void **state)
 	(void)state;
 	start(&test, steps, "~b@22 ");
 	peer_run(&test.peer);
-	assert_string_equal(td_buf_text(&test.told), "+a@1 +b@2 !synced (410) ~b@22 ");
+	assert_string_equal(td_buf_str(&test.told), "+a@1 +b@2 !synced (410) ~b@22 ");
 	assert_int_equal(test.changes, 3); /* two lists, and the last event */
 	assert_string_equal(td_informer_get(test.informer, "a")->version, "11");
 	stop(&test);
@@ -305,7 +305,7 @@ static void informer_watches_again_after_a_cut_stream(void **state)
 	(void)state;
 	start(&test, steps, "+b@12 ");
 	peer_run(&test.peer);
-	assert_string_equal(td_buf_text(&test.told), "!synced +a@11 (transport) +b@12 ");
+	assert_string_equal(td_buf_str(&test.told), "!synced +a@11 (transport) +b@12 ");
 	stop(&test);
 }
 
@@ -420,7 +420,7 @@ static void informer_waits_while_the_server_is_not_there(void **state)
 	start(&test, steps, "(connect) (connect) ");
 	test.peer.config.server = nowhere;
 	peer_run(&test.peer);
-	assert_string_equal(td_buf_text(&test.told), "(connect) (connect) ");
+	assert_string_equal(td_buf_str(&test.told), "(connect) (connect) ");
 	stop(&test);
 }
 

@@ -22,7 +22,7 @@ static void an_empty_capture_gets_its_share(void **state)
 							     i ? (uint32_t)rng_below(&random, 1000) : 0}};
 			(void)snprintf(nodes[i].id, sizeof(nodes[i].id), "node-%d", i);
 		}
-		while ((rich = td_balance(nodes, NODES, "node-0", keep))) {
+		while ((rich = td_balance_pick_source(nodes, NODES, "node-0", keep))) {
 			struct td_node *source = &nodes[rich - nodes];
 
 			assert_true(++rounds < 20);

@@ -22,8 +22,8 @@ static void on_changed(void *userdata)
 static void store(struct test *test, const json_t *body)
 {
 	json_decref(test->object);
-	test->object = json_pack("{s:{s:O}, s:O}", "metadata", "annotations", td_json_at(body, "metadata.annotations"),
-				 "spec", td_json_at(body, "spec"));
+	test->object = json_pack("{s:{s:O}, s:O}", "metadata", "annotations", td_json_get_path(body, "metadata.annotations"),
+				 "spec", td_json_get_path(body, "spec"));
 	assert_non_null(test->object);
 	json_object_set_new(json_object_get(test->object, "metadata"), "resourceVersion",
 			    json_sprintf("v%d", ++test->version));
@@ -33,7 +33,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 {
 	struct test *test = peer->test;
 	json_t *body = json_loads(request->body, 0, NULL);
-	const char *version = td_json_text(body, "metadata.resourceVersion");
+	const char *version = td_json_get_string(body, "metadata.resourceVersion");
 
 	if (test->is_down) {
 		peer_refuse(request, 503, "Unavailable", "m");
@@ -42,7 +42,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	} else if (!test->object && strcmp(request->method, "POST") != 0) {
 		peer_refuse(request, 404, "NotFound", "m");
 	} else if (test->object && body &&
-		   (!version || strcmp(version, td_json_text(test->object, "metadata.resourceVersion")) != 0)) {
+		   (!version || strcmp(version, td_json_get_string(test->object, "metadata.resourceVersion")) != 0)) {
 		peer_refuse(request, 409, "Conflict", "m");
 	} else {
 		if (body)
@@ -73,7 +73,7 @@ static const struct td_lease_view *read_lease(struct test *test, struct td_lease
 }
 
 static const struct td_lease_view *write_lease(struct test *test, struct td_lease *lease, bool hold,
-					       const struct td_record *record)
+					       const struct td_drain_state *record)
 {
 	td_lease_write(lease, hold, record);
 	peer_run(&test->peer);
@@ -82,7 +82,7 @@ static const struct td_lease_view *write_lease(struct test *test, struct td_leas
 
 static void one_write_changes_holder_and_record(void **state)
 {
-	struct td_record record = {.target = "a", .start_wall_ms = 1700000000000, .initial = {3, 50, 3, 0}};
+	struct td_drain_state record = {.target = "a", .start_wall_ms = 1700000000000, .initial = {3, 50, 3, 0}};
 	struct test test = {.version = 0};
 	struct td_lease *other;
 
@@ -91,16 +91,16 @@ static void one_write_changes_holder_and_record(void **state)
 	test.lease = open_lease(&test, "ticdc-0");
 	other = open_lease(&test, "ticdc-1");
 	assert_false(read_lease(&test, test.lease)->exists);
-	assert_true(write_lease(&test, test.lease, true, &record)->is_mine);
+	assert_true(write_lease(&test, test.lease, true, &record)->is_held_locally);
 	assert_int_equal(test.version, 1);
 
 	assert_string_equal(read_lease(&test, other)->holder, "ticdc-0_u");
-	assert_false(td_lease_view(other)->is_mine);
-	assert_memory_equal(&td_lease_view(other)->record, &record, sizeof(record));
+	assert_false(td_lease_view(other)->is_held_locally);
+	assert_memory_equal(&td_lease_view(other)->state, &record, sizeof(record));
 
-	td_record_shut_down(&record, "a");
+	td_drain_state_mark_stopping(&record, "a");
 	assert_string_equal(write_lease(&test, test.lease, false, &record)->holder, "");
-	assert_int_equal(td_record_liveness(&read_lease(&test, other)->record, "a"), TD_STOPPING);
+	assert_int_equal(td_drain_state_liveness(&read_lease(&test, other)->state, "a"), TD_STOPPING);
 	td_lease_free(other);
 	td_lease_free(test.lease);
 	json_decref(test.object);
@@ -109,7 +109,7 @@ static void one_write_changes_holder_and_record(void **state)
 
 static void of_two_writers_one_wins_and_the_other_sees_it(void **state)
 {
-	const struct td_record mine = {.target = "a"}, his = {.target = "b"};
+	const struct td_drain_state mine = {.target = "a"}, his = {.target = "b"};
 	struct test test = {.version = 0};
 	struct td_lease *other;
 
@@ -119,10 +119,10 @@ static void of_two_writers_one_wins_and_the_other_sees_it(void **state)
 	other = open_lease(&test, "ticdc-1");
 	(void)read_lease(&test, test.lease);
 	(void)read_lease(&test, other);
-	assert_true(write_lease(&test, other, true, &his)->is_mine);
+	assert_true(write_lease(&test, other, true, &his)->is_held_locally);
 	assert_string_equal(write_lease(&test, test.lease, true, &mine)->holder, "ticdc-1_u");
-	assert_string_equal(td_lease_view(test.lease)->record.target, "b");
-	assert_false(td_lease_view(test.lease)->is_mine);
+	assert_string_equal(td_lease_view(test.lease)->state.target, "b");
+	assert_false(td_lease_view(test.lease)->is_held_locally);
 	td_lease_free(other);
 	td_lease_free(test.lease);
 	json_decref(test.object);
@@ -131,7 +131,7 @@ static void of_two_writers_one_wins_and_the_other_sees_it(void **state)
 
 static void what_was_read_is_remembered_when_it_is_deleted(void **state)
 {
-	const struct td_record record = {.target = "a"};
+	const struct td_drain_state record = {.target = "a"};
 	struct test test = {.version = 0};
 
 	(void)state;
@@ -142,8 +142,8 @@ static void what_was_read_is_remembered_when_it_is_deleted(void **state)
 	json_decref(test.object);
 	test.object = NULL;
 	assert_false(read_lease(&test, test.lease)->exists);
-	assert_string_equal(td_lease_view(test.lease)->record.target, "a");
-	assert_true(write_lease(&test, test.lease, true, &td_lease_view(test.lease)->record)->exists);
+	assert_string_equal(td_lease_view(test.lease)->state.target, "a");
+	assert_true(write_lease(&test, test.lease, true, &td_lease_view(test.lease)->state)->exists);
 	td_lease_free(test.lease);
 	json_decref(test.object);
 	peer_stop(&test.peer);
@@ -169,7 +169,7 @@ static void it_tells_since_when_the_api_server_is_silent(void **state)
 /* The account's token is gone, for instance: then no request is sent, and no answer tells of it. */
 static void it_tells_since_when_nothing_can_be_asked(void **state)
 {
-	const struct td_record record = {.target = "a"};
+	const struct td_drain_state record = {.target = "a"};
 	struct test test = {.version = 0};
 	int64_t since_ms;
 
@@ -192,7 +192,7 @@ static void it_tells_since_when_nothing_can_be_asked(void **state)
 
 static void a_holder_gives_signs_of_life(void **state)
 {
-	const struct td_record record = {.target = "a"};
+	const struct td_drain_state record = {.target = "a"};
 	struct test test = {.version = 0};
 	struct td_lease *other;
 	int64_t changed_ms;
@@ -203,7 +203,7 @@ static void a_holder_gives_signs_of_life(void **state)
 	other = open_lease(&test, "ticdc-1");
 	(void)write_lease(&test, test.lease, true, &record);
 	changed_ms = read_lease(&test, other)->changed_ms;
-	peer_run_for(&test.peer, TD_LEASE_LASTS_MS / 2);
+	peer_run_for(&test.peer, TD_LEASE_DURATION_MS / 2);
 	assert_int_equal(read_lease(&test, other)->changed_ms, changed_ms);
 	td_lease_renew(other); /* not his */
 	td_lease_renew(test.lease);
@@ -221,7 +221,7 @@ static void a_holder_gives_signs_of_life(void **state)
 /* Then it cannot be taken, however often it is read. */
 static void it_tells_since_when_writes_are_refused(void **state)
 {
-	const struct td_record record = {.target = "a"};
+	const struct td_drain_state record = {.target = "a"};
 	struct test test = {.is_read_only = true};
 	int64_t since_ms;
 
@@ -243,8 +243,8 @@ static void what_people_write_into_it_does_no_harm(void **state)
 {
 	static const char *const texts[] = {"", "{", "7", "{\"draining\":7,\"drained\":{}}",
 					    "{\"draining\":{\"since\":\"never\",\"tables\":-1},\"drained\":[7,null]}"};
-	static const struct td_record empty;
-	struct td_record record;
+	static const struct td_drain_state empty;
+	struct td_drain_state record;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {

@@ -45,7 +45,7 @@ static void begin(struct world *world, uint64_t seed, const uint32_t *keep)
 	td_planner_init(&world->planner, keep);
 }
 
-static uint32_t count(const struct world *world, enum td_work work, int node)
+static uint32_t count(const struct world *world, enum td_work_kind work, int node)
 {
 	uint32_t sum = 0;
 
@@ -61,15 +61,15 @@ static size_t place(struct world *world, int source)
 {
 	for (int i = 0; i < NODES; i++)
 		for (int work = 0; work < TD_WORK_COUNT; work++)
-			world->nodes[i].load[work] = world->loads[work][i] = count(world, (enum td_work)work, i);
-	return td_planner_place(&world->planner, world->nodes, NODES, source < 0 ? "" : world->nodes[source].id);
+			world->nodes[i].load[work] = world->loads[work][i] = count(world, (enum td_work_kind)work, i);
+	return td_planner_set_destinations(&world->planner, world->nodes, NODES, source < 0 ? "" : world->nodes[source].id);
 }
 
 static void see(struct world *world, int source)
 {
 	char names[TD_WORK_COUNT][CHANGEFEEDS][16];
 	const char *lists[TD_WORK_COUNT][CHANGEFEEDS];
-	struct td_load load = {.changefeeds = {lists[0], lists[1]}};
+	struct td_capture_load load = {.changefeeds = {lists[0], lists[1]}};
 
 	for (int c = 0; c < CHANGEFEEDS; c++) {
 		bool has[TD_WORK_COUNT] = {world->maintainers[c].at == source};
@@ -85,7 +85,7 @@ static void see(struct world *world, int source)
 	}
 	load.counts.maintainers = count(world, TD_WORK_MAINTAINERS, source);
 	load.counts.dispatchers = count(world, TD_WORK_DISPATCHERS, source);
-	td_planner_see(&world->planner, &load, world->now_ms);
+	td_planner_observe(&world->planner, &load, world->now_ms);
 }
 
 static struct item *item_of(struct world *world, const struct td_move *move)
@@ -110,10 +110,10 @@ static void list(struct world *world, int source, const char *changefeed)
 }
 
 /* The dumb twin: nobody that may get work has less. */
-static void check_least_loaded(struct world *world, enum td_work work, int source, int to)
+static void check_least_loaded(struct world *world, enum td_work_kind work, int source, int to)
 {
 	for (int i = 0; i < NODES; i++)
-		if (i != source && world->nodes[i].liveness == TD_ALIVE && !world->nodes[i].leaves)
+		if (i != source && world->nodes[i].liveness == TD_ALIVE && !world->nodes[i].terminating)
 			assert_true(world->loads[work][to] <= world->loads[work][i]);
 	world->loads[work][to]++;
 }
@@ -125,12 +125,12 @@ static void obey(struct world *world, int source, const struct td_move *move)
 
 	assert_int_not_equal(to, source);
 	assert_int_equal(world->nodes[to].liveness, TD_ALIVE);
-	assert_false(world->nodes[to].leaves);
+	assert_false(world->nodes[to].terminating);
 	assert_int_equal(item->at, source);
 	if (!world->refuse && !world->hang)
 		check_least_loaded(world, move->work, source, to);
 	if (rng_below(&world->random, 100) < world->refuse) {
-		td_planner_refused(&world->planner, move, world->now_ms);
+		td_planner_move_failed(&world->planner, move, world->now_ms);
 		return;
 	}
 	if (rng_below(&world->random, 100) < world->hang)
@@ -167,7 +167,7 @@ static void check_batch(struct world *world)
 static int64_t run(struct world *world, int source, int64_t at_most_ms)
 {
 	int64_t start_ms = world->now_ms;
-	struct td_order order;
+	struct td_planner_action order;
 
 	for (; world->now_ms < start_ms + at_most_ms; world->now_ms += TICK_MS) {
 		for (int c = 0; c < CHANGEFEEDS; c++) {
@@ -206,7 +206,7 @@ static void random_drains_end_and_keep_every_rule(void **state)
 		begin(&world, seed, NULL);
 		world.nodes[source].liveness = TD_DRAINING;
 		world.nodes[other].liveness = seed % 3 ? TD_ALIVE : TD_STOPPING;
-		world.nodes[third].leaves = seed % 4 == 0;
+		world.nodes[third].terminating = seed % 4 == 0;
 		world.refuse = seed % 2 ? 0 : 20;
 		world.hang = seed % 5 ? 0 : 20;
 		assert_true(place(&world, source) >= 1);
@@ -236,7 +236,7 @@ static void as_much_moves_as_in_ticdcs_own_drain(void **state)
 static void what_hangs_does_not_keep_the_others(void **state)
 {
 	struct world world;
-	struct td_order order;
+	struct td_planner_action order;
 
 	(void)state;
 	begin(&world, 7, NULL);
@@ -259,7 +259,7 @@ static void what_hangs_does_not_keep_the_others(void **state)
 static void maintainers_go_first(void **state)
 {
 	struct world world;
-	struct td_order order;
+	struct td_planner_action order;
 
 	(void)state;
 	begin(&world, 3, NULL);
@@ -276,7 +276,7 @@ static void maintainers_go_first(void **state)
 static void nothing_moves_without_a_place(void **state)
 {
 	struct world world;
-	struct td_order order;
+	struct td_planner_action order;
 
 	(void)state;
 	begin(&world, 4, NULL);
@@ -286,7 +286,7 @@ static void nothing_moves_without_a_place(void **state)
 	assert_int_equal(place(&world, 0), 0);
 	see(&world, 0);
 	assert_false(td_planner_next(&world.planner, world.now_ms, &order));
-	world.nodes[3] = (struct td_node){.id = "node-3", .leaves = true}; /* better than nobody */
+	world.nodes[3] = (struct td_node){.id = "node-3", .terminating = true}; /* better than nobody */
 	assert_int_equal(place(&world, 0), 1);
 	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
 	assert_string_equal(order.move.to, "node-3");
@@ -298,7 +298,7 @@ static void nothing_moves_without_a_place(void **state)
 static void work_survives_a_destination_that_fails(void **state)
 {
 	struct world world;
-	struct td_order order;
+	struct td_planner_action order;
 
 	(void)state;
 	begin(&world, 5, NULL);
@@ -308,7 +308,7 @@ static void work_survives_a_destination_that_fails(void **state)
 	see(&world, 0);
 	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
 	world.nodes[atoi(order.move.to + 5)].liveness = TD_STOPPING;
-	td_planner_refused(&world.planner, &order.move, world.now_ms);
+	td_planner_move_failed(&world.planner, &order.move, world.now_ms);
 	(void)place(&world, 0);
 	(void)run(&world, 0, 200000);
 	td_planner_done(&world.planner);
@@ -326,7 +326,7 @@ static void work_survives_a_destination_that_fails(void **state)
 static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 {
 	struct world world;
-	struct td_order order;
+	struct td_planner_action order;
 	uint32_t moved = 0;
 
 	(void)state;

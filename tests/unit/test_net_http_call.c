@@ -19,11 +19,11 @@ static void answer_is_reported_whole(void **state)
 	assert_int_equal(outcome->err.code, TD_OK);
 	assert_int_equal(outcome->status, 200);
 	assert_string_equal(outcome->type, "text/plain");
-	assert_string_equal(td_buf_text(&outcome->body), "hello");
+	assert_string_equal(td_buf_str(&outcome->body), "hello");
 	assert_int_equal(outcome->retry_after_ms, -1);
 	snprintf(expected, sizeof(expected), "GET /path HTTP/1.1\r\nHost: 127.0.0.1:%d\r\nAccept: */*\r\n\r\n",
 		 bench.peer.port);
-	assert_string_equal(td_buf_text(&bench.peer.seen), expected);
+	assert_string_equal(td_buf_str(&bench.peer.seen), expected);
 	bench_done(&bench);
 }
 
@@ -40,7 +40,7 @@ static void answer_with_trailers_and_a_100_before_is_whole(void **state)
 	outcome = get(&bench);
 	assert_int_equal(outcome->err.code, TD_OK);
 	assert_int_equal(outcome->status, 201);
-	assert_string_equal(td_buf_text(&outcome->body), "ok");
+	assert_string_equal(td_buf_str(&outcome->body), "ok");
 	bench_done(&bench);
 }
 
@@ -55,7 +55,7 @@ static void check_all_splits(const char *answer)
 		outcome = get(&bench);
 		assert_int_equal(outcome->err.code, TD_OK);
 		assert_int_equal(outcome->status, 200);
-		assert_string_equal(td_buf_text(&outcome->body), "hello");
+		assert_string_equal(td_buf_str(&outcome->body), "hello");
 		bench_done(&bench);
 	}
 }
@@ -126,7 +126,7 @@ static void error_status_is_an_answer_with_its_body(void **state)
 	assert_int_equal(outcome->err.code, TD_OK);
 	assert_int_equal(outcome->status, 409);
 	assert_string_equal(outcome->type, "");
-	assert_string_equal(td_buf_text(&outcome->body), "busy");
+	assert_string_equal(td_buf_str(&outcome->body), "busy");
 	bench_done(&bench);
 }
 
@@ -189,7 +189,7 @@ static void request_carries_method_headers_and_body_and_nothing_invented(void **
 		"PATCH /path HTTP/1.1\r\nHost: 127.0.0.1:%d\r\nAccept: */*\r\nContent-Type: application/merge-patch+json\r\n"
 		"Authorization: Bearer x\r\nContent-Length: %zu\r\n\r\nbbb",
 		bench.peer.port, sizeof(body));
-	assert_memory_equal(td_buf_text(&bench.peer.seen), expected, strlen(expected));
+	assert_memory_equal(td_buf_str(&bench.peer.seen), expected, strlen(expected));
 	bench_done(&bench);
 }
 
@@ -207,8 +207,8 @@ static void post_without_a_body_says_length_zero_and_no_type(void **state)
 		request = get_request(bench.url);
 		request.method = methods[i];
 		assert_int_equal(perform(&bench, &request, NULL)->status, 200);
-		assert_non_null(strstr(td_buf_text(&bench.peer.seen), "Content-Length: 0\r\n"));
-		assert_null(strstr(td_buf_text(&bench.peer.seen), "Content-Type"));
+		assert_non_null(strstr(td_buf_str(&bench.peer.seen), "Content-Length: 0\r\n"));
+		assert_null(strstr(td_buf_str(&bench.peer.seen), "Content-Type"));
 		bench_done(&bench);
 	}
 }
@@ -226,7 +226,7 @@ static void connect_to_changes_the_address_and_keeps_host(void **state)
 	request.connect_to = target;
 	assert_int_equal(perform(&bench, &request, NULL)->status, 200);
 	assert_non_null(
-		strstr(td_buf_text(&bench.peer.seen), "GET /status?x=1 HTTP/1.1\r\nHost: cdc-1.cdc-peer.ns:8301\r\n"));
+		strstr(td_buf_str(&bench.peer.seen), "GET /status?x=1 HTTP/1.1\r\nHost: cdc-1.cdc-peer.ns:8301\r\n"));
 	bench_done(&bench);
 }
 
@@ -254,7 +254,7 @@ static void nothing_is_sent_to_another_pod_than_my_own(void **state)
 		raw_peer_init_at(&other, &bench.rig, &script, 1, cases[i].ip);
 		(void)snprintf(url, sizeof(url), "http://%s:%d/", cases[i].ip, other.port);
 		request = get_request(url);
-		request.home = cases[i].home;
+		request.require_local_ip = cases[i].home;
 		outcome = perform(&bench, &request, NULL);
 		assert_int_equal(outcome->err.code, cases[i].is_mine ? TD_OK : TD_ERR_CONNECT);
 		assert_int_equal(other.seen.len > 0, cases[i].is_mine);
@@ -374,7 +374,7 @@ static void slow_but_steady_answer_is_no_silence(void **state)
 	/* libcurl reports whole header lines: the idle time is longer than one line takes, shorter than the answer */
 	request.idle_timeout_ms = 150;
 	request.total_timeout_ms = 0;
-	assert_string_equal(td_buf_text(&perform(&bench, &request, NULL)->body), "hello");
+	assert_string_equal(td_buf_str(&perform(&bench, &request, NULL)->body), "hello");
 	bench_done(&bench);
 }
 
@@ -434,10 +434,10 @@ static void headers_over_the_limit_are_too_large(void **state)
 
 	(void)state;
 	td_buf_init(&answer, 1 << 20);
-	assert_true(td_buf_append_text(&answer, "HTTP/1.1 200 OK\r\n"));
+	assert_true(td_buf_append_str(&answer, "HTTP/1.1 200 OK\r\n"));
 	for (int i = 0; i < 1000; i++)
 		assert_true(td_buf_append_format(&answer, "X-Header-%d: %0*d\r\n", i, 100, i));
-	script.bytes = td_buf_text(&answer);
+	script.bytes = td_buf_str(&answer);
 	bench_init(&bench, &script, 1);
 	outcome = get(&bench);
 	assert_int_equal(outcome->err.code, TD_ERR_TOO_LARGE);

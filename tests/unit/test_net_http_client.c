@@ -38,7 +38,7 @@ static void many_calls_at_once_all_end(void **state)
 	}
 	rig_run(&bench.rig);
 	for (int i = 0; i < MANY; i++) {
-		assert_string_equal(td_buf_text(&outcomes[i].body), "hello");
+		assert_string_equal(td_buf_str(&outcomes[i].body), "hello");
 		outcome_done(&outcomes[i]);
 	}
 	bench_done(&bench);
@@ -151,7 +151,7 @@ static void stream_comes_in_pieces_while_it_lasts(void **state)
 	outcome = perform(&bench, &request, outcome_on_data);
 	assert_int_equal(outcome->err.code, TD_OK);
 	assert_int_equal(outcome->status, 200);
-	assert_string_equal(td_buf_text(&outcome->streamed), "one\ntwo\n");
+	assert_string_equal(td_buf_str(&outcome->streamed), "one\ntwo\n");
 	assert_true(outcome->pieces >= 2);
 	assert_int_equal(outcome->body.len, 0);
 	bench_done(&bench);
@@ -170,7 +170,7 @@ static void refused_stream_has_its_body_in_done(void **state)
 	outcome = perform(&bench, &request, outcome_on_data);
 	assert_int_equal(outcome->status, 410);
 	assert_int_equal(outcome->pieces, 0);
-	assert_string_equal(td_buf_text(&outcome->body), "expired");
+	assert_string_equal(td_buf_str(&outcome->body), "expired");
 	bench_done(&bench);
 }
 
@@ -187,7 +187,7 @@ static void silent_stream_ends_by_its_idle_time(void **state)
 	request.idle_timeout_ms = 60;
 	outcome = perform(&bench, &request, outcome_on_data);
 	assert_int_equal(outcome->err.code, TD_ERR_TIMEOUT);
-	assert_string_equal(td_buf_text(&outcome->streamed), "one\ntwo\n");
+	assert_string_equal(td_buf_str(&outcome->streamed), "one\ntwo\n");
 	bench_done(&bench);
 }
 

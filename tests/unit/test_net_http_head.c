@@ -9,13 +9,13 @@
 #include <cmocka.h>
 
 /* On the heap and no longer than it is, so that a sanitizer sees every byte read beyond it. */
-static int parse(const char *text, size_t len, char **ret_copy, struct td_http_head *head)
+static int parse(const char *text, size_t len, char **ret_copy, struct td_http_request_head *head)
 {
 	*ret_copy = malloc(len + 1);
 	assert_non_null(*ret_copy);
 	memcpy(*ret_copy, text, len);
 	(*ret_copy)[len] = '\0';
-	return td_http_head_parse(*ret_copy, len, head);
+	return td_http_request_head_parse(*ret_copy, len, head);
 }
 
 static void head_is_taken_apart(void **state)
@@ -23,7 +23,7 @@ static void head_is_taken_apart(void **state)
 	static const char text[] =
 		"PUT /a/%2F?x=/y HTTP/1.1\r\nHost: x\r\ncontent-length:12 \t\r\nEmpty:\r\nAuthorization: \t Bearer a b  "
 		"\r\nauthorization: other\r\nCONNECTION: x, Close\r\n\r\n";
-	struct td_http_head head;
+	struct td_http_request_head head;
 	char *copy;
 
 	(void)state;
@@ -32,16 +32,16 @@ static void head_is_taken_apart(void **state)
 	assert_string_equal(head.path, "/a/%2F");
 	assert_int_equal(head.body_len, 12);
 	assert_true(head.last);
-	assert_string_equal(td_http_head_find(&head, "authorization"), "Bearer a b");
-	assert_string_equal(td_http_head_find(&head, "Empty"), "");
-	assert_null(td_http_head_find(&head, "Auth"));
-	assert_null(td_http_head_find(&head, "Authorization2"));
+	assert_string_equal(td_http_request_head_find(&head, "authorization"), "Bearer a b");
+	assert_string_equal(td_http_request_head_find(&head, "Empty"), "");
+	assert_null(td_http_request_head_find(&head, "Auth"));
+	assert_null(td_http_request_head_find(&head, "Authorization2"));
 	free(copy);
 }
 
 static void head_without_headers_is_whole(void **state)
 {
-	struct td_http_head head;
+	struct td_http_request_head head;
 	char *copy;
 
 	(void)state;
@@ -49,7 +49,7 @@ static void head_without_headers_is_whole(void **state)
 	assert_string_equal(head.path, "/");
 	assert_int_equal(head.body_len, 0);
 	assert_false(head.last);
-	assert_null(td_http_head_find(&head, "Host"));
+	assert_null(td_http_request_head_find(&head, "Host"));
 	free(copy);
 }
 
@@ -92,7 +92,7 @@ static void what_is_not_exact_is_refused(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct td_http_head head;
+		struct td_http_request_head head;
 		char *copy;
 		int status = parse(cases[i].text, strlen(cases[i].text), &copy, &head);
 
@@ -110,7 +110,7 @@ static void zero_byte_is_refused_wherever_it_stands(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(text) - 1 - 4; i++) {
 		char with_zero[sizeof(text)], *copy;
-		struct td_http_head head;
+		struct td_http_request_head head;
 
 		memcpy(with_zero, text, sizeof(text));
 		with_zero[i] = '\0';

@@ -28,11 +28,11 @@ static void on_stream(struct td_http_exchange *exchange, void *userdata)
 
 static void add_routes(struct host *host)
 {
-	td_http_server_on(host->server, "GET", "/hello", on_hello, host);
-	td_http_server_on(host->server, "GET", "/thing", on_hello, host);
-	td_http_server_on(host->server, "PUT", "/thing", on_created, host);
-	td_http_server_on(host->server, "PUT", "/any/{}/it", on_created, host);
-	td_http_server_on(host->server, "GET", "/stream", on_stream, host);
+	td_http_server_route(host->server, "GET", "/hello", on_hello, host);
+	td_http_server_route(host->server, "GET", "/thing", on_hello, host);
+	td_http_server_route(host->server, "PUT", "/thing", on_created, host);
+	td_http_server_route(host->server, "PUT", "/any/{}/it", on_created, host);
+	td_http_server_route(host->server, "GET", "/stream", on_stream, host);
 }
 
 #define HELLO "GET /hello HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
@@ -214,7 +214,7 @@ static void check_hello(struct host *host, const struct sockaddr *address, sockl
 	raw_client_init(&client, &host->rig, address, len);
 	raw_client_send(&client, HELLO, strlen(HELLO));
 	rig_run(&host->rig);
-	assert_memory_equal(td_buf_text(&client.got), "HTTP/1.1 200 ", 13);
+	assert_memory_equal(td_buf_str(&client.got), "HTTP/1.1 200 ", 13);
 	raw_client_done(&client);
 }
 
@@ -380,7 +380,7 @@ static void server_without_descriptors_answers_all_the_same(void **state)
 	ask(&host, &probe, HELLO);
 	limit_descriptors((rlim_t)probe.fd + 5);
 	rig_run(&host.rig);
-	assert_memory_equal(td_buf_text(&probe.got), "HTTP/1.1 200 ", 13);
+	assert_memory_equal(td_buf_str(&probe.got), "HTTP/1.1 200 ", 13);
 	limit_descriptors(before.rlim_cur);
 	for (int i = 0; i < 20; i++)
 		close(crowd[i]);

@@ -102,7 +102,7 @@ static void secure_init(struct secure *secure)
 	options.key_file = secure->files.key_file;
 	secure->server = td_http_server_new(secure->bench.rig.loop, &options, &err);
 	assert_non_null(secure->server);
-	td_http_server_on(secure->server, "GET", "/", on_hello, NULL);
+	td_http_server_route(secure->server, "GET", "/", on_hello, NULL);
 	snprintf(secure->url, sizeof(secure->url), "https://127.0.0.1:%d/", td_http_server_port(secure->server));
 }
 
@@ -143,7 +143,7 @@ static void server_signed_by_the_given_authority_is_trusted(void **state)
 	secure_init(&secure);
 	outcome = ask(&secure, secure.url, all.authority.certificate_file);
 	assert_int_equal(outcome->err.code, TD_OK);
-	assert_string_equal(td_buf_text(&outcome->body), "hello");
+	assert_string_equal(td_buf_str(&outcome->body), "hello");
 	secure_done(&secure);
 }
 

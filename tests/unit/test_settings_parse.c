@@ -16,7 +16,7 @@ static enum td_error_code apply(struct td_config *ret, const char *text, size_t 
 
 	assert_non_null(copy);
 	memcpy(copy, text, len);
-	code = td_settings_apply(ret, &options, copy, len, err);
+	code = td_settings_parse(ret, &options, copy, len, err);
 	free(copy);
 	return code;
 }

@@ -108,7 +108,7 @@ static void says(const struct test *test, int changes, int refusals, bool is_rig
 {
 	assert_int_equal(test->changes, changes);
 	assert_int_equal(test->refusals, refusals);
-	assert_int_equal(td_settings_file_is_right(test->file), is_right);
+	assert_int_equal(td_settings_file_is_valid(test->file), is_right);
 }
 
 static void run(void (*body)(struct test *test))

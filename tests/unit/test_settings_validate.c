@@ -90,10 +90,10 @@ static void file_that_cannot_be_read_is_named(void **state)
 	struct td_error err;
 
 	(void)state;
-	assert_int_equal(td_config_check_files(&config, &err), TD_OK);
+	assert_int_equal(td_config_validate_files(&config, &err), TD_OK);
 	for (size_t i = 0; i < COUNT(paths); i++) {
 		config.ticdc_password_file = paths[i];
-		assert_int_not_equal(td_config_check_files(&config, &err), TD_OK);
+		assert_int_not_equal(td_config_validate_files(&config, &err), TD_OK);
 		assert_non_null(strstr(err.text, "--ticdc-password-file"));
 		assert_non_null(strstr(err.text, paths[i]));
 	}

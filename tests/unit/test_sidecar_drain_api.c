@@ -67,7 +67,7 @@ static void start(struct test *test)
 					    .ticdc = test->ticdc,
 					    .process.name = test->peer.server + strlen("http://"),
 					    .namespace_ = "ns"};
-	td_api_register(&test->context, test->server);
+	td_drain_api_register(&test->context, test->server);
 }
 
 static void stop(struct test *test)
@@ -131,11 +131,11 @@ static void who_may_not_ask_does_not_learn_which_captures_there_are(void **state
 	assert_int_equal(status_of(&test, "GET", "abc", CALLER), 401);
 	test.refusal = 403;
 	assert_int_equal(status_of(&test, "PUT", "abc", CALLER), 403);
-	assert_non_null(strstr(td_json_text(test.answer, "error_msg"), "the API server's own words"));
-	assert_null(strstr(td_buf_text(&test.peer.log), "/api/v1/captures"));
+	assert_non_null(strstr(td_json_get_string(test.answer, "error_msg"), "the API server's own words"));
+	assert_null(strstr(td_buf_str(&test.peer.log), "/api/v1/captures"));
 	test.refusal = 0;
 	assert_int_equal(status_of(&test, "PUT", "abc", CALLER), 404);
-	assert_string_equal(td_json_text(test.answer, "error_code"), "CDC:ErrCaptureNotExist");
+	assert_string_equal(td_json_get_string(test.answer, "error_code"), "CDC:ErrCaptureNotExist");
 	assert_int_equal(test.made, 0);
 	stop(&test);
 }
@@ -149,12 +149,12 @@ static void capture_is_drained_once_however_often_it_is_put(void **state)
 	assert_int_equal(status_of(&test, "GET", MINE, CALLER), 404);
 	assert_int_equal(status_of(&test, "PUT", "ABC", CALLER), 400); /* no name of an object, and no id of TiCDC's */
 	assert_int_equal(status_of(&test, "PUT", MINE, CALLER), 202);
-	assert_string_equal(td_json_text(test.answer, "drain_request"), "capture-" MINE);
-	assert_string_equal(td_json_text(test.answer, "phase"), "Pending");
+	assert_string_equal(td_json_get_string(test.answer, "drain_request"), "capture-" MINE);
+	assert_string_equal(td_json_get_string(test.answer, "phase"), "Pending");
 	assert_int_equal(status_of(&test, "PUT", MINE, CALLER), 202);
-	assert_string_equal(td_json_text(test.answer, "phase"), "Draining");
+	assert_string_equal(td_json_get_string(test.answer, "phase"), "Draining");
 	assert_int_equal(status_of(&test, "GET", MINE, CALLER), 200);
-	assert_string_equal(td_json_text(test.answer, "tables"), "1/3");
+	assert_string_equal(td_json_get_string(test.answer, "tables"), "1/3");
 	assert_int_equal(test.made, 1);
 	stop(&test);
 }

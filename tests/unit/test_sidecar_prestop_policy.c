@@ -7,19 +7,19 @@
 
 struct test {
 	struct td_core core;
-	struct td_ending ending;
+	struct td_termination ending;
 	struct td_prestop prestop;
 	struct td_prestop_input input;
 	bool is_reported;
 	int64_t wake_ms; /* after START_MS */
 };
 
-static void start(struct test *test, bool is_terminating, enum td_state state)
+static void start(struct test *test, bool is_terminating, enum td_core_state state)
 {
 	*test = (struct test){.core = {.state = state, .status.id = "c-1", .proof_ms = INT64_MIN / 2},
-			      .ending.ends = is_terminating};
+			      .ending.is_terminating = is_terminating};
 	test->input = (struct td_prestop_input){
-		.core = &test->core, .ending = &test->ending, .waiting_since_ms = {INT64_MAX, INT64_MAX}};
+		.core = &test->core, .termination = &test->ending, .waiting_since_ms = {INT64_MAX, INT64_MAX}};
 }
 
 static void arrive(struct test *test, enum td_hook hook, int64_t at_ms)
@@ -35,7 +35,7 @@ static const char *released_at(struct test *test, int64_t at_ms)
 	struct td_prestop_decision ticdc, sidecar;
 
 	test->input.now_ms = START_MS + at_ms;
-	test->core.goal.hook_waits = test->ending.ends && test->input.waiting_since_ms[TD_HOOK_TICDC] != INT64_MAX;
+	test->core.desired.hook_waits = test->ending.is_terminating && test->input.waiting_since_ms[TD_HOOK_TICDC] != INT64_MAX;
 	ticdc = td_prestop_decide_ticdc(&test->prestop, &test->input);
 	sidecar = td_prestop_decide_sidecar(&test->prestop, &test->input, test->is_reported);
 	if (ticdc.release)
@@ -54,7 +54,7 @@ static void assert_released_at(struct test *test, int64_t at_ms, const char *hoo
 	assert_string_equal(released_at(test, at_ms), hook);
 }
 
-static void start_with_both_hooks(struct test *test, enum td_state state)
+static void start_with_both_hooks(struct test *test, enum td_core_state state)
 {
 	start(test, true, state);
 	arrive(test, TD_HOOK_TICDC, 0);
@@ -70,12 +70,12 @@ static void without_a_proof_only_an_end_releases_the_hooks(void **state)
 {
 	(void)state;
 	for (int i = 0; i < TD_STATE_COUNT; i++) {
-		bool is_end = td_state_is_end((enum td_state)i);
+		bool is_end = td_state_is_terminal((enum td_core_state)i);
 		struct test test;
 
-		start_with_both_hooks(&test, (enum td_state)i);
+		start_with_both_hooks(&test, (enum td_core_state)i);
 		test.is_reported = true;
-		test.core.goal.is_down = true;
+		test.core.desired.is_down = true;
 		assert_string_equal(released_at(&test, 3600000), is_end ? "both" : "");
 		assert_int_equal(is_final(&test), is_end);
 	}
@@ -88,9 +88,9 @@ static void a_proof_releases_ticdc_only_while_it_is_valid(void **state)
 	(void)state;
 	start_with_both_hooks(&test, TD_STATE_EMPTY);
 	test.core.proof_ms = START_MS;
-	assert_string_equal(released_at(&test, TD_PROOF_LASTS_MS), "");
+	assert_string_equal(released_at(&test, TD_PROOF_VALID_MS), "");
 	test.core.proof_ms = START_MS + 1;
-	assert_string_equal(released_at(&test, TD_PROOF_LASTS_MS), "ticdc");
+	assert_string_equal(released_at(&test, TD_PROOF_VALID_MS), "ticdc");
 }
 
 static void the_sidecar_waits_for_the_final_status_but_not_for_long(void **state)
@@ -114,11 +114,11 @@ static void hold_keeps_both_hooks_and_the_status_is_final(void **state)
 
 	(void)state;
 	start_with_both_hooks(&test, TD_STATE_TIMED_OUT);
-	test.ending.stays_shut = true;
+	test.ending.holds_gate = true;
 	test.is_reported = true;
 	assert_string_equal(released_at(&test, 600000), "");
 	assert_true(is_final(&test));
-	test.ending.stays_shut = false; /* the grace period was shortened */
+	test.ending.holds_gate = false; /* the grace period was shortened */
 	assert_string_equal(released_at(&test, 600001), "both");
 }
 
@@ -168,7 +168,7 @@ static void the_sidecar_stays_while_ticdcs_hook_may_still_come(void **state)
 
 	start(&test, true, TD_STATE_DIED);
 	test.is_reported = true;
-	test.core.goal.is_down = true;
+	test.core.desired.is_down = true;
 	arrive(&test, TD_HOOK_SIDECAR, 0);
 	assert_released_at(&test, 5000, "sidecar");
 }
@@ -181,13 +181,13 @@ static void a_restarted_ticdc_reopens_the_drain(void **state)
 
 		start(&test, true, TD_STATE_GONE);
 		test.is_reported = true;
-		test.core.goal.is_down = true;
+		test.core.desired.is_down = true;
 		arrive(&test, TD_HOOK_SIDECAR, 0);
 		assert_string_equal(released_at(&test, 100), "");
 		assert_true(is_final(&test));
 
 		test.core.state = TD_STATE_MOVING;
-		test.core.goal.is_down = false;
+		test.core.desired.is_down = false;
 		if (by_hook)
 			arrive(&test, TD_HOOK_TICDC, 2000);
 		else

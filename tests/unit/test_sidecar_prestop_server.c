@@ -105,15 +105,15 @@ static void hook_hears_progress_until_a_whole_answer_lets_it_go(void **state)
 	assert_int_equal(test.changes, 1);
 	assert_true(td_gate_waiting_since_ms(test.gate, TD_HOOK_TICDC) <= td_loop_now_ms(test.rig.loop));
 	rig_run_for(&test.rig, 5000);
-	td_gate_tell(test.gate, "2 tables left");
-	td_gate_tell(test.gate, "2 tables left");
+	td_gate_set_progress(test.gate, "2 tables left");
+	td_gate_set_progress(test.gate, "2 tables left");
 	rig_run_for(&test.rig, 3000);
 	assert_int_equal(hook.outcome.done, 0);
-	td_gate_open(test.gate, TD_HOOK_TICDC, "drained");
+	td_gate_release(test.gate, TD_HOOK_TICDC, "drained");
 	assert_int_equal(td_gate_waiting_since_ms(test.gate, TD_HOOK_TICDC), INT64_MAX);
 	rig_run(&test.rig);
 	assert_let_go(&hook);
-	assert_string_equal(td_buf_text(&hook.outcome.streamed), "asking TiCDC\nasking TiCDC\nasking TiCDC\n"
+	assert_string_equal(td_buf_str(&hook.outcome.streamed), "asking TiCDC\nasking TiCDC\nasking TiCDC\n"
 								 "2 tables left\n2 tables left\ndrained\n");
 	outcome_done(&hook.outcome);
 	close_gate(&test);
@@ -165,14 +165,14 @@ static void each_hook_is_let_go_for_itself(void **state)
 	come(&test, &ticdc, "/stop");
 	come(&test, &again, "/stop");
 	come(&test, &sidecar, "/stop/sidecar");
-	td_gate_open(test.gate, TD_HOOK_TICDC, "drained");
+	td_gate_release(test.gate, TD_HOOK_TICDC, "drained");
 	RIG_AWAIT(&test.rig, ticdc.outcome.done && again.outcome.done);
 	rig_run_for(&test.rig, 3000);
 	assert_let_go(&ticdc);
 	assert_let_go(&again);
 	assert_int_equal(sidecar.outcome.done, 0);
 	assert_int_not_equal(td_gate_waiting_since_ms(test.gate, TD_HOOK_SIDECAR), INT64_MAX);
-	td_gate_open(test.gate, TD_HOOK_SIDECAR, "drained");
+	td_gate_release(test.gate, TD_HOOK_SIDECAR, "drained");
 	rig_run(&test.rig);
 	assert_let_go(&sidecar);
 	outcome_done(&ticdc.outcome);
@@ -203,7 +203,7 @@ static void hook_that_names_another_pod_is_refused_where_it_can_be_one(void **st
 			struct hook hook;
 
 			come_from(&test, &hook, "/stop", cases[i].pod);
-			td_gate_open(test.gate, TD_HOOK_TICDC, "drained");
+			td_gate_release(test.gate, TD_HOOK_TICDC, "drained");
 			rig_run(&test.rig);
 			assert_int_equal(hook.outcome.status, expected[test.network]);
 			outcome_done(&hook.outcome);
@@ -226,7 +226,7 @@ static void own_machine_name_is_an_own_network(void **state)
 
 		test.network = networks[i];
 		come_from(&test, &hook, "/stop", "Pod: before/ticdc-0");
-		td_gate_open(test.gate, TD_HOOK_TICDC, "drained");
+		td_gate_release(test.gate, TD_HOOK_TICDC, "drained");
 		rig_run(&test.rig);
 		assert_int_equal(hook.outcome.status, i ? 409 : 200);
 		outcome_done(&hook.outcome);

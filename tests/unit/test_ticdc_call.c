@@ -153,13 +153,13 @@ static void names_cannot_become_other_requests(void **state)
 {
 	static const struct rule rules[] = {{"POST *", 200, JSON, "{}"}, {0}};
 	struct peer *peer = *state;
-	const struct td_ticdc_peer to = {.name = peer->address};
+	const struct td_ticdc_endpoint to = {.name = peer->address};
 
 	peer->rules = rules;
 	assert_non_null(td_ticdc_post_move_table(peer->client, TD_FAMILY_MANAGED, &to, "k&s/../a?b#c\xc3\xa4",
 						 (struct td_table){INT64_MAX, 1}, ID, on_accepted, peer));
 	peer_run(peer);
-	assert_string_equal(td_buf_text(&peer->log),
+	assert_string_equal(td_buf_str(&peer->log),
 			    "POST /api/v2/changefeeds/..%2Fa%3Fb%23c%C3%A4/move_table?keyspace=k%26s&namespace=k%26s"
 			    "&tableID=9223372036854775807&targetNodeID=" ID "&mode=1&wait=false\n");
 }
@@ -167,7 +167,7 @@ static void names_cannot_become_other_requests(void **state)
 static void requests_that_cannot_be_made_fail_later(void **state)
 {
 	struct peer *peer = *state;
-	const struct td_ticdc_peer to = {.name = peer->address}, odd = {.name = "evil/path:80"}, none = {.name = "host"};
+	const struct td_ticdc_endpoint to = {.name = peer->address}, odd = {.name = "evil/path:80"}, none = {.name = "host"};
 	const struct td_table table = {1, 0};
 	char long_name[400] = "";
 	int started = 0;
@@ -177,7 +177,7 @@ static void requests_that_cannot_be_made_fail_later(void **state)
 #define START(call) (assert_non_null(call), started++)
 	START(td_ticdc_get_status(peer->client, &odd, on_status, peer));
 	START(td_ticdc_get_status(peer->client, &none, on_status, peer));
-	START(td_ticdc_get_status(peer->client, &(struct td_ticdc_peer){.name = long_name}, on_status, peer));
+	START(td_ticdc_get_status(peer->client, &(struct td_ticdc_endpoint){.name = long_name}, on_status, peer));
 	START(td_ticdc_put_drain(peer->client, &to, "a\",\"b", on_drain, peer));
 	START(td_ticdc_put_drain(peer->client, &to, "", on_drain, peer));
 	START(td_ticdc_post_move_table(peer->client, TD_FAMILY_NATIVE, &to, "no-slash", table, ID, on_accepted, peer));
@@ -190,7 +190,7 @@ static void requests_that_cannot_be_made_fail_later(void **state)
 		peer_run(peer);
 		assert_int_equal(peer->err.code, TD_ERR_INVALID);
 	}
-	assert_string_equal(td_buf_text(&peer->log), "");
+	assert_string_equal(td_buf_str(&peer->log), "");
 }
 
 /* ---- ends ---- */
@@ -209,7 +209,7 @@ static void cancelled_calls_stay_silent(void **state)
 	peer->rules = status_rules;
 	td_ticdc_cancel(start(peer, STATUS));
 	assert_non_null(start(peer, LOAD));
-	assert_non_null(td_ticdc_get_status(peer->client, &(struct td_ticdc_peer){.name = "bad"}, on_status,
+	assert_non_null(td_ticdc_get_status(peer->client, &(struct td_ticdc_endpoint){.name = "bad"}, on_status,
 					    peer)); /* waits in its timer */
 	assert_non_null(start(peer, TABLES));
 	peer->client = td_ticdc_client_free(peer->client);
@@ -218,7 +218,7 @@ static void cancelled_calls_stay_silent(void **state)
 	assert_int_equal(peer->ended, 0);
 }
 
-static void free_client(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static void free_client(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 
@@ -232,7 +232,7 @@ static void the_client_may_be_freed_by_whoever_hears(void **state)
 
 	peer->rules = status_rules;
 	assert_non_null(
-		td_ticdc_get_status(peer->client, &(struct td_ticdc_peer){.name = peer->address}, free_client, peer));
+		td_ticdc_get_status(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, free_client, peer));
 	assert_non_null(start(peer, LOAD));
 	peer_run(peer);
 	assert_int_equal(peer->ended, 1);
@@ -283,7 +283,7 @@ static void credentials_go_with_changes_and_are_read_each_time(void **state)
 	assert_int_equal(unlink(path), 0);
 	assert_string_equal(ask(peer, DRAIN, NULL), "ERR");
 	assert_int_equal(peer->err.code, TD_ERR_SYSTEM);
-	assert_string_equal(td_buf_text(&peer->log), ""); /* nothing is sent without them */
+	assert_string_equal(td_buf_str(&peer->log), ""); /* nothing is sent without them */
 }
 
 static void the_user_may_come_by_a_file_too(void **state)

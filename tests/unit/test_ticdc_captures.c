@@ -11,7 +11,7 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{changefeed='orders',namespace='default'} 2\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 
-static void on_seen(struct td_seen *seen, size_t count, const struct td_texts *maintained, const struct td_error *err,
+static void on_seen(struct td_probed_capture *seen, size_t count, const struct td_strv *maintained, const struct td_error *err,
 		    void *userdata)
 {
 	static const char *const how[] = {"silent", "down", "alive"};
@@ -19,7 +19,7 @@ static void on_seen(struct td_seen *seen, size_t count, const struct td_texts *m
 	size_t used = 0;
 
 	for (size_t i = 0; i < count; i++)
-		ADD("%.4s %s %d %u, ", seen[i].capture.id, how[seen[i].how], seen[i].status.liveness,
+		ADD("%.4s %s %d %u, ", seen[i].capture.id, how[seen[i].reachability], seen[i].status.liveness,
 		    seen[i].counts.dispatchers);
 	ADD("%s", maintained && maintained->count ? maintained->at[0] : "");
 	ended(peer, err);
@@ -31,16 +31,16 @@ static const char *look_at(struct peer *peer, const char *captures, const char *
 				     {"GET /metrics", 200, METRICS, METRICS_OF_ONE},
 				     {"GET /*", status ? 200 : 0, JSON, status},
 				     {0}};
-	const struct td_ticdc_peer through = {.name = peer->address};
+	const struct td_ticdc_endpoint through = {.name = peer->address};
 
 	peer->rules = rules;
 	peer->got[0] = '\0';
-	assert_non_null(td_survey_start(&(struct td_survey_options){.ticdc = peer->client,
+	assert_non_null(td_captures_probe_start(&(struct td_captures_probe_options){.ticdc = peer->client,
 								    .loop = peer->loop,
 								    .through = &through,
-								    .but = but,
+								    .except = but,
 								    .loads = loads,
-								    .patience_ms = 200},
+								    .timeout_ms = 200},
 					on_seen, peer));
 	peer_run(peer);
 	assert_int_equal(peer->err.code, TD_OK);
@@ -86,11 +86,11 @@ static void without_a_list_nobody_is_asked(void **state)
 {
 	struct peer *peer = *state;
 	const struct rule rules[] = {{"*", 500, JSON, FAULT("", "election: no leader")}, {0}};
-	const struct td_ticdc_peer through = {.name = peer->address};
+	const struct td_ticdc_endpoint through = {.name = peer->address};
 
 	peer->rules = rules;
-	(void)td_survey_start(
-		&(struct td_survey_options){.ticdc = peer->client, .loop = peer->loop, .through = &through, .but = ""},
+	(void)td_captures_probe_start(
+		&(struct td_captures_probe_options){.ticdc = peer->client, .loop = peer->loop, .through = &through, .except = ""},
 		on_seen, peer);
 	peer_run(peer);
 	assert_int_equal(peer->err.code, TD_ERR_HTTP);

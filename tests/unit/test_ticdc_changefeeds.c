@@ -19,10 +19,10 @@ static const char *list(struct peer *peer, int status, const char *body)
 {
 	const struct rule rules[] = {{"GET /api/v2/changefeeds?keyspace=default&namespace=default", status, JSON, body},
 				     {0}};
-	const struct td_ticdc_peer to = {.name = peer->host, .connect_to = peer->address};
+	const struct td_ticdc_endpoint to = {.name = peer->host, .connect_to = peer->address};
 
 	peer->rules = rules;
-	assert_non_null(td_ticdc_get_running(peer->client, &to, on_running, peer));
+	assert_non_null(td_ticdc_list_normal_changefeeds(peer->client, &to, on_running, peer));
 	peer_run(peer);
 	return peer->got;
 }
@@ -56,7 +56,7 @@ static void failing_changefeeds_are_listed_on_request(void **state)
 					     "{'id':'d','state':'stopped'},{'id':'e','state':'finished'}]}"},
 					    {0}};
 	struct peer *peer = *state;
-	const struct td_ticdc_peer to = {.name = peer->host, .connect_to = peer->address};
+	const struct td_ticdc_endpoint to = {.name = peer->host, .connect_to = peer->address};
 
 	peer->rules = rules;
 	assert_non_null(td_ticdc_list_changefeeds(peer->client, &to, on_running, peer));
@@ -68,13 +68,13 @@ static void a_maintainer_is_ordered_to_another_capture(void **state)
 {
 	static const struct rule rules[] = {{"POST *", 200, JSON, "{}"}, {0}};
 	struct peer *peer = *state;
-	const struct td_ticdc_peer to = {.name = peer->host, .connect_to = peer->address};
+	const struct td_ticdc_endpoint to = {.name = peer->host, .connect_to = peer->address};
 
 	peer->rules = rules;
 	assert_non_null(td_ticdc_post_move_maintainer(peer->client, &to, "shop&co/orders", ID, on_accepted, peer));
 	peer_run(peer);
 	assert_string_equal(peer->got, "accepted");
-	assert_string_equal(td_buf_text(&peer->log), "POST /api/v2/changefeeds/orders/move_maintainer?keyspace=shop%26co"
+	assert_string_equal(td_buf_str(&peer->log), "POST /api/v2/changefeeds/orders/move_maintainer?keyspace=shop%26co"
 						     "&namespace=shop%26co&targetNodeID=" ID "&wait=false\n");
 	assert_non_null(td_ticdc_post_move_maintainer(peer->client, &to, "default/orders", "a&b", on_accepted, peer));
 	peer_run(peer);

@@ -93,7 +93,7 @@ static void the_probes_touch_nothing_that_exists(void **state)
 	struct peer *peer = *state;
 
 	(void)ask(peer, FAMILY, rules);
-	assert_string_equal(td_buf_text(&peer->log),
+	assert_string_equal(td_buf_str(&peer->log),
 			    "GET /status\n"
 			    "PUT /api/v1/captures/drain {\"capture_id\":\"" PROBE "\"}\n"
 			    "POST /api/v2/changefeeds/" PROBE

@@ -61,7 +61,7 @@ static void a_process_is_read_whole_or_not_at_all(void **state)
 
 static size_t changefeeds;
 
-static void count_changefeeds(const struct td_load *load, const struct td_error *err, void *userdata)
+static void count_changefeeds(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	assert_int_equal(err->code, TD_OK);
 	changefeeds = load->changefeed_counts[TD_WORK_DISPATCHERS];
@@ -83,13 +83,13 @@ static void a_process_may_hold_10000_changefeeds(void **state)
 		assert_true(td_buf_append_format(
 			&text, "ticdc_dispatchermanager_table_dispatcher_count{changefeed='cf-%d',namespace='default'} 1\n",
 			i % 10000));
-	assert_true(td_buf_append_text(&text, "ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"
+	assert_true(td_buf_append_str(&text, "ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"
 					      "ticdc_owner_ownership_counter 0\n"));
 	{
 		const struct rule rules[] = {METRICS_OF(text.data), AFTER(ID, ",'liveness':0"), {0}};
 
 		peer->rules = rules;
-		assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_peer){.name = peer->address}, ID,
+		assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID,
 						  count_changefeeds, peer));
 		peer_run(peer);
 	}

@@ -39,7 +39,7 @@ static const char *read_pieces(const char *text, size_t len, size_t piece, bool 
 {
 	static char read[512];
 	struct td_ticdc_metrics metrics;
-	struct td_counts counts;
+	struct td_work_counts counts;
 	const char *flaw;
 	size_t used = 0;
 
@@ -52,7 +52,7 @@ static const char *read_pieces(const char *text, size_t len, size_t piece, bool 
 	if (!flaw)
 		used = (size_t)snprintf(read, sizeof(read), "%u %u %u %u", counts.maintainers, counts.dispatchers,
 					counts.triggers, counts.brokers);
-	for (const char *name = td_buf_text(&metrics.names[TD_WORK_DISPATCHERS]);
+	for (const char *name = td_buf_str(&metrics.names[TD_WORK_DISPATCHERS]);
 	     !flaw && metrics.name_counts[TD_WORK_DISPATCHERS]--; name += strlen(name) + 1)
 		used += (size_t)snprintf(read + used, sizeof(read) - used, " %s", name);
 	td_ticdc_metrics_done(&metrics);
@@ -207,7 +207,7 @@ static void metrics_of_the_classic_family_count_tables(void **state)
 static void metrics_need_bounded_memory(void **state)
 {
 	struct td_ticdc_metrics metrics;
-	struct td_counts counts;
+	struct td_work_counts counts;
 	char line[256];
 
 	(void)state;

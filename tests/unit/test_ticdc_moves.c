@@ -21,13 +21,13 @@
 #define TEN_SPANS "7,7,7,7,7,7,7,7,7,7,"
 #define HUNDRED_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS
 
-static void on_passed(const struct td_answer *answer, void *userdata)
+static void on_passed(const struct td_response *answer, void *userdata)
 {
 	static const struct td_error none;
 	struct peer *peer = userdata;
 
 	(void)snprintf(peer->got, sizeof(peer->got), "%s%s%s", answer->moved ? "moved " : "",
-		       answer->unmovable ? "unmovable " : "", answer->why ? "refused" : "");
+		       answer->unmovable ? "unmovable " : "", answer->error ? "refused" : "");
 	ended(peer, &none);
 }
 
@@ -35,22 +35,22 @@ static const char *pass(struct peer *peer, const struct rule *rules)
 {
 	static const char *const changefeeds[] = {"default/orders", "default/search"};
 	const struct td_context context = {.loop = peer->loop, .ticdc = peer->client};
-	const struct td_ticdc_peer process = {.name = peer->address};
+	const struct td_ticdc_endpoint process = {.name = peer->address};
 	const struct td_node place = {.id = OTHER};
-	struct td_moves *moves = td_moves_new(&(struct td_moves_options){.context = &context,
+	struct td_executor *moves = td_executor_new(&(struct td_executor_options){.context = &context,
 									 .process = &process,
 									 .capture = ID,
 									 .family = TD_FAMILY_NATIVE,
-									 .passed = on_passed,
+									 .pass_finished = on_passed,
 									 .userdata = peer});
 
 	peer->rules = rules;
 	td_buf_clear(&peer->log);
-	td_moves_place(moves, &place, 1);
-	td_moves_see(moves,
-		     &(struct td_load){.changefeeds = {NULL, changefeeds}, .changefeed_counts = {0, 2}, .counts = {0, 200}});
+	td_executor_set_destinations(moves, &place, 1);
+	td_executor_observe(moves,
+		     &(struct td_capture_load){.changefeeds = {NULL, changefeeds}, .changefeed_counts = {0, 2}, .counts = {0, 200}});
 	peer_run(peer);
-	td_moves_free(moves);
+	td_executor_free(moves);
 	return peer->got;
 }
 
@@ -68,7 +68,7 @@ static void refused_tables_keep_nothing_waiting(void **state)
 	int64_t began_ms = td_loop_now_ms(peer->loop);
 
 	assert_string_equal(pass(peer, rules), "moved ");
-	assert_non_null(strstr(td_buf_text(&peer->log), "search/move_table?"));
+	assert_non_null(strstr(td_buf_str(&peer->log), "search/move_table?"));
 	assert_true(td_loop_now_ms(peer->loop) - began_ms < 3000);
 }
 

@@ -108,7 +108,7 @@ static void each_call_is_one_documented_request(void **state)
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		(void)ask(peer, cases[i].what, NULL);
-		assert_string_equal(td_buf_text(&peer->log), cases[i].log);
+		assert_string_equal(td_buf_str(&peer->log), cases[i].log);
 	}
 }
 

@@ -25,9 +25,9 @@ static void redo_tables_are_asked_for_only_where_there_is_redo(void **state)
 	struct peer *peer = *state;
 
 	assert_string_equal(ask(peer, TABLES, plain), "tables 20 24");
-	assert_string_equal(td_buf_text(&peer->log), DETAIL_PATH "\n" LIST_PATH "0\n");
+	assert_string_equal(td_buf_str(&peer->log), DETAIL_PATH "\n" LIST_PATH "0\n");
 	assert_string_equal(ask(peer, TABLES, redo), "tables 24 24r 25r");
-	assert_string_equal(td_buf_text(&peer->log), DETAIL_PATH "\n" LIST_PATH "0\n" LIST_PATH "1\n");
+	assert_string_equal(td_buf_str(&peer->log), DETAIL_PATH "\n" LIST_PATH "0\n" LIST_PATH "1\n");
 	assert_string_equal(ask(peer, TABLES, panic), "ERR"); /* half of it is nothing */
 }
 
@@ -112,16 +112,16 @@ static void a_changefeed_may_have_330000_tables(void **state)
 	struct td_buf body;
 
 	td_buf_init(&body, 1 << 23);
-	assert_true(td_buf_append_text(&body, "{'table_ids':["));
+	assert_true(td_buf_append_str(&body, "{'table_ids':["));
 	for (int i = 0; i < 330000; i++)
 		assert_true(td_buf_append_format(&body, "%s%d", i ? "," : "", 1000000 + i));
-	assert_true(td_buf_append_text(&body, "]}"));
+	assert_true(td_buf_append_str(&body, "]}"));
 	{
 		const struct rule rules[] = {{"*", 200, JSON, body.data}, {0}};
 
 		peer->rules = rules;
 		assert_non_null(td_ticdc_get_tables(peer->client, TD_FAMILY_CLASSIC,
-						    &(struct td_ticdc_peer){.name = peer->address}, "default/orders", ID,
+						    &(struct td_ticdc_endpoint){.name = peer->address}, "default/orders", ID,
 						    count_tables, peer));
 		peer_run(peer);
 	}

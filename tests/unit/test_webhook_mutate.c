@@ -67,9 +67,9 @@ static void assert_json(const json_t *actual, const char *text)
 
 static json_t *container(const json_t *pod, const char *name)
 {
-	json_t *found = td_json_named(td_json_at(pod, "spec.containers"), name);
+	json_t *found = td_json_find_by_name(td_json_get_path(pod, "spec.containers"), name);
 
-	return found ? found : td_json_named(td_json_at(pod, "spec.initContainers"), name);
+	return found ? found : td_json_find_by_name(td_json_get_path(pod, "spec.initContainers"), name);
 }
 
 static void new_pod_gets_what_the_template_says(void **state)
@@ -78,8 +78,8 @@ static void new_pod_gets_what_the_template_says(void **state)
 
 	(void)state;
 	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
-	assert_json(td_json_at(pod, ANNOTATIONS), "{'drain.ticdc.dev/made-with': 'r/1', '" FORMER_GRACE "': '30'}");
-	assert_json(td_json_at(pod, "spec"),
+	assert_json(td_json_get_path(pod, ANNOTATIONS), "{'drain.ticdc.dev/made-with': 'r/1', '" FORMER_GRACE "': '30'}");
+	assert_json(td_json_get_path(pod, "spec"),
 		    "{'restartPolicy': 'Always', 'terminationGracePeriodSeconds': 600, 'containers': [{'name': 'log'},"
 		    " {'name': 'ticdc', 'lifecycle': {'preStop': {'exec': {'command': ['curl', 'ns/p-0 ns/p-0']}}}},"
 		    " {'name': 'ticdc-drain', 'resources': {}, 'securityContext': {}, 'livenessProbe': {}}],"
@@ -95,10 +95,10 @@ static void new_pod_keeps_what_it_has(void **state)
 
 	(void)state;
 	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
-	assert_json(td_json_at(pod, ANNOTATIONS), "{'x': 'y', 'drain.ticdc.dev/made-with': 'r/1'}");
-	assert_int_equal(json_integer_value(td_json_at(pod, "spec.terminationGracePeriodSeconds")), 900);
-	assert_json(td_json_at(pod, "spec.volumes"), "[{'name': 'v', 'emptyDir': {}}]");
-	assert_json(td_json_at(pod, "spec.imagePullSecrets"), "[{'name': 't'}, {'name': 's'}]");
+	assert_json(td_json_get_path(pod, ANNOTATIONS), "{'x': 'y', 'drain.ticdc.dev/made-with': 'r/1'}");
+	assert_int_equal(json_integer_value(td_json_get_path(pod, "spec.terminationGracePeriodSeconds")), 900);
+	assert_json(td_json_get_path(pod, "spec.volumes"), "[{'name': 'v', 'emptyDir': {}}]");
+	assert_json(td_json_get_path(pod, "spec.imagePullSecrets"), "[{'name': 't'}, {'name': 's'}]");
 	assert_json(container(pod, "ticdc-drain"),
 		    "{'name': 'ticdc-drain', 'securityContext': {'runAsUser': 65532}, 'livenessProbe': {}}");
 	json_decref(pod);
@@ -155,11 +155,11 @@ static void mode_and_mark_say_which_pods_get_it(void **state)
 
 		assert_int_equal(create(pod, cases[i].template, &real), cases[i].real);
 		assert_int_equal(container(pod, "ticdc-drain") != NULL, cases[i].real == TD_MUTATION_INJECTED);
-		assert_int_equal(td_json_text_of(pod, ANNOTATIONS, LEFT_OUT) != NULL, cases[i].real == TD_MUTATION_LEFT_OUT);
-		assert_null(td_json_text_of(pod, ANNOTATIONS, "drain.ticdc.dev/rollout"));
+		assert_int_equal(td_json_get_map_value(pod, ANNOTATIONS, LEFT_OUT) != NULL, cases[i].real == TD_MUTATION_LEFT_OUT);
+		assert_null(td_json_get_map_value(pod, ANNOTATIONS, "drain.ticdc.dev/rollout"));
 		assert_int_equal(create(tried, cases[i].template, &dry_run) == TD_MUTATION_INJECTED, cases[i].mode != NULL);
 		if (cases[i].mode)
-			assert_string_equal(td_json_text_of(tried, ANNOTATIONS, "drain.ticdc.dev/rollout"), cases[i].mode);
+			assert_string_equal(td_json_get_map_value(tried, ANNOTATIONS, "drain.ticdc.dev/rollout"), cases[i].mode);
 		json_decref(tried);
 		json_decref(pod);
 	}
@@ -172,7 +172,7 @@ static void pod_that_was_left_out_gets_the_sidecar_when_the_mark_is_gone(void **
 	(void)state;
 	assert_int_equal(create(pod, "{'status': {'sidecarRefusedGeneration': 2}}", &real), TD_MUTATION_LEFT_OUT);
 	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
-	assert_null(td_json_text_of(pod, ANNOTATIONS, LEFT_OUT));
+	assert_null(td_json_get_map_value(pod, ANNOTATIONS, LEFT_OUT));
 	json_decref(pod);
 }
 
@@ -195,13 +195,13 @@ static void probes_keep_the_former_grace_period(void **state)
 				" {'name': 'log', 'livenessProbe': {'terminationGracePeriodSeconds': 90}},"
 				" {'name': 'ticdc', 'livenessProbe': {}, 'startupProbe': {}, 'readinessProbe': {}}]}}");
 
-		json_integer_set(td_json_at(pod, "spec.terminationGracePeriodSeconds"), cases[i].pod_s);
+		json_integer_set(td_json_get_path(pod, "spec.terminationGracePeriodSeconds"), cases[i].pod_s);
 		assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
-		assert_json(td_json_at(container(pod, "ticdc"), "livenessProbe"), cases[i].probe);
-		assert_json(td_json_at(container(pod, "ticdc"), "startupProbe"), cases[i].probe);
-		assert_json(td_json_at(container(pod, "native"), "startupProbe"), cases[i].probe);
-		assert_json(td_json_at(container(pod, "ticdc"), "readinessProbe"), "{}");
-		assert_json(td_json_at(container(pod, "log"), "livenessProbe"), "{'terminationGracePeriodSeconds': 90}");
+		assert_json(td_json_get_path(container(pod, "ticdc"), "livenessProbe"), cases[i].probe);
+		assert_json(td_json_get_path(container(pod, "ticdc"), "startupProbe"), cases[i].probe);
+		assert_json(td_json_get_path(container(pod, "native"), "startupProbe"), cases[i].probe);
+		assert_json(td_json_get_path(container(pod, "ticdc"), "readinessProbe"), "{}");
+		assert_json(td_json_get_path(container(pod, "log"), "livenessProbe"), "{'terminationGracePeriodSeconds': 90}");
 		json_decref(pod);
 	}
 }
@@ -212,10 +212,10 @@ static void probe_of_a_later_injector_keeps_it_too(void **state)
 
 	(void)state;
 	assert_int_equal(create(pod, "{}", &real), TD_MUTATION_INJECTED);
-	json_array_append_new(td_json_at(pod, "spec.containers"), parse("{'name': 'proxy', 'livenessProbe': {}}"));
+	json_array_append_new(td_json_get_path(pod, "spec.containers"), parse("{'name': 'proxy', 'livenessProbe': {}}"));
 	assert_false(td_mutate_needs_templates(pod));
 	assert_int_equal(td_mutate_create(pod, NULL, &real), TD_MUTATION_KEPT);
-	assert_json(td_json_at(container(pod, "proxy"), "livenessProbe"), "{'terminationGracePeriodSeconds': 30}");
+	assert_json(td_json_get_path(container(pod, "proxy"), "livenessProbe"), "{'terminationGracePeriodSeconds': 30}");
 	json_decref(pod);
 }
 
@@ -228,7 +228,7 @@ static void former_grace_period_that_is_no_number_is_ignored(void **state)
 		json_t *pod = new_pod("{'metadata': {'annotations': {}}, 'spec': {'containers':"
 				      " [{'name': 'ticdc', 'livenessProbe': {}}, {'name': 'ticdc-drain'}]}}");
 
-		json_object_set_new(td_json_at(pod, ANNOTATIONS), FORMER_GRACE, json_string(values[i]));
+		json_object_set_new(td_json_get_path(pod, ANNOTATIONS), FORMER_GRACE, json_string(values[i]));
 		assert_int_equal(create(pod, "{}", &real), TD_MUTATION_NONE);
 		json_decref(pod);
 	}

@@ -47,8 +47,8 @@ static json_t *respond(json_t *root, const char *templates_text)
 	assert_true(td_review_needs_templates(&review));
 	text = td_review_respond(&review, templates, &mutation);
 	response = json_loads(text, 0, NULL);
-	assert_true(td_json_is(response, "response.uid", "u"));
-	assert_true(json_is_true(td_json_at(response, "response.allowed")));
+	assert_true(td_json_string_equals(response, "response.uid", "u"));
+	assert_true(json_is_true(td_json_get_path(response, "response.allowed")));
 	free(text);
 	td_review_done(&review);
 	json_decref(templates);
@@ -60,24 +60,24 @@ static void unchanged_pod_is_allowed_without_a_patch(void **state)
 	json_t *response = respond(new_review(), "[]");
 
 	(void)state;
-	assert_null(td_json_at(response, "response.patch"));
+	assert_null(td_json_get_path(response, "response.patch"));
 	json_decref(response);
 }
 
 static void changed_pod_comes_as_a_patch(void **state)
 {
 	json_t *response = respond(new_review(), "[{'spec': {'containerName': 'ticdc', 'sidecar': {'name': 's'}}}]");
-	const char *base64 = td_json_text(response, "response.patch");
+	const char *base64 = td_json_get_string(response, "response.patch");
 	unsigned char text[1024] = "";
 	json_t *patch;
 
 	(void)state;
-	assert_true(td_json_is(response, "response.patchType", "JSONPatch"));
+	assert_true(td_json_string_equals(response, "response.patchType", "JSONPatch"));
 	assert_in_range(strlen(base64), 1, sizeof(text));
 	assert_true(EVP_DecodeBlock(text, (const unsigned char *)base64, (int)strlen(base64)) > 0);
 	patch = json_loads((const char *)text, 0, NULL);
 	assert_non_null(td_json_find(patch, "path", "/metadata/annotations"));
-	assert_non_null(td_json_named(td_json_at(td_json_find(patch, "path", "/spec"), "value.containers"), "s"));
+	assert_non_null(td_json_find_by_name(td_json_get_path(td_json_find(patch, "path", "/spec"), "value.containers"), "s"));
 	json_decref(patch);
 	json_decref(response);
 }
@@ -89,7 +89,7 @@ static void containers_have_a_limit(void **state)
 		json_t *root = new_review();
 
 		for (int i = 1; i < count; i++)
-			json_array_append_new(td_json_at(root, "request.object.spec.initContainers"), json_object());
+			json_array_append_new(td_json_get_path(root, "request.object.spec.initContainers"), json_object());
 		assert_int_equal(is_accepted(root), count == TD_REVIEW_CONTAINERS_MAX);
 	}
 }
@@ -108,7 +108,7 @@ static void what_no_api_server_sends_is_refused(void **state)
 	for (size_t i = 0; i < COUNT(fields); i++) {
 		json_t *root = new_review();
 
-		json_object_set_new(td_json_at(root, "request"), fields[i][0], json_string(fields[i][1]));
+		json_object_set_new(td_json_get_path(root, "request"), fields[i][0], json_string(fields[i][1]));
 		assert_false(is_accepted(root));
 	}
 }

@@ -171,14 +171,14 @@ static inline void ended(struct peer *peer, const struct td_error *err)
 	td_loop_stop(peer->loop);
 }
 
-static inline void on_status(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static inline void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
-	const struct td_status *status = &answer->status;
+	const struct td_capture_status *status = &answer->status;
 	struct peer *peer = userdata;
 	size_t used = 0;
 
-	assert_int_equal(answer->why != NULL, err->code != TD_OK);
-	if (!answer->why)
+	assert_int_equal(answer->error != NULL, err->code != TD_OK);
+	if (!answer->error)
 		ADD("%s%s %d", status->id, status->is_coordinator ? "*" : "", status->liveness);
 	ended(peer, err);
 }
@@ -194,7 +194,7 @@ static inline void on_captures(const struct td_capture *captures, size_t count, 
 	ended(peer, err);
 }
 
-static inline void on_load(const struct td_load *load, const struct td_error *err, void *userdata)
+static inline void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 	size_t used = 0;
@@ -208,22 +208,22 @@ static inline void on_load(const struct td_load *load, const struct td_error *er
 	ended(peer, err);
 }
 
-static inline void on_sharing(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static inline void on_sharing(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 
-	(void)snprintf(peer->got, sizeof(peer->got), "%s", answer->why ? "" : answer->shares_data ? "shared" : "not shared");
+	(void)snprintf(peer->got, sizeof(peer->got), "%s", answer->error ? "" : answer->shares_data ? "shared" : "not shared");
 	ended(peer, err);
 }
 
-static inline void on_drain(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static inline void on_drain(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 	size_t used = 0;
 
-	assert_int_equal(answer->left == -1, err->code != TD_OK);
+	assert_int_equal(answer->remaining == -1, err->code != TD_OK);
 	if (err->code == TD_OK)
-		ADD("%" PRId64, answer->left);
+		ADD("%" PRId64, answer->remaining);
 	else if (answer->unknown_capture)
 		ADD(" unknown");
 	ended(peer, err);
@@ -242,7 +242,7 @@ static inline void on_tables(const struct td_table *tables, size_t count, bool n
 	ended(peer, err);
 }
 
-static inline void on_family(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static inline void on_family(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	static const char *const names[] = {"", "native", "classic", "managed", "undrainable"};
 	struct peer *peer = userdata;
@@ -252,11 +252,11 @@ static inline void on_family(const struct td_answer *answer, const struct td_err
 	ended(peer, err);
 }
 
-static inline void on_accepted(const struct td_answer *answer, const struct td_error *err, void *userdata)
+static inline void on_accepted(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 
-	(void)snprintf(peer->got, sizeof(peer->got), "%s", answer->why ? "" : "accepted");
+	(void)snprintf(peer->got, sizeof(peer->got), "%s", answer->error ? "" : "accepted");
 	ended(peer, err);
 }
 
@@ -264,7 +264,7 @@ enum what { STATUS, CAPTURES, LOAD, SHARING, DRAIN, RESIGN, MOVE, MOVE_CLASSIC, 
 
 static inline struct td_ticdc_call *start(struct peer *peer, enum what what)
 {
-	const struct td_ticdc_peer to = {.name = peer->host, .connect_to = peer->address};
+	const struct td_ticdc_endpoint to = {.name = peer->host, .connect_to = peer->address};
 	struct td_ticdc_client *client = peer->client;
 
 	switch (what) {
@@ -275,7 +275,7 @@ static inline struct td_ticdc_call *start(struct peer *peer, enum what what)
 	case LOAD:
 		return td_ticdc_get_load(client, &to, ID, on_load, peer);
 	case SHARING:
-		return td_ticdc_get_sharing(client, &to, on_sharing, peer);
+		return td_ticdc_get_data_sharing(client, &to, on_sharing, peer);
 	case DRAIN:
 		return td_ticdc_put_drain(client, &to, ID, on_drain, peer);
 	case RESIGN:

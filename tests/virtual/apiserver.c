@@ -133,11 +133,11 @@ static json_t *own_metadata(json_t *object)
 static void commit(const char *plural, json_t *before, json_t *after, const struct api_request *cause)
 {
 	struct kind *kind = find_kind(plural);
-	const char *name = td_json_text(after ? after : before, "metadata.name");
+	const char *name = td_json_get_string(after ? after : before, "metadata.name");
 	size_t position = position_of(kind, name);
 
 	if (!before) {
-		kind->entries = td_resize(kind->entries, (kind->count + 1) * sizeof(struct entry));
+		kind->entries = td_realloc(kind->entries, (kind->count + 1) * sizeof(struct entry));
 		memmove(&kind->entries[position + 1], &kind->entries[position],
 			(kind->count++ - position) * sizeof(struct entry));
 	}
@@ -151,7 +151,7 @@ static void commit(const char *plural, json_t *before, json_t *after, const stru
 	}
 	if (server.change_count == server.change_capacity) {
 		server.change_capacity = 2 * server.change_capacity + 256;
-		server.history = td_resize(server.history, server.change_capacity * sizeof(struct change));
+		server.history = td_realloc(server.history, server.change_capacity * sizeof(struct change));
 	}
 	server.history[server.change_count++] = (struct change){kind->plural, before, after};
 	client_wake_watches(plural);
@@ -172,7 +172,7 @@ static json_t *merge_by_name(json_t *target, json_t *patch)
 		size_t at = 0;
 
 		while (at < json_array_size(result) &&
-		       !td_json_is(json_array_get(result, at), "name", td_json_text(item, "name")))
+		       !td_json_string_equals(json_array_get(result, at), "name", td_json_get_string(item, "name")))
 			at++;
 		if (at == json_array_size(result))
 			(void)json_array_append(result, item);
@@ -211,7 +211,7 @@ static bool is_same(const json_t *a, const json_t *b)
 /* Takes `after`. Returns the stored object: a write that changes nothing gets no new version. */
 static json_t *update(const char *plural, json_t *before, json_t *after, const struct api_request *cause)
 {
-	json_int_t generation = json_integer_value(td_json_at(before, "metadata.generation"));
+	json_int_t generation = json_integer_value(td_json_get_path(before, "metadata.generation"));
 	json_t *metadata;
 
 	if (json_equal(before, after)) {
@@ -229,12 +229,12 @@ static json_t *update(const char *plural, json_t *before, json_t *after, const s
 static json_t *with_identity(json_t *given)
 {
 	json_t *object = json_copy(given), *metadata = own_metadata(object);
-	const char *prefix = td_json_text(metadata, "generateName");
+	const char *prefix = td_json_get_string(metadata, "generateName");
 	uint64_t random = rng_next(sim_rng());
 	char now[TD_TIME_TEXT_MAX];
 
 	json_decref(given);
-	if (prefix && !td_json_text(metadata, "name"))
+	if (prefix && !td_json_get_string(metadata, "name"))
 		(void)json_object_set_new(metadata, "name", json_sprintf("%s%05x", prefix, (unsigned)(random & 0xfffff)));
 	td_time_format(sim_wall_ms(), now);
 	(void)json_object_set_new(metadata, "namespace", json_string(API_NAMESPACE));
@@ -250,7 +250,7 @@ static json_t *with_identity(json_t *given)
 json_t *api_create(const char *plural, json_t *object)
 {
 	object = with_identity(object);
-	if (api_get(plural, td_json_text(object, "metadata.name"))) {
+	if (api_get(plural, td_json_get_string(object, "metadata.name"))) {
 		json_decref(object);
 		return NULL;
 	}
@@ -289,7 +289,7 @@ static bool term_matches(char *term, const json_t *object, bool is_field)
 
 	assert(!strchr(term, '(')); /* sets are not simulated */
 	*sign = '\0';
-	value = is_field ? td_json_text_or(object, key, "") : td_json_text_of(object, "metadata.labels", key);
+	value = is_field ? td_json_get_string_or(object, key, "") : td_json_get_map_value(object, "metadata.labels", key);
 	return is_negated != (value && (!wanted || strcmp(value, wanted) == 0));
 }
 
@@ -326,7 +326,7 @@ static json_t *serve_list(const struct api_request *request, size_t limit, const
 			continue;
 		if (limit && json_array_size(items) == limit) {
 			(void)json_object_set(metadata, "continue",
-					      td_json_at(json_array_get(items, limit - 1), "metadata.name"));
+					      td_json_get_path(json_array_get(items, limit - 1), "metadata.name"));
 			break;
 		}
 		(void)json_array_append(items, entry->object);
@@ -337,7 +337,7 @@ static json_t *serve_list(const struct api_request *request, size_t limit, const
 static json_t *serve_create(const struct api_request *request)
 {
 	json_t *object = with_identity(json_incref(request->body));
-	const char *name = td_json_text(object, "metadata.name");
+	const char *name = td_json_get_string(object, "metadata.name");
 	json_t *refusal = NULL;
 
 	(void)json_object_del(object, "status");
@@ -357,11 +357,11 @@ static json_t *serve_create(const struct api_request *request)
 /* The Conflict for a uid or resourceVersion in `wanted` that is not the object's; else NULL. */
 static json_t *check_preconditions(const struct api_request *request, const json_t *object, const json_t *wanted)
 {
-	const char *uid = td_json_text(wanted, "uid"), *version = td_json_text(wanted, "resourceVersion");
+	const char *uid = td_json_get_string(wanted, "uid"), *version = td_json_get_string(wanted, "resourceVersion");
 
-	if (uid && !td_json_is(object, "metadata.uid", uid))
+	if (uid && !td_json_string_equals(object, "metadata.uid", uid))
 		return api_status(409, "Conflict", "Precondition failed: UID in precondition: %s", uid);
-	if (version && !td_json_is(object, "metadata.resourceVersion", version))
+	if (version && !td_json_string_equals(object, "metadata.resourceVersion", version))
 		return api_status(409, "Conflict",
 				  "Operation cannot be fulfilled on %s \"%s\": the object has been modified",
 				  request->plural, request->name);
@@ -380,7 +380,7 @@ static json_t *serve_patch(const struct api_request *request, json_t *before)
 			  : json_copy(request->body);
 	if (!is_status)
 		(void)json_object_del(patch, "status");
-	after = merge(before, patch, request->verb != TD_KUBE_PATCH);
+	after = merge(before, patch, request->verb != TD_KUBE_MERGE_PATCH);
 	json_decref(patch);
 	return request->is_dry_run ? after : json_incref(update(request->plural, before, after, request));
 }

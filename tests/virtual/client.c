@@ -65,7 +65,7 @@ static json_t *streamed; /* what PLACEHOLDER stands for */
 
 static const char *const verb_names[] = {
 	[TD_KUBE_GET] = "get",	   [TD_KUBE_LIST] = "list",   [TD_KUBE_WATCH] = "watch",   [TD_KUBE_CREATE] = "create",
-	[TD_KUBE_PATCH] = "patch", [TD_KUBE_MERGE] = "patch", [TD_KUBE_DELETE] = "delete",
+	[TD_KUBE_MERGE_PATCH] = "patch", [TD_KUBE_STRATEGIC_MERGE_PATCH] = "patch", [TD_KUBE_DELETE] = "delete",
 };
 
 /* ---- lifetimes ---- */
@@ -166,8 +166,8 @@ static bool stream_list(struct td_kube_call *call, const json_t *list)
 	size_t i;
 
 	(void)snprintf(head, sizeof(head), "{\"metadata\":{\"resourceVersion\":\"%s\",\"continue\":\"%s\"},\"items\":[",
-		       td_json_text_or(list, "metadata.resourceVersion", ""),
-		       td_json_text_or(list, "metadata.continue", ""));
+		       td_json_get_string_or(list, "metadata.resourceVersion", ""),
+		       td_json_get_string_or(list, "metadata.continue", ""));
 	if (!stream_text(call, head))
 		return false;
 	json_array_foreach (json_object_get(list, "items"), i, item)
@@ -206,7 +206,7 @@ static void finish_with(struct td_kube_call *call, enum td_error_code code, cons
 
 static int status_code(const json_t *response)
 {
-	return td_json_is(response, "kind", "Status") ? (int)json_integer_value(json_object_get(response, "code")) : 200;
+	return td_json_string_equals(response, "kind", "Status") ? (int)json_integer_value(json_object_get(response, "code")) : 200;
 }
 
 static void deliver_response(struct td_kube_call *call)
@@ -359,12 +359,12 @@ static json_t *serve(const struct exchange *exchange)
 static void trace_exchange(const struct exchange *exchange, const json_t *response)
 {
 	const struct api_request *request = &exchange->request;
-	const char *name = *request->name ? request->name : td_json_text_or(request->body, "metadata.name", "");
+	const char *name = *request->name ? request->name : td_json_get_string_or(request->body, "metadata.name", "");
 	int code = status_code(response);
 
 	sim_trace(exchange->client, "%s %s%s%s %s%s -> %d %s", verb_names[request->verb], request->plural,
 		  *request->subresource ? "/" : "", request->subresource, name, request->is_dry_run ? " (dry run)" : "",
-		  code, code >= 300 ? td_json_text_or(response, "message", "") : "");
+		  code, code >= 300 ? td_json_get_string_or(response, "message", "") : "");
 }
 
 static void on_arrival(void *userdata)

@@ -85,7 +85,7 @@ void td_timer_arm(struct td_timer *timer, int64_t delay_ms)
 	timer->sequence = sequence++;
 	if (heap_count == heap_capacity) {
 		heap_capacity = 2 * heap_capacity + 64;
-		heap = td_resize(heap, heap_capacity * sizeof(struct td_timer *));
+		heap = td_realloc(heap, heap_capacity * sizeof(struct td_timer *));
 	}
 	settle(timer, heap_count++);
 }
