@@ -1,4 +1,5 @@
-/* See hook.h. The same as TiCDC's hook does with curl's options (manifests/statefulset.yaml): any end but the regular one is asked again. */
+/* See hook.h. The same as TiCDC's hook does with curl's options (manifests/statefulset.yaml): any
+ * end but the regular one is asked again. */
 #include "hook.h"
 
 #include <curl/curl.h>
@@ -26,7 +27,8 @@ int wait_at_gate(const char *port)
 		code = curl_easy_perform(curl);
 	}
 	if (code != CURLE_OK)
-		(void)fprintf(stderr, "ticdc-drain-sidecar: %s: %s\n", url, curl_easy_strerror(code));
+		(void)fprintf(stderr, "ticdc-drain-sidecar: %s: %s\n", url,
+			      curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;
 }

@@ -24,8 +24,9 @@ static void on_written(json_t *object, const struct td_error *err, void *userdat
 		td_log(TD_LOG_WARN, "event_not_written", "error", err->text, NULL);
 }
 
-static json_t *new_event(const struct td_context *context, const struct td_object_reference *subject, uint64_t id,
-			 const char *type, const char *reason, const char *message)
+static json_t *new_event(const struct td_context *context,
+			 const struct td_object_reference *subject, uint64_t id, const char *type,
+			 const char *reason, const char *message)
 {
 	char name[254], now[TD_TIME_TEXT_MAX], text[MESSAGE_MAX + 1];
 	json_t *whole = td_message_with_namespace(message, context->namespace_);
@@ -36,16 +37,18 @@ static json_t *new_event(const struct td_context *context, const struct td_objec
 	td_time_format(td_loop_wall_ms(context->loop), now);
 	return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s, s:s, s:s},"
 			 " s:s, s:s, s:o, s:{s:s}, s:s, s:s, s:s, s:s, s:i}",
-			 "apiVersion", "v1", "kind", "Event", "metadata", "namespace", context->namespace_, "name", name,
-			 "involvedObject", "apiVersion", subject->api_version, "kind", subject->kind, "namespace",
-			 context->namespace_, "name", subject->name, "uid", subject->uid, "type", type, "reason", reason,
-			 "message", td_json_string(text), "source", "component", "ticdc-drain", "reportingComponent",
-			 "ticdc-drain", "reportingInstance", context->config->pod_name, "firstTimestamp", now,
+			 "apiVersion", "v1", "kind", "Event", "metadata", "namespace",
+			 context->namespace_, "name", name, "involvedObject", "apiVersion",
+			 subject->api_version, "kind", subject->kind, "namespace",
+			 context->namespace_, "name", subject->name, "uid", subject->uid, "type",
+			 type, "reason", reason, "message", td_json_string(text), "source",
+			 "component", "ticdc-drain", "reportingComponent", "ticdc-drain",
+			 "reportingInstance", context->config->pod_name, "firstTimestamp", now,
 			 "lastTimestamp", now, "count", 1);
 }
 
-json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject, const char *type,
-		     const char *reason, const char *message)
+json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject,
+		     const char *type, const char *reason, const char *message)
 {
 	uint64_t id = (uint64_t)arc4random() << 32 | arc4random();
 
@@ -54,27 +57,32 @@ json_t *td_event_new(const struct td_context *context, const struct td_object_re
 
 static void create(const struct td_context *context, json_t *event)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_events, .body = event};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_CREATE, .resource = &td_events, .body = event};
 
 	(void)td_kube_start(context->kube, &request, on_written, NULL);
 }
 
-void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject, const char *reason,
-			const char *message)
+void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
+			const char *reason, const char *message)
 {
 	uint64_t id = td_hash_string(subject->uid) ^ td_hash_string(reason);
 
 	create(context, new_event(context, subject, id, "Warning", reason, message));
 }
 
-void td_event_record_for(const struct td_context *context, const struct td_object_reference *subject, const char *type,
-			  const char *reason, const char *message)
+void td_event_record_for(const struct td_context *context,
+			 const struct td_object_reference *subject, const char *type,
+			 const char *reason, const char *message)
 {
 	create(context, td_event_new(context, subject, type, reason, message));
 }
 
-void td_event_record(const struct td_context *context, const char *type, const char *reason, const char *message)
+void td_event_record(const struct td_context *context, const char *type, const char *reason,
+		     const char *message)
 {
-	td_event_record_for(context, &(struct td_object_reference){"v1", "Pod", context->pod_name, context->pod_uid}, type,
-			     reason, message);
+	td_event_record_for(
+		context,
+		&(struct td_object_reference){"v1", "Pod", context->pod_name, context->pod_uid},
+		type, reason, message);
 }

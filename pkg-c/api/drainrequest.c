@@ -1,5 +1,6 @@
-/* See drainrequest.h. Input comes from people. The schema refuses most nonsense, but an older API server or another version of the CRD may
- * not, so each field is checked here again; a bad one becomes a message on the object. */
+/* See drainrequest.h. Input comes from people. The schema refuses most nonsense, but an older API
+ * server or another version of the CRD may not, so each field is checked here again; a bad one
+ * becomes a message on the object. */
 #include "api/drainrequest.h"
 
 #include "base/date.h"
@@ -20,10 +21,13 @@ const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1",
 /* ---- reading ---- */
 
 /* Only the first complaint is kept: one clear sentence is worth more than five. */
-#define complain(drain, ...)                                                                                                \
-	((drain)->invalid[0] ? (void)0 : td_snprintf_utf8((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
+#define complain(drain, ...)                                                                       \
+	((drain)->invalid[0]                                                                       \
+		 ? (void)0                                                                         \
+		 : td_snprintf_utf8((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
 
-/* What stands there, as JSON; as much as leaves room for the rest of a complaint, because half a character could not be written back. */
+/* What stands there, as JSON; as much as leaves room for the rest of a complaint, because half a
+ * character could not be written back. */
 static const char *show(const json_t *value, char into[56])
 {
 	char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(6));
@@ -33,16 +37,20 @@ static const char *show(const json_t *value, char into[56])
 	return into;
 }
 
-static void read_text(struct td_drainrequest *drain, const json_t *spec, const char *field, char *into, size_t size)
+static void read_text(struct td_drainrequest *drain, const json_t *spec, const char *field,
+		      char *into, size_t size)
 {
 	const json_t *value = td_json_get_path(spec, field);
 	char shown[56];
 
-	if (value && (json_string_length(value) == 0 || !td_strlcpy_utf8(into, size, json_string_value(value))))
-		complain(drain, "spec.%s: %s is not a text of 1 to %zu characters", field, show(value, shown), size - 1);
+	if (value && (json_string_length(value) == 0 ||
+		      !td_strlcpy_utf8(into, size, json_string_value(value))))
+		complain(drain, "spec.%s: %s is not a text of 1 to %zu characters", field,
+			 show(value, shown), size - 1);
 }
 
-static int64_t read_number(struct td_drainrequest *drain, const json_t *spec, const char *field, int64_t min, int64_t absent)
+static int64_t read_number(struct td_drainrequest *drain, const json_t *spec, const char *field,
+			   int64_t min, int64_t absent)
 {
 	const json_t *value = td_json_get_path(spec, field);
 	int64_t number = json_integer_value(value);
@@ -52,8 +60,8 @@ static int64_t read_number(struct td_drainrequest *drain, const json_t *spec, co
 		return absent;
 	if (json_is_integer(value) && number >= min && number <= SECONDS_MAX)
 		return number;
-	complain(drain, "spec.%s: %s is not a whole number from %lld to %d", field, show(value, shown), (long long)min,
-		 SECONDS_MAX);
+	complain(drain, "spec.%s: %s is not a whole number from %lld to %d", field,
+		 show(value, shown), (long long)min, SECONDS_MAX);
 	return absent;
 }
 
@@ -71,8 +79,11 @@ static void read_spec(struct td_drainrequest *drain, const json_t *spec)
 	if (dry_run && !json_is_boolean(dry_run))
 		complain(drain, "spec.dryRun: %s is neither true nor false", show(dry_run, shown));
 	if (drain->pod[0] && drain->capture[0])
-		complain(drain, "spec.podName and spec.captureID are both given (%s, %s): give exactly one",
-			 show(td_json_get_path(spec, "podName"), shown), show(td_json_get_path(spec, "captureID"), other));
+		complain(
+			drain,
+			"spec.podName and spec.captureID are both given (%s, %s): give exactly one",
+			show(td_json_get_path(spec, "podName"), shown),
+			show(td_json_get_path(spec, "captureID"), other));
 	if (!drain->pod[0] && !drain->capture[0])
 		complain(drain, "spec.podName or spec.captureID is missing: give exactly one");
 }
@@ -102,7 +113,8 @@ uint64_t td_hash_string(const char *text)
 /* 40 of "24/40". */
 static uint32_t read_total(const json_t *object, const char *path)
 {
-	const char *text = td_json_get_string(object, path), *slash = text ? strchr(text, '/') : NULL;
+	const char *text = td_json_get_string(object, path),
+		   *slash = text ? strchr(text, '/') : NULL;
 	int64_t total = 0;
 
 	if (slash)
@@ -119,7 +131,9 @@ const char *td_drainrequest_helper_name(const json_t *object)
 {
 	const json_t *helped = find_helped(object);
 
-	return td_json_string_equals(helped, "status", "True") ? td_json_get_string_or(helped, "message", "") : "";
+	return td_json_string_equals(helped, "status", "True")
+		       ? td_json_get_string_or(helped, "message", "")
+		       : "";
 }
 
 void td_drainrequest_from_json(const json_t *object, void *value)
@@ -130,31 +144,38 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	const char *selector = td_json_get_string(status, "selector");
 
 	read_spec(ret, td_json_get_path(object, "spec"));
-	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
+	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"),
+			    &ret->created_wall_ms);
 	(void)td_time_parse(td_json_get_string(status, "startTime"), &ret->began_wall_ms);
 	(void)td_time_parse(td_json_get_string(status, "completionTime"), &ret->finished_wall_ms);
 	ret->has_status = td_json_get_string(status, "phase") != NULL;
 	ret->is_drained = td_json_string_equals(status, "phase", "Drained");
 	ret->is_dry_run = td_json_string_equals(status, "phase", "DryRun");
 	ret->is_unresponsive = td_json_string_equals(status, "reason", "NoAnswer");
-	ret->has_finished_annotation = json_object_get(td_json_get_path(object, "metadata.annotations"), END_MARK) != NULL;
+	ret->has_finished_annotation =
+		json_object_get(td_json_get_path(object, "metadata.annotations"), END_MARK) != NULL;
 	/* A report that was reopened loses its mark only with a second write. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
 		ret->is_finished = ret->finished_wall_ms != 0 || ret->has_finished_annotation;
 	if (td_json_get_string(helped, "status")) {
-		ret->help = td_json_string_equals(helped, "status", "True") ? TD_HELP_GIVEN : TD_HELP_WANTED;
+		ret->help = td_json_string_equals(helped, "status", "True") ? TD_HELP_GIVEN
+									    : TD_HELP_WANTED;
 		ret->helper = td_hash_string(td_json_get_string_or(helped, "message", ""));
 	}
-	ret->initial = (struct td_work_counts){.maintainers = read_total(object, "status.changefeeds"),
-					  .dispatchers = read_total(object, "status.tables")};
-	(void)td_strlcpy_utf8(ret->process, sizeof(ret->process), td_json_get_string(status, "captureID"));
+	ret->initial =
+		(struct td_work_counts){.maintainers = read_total(object, "status.changefeeds"),
+					.dispatchers = read_total(object, "status.tables")};
+	(void)td_strlcpy_utf8(ret->process, sizeof(ret->process),
+			      td_json_get_string(status, "captureID"));
 	if (ret->is_drained && !ret->capture[0])
 		memcpy(ret->capture, ret->process, sizeof(ret->capture));
-	(void)td_strlcpy_utf8(ret->taken_by, sizeof(ret->taken_by), td_json_get_string(status, "podUID"));
+	(void)td_strlcpy_utf8(ret->taken_by, sizeof(ret->taken_by),
+			      td_json_get_string(status, "podUID"));
 	if (td_json_get_string(status, "podUID") && !ret->pod[0])
-		(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod), td_json_get_string(status, "podName"));
+		(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod),
+				      td_json_get_string(status, "podName"));
 	ret->selector = selector ? td_hash_string(selector) : 0;
 	if (ret->report_of[0] && ret->finished_wall_ms) {
 		read_word(object, "status.phase", ret->phase, sizeof(ret->phase));
@@ -171,7 +192,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 {
 	int64_t started_wall_ms = pod->started_wall_ms;
 
-	if (!drain->report_of[0] || !drain->began_wall_ms || started_wall_ms <= drain->began_wall_ms)
+	if (!drain->report_of[0] || !drain->began_wall_ms ||
+	    started_wall_ms <= drain->began_wall_ms)
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
@@ -181,7 +203,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 
 bool td_drain_is_provisional(const struct td_drainrequest *drain)
 {
-	return drain->report_of[0] && drain->is_finished && drain->help == TD_HELP_GIVEN && !drain->has_finished_annotation;
+	return drain->report_of[0] && drain->is_finished && drain->help == TD_HELP_GIVEN &&
+	       !drain->has_finished_annotation;
 }
 
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod)
@@ -189,22 +212,26 @@ bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const cha
 	return drain->help == TD_HELP_GIVEN && drain->helper == td_hash_string(pod);
 }
 
-bool td_drainrequest_has_same_status(const struct td_drainrequest *a, const struct td_drainrequest *b)
+bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
+				     const struct td_drainrequest *b)
 {
 	if (a->help != b->help || a->helper != b->helper || strcmp(a->process, b->process) != 0)
 		return false;
-	return a->has_status == b->has_status && a->is_drained == b->is_drained && a->finished_wall_ms == b->finished_wall_ms;
+	return a->has_status == b->has_status && a->is_drained == b->is_drained &&
+	       a->finished_wall_ms == b->finished_wall_ms;
 }
 
 /* ---- choosing ---- */
 
-static bool is_about(const struct td_drainrequest *drain, const char *pod, const char *pod_uid, const char *capture)
+static bool is_about(const struct td_drainrequest *drain, const char *pod, const char *pod_uid,
+		     const char *capture)
 {
 	if (drain->is_finished || drain->invalid[0] || drain->report_of[0])
 		return false;
 	if (drain->taken_by[0])
 		return strcmp(drain->taken_by, pod_uid) == 0;
-	return drain->pod[0] ? strcmp(drain->pod, pod) == 0 : capture[0] && strcmp(drain->capture, capture) == 0;
+	return drain->pod[0] ? strcmp(drain->pod, pod) == 0
+			     : capture[0] && strcmp(drain->capture, capture) == 0;
 }
 
 static bool comes_before(const struct td_drainrequest *a, const struct td_drainrequest *b)
@@ -216,8 +243,10 @@ static bool comes_before(const struct td_drainrequest *a, const struct td_drainr
 							: a->taken_by[0] && !b->taken_by[0];
 }
 
-const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod, const char *pod_uid,
-					     const char *capture, const struct td_kube_object **ret_other)
+const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_informer *drains,
+							    const char *pod, const char *pod_uid,
+							    const char *capture,
+							    const struct td_kube_object **ret_other)
 {
 	const struct td_kube_object *object, *chosen = NULL;
 
@@ -225,7 +254,8 @@ const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_info
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
 		if (!is_about(td_drainrequest_of(object), pod, pod_uid, capture))
 			continue;
-		if (chosen && !comes_before(td_drainrequest_of(object), td_drainrequest_of(chosen))) {
+		if (chosen &&
+		    !comes_before(td_drainrequest_of(object), td_drainrequest_of(chosen))) {
 			*ret_other = object;
 			continue;
 		}
@@ -240,14 +270,16 @@ void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into
 	(void)snprintf(into, TD_NAME_MAX, "%.200s-%.8s", pod, pod_uid);
 }
 
-const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_informer *drains, const char *pod, const char *pod_uid)
+const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_informer *drains,
+							    const char *pod, const char *pod_uid)
 {
 	const struct td_kube_object *report;
 	char name[TD_NAME_MAX];
 
 	td_drainrequest_report_name(pod, pod_uid, name);
 	report = td_informer_get(drains, name);
-	return report && strcmp(td_drainrequest_of(report)->report_of, pod_uid) == 0 ? report : NULL;
+	return report && strcmp(td_drainrequest_of(report)->report_of, pod_uid) == 0 ? report
+										     : NULL;
 }
 
 bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod)
@@ -264,7 +296,8 @@ bool td_drainrequest_has_drained(const struct td_informer *drains, const char *p
 	return false;
 }
 
-int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *drains, const char *pod, const char *pod_uid)
+int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *drains,
+						     const char *pod, const char *pod_uid)
 {
 	const struct td_kube_object *object;
 	int64_t last_ms = 0;
@@ -272,8 +305,8 @@ int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *d
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
-		if (drain->report_of[0] && strcmp(drain->report_of, pod_uid) != 0 && strcmp(drain->pod, pod) == 0 &&
-		    drain->began_wall_ms > last_ms)
+		if (drain->report_of[0] && strcmp(drain->report_of, pod_uid) != 0 &&
+		    strcmp(drain->pod, pod) == 0 && drain->began_wall_ms > last_ms)
 			last_ms = drain->began_wall_ms;
 	}
 	return last_ms;
@@ -283,31 +316,36 @@ int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *d
 
 static json_t *new_object(const char *name, json_t *spec)
 {
-	return json_pack("{s:s, s:s, s:{s:s}, s:o}", "apiVersion", "drain.ticdc.dev/v1alpha1", "kind", "DrainRequest",
-			 "metadata", "name", name, "spec", spec);
+	return json_pack("{s:s, s:s, s:{s:s}, s:o}", "apiVersion", "drain.ticdc.dev/v1alpha1",
+			 "kind", "DrainRequest", "metadata", "name", name, "spec", spec);
 }
 
 json_t *td_drainrequest_new_report(const char *name, const char *pod, const char *pod_uid)
 {
-	return new_object(name, json_pack("{s:s, s:s, s:s}", "podName", pod, "podUID", pod_uid, "reason", "the pod stops"));
+	return new_object(name, json_pack("{s:s, s:s, s:s}", "podName", pod, "podUID", pod_uid,
+					  "reason", "the pod stops"));
 }
 
 json_t *td_drainrequest_new(const char *name, const char *capture)
 {
-	return new_object(name, json_pack("{s:s, s:i, s:s}", "captureID", capture, "ttlSecondsAfterFinished",
-					  TD_DRAINREQUEST_TTL_S, "reason", "asked for through the drain API"));
+	return new_object(name, json_pack("{s:s, s:i, s:s}", "captureID", capture,
+					  "ttlSecondsAfterFinished", TD_DRAINREQUEST_TTL_S,
+					  "reason", "asked for through the drain API"));
 }
 
 json_t *td_drainrequest_new_dry_run(const char *name, const char *pod, int ttl_s)
 {
-	return new_object(name, json_pack("{s:s, s:b, s:i, s:s}", "podName", pod, "dryRun", true, "ttlSecondsAfterFinished",
-					  ttl_s, "reason", "what would a drain move?"));
+	return new_object(name, json_pack("{s:s, s:b, s:i, s:s}", "podName", pod, "dryRun", true,
+					  "ttlSecondsAfterFinished", ttl_s, "reason",
+					  "what would a drain move?"));
 }
 
-json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64_t timeout_s, int ttl_s)
+json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64_t timeout_s,
+					int ttl_s)
 {
-	return new_object(name, json_pack("{s:s, s:I, s:i, s:s}", "podName", pod, "timeoutSeconds", (json_int_t)timeout_s,
-					  "ttlSecondsAfterFinished", ttl_s, "reason", "the pod is to be replaced"));
+	return new_object(name, json_pack("{s:s, s:I, s:i, s:s}", "podName", pod, "timeoutSeconds",
+					  (json_int_t)timeout_s, "ttlSecondsAfterFinished", ttl_s,
+					  "reason", "the pod is to be replaced"));
 }
 
 json_t *td_drainrequest_finished_patch(const char *phase)
@@ -319,7 +357,8 @@ void td_drainrequest_require_version(json_t *patch, const char *version)
 {
 	if (!json_object_get(patch, "metadata"))
 		(void)json_object_set_new(patch, "metadata", json_object());
-	(void)json_object_set_new(json_object_get(patch, "metadata"), "resourceVersion", td_json_string(version));
+	(void)json_object_set_new(json_object_get(patch, "metadata"), "resourceVersion",
+				  td_json_string(version));
 }
 
 /* "24/40": what has left of what was there. Of a dry run: what is there. */
@@ -346,12 +385,16 @@ static bool is_progressing(const struct td_drain_status *summary)
 }
 
 /* Progressing and Drained change when the drain ends, and not before. */
-static json_t *condition(const struct td_drainrequest_status_input *facts, const char *type, bool is_true, const char *message)
+static json_t *condition(const struct td_drainrequest_status_input *facts, const char *type,
+			 bool is_true, const char *message)
 {
-	bool has_begun = is_progressing(facts->status) && facts->core && facts->core->desired.since_ms;
+	bool has_begun =
+		is_progressing(facts->status) && facts->core && facts->core->desired.since_ms;
 
-	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False", "reason",
-			 facts->status->reason, "message", td_message_with_namespace(message, facts->namespace_), "lastTransitionTime",
+	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status",
+			 is_true ? "True" : "False", "reason", facts->status->reason, "message",
+			 td_message_with_namespace(message, facts->namespace_),
+			 "lastTransitionTime",
 			 date(facts, has_begun ? facts->core->desired.since_ms : facts->now_ms));
 }
 
@@ -369,28 +412,35 @@ static void add_core(json_t *status, const struct td_drainrequest_status_input *
 
 	(void)json_object_set_new(status, "startTime", date(facts, core->desired.since_ms));
 	(void)json_object_set_new(status, "deadline", date(facts, core->desired.deadline_ms));
-	if (core->status.id[0]) /* else a sidecar that has just started again would forget whose totals these are */
+	if (core->status.id[0]) /* else a sidecar that has just started again would forget whose
+				   totals these are */
 		(void)json_object_set_new(status, "captureID", json_string(core->status.id));
 	(void)json_object_set_new(status, "family", json_string(td_family_name(core->family)));
 	if (!core->initial_known)
 		return;
-	(void)json_object_set_new(status, "changefeeds",
-				  core->family == TD_FAMILY_CLASSIC /* there they are at no single capture */
-					  ? json_null()
-					  : moved(core, core->counts.maintainers, core->initial.maintainers));
-	(void)json_object_set_new(status, "tables", moved(core, core->counts.dispatchers, core->initial.dispatchers));
+	(void)json_object_set_new(
+		status, "changefeeds",
+		core->family == TD_FAMILY_CLASSIC /* there they are at no single capture */
+			? json_null()
+			: moved(core, core->counts.maintainers, core->initial.maintainers));
+	(void)json_object_set_new(status, "tables",
+				  moved(core, core->counts.dispatchers, core->initial.dispatchers));
 }
 
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *facts)
 {
 	const struct td_drain_status *summary = facts->status;
 	json_t *status = json_pack(
-		"{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase, "reason", summary->reason,
-		"message", td_message_with_namespace(summary->message, facts->namespace_), "podName", facts->pod[0] ? facts->pod : NULL,
-		"podUID", facts->pod_uid, "selector", facts->selector, "completionTime",
+		"{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase,
+		"reason", summary->reason, "message",
+		td_message_with_namespace(summary->message, facts->namespace_), "podName",
+		facts->pod[0] ? facts->pod : NULL, "podUID", facts->pod_uid, "selector",
+		facts->selector, "completionTime",
 		facts->is_finished ? date(facts, facts->now_ms) : json_null(), "conditions",
 		condition(facts, "Progressing", is_progressing(summary), summary->message),
-		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0, summary->message), helped(facts));
+		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0,
+			  summary->message),
+		helped(facts));
 
 	if (facts->is_new_process) {
 		(void)json_object_set_new(status, "captureID", json_null());

@@ -67,7 +67,8 @@ json_t *td_message_with_namespace(const char *text, const char *namespace_)
 		at += strlen(strncmp(at, plugin, strlen(plugin)) == 0 ? plugin : kubectl);
 		(void)td_buf_append(&out, text, (size_t)(at - text));
 		if (strncmp(at, "-n ", 3) != 0)
-			(void)td_buf_append_format(&out, "-n %s ", td_message_argument(namespace_, "NAMESPACE"));
+			(void)td_buf_append_format(&out, "-n %s ",
+						   td_message_argument(namespace_, "NAMESPACE"));
 	}
 	(void)td_buf_append_str(&out, text);
 	message = td_json_string(td_buf_str(&out));

@@ -15,11 +15,15 @@
 const struct td_kube_resource td_pods = {"", "v1", "pods"};
 
 /* The sidecar is an init container where its text was merged in that style. */
-static const json_t *find_sidecar(const json_t *object, const char *containers, const char *init_containers)
+static const json_t *find_sidecar(const json_t *object, const char *containers,
+				  const char *init_containers)
 {
-	const json_t *sidecar = td_json_find_by_name(td_json_get_path(object, containers), TD_SIDECAR_NAME);
+	const json_t *sidecar =
+		td_json_find_by_name(td_json_get_path(object, containers), TD_SIDECAR_NAME);
 
-	return sidecar ? sidecar : td_json_find_by_name(td_json_get_path(object, init_containers), TD_SIDECAR_NAME);
+	return sidecar ? sidecar
+		       : td_json_find_by_name(td_json_get_path(object, init_containers),
+					      TD_SIDECAR_NAME);
 }
 
 const json_t *td_pod_find_sidecar(const json_t *object)
@@ -36,7 +40,8 @@ static enum td_sidecar_state read_sidecar(const json_t *object)
 {
 	if (!td_pod_find_sidecar(object))
 		return TD_SIDECAR_NONE;
-	return td_json_get_path(find_sidecar_status(object), "state.running") ? TD_SIDECAR_RUNS : TD_SIDECAR_DOWN;
+	return td_json_get_path(find_sidecar_status(object), "state.running") ? TD_SIDECAR_RUNS
+									      : TD_SIDECAR_DOWN;
 }
 
 int64_t td_pod_sidecar_restarts(const json_t *object)
@@ -49,7 +54,8 @@ int64_t td_pod_sidecar_restarts(const json_t *object)
 
 bool td_pod_is_terminal(const json_t *object)
 {
-	return td_json_string_equals(object, "status.phase", "Succeeded") || td_json_string_equals(object, "status.phase", "Failed");
+	return td_json_string_equals(object, "status.phase", "Succeeded") ||
+	       td_json_string_equals(object, "status.phase", "Failed");
 }
 
 static bool has_hook(const json_t *container, const char *wanted)
@@ -57,31 +63,37 @@ static bool has_hook(const json_t *container, const char *wanted)
 	const json_t *word;
 	size_t i;
 
-	json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), i, word) {
+	json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), i,
+			    word) {
 		if (json_is_string(word) && strstr(json_string_value(word), wanted))
 			return true;
 	}
 	return false;
 }
 
-/* A word of its command has the gate's URL in it, "http://localhost:8321/stop". The port is a setting, and other hooks may say /stop.sh. */
+/* A word of its command has the gate's URL in it, "http://localhost:8321/stop". The port is a
+ * setting, and other hooks may say /stop.sh. */
 static bool waits_at_the_gate(const json_t *container)
 {
 	const json_t *word;
 	size_t i;
 
-	json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), i, word) {
-		for (const char *port = json_string_value(word); port && (port = strchr(port, ':')); port++) {
+	json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), i,
+			    word) {
+		for (const char *port = json_string_value(word); port && (port = strchr(port, ':'));
+		     port++) {
 			const char *path = port + 1 + strspn(port + 1, "0123456789");
 
-			if (path > port + 1 && strncmp(path, "/stop", 5) == 0 && strchr(" \t\n'\"`;&|)", path[5]))
+			if (path > port + 1 && strncmp(path, "/stop", 5) == 0 &&
+			    strchr(" \t\n'\"`;&|)", path[5]))
 				return true; /* it ends there: strchr finds the text's end, too */
 		}
 	}
 	return false;
 }
 
-/* Besides the sidecar, the one container that there is, or that waits at the gate; NULL: none, or several. */
+/* Besides the sidecar, the one container that there is, or that waits at the gate; NULL: none, or
+ * several. */
 static const char *find_only(const json_t *object, bool at_the_gate)
 {
 	const char *found = NULL;
@@ -91,7 +103,8 @@ static const char *find_only(const json_t *object, bool at_the_gate)
 	json_array_foreach (td_json_get_path(object, "spec.containers"), i, container) {
 		const char *name = td_json_get_string(container, "name");
 
-		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0 || (at_the_gate && !waits_at_the_gate(container)))
+		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0 ||
+		    (at_the_gate && !waits_at_the_gate(container)))
 			continue;
 		if (found)
 			return NULL;
@@ -102,7 +115,8 @@ static const char *find_only(const json_t *object, bool at_the_gate)
 
 bool td_waiting_reason_is_startup(const char *waiting_reason)
 {
-	return strcmp(waiting_reason, "ContainerCreating") == 0 || strcmp(waiting_reason, "PodInitializing") == 0;
+	return strcmp(waiting_reason, "ContainerCreating") == 0 ||
+	       strcmp(waiting_reason, "PodInitializing") == 0;
 }
 
 static const char *find_ticdc_name(const json_t *object)
@@ -114,7 +128,8 @@ static const char *find_ticdc_name(const json_t *object)
 
 const json_t *td_pod_find_ticdc(const json_t *object)
 {
-	return td_json_find_by_name(td_json_get_path(object, "status.containerStatuses"), find_ticdc_name(object));
+	return td_json_find_by_name(td_json_get_path(object, "status.containerStatuses"),
+				    find_ticdc_name(object));
 }
 
 static int64_t grace_ms(const json_t *object, const char *path)
@@ -139,7 +154,8 @@ static int64_t read_former_grace_ms(const json_t *object)
 
 static int64_t read_probe_grace_ms(const json_t *object)
 {
-	const json_t *ticdc = td_json_find_by_name(td_json_get_path(object, "spec.containers"), find_ticdc_name(object));
+	const json_t *ticdc = td_json_find_by_name(td_json_get_path(object, "spec.containers"),
+						   find_ticdc_name(object));
 	int64_t liveness_ms = grace_ms(ticdc, "livenessProbe.terminationGracePeriodSeconds");
 	int64_t startup_ms = grace_ms(ticdc, "startupProbe.terminationGracePeriodSeconds");
 
@@ -154,13 +170,16 @@ static int64_t read_ended_wall_ms(const json_t *container)
 	const char *state = td_json_get_path(container, "state.waiting") ? "lastState" : "state";
 	int64_t wall_ms = 0;
 
-	(void)td_time_parse(td_json_get_string(td_json_get_path(container, state), "terminated.finishedAt"), &wall_ms);
+	(void)td_time_parse(
+		td_json_get_string(td_json_get_path(container, state), "terminated.finishedAt"),
+		&wall_ms);
 	return wall_ms;
 }
 
 static uint16_t read_sidecar_port(const json_t *object)
 {
-	const json_t *port = td_json_find_by_name(td_json_get_path(td_pod_find_sidecar(object), "ports"), "drain");
+	const json_t *port = td_json_find_by_name(
+		td_json_get_path(td_pod_find_sidecar(object), "ports"), "drain");
 	int64_t number = 0;
 
 	(void)td_json_get_int(port, "containerPort", &number);
@@ -179,7 +198,8 @@ static bool is_node_lost(const json_t *object)
 {
 	const json_t *ready = find_condition(object, "Ready");
 
-	if (td_json_string_equals(find_condition(object, "DisruptionTarget"), "reason", "DeletionByPodGC"))
+	if (td_json_string_equals(find_condition(object, "DisruptionTarget"), "reason",
+				  "DeletionByPodGC"))
 		return true;
 	if (td_json_string_equals(ready, "reason", "ReadinessGatesNotReady"))
 		return false;
@@ -204,27 +224,32 @@ void td_pod_from_json(const json_t *object, void *value)
 
 	if (leaves && !td_time_parse(leaves, &pod->deletion_deadline_wall_ms))
 		pod->deletion_deadline_wall_ms = INT64_MAX; /* it leaves, nobody knows when: last */
-	pod->grace_ms =
-		grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds" : "spec.terminationGracePeriodSeconds");
+	pod->grace_ms = grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds"
+						: "spec.terminationGracePeriodSeconds");
 	pod->restarts = -1;
 	(void)td_json_get_int(ticdc, "restartCount", &pod->restarts);
 	pod->ready = td_json_string_equals(find_condition(object, "Ready"), "status", "True");
 	pod->sidecar = read_sidecar(object);
-	pod->is_down = td_json_get_path(ticdc, "state.waiting") || td_json_get_path(ticdc, "state.terminated");
+	pod->is_down = td_json_get_path(ticdc, "state.waiting") ||
+		       td_json_get_path(ticdc, "state.terminated");
 	pod->ended_wall_ms = read_ended_wall_ms(ticdc);
 	pod->on_host_network = json_is_true(td_json_get_path(object, "spec.hostNetwork"));
 	pod->is_terminal = td_pod_is_terminal(object);
-	pod->is_meant_to_end = strcmp(td_json_get_string_or(object, "spec.restartPolicy", "Always"), "Always") != 0;
+	pod->is_meant_to_end = strcmp(td_json_get_string_or(object, "spec.restartPolicy", "Always"),
+				      "Always") != 0;
 	pod->has_other_containers = !find_only(object, false);
 	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
 	pod->sidecar_port = read_sidecar_port(object);
-	if (!td_time_parse(td_json_get_string(ticdc, "state.running.startedAt"), &pod->started_wall_ms))
-		(void)td_time_parse(td_json_get_string(ticdc, "state.terminated.startedAt"), &pod->started_wall_ms);
+	if (!td_time_parse(td_json_get_string(ticdc, "state.running.startedAt"),
+			   &pod->started_wall_ms))
+		(void)td_time_parse(td_json_get_string(ticdc, "state.terminated.startedAt"),
+				    &pod->started_wall_ms);
 	pod->former_grace_ms = read_former_grace_ms(object);
 	pod->probe_grace_ms = read_probe_grace_ms(object);
 	read_node(object, pod);
 	if (!pod->is_terminal) /* else the address may be another pod's by now */
-		(void)td_strlcpy_utf8(pod->ip, sizeof(pod->ip), td_json_get_string(object, "status.podIP"));
+		(void)td_strlcpy_utf8(pod->ip, sizeof(pod->ip),
+				      td_json_get_string(object, "status.podIP"));
 }
 
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted)
@@ -256,19 +281,20 @@ int64_t td_pod_deleted_wall_ms(const struct td_pod *pod)
 
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX])
 {
-	(void)snprintf(into, TD_ADDRESS_MAX, strchr(ip, ':') ? "[%s]%s" : "%s%s", ip, strrchr(port_of, ':'));
+	(void)snprintf(into, TD_ADDRESS_MAX, strchr(ip, ':') ? "[%s]%s" : "%s%s", ip,
+		       strrchr(port_of, ':'));
 }
 
-void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod, char ret_name[TD_ADDRESS_MAX],
-		     char ret_address[TD_ADDRESS_MAX])
+void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod,
+		     char ret_name[TD_ADDRESS_MAX], char ret_address[TD_ADDRESS_MAX])
 {
 	const char *name = config->ticdc_server_name;
 	const char *local_pod = strstr(name, config->pod_name);
 
 	td_pod_address(td_pod_of(pod)->ip, config->ticdc_address, ret_address);
 	if (local_pod) /* each pod has a certificate for its own name */
-		(void)snprintf(ret_name, TD_ADDRESS_MAX, "%.*s%s%s", (int)(local_pod - name), name, pod->name,
-			       local_pod + strlen(config->pod_name));
+		(void)snprintf(ret_name, TD_ADDRESS_MAX, "%.*s%s%s", (int)(local_pod - name), name,
+			       pod->name, local_pod + strlen(config->pod_name));
 	else if (name[0])
 		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, name);
 	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0) /* made for loopback */
@@ -307,11 +333,12 @@ bool td_pod_has_address(const struct td_kube_object *pod, const char *address, c
 	}
 	if (ip[0] && strlen(ip) == host && memcmp(ip, address, host) == 0)
 		return true;
-	return host >= name && memcmp(pod->name, address, name) == 0 && (host == name || address[name] == '.') &&
-	       is_near(address, own);
+	return host >= name && memcmp(pod->name, address, name) == 0 &&
+	       (host == name || address[name] == '.') && is_near(address, own);
 }
 
-const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address, const char *own)
+const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address,
+						const char *own)
 {
 	const struct td_kube_object *pod;
 	size_t i = 0;
@@ -337,18 +364,21 @@ unsigned td_pod_count_terminating(const struct td_informer *pods, const char *ui
 	unsigned count = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
-		count += td_pod_is_terminating(pod) && !td_pod_of(pod)->is_meant_to_end && strcmp(pod->uid, uid) != 0;
+		count += td_pod_is_terminating(pod) && !td_pod_of(pod)->is_meant_to_end &&
+			 strcmp(pod->uid, uid) != 0;
 	return count;
 }
 
 bool td_pod_deadline_before(const struct td_kube_object *a, const struct td_kube_object *b)
 {
-	int64_t a_ms = td_pod_of(a)->deletion_deadline_wall_ms, b_ms = td_pod_of(b)->deletion_deadline_wall_ms;
+	int64_t a_ms = td_pod_of(a)->deletion_deadline_wall_ms,
+		b_ms = td_pod_of(b)->deletion_deadline_wall_ms;
 
 	return a_ms != b_ms ? a_ms < b_ms : strcmp(a->name, b->name) < 0;
 }
 
-const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name, const char *uid)
+const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name,
+					 const char *uid)
 {
 	const struct td_kube_object *pod = td_informer_get(pods, name);
 
@@ -361,7 +391,8 @@ unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name)
 	unsigned before = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
-		if (!td_pod_of(pod)->ready || td_pod_of(pod)->sidecar != TD_SIDECAR_RUNS || td_pod_is_terminating(pod))
+		if (!td_pod_of(pod)->ready || td_pod_of(pod)->sidecar != TD_SIDECAR_RUNS ||
+		    td_pod_is_terminating(pod))
 			continue;
 		if (strcmp(pod->name, pod_name) == 0)
 			return before;

@@ -20,12 +20,14 @@ enum td_sidecar_state {
 
 /* What the informer keeps of one. Its name and uid are the object's. */
 struct td_pod {
-	int64_t deletion_deadline_wall_ms; /* the deletionTimestamp, as the API server wrote it: for the order among pods, never compared with a
-				 * clock of ours. 0: it stays */
-	int64_t grace_ms;      /* granted with the deletion; else what its spec says */
-	int64_t restarts;      /* of TiCDC's container; -1: the kubelet does not say, or it is not known which one that is */
-	bool ready;	       /* its condition Ready is True */
-	bool is_down;	       /* the kubelet says that TiCDC's container does not run */
+	int64_t deletion_deadline_wall_ms; /* the deletionTimestamp, as the API server wrote it: for
+					    * the order among pods, never compared with a clock of
+					    * ours. 0: it stays */
+	int64_t grace_ms;		   /* granted with the deletion; else what its spec says */
+	int64_t restarts; /* of TiCDC's container; -1: the kubelet does not say, or it is not known
+			     which one that is */
+	bool ready;	  /* its condition Ready is True */
+	bool is_down;	  /* the kubelet says that TiCDC's container does not run */
 	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 */
 	bool on_host_network;
 	enum td_sidecar_state sidecar;
@@ -68,13 +70,16 @@ int64_t td_pod_deleted_wall_ms(const struct td_pod *pod);
 /* A container waits for this reason while the kubelet starts it, and nothing is wrong. */
 bool td_waiting_reason_is_startup(const char *waiting_reason);
 
-bool td_pod_is_terminal(const json_t *object);		 /* its containers have ended for good */
-const json_t *td_pod_find_sidecar(const json_t *object); /* the container in its spec; NULL: it has none */
+bool td_pod_is_terminal(const json_t *object); /* its containers have ended for good */
+const json_t *
+td_pod_find_sidecar(const json_t *object); /* the container in its spec; NULL: it has none */
 
-/* What the kubelet says of TiCDC's container: others may run beside it. NULL: nothing, or it is not clear which one it is. */
+/* What the kubelet says of TiCDC's container: others may run beside it. NULL: nothing, or it is not
+ * clear which one it is. */
 const json_t *td_pod_find_ticdc(const json_t *object);
 
-/* One of these containers ("spec.containers", "spec.initContainers") has a preStop hook whose command contains this. */
+/* One of these containers ("spec.containers", "spec.initContainers") has a preStop hook whose
+ * command contains this. */
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted);
 
 /* "IP:port" of a pod, with the port of another address ("host:port"). */
@@ -83,17 +88,20 @@ void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MA
 /* Finds the TiCDC of another pod. It listens on the same port as the configured TiCDC, and its
  * certificate has the same form. ret_name is the name to verify, ret_address the "IP:port" to
  * dial. */
-void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod, char ret_name[TD_ADDRESS_MAX],
-		     char ret_address[TD_ADDRESS_MAX]);
+void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod,
+		     char ret_name[TD_ADDRESS_MAX], char ret_address[TD_ADDRESS_MAX]);
 
-/* A capture that advertises this "host:port" runs in this pod: host is the pod's IP, its name, or a DNS name that begins with it
- * ("ticdc-0.ticdc-peer.ns.svc:8300"). Pods of other namespaces and clusters may have the same name, and other captures of this TiCDC run in
- * them: what is behind the Service's name must be as in own, which my capture advertises ("": not known). Good for counting others; my own
- * capture is never told by its address. */
+/* A capture that advertises this "host:port" runs in this pod: host is the pod's IP, its name, or a
+ * DNS name that begins with it
+ * ("ticdc-0.ticdc-peer.ns.svc:8300"). Pods of other namespaces and clusters may have the same name,
+ * and other captures of this TiCDC run in them: what is behind the Service's name must be as in
+ * own, which my capture advertises ("": not known). Good for counting others; my own capture is
+ * never told by its address. */
 bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own);
 
 /* The pod in which that capture runs, by these rules; NULL: none that is known. */
-const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address, const char *own);
+const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address,
+						const char *own);
 
 bool td_pod_exists(const struct td_informer *pods, const char *uid);
 
@@ -107,10 +115,12 @@ bool td_pod_deadline_before(const struct td_kube_object *a, const struct td_kube
 int64_t td_pod_sidecar_restarts(const json_t *object);
 
 /* The pod of this name; NULL while there is none, or another one (uid). uid NULL: any. */
-const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name, const char *uid);
+const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name,
+					 const char *uid);
 
-/* Where one sidecar shall do something, the others' turn comes before mine: so many run in pods that are Ready and stay, and whose name comes
- * first. Mine comes after them all when it is not one of these itself. */
+/* Where one sidecar shall do something, the others' turn comes before mine: so many run in pods
+ * that are Ready and stay, and whose name comes first. Mine comes after them all when it is not one
+ * of these itself. */
 unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name);
 
 #endif

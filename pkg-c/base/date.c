@@ -16,7 +16,8 @@ static int split_ms(int64_t wall_ms, struct tm *tm)
 		second--;
 	}
 	if (!gmtime_r(&second, tm))
-		*tm = (struct tm){.tm_year = 70, .tm_mday = 1}; /* a year that does not fit an int */
+		*tm = (struct tm){.tm_year = 70,
+				  .tm_mday = 1}; /* a year that does not fit an int */
 	return (int)ms;
 }
 
@@ -49,7 +50,8 @@ bool td_time_parse(const char *text, int64_t *ret_wall_ms)
 	wall_ms = (int64_t)timegm(&tm) * 1000;
 	td_time_format(wall_ms, again);
 	if (strcmp(text, again) != 0)
-		return false; /* such as the 30th of February, of which timegm made a day of March */
+		return false; /* such as the 30th of February, of which timegm made a day of March
+			       */
 	*ret_wall_ms = wall_ms;
 	return true;
 }

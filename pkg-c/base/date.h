@@ -7,7 +7,8 @@
 
 #define TD_TIME_TEXT_MAX 32
 
-/* Wall clock in unix milliseconds to metav1.Time ("2026-11-23T13:18:38Z") or MicroTime ("...:38.123000Z"). */
+/* Wall clock in unix milliseconds to metav1.Time ("2026-11-23T13:18:38Z") or MicroTime
+ * ("...:38.123000Z"). */
 void td_time_format(int64_t wall_ms, char into[TD_TIME_TEXT_MAX]);
 void td_time_format_micro(int64_t wall_ms, char into[TD_TIME_TEXT_MAX]);
 

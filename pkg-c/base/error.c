@@ -32,10 +32,12 @@ void td_error_clear(struct td_error *err)
 	*err = (struct td_error){.code = TD_OK, .retry_after_ms = -1};
 }
 
-enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format, ...)
+enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format,
+				...)
 {
 	if (err) {
-		char text[sizeof(err->text) + 1]; /* one more than fits: then it is cut between two characters */
+		char text[sizeof(err->text) +
+			  1]; /* one more than fits: then it is cut between two characters */
 		va_list args;
 
 		td_error_clear(err);

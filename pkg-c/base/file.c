@@ -42,8 +42,8 @@ static char *from_utf16(const unsigned char *bytes, size_t len, bool is_little)
 
 	quoted[0] = '"';
 	for (size_t i = 0; i + 1 < len; i += 2)
-		used += (size_t)snprintf(quoted + used, size - used, "\\u%02X%02X", bytes[i + is_little],
-					 bytes[i + !is_little]);
+		used += (size_t)snprintf(quoted + used, size - used, "\\u%02X%02X",
+					 bytes[i + is_little], bytes[i + !is_little]);
 	quoted[used] = '"';
 	string = len % 2 == 0 ? json_loads(quoted, JSON_DECODE_ANY, NULL) : NULL;
 	text = td_strdup(json_string_value(string));

@@ -9,8 +9,9 @@
 #define TD_FILE_MAX 16384	     /* bytes */
 #define TD_PEM_MAX ((size_t)1 << 20) /* a system's authorities are some 200 KiB */
 
-/* The text as UTF-8, without the byte order mark that it may begin with; UTF-16 needs one. The file is read anew each time: the kubelet replaces it
- * by another one. NULL with *err set: unreadable, over max bytes, no text. Free with td_secret_free. */
+/* The text as UTF-8, without the byte order mark that it may begin with; UTF-16 needs one. The file
+ * is read anew each time: the kubelet replaces it by another one. NULL with *err set: unreadable,
+ * over max bytes, no text. Free with td_secret_free. */
 char *td_file_read(const char *path, size_t max, struct td_error *err);
 
 /* The same of a small one, without its last line ends. */

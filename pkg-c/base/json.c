@@ -8,7 +8,8 @@
 
 #define TREE_MAX ((size_t)32 * 1024 * 1024) /* a list of 20,000 changefeeds */
 
-/* What the parse under way may still take; SIZE_MAX: there is none. jansson's allocator is global, and so is this: one thread. */
+/* What the parse under way may still take; SIZE_MAX: there is none. jansson's allocator is global,
+ * and so is this: one thread. */
 static size_t room = SIZE_MAX;
 static bool is_too_large;
 
@@ -28,7 +29,8 @@ __attribute__((constructor)) static void share_memory(void)
 	json_set_alloc_funcs(allocate, free);
 }
 
-/* Where its memory ends, jansson 2.14's lexer may lose a byte of a key or a number, and the parse succeed. */
+/* Where its memory ends, jansson 2.14's lexer may lose a byte of a key or a number, and the parse
+ * succeed. */
 json_t *td_json_parse(const char *text, size_t len, size_t flags, struct td_error *err)
 {
 	json_error_t why;
@@ -46,7 +48,8 @@ json_t *td_json_parse(const char *text, size_t len, size_t flags, struct td_erro
 	if (failed)
 		(void)td_error_set(err, TD_ERR_TOO_LARGE, "JSON that needs more than 32 MiB");
 	else
-		(void)td_error_set(err, TD_ERR_PROTOCOL, "bad JSON at byte %d: %s", why.position, why.text);
+		(void)td_error_set(err, TD_ERR_PROTOCOL, "bad JSON at byte %d: %s", why.position,
+				   why.text);
 	return NULL;
 }
 

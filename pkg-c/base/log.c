@@ -1,7 +1,8 @@
-/* See log.h. What does not fit into one line is left out by whole pairs, and the line then says "cut":true.
+/* See log.h. What does not fit into one line is left out by whole pairs, and the line then says
+ * "cut":true.
  *
- * A drain must not wait for whoever reads the log. A pipe that takes anything takes a whole line of PIPE_BUF; where it takes nothing, the
- * line is lost. */
+ * A drain must not wait for whoever reads the log. A pipe that takes anything takes a whole line of
+ * PIPE_BUF; where it takes nothing, the line is lost. */
 #include "base/log.h"
 
 #include "base/date.h"
@@ -23,7 +24,8 @@ static const char *const level_names[] = {
 	[TD_LOG_WARN] = "warn",
 	[TD_LOG_ERROR] = "error",
 };
-static_assert(sizeof(level_names) / sizeof(level_names[0]) == TD_LOG_LEVEL_COUNT, "a name for every level");
+static_assert(sizeof(level_names) / sizeof(level_names[0]) == TD_LOG_LEVEL_COUNT,
+	      "a name for every level");
 
 static enum td_log_level lowest = TD_LOG_INFO;
 
@@ -77,6 +79,7 @@ void td_log(enum td_log_level level, const char *event, ...)
 	json_decref(line);
 	text[len++] = '\n';
 	/* When standard error is gone there is nowhere left to complain. */
-	if (poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, 0) == 1 && write(STDERR_FILENO, text, len) < 0)
+	if (poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, 0) == 1 &&
+	    write(STDERR_FILENO, text, len) < 0)
 		return;
 }

@@ -19,7 +19,8 @@ bool td_strlcpy_utf8(char *into, size_t size, const char *text)
 	if (!fits) {
 		len = size - 1;
 		while (len > 0 && ((unsigned char)text[len] & 0xC0) == 0x80)
-			len--; /* half a UTF-8 character would make the whole text invalid JSON later */
+			len--; /* half a UTF-8 character would make the whole text invalid JSON
+				  later */
 	}
 	if (len)
 		memcpy(into, text, len);

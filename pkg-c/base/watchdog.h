@@ -1,4 +1,5 @@
-/* The daemon counts a beat, and the container's first process restarts a daemon whose beats have stopped. */
+/* The daemon counts a beat, and the container's first process restarts a daemon whose beats have
+ * stopped. */
 #ifndef TD_BASE_WATCHDOG_H
 #define TD_BASE_WATCHDOG_H
 

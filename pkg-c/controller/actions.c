@@ -15,7 +15,8 @@ bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock 
 {
 	if (td_queue_is_busy(&actions->call))
 		return false;
-	return actions->action == TD_ACTION_NONE || td_clock_reached_or_wake(clock, actions->next_ms);
+	return actions->action == TD_ACTION_NONE ||
+	       td_clock_reached_or_wake(clock, actions->next_ms);
 }
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
@@ -27,7 +28,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		[TD_ACTION_EVICT] = "evicted",
 	};
 	struct td_actions *actions = userdata;
-	struct td_pod_history *history = td_history_find(&actions->observer->history, actions->pod_uid);
+	struct td_pod_history *history =
+		td_history_find(&actions->observer->history, actions->pod_uid);
 	int64_t now_ms = td_loop_now_ms(actions->queue->context->loop);
 	const char *step = steps[actions->action];
 
@@ -35,14 +37,16 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	if (err->code == TD_OK)
 		td_log(TD_LOG_INFO, "rollout_step", "pod", actions->pod_name, "step", step, NULL);
 	else
-		td_log(TD_LOG_WARN, "rollout_step_failed", "pod", actions->pod_name, "step", step, "error", err->text, NULL);
+		td_log(TD_LOG_WARN, "rollout_step_failed", "pod", actions->pod_name, "step", step,
+		       "error", err->text, NULL);
 	if (history)
 		td_history_record_action(history, actions->action, err, now_ms);
 	td_prechecks_action_ended(actions->observer->prechecks, now_ms);
 	actions->next_ms = now_ms + td_backoff_ms(actions->repeats, WAIT_FIRST_MS, WAIT_MAX_MS);
 }
 
-static struct td_kube_request build_request(const struct td_context *context, const struct td_sidecartemplate *template,
+static struct td_kube_request build_request(const struct td_context *context,
+					    const struct td_sidecartemplate *template,
 					    const struct td_plan *plan)
 {
 	const struct td_pod_snapshot *pod = plan->pod;
@@ -53,21 +57,24 @@ static struct td_kube_request build_request(const struct td_context *context, co
 			.verb = TD_KUBE_STRATEGIC_MERGE_PATCH,
 			.resource = &td_pods,
 			.name = pod->name,
-			.body = td_image_patch_new(template, td_informer_get(context->pods, pod->name)),
+			.body = td_image_patch_new(template,
+						   td_informer_get(context->pods, pod->name)),
 		};
 	case TD_ACTION_DRAIN:
 		return (struct td_kube_request){
 			.verb = TD_KUBE_CREATE,
 			.resource = &td_drainrequests,
-			.body = td_drainrequest_new_for_rollout(pod->drain.name, pod->name, template->grace_s, TD_DRAINREQUEST_TTL_S),
+			.body = td_drainrequest_new_for_rollout(pod->drain.name, pod->name,
+								template->grace_s,
+								TD_DRAINREQUEST_TTL_S),
 		};
 	case TD_ACTION_DELETE_REQUEST:
 		return (struct td_kube_request){
 			.verb = TD_KUBE_DELETE,
 			.resource = &td_drainrequests,
 			.name = pod->drain.name,
-			.body = json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind", "DeleteOptions",
-					  "preconditions", "uid", pod->drain.uid),
+			.body = json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind",
+					  "DeleteOptions", "preconditions", "uid", pod->drain.uid),
 		};
 	case TD_ACTION_EVICT:
 		return (struct td_kube_request){
@@ -83,11 +90,14 @@ static struct td_kube_request build_request(const struct td_context *context, co
 	abort();
 }
 
-void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template, const struct td_plan *plan)
+void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template,
+		      const struct td_plan *plan)
 {
-	const struct td_kube_request request = build_request(actions->queue->context, template, plan);
+	const struct td_kube_request request =
+		build_request(actions->queue->context, template, plan);
 	struct td_observer *observer = actions->observer;
-	bool is_repeat = actions->action == plan->action && strcmp(actions->pod_uid, plan->pod->uid) == 0;
+	bool is_repeat =
+		actions->action == plan->action && strcmp(actions->pod_uid, plan->pod->uid) == 0;
 
 	actions->action = plan->action;
 	actions->repeats = is_repeat ? actions->repeats + 1 : 1;

@@ -24,6 +24,7 @@ struct td_actions {
 bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock);
 
 /* plan: made from the observer's snapshot, with an action. */
-void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template, const struct td_plan *plan);
+void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template,
+		      const struct td_plan *plan);
 
 #endif

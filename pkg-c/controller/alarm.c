@@ -1,4 +1,5 @@
-/* Counts the pods that would lose their sidecar, lets protection.c judge, and reports each new loss. */
+/* Counts the pods that would lose their sidecar, lets protection.c judge, and reports each new
+ * loss. */
 #include "controller/alarm.h"
 
 #include "base/log.h"
@@ -72,15 +73,18 @@ static size_t count_exposed_pods(struct td_alarm *alarm, struct td_clock *clock)
 static void report_loss(const struct td_alarm *alarm, const struct td_kube_object *template)
 {
 	const struct td_condition *loss = &alarm->protection;
-	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", alarm->template_name,
-						 template ? template->uid : ""};
+	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate",
+						    alarm->template_name,
+						    template ? template->uid : ""};
 
-	td_log(TD_LOG_WARN, "protection_lost", "reason", loss->reason, "message", loss->message, NULL);
-	td_events_record(alarm->events, template ? &subject : NULL, "Warning", "ProtectionLost", loss->message);
+	td_log(TD_LOG_WARN, "protection_lost", "reason", loss->reason, "message", loss->message,
+	       NULL);
+	td_events_record(alarm->events, template ? &subject : NULL, "Warning", "ProtectionLost",
+			 loss->message);
 }
 
-void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template, const struct td_snapshot *snapshot,
-		     struct td_clock *clock)
+void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,
+		     const struct td_snapshot *snapshot, struct td_clock *clock)
 {
 	int64_t generation = template ? td_sidecartemplate_of(template)->generation : 0;
 	struct td_protection_input input = {.snapshot = snapshot};

@@ -1,5 +1,5 @@
-/* Rule 4: protection is never lost in silence. Keeps the condition NewPodsProtected, and records the
- * Event ProtectionLost, also when there is no SidecarTemplate that could carry a condition. */
+/* Rule 4: protection is never lost in silence. Keeps the condition NewPodsProtected, and records
+ * the Event ProtectionLost, also when there is no SidecarTemplate that could carry a condition. */
 #ifndef TD_CONTROLLER_ALARM_H
 #define TD_CONTROLLER_ALARM_H
 
@@ -16,15 +16,16 @@ struct td_alarm {
 	/* The condition, and the generation that it describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* The reason of the loss. NULL: there is none. It outlasts a generation until that is assessed. */
+	/* The reason of the loss. NULL: there is none. It outlasts a generation until that is
+	 * assessed. */
 	const char *reason;
 
 	struct td_streak template_absent;
 	/* The mode of the SidecarTemplate, also after it was deleted. */
 	enum td_rollout_mode last_mode;
 
-	/* An upgrade that deletes the SidecarTemplate may reset the selector, too. So if no pod matches,
-	 * the namespace is searched for this release's sidecars. */
+	/* An upgrade that deletes the SidecarTemplate may reset the selector, too. So if no pod
+	 * matches, the namespace is searched for this release's sidecars. */
 	size_t stray_sidecars;
 	size_t strays_so_far;
 	struct td_queue_call call;
@@ -32,7 +33,7 @@ struct td_alarm {
 };
 
 /* template, snapshot: both NULL if the SidecarTemplate does not exist. */
-void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template, const struct td_snapshot *snapshot,
-		     struct td_clock *clock);
+void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,
+		     const struct td_snapshot *snapshot, struct td_clock *clock);
 
 #endif

@@ -16,8 +16,10 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 		for (size_t i = 0; i < json_array_size(workloads); i++) {
 			int64_t generation = 0;
 
-			(void)td_json_get_int(json_array_get(workloads, i), "metadata.generation", &generation);
-			prechecks->owners_key = td_key_add(prechecks->owners_key, (uint64_t)generation);
+			(void)td_json_get_int(json_array_get(workloads, i), "metadata.generation",
+					      &generation);
+			prechecks->owners_key =
+				td_key_add(prechecks->owners_key, (uint64_t)generation);
 		}
 	}
 	prechecks->cache.cluster = prechecks->checks[TD_CHECK_CLUSTER].answer.kept;
@@ -27,7 +29,8 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 {
 	const struct check *checks = prechecks->checks;
-	const json_t *sidecar = td_json_get_path(checks[TD_CHECK_TEMPLATE].answer.kept, "spec.sidecar");
+	const json_t *sidecar =
+		td_json_get_path(checks[TD_CHECK_TEMPLATE].answer.kept, "spec.sidecar");
 	bool has_control = td_check_is_answered(prechecks, TD_CHECK_CONTROL);
 
 	return (struct td_dry_run){
@@ -45,8 +48,8 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 }
 
 /* Has the checks from first to last repeated soon, for as long as their condition is False. */
-static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, enum td_check last, bool is_refused,
-			   int64_t now_ms)
+static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, enum td_check last,
+			   bool is_refused, int64_t now_ms)
 {
 	for (enum td_check id = first; id <= last; id++)
 		td_streak_update(&prechecks->checks[id].result.refusals, is_refused, now_ms);
@@ -54,7 +57,8 @@ static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, 
 
 /* A wrong pod just after a new spec is no refusal. Nor is a rejected sidecar, until a dry run after
  * the control was rejected, too: another refusal may have ended between the first two requests. */
-static bool needs_confirmation(const struct td_prechecks *prechecks, const struct td_condition *admitted)
+static bool needs_confirmation(const struct td_prechecks *prechecks,
+			       const struct td_condition *admitted)
 {
 	const struct check *check = &prechecks->checks[TD_CHECK_ADMISSION];
 	int64_t sent_ms = check->result.time.sent_ms;
@@ -62,7 +66,8 @@ static bool needs_confirmation(const struct td_prechecks *prechecks, const struc
 	if (admitted->status != TD_STATUS_FALSE)
 		return false;
 	if (admitted->cause == TD_CAUSE_SIDECAR_REFUSED)
-		return !prechecks->sidecar_refusals.is_running || sent_ms <= prechecks->sidecar_refusals.since_ms;
+		return !prechecks->sidecar_refusals.is_running ||
+		       sent_ms <= prechecks->sidecar_refusals.since_ms;
 	return check->answer.kept && sent_ms < prechecks->spec_since_ms + PROPAGATION_MS;
 }
 
@@ -79,8 +84,10 @@ static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
 	dry_run = describe_dry_run(prechecks);
 	if (was_sent)
 		td_condition_pod_admitted(&admitted, &dry_run);
-	follow_refusal(prechecks, TD_CHECK_ADMISSION, TD_CHECK_CONTROL, admitted.status == TD_STATUS_FALSE, now_ms);
-	td_streak_update(&prechecks->sidecar_refusals, admitted.cause == TD_CAUSE_SIDECAR_REFUSED, now_ms);
+	follow_refusal(prechecks, TD_CHECK_ADMISSION, TD_CHECK_CONTROL,
+		       admitted.status == TD_STATUS_FALSE, now_ms);
+	td_streak_update(&prechecks->sidecar_refusals, admitted.cause == TD_CAUSE_SIDECAR_REFUSED,
+			 now_ms);
 	prechecks->admission_is_unconfirmed = needs_confirmation(prechecks, &admitted);
 	if (prechecks->admission_is_unconfirmed)
 		return;
@@ -104,28 +111,31 @@ void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms)
 	const struct td_error *token_err = &checks[TD_CHECK_TOKEN].answer_err;
 
 	if (td_check_is_answered(prechecks, TD_CHECK_TOKEN))
-		td_condition_sidecars_authorized(&conditions[TD_CONDITION_SIDECARS_AUTHORIZED], prechecks->template.token,
-						 token_err->code == TD_ERR_INVALID ? NULL : token_err);
+		td_condition_sidecars_authorized(
+			&conditions[TD_CONDITION_SIDECARS_AUTHORIZED], prechecks->template.token,
+			token_err->code == TD_ERR_INVALID ? NULL : token_err);
 	if (td_check_is_answered(prechecks, TD_CHECK_EVICTION))
 		td_condition_eviction_allowed(&conditions[TD_CONDITION_EVICTION_ALLOWED],
 					      &checks[TD_CHECK_EVICTION].answer_err);
 	if (td_check_is_answered(prechecks, TD_CHECK_SERVICE))
-		td_condition_peers_found(&conditions[TD_CONDITION_PEERS_FOUND], checks[TD_CHECK_SERVICE].answer.kept,
+		td_condition_peers_found(&conditions[TD_CONDITION_PEERS_FOUND],
+					 checks[TD_CHECK_SERVICE].answer.kept,
 					 &checks[TD_CHECK_SERVICE].answer_err);
 	if (td_checks_are_valid(prechecks, TD_CHECK_CLUSTER, TD_CHECK_CLUSTER, now_ms))
-		td_condition_pod_recreated(&conditions[TD_CONDITION_POD_RECREATED], &prechecks->cache, &prechecks->filter,
-					   prechecks->pod);
+		td_condition_pod_recreated(&conditions[TD_CONDITION_POD_RECREATED],
+					   &prechecks->cache, &prechecks->filter, prechecks->pod);
 	evaluate_admission(prechecks, now_ms);
-	follow_refusal(prechecks, TD_CHECK_TOKEN, TD_CHECK_TOKEN, is_false(prechecks, TD_CONDITION_SIDECARS_AUTHORIZED),
-		       now_ms);
-	follow_refusal(prechecks, TD_CHECK_EVICTION, TD_CHECK_EVICTION, is_false(prechecks, TD_CONDITION_EVICTION_ALLOWED),
-		       now_ms);
-	follow_refusal(prechecks, TD_CHECK_CLUSTER, TD_CHECK_CLUSTER, is_false(prechecks, TD_CONDITION_POD_RECREATED),
-		       now_ms);
+	follow_refusal(prechecks, TD_CHECK_TOKEN, TD_CHECK_TOKEN,
+		       is_false(prechecks, TD_CONDITION_SIDECARS_AUTHORIZED), now_ms);
+	follow_refusal(prechecks, TD_CHECK_EVICTION, TD_CHECK_EVICTION,
+		       is_false(prechecks, TD_CONDITION_EVICTION_ALLOWED), now_ms);
+	follow_refusal(prechecks, TD_CHECK_CLUSTER, TD_CHECK_CLUSTER,
+		       is_false(prechecks, TD_CONDITION_POD_RECREATED), now_ms);
 	prechecks->is_evaluated = true;
 }
 
-void td_checks_evaluate_pods_found(struct td_prechecks *prechecks, const struct td_pods_found_input *given)
+void td_checks_evaluate_pods_found(struct td_prechecks *prechecks,
+				   const struct td_pods_found_input *given)
 {
 	struct td_pods_found_input input = *given;
 

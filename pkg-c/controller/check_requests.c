@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-/* Longer than the API server waits for a webhook, so that its error arrives and names the webhook. */
+/* Longer than the API server waits for a webhook, so that its error arrives and names the webhook.
+ */
 #define DRY_RUN_TIMEOUT_MS 35000
 
 static const struct td_kube_resource services = {"", "v1", "services"};
@@ -29,7 +30,8 @@ static void on_pod(json_t *pod, void *userdata)
 	struct check *check = userdata;
 	const char *uid = td_json_get_string_or(pod, "metadata.uid", "");
 
-	check->harvest.versions += version_key(uid, td_json_get_string_or(pod, "metadata.resourceVersion", ""));
+	check->harvest.versions +=
+		version_key(uid, td_json_get_string_or(pod, "metadata.resourceVersion", ""));
 	if (strcmp(uid, check->prechecks->pod_uid) == 0)
 		replace_json(&check->harvest.kept, pod);
 }
@@ -40,7 +42,8 @@ static void on_any_pod(json_t *pod, void *userdata)
 	const struct td_prechecks *prechecks = check->prechecks;
 	const char *made_with = td_json_get_map_value(pod, "metadata.annotations", TD_MADE_WITH);
 	bool has_sidecar = made_with && td_made_with_names(made_with, prechecks->template_name);
-	bool has_container = td_json_find_by_name(td_json_get_path(pod, "spec.containers"), prechecks->template.container);
+	bool has_container = td_json_find_by_name(td_json_get_path(pod, "spec.containers"),
+						  prechecks->template.container);
 
 	if (!td_pod_is_terminal(pod) && !td_pod_is_meant_to_end(pod))
 		check->harvest.stray_pods += has_sidecar || has_container;
@@ -59,7 +62,8 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 {
 	bool is_denied = !td_error_is_transient(err);
 
-	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS || check->id == TD_CHECK_NAMESPACE)
+	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
+	    check->id == TD_CHECK_NAMESPACE)
 		return false;
 	/* Without these answers the rollout would miss that an owner is paused or scaled. */
 	if (check->id == TD_CHECK_CLUSTER)
@@ -75,7 +79,8 @@ static bool is_definite(const struct check *check, const struct td_error *err)
 
 	if (check->id == TD_CHECK_EVICTION && err->http_status == 404)
 		return false; /* The pod is gone, which the watch will report. */
-	if (needs_optional_right && err->http_status == 403 && !check->answer.kept && check->has_witness)
+	if (needs_optional_right && err->http_status == 403 && !check->answer.kept &&
+	    check->has_witness)
 		return true;
 	return td_error_patience_ms(err, false) == 0;
 }
@@ -96,7 +101,8 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
 	if (check->id == TD_CHECK_PODS)
-		td_streak_update(&prechecks->watch_lag, true, now_ms); /* until the watch has matched */
+		td_streak_update(&prechecks->watch_lag, true,
+				 now_ms); /* until the watch has matched */
 	if (check->id == TD_CHECK_ADMISSION)
 		replace_json(&prechecks->answered_pod, prechecks->sent_pod);
 	if (lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER)
@@ -120,7 +126,8 @@ static void handle_error(struct check *check, const struct td_error *err, int64_
 	td_streak_update(&result->errors, true, now_ms);
 	result->error_ms = now_ms;
 	check->err = *err;
-	check->err_lasts = check->has_witness && check->sent_ms - result->errors.since_ms >= patience_ms;
+	check->err_lasts =
+		check->has_witness && check->sent_ms - result->errors.since_ms >= patience_ms;
 	if (check->err_lasts && td_check_is_dispensable(check, err) && err->http_status != 404)
 		store_answer(check, err, now_ms);
 }
@@ -133,8 +140,10 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	struct td_error result = *err;
 
 	(void)td_json_get_int(object, "metadata.generation", &generation);
-	if (object && check->id == TD_CHECK_TEMPLATE && generation != check->prechecks->template.generation)
-		(void)td_error_set(&result, TD_ERR_PROTOCOL, "the watch of the SidecarTemplate lags behind");
+	if (object && check->id == TD_CHECK_TEMPLATE &&
+	    generation != check->prechecks->template.generation)
+		(void)td_error_set(&result, TD_ERR_PROTOCOL,
+				   "the watch of the SidecarTemplate lags behind");
 	if (result.code != TD_OK) {
 		handle_error(check, &result, now_ms);
 		return;
@@ -147,18 +156,21 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 
 /* ---- requests ---- */
 
-static void list(struct check *check, const struct td_kube_resource *resource, const char *const *query,
-		 td_queue_item_fn on_item)
+static void list(struct check *check, const struct td_kube_resource *resource,
+		 const char *const *query, td_queue_item_fn on_item)
 {
-	const struct td_kube_request request = {
-		.verb = TD_KUBE_LIST, .resource = resource, .query = query, .timeout_ms = DRY_RUN_TIMEOUT_MS};
+	const struct td_kube_request request = {.verb = TD_KUBE_LIST,
+						.resource = resource,
+						.query = query,
+						.timeout_ms = DRY_RUN_TIMEOUT_MS};
 
 	td_queue_list(check->prechecks->queue, &check->call, &request, on_item, on_response, check);
 }
 
 static void get(struct check *check, const struct td_kube_resource *resource, const char *name)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = resource, .name = name};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = resource, .name = name};
 
 	if (name && name[0])
 		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
@@ -180,12 +192,13 @@ static void dry_run_pod(struct check *check, json_t *pod)
 static void dry_run_eviction(struct check *check)
 {
 	const struct td_prechecks *prechecks = check->prechecks;
-	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
-						.resource = &td_pods,
-						.name = prechecks->pod_name,
-						.subresource = "eviction",
-						.query = td_kube_dry_run,
-						.body = td_eviction_new(prechecks->pod_name, prechecks->pod_uid)};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_CREATE,
+		.resource = &td_pods,
+		.name = prechecks->pod_name,
+		.subresource = "eviction",
+		.query = td_kube_dry_run,
+		.body = td_eviction_new(prechecks->pod_name, prechecks->pod_uid)};
 
 	td_queue_send(prechecks->queue, &check->call, &request, on_response, check);
 }
@@ -196,8 +209,10 @@ static void try_token(struct check *check)
 	static const char *const query[] = {"limit", "1", NULL};
 	struct td_error err;
 	char *token = td_file_read_trimmed(check->prechecks->token_file, &err);
-	const struct td_kube_request request = {
-		.verb = TD_KUBE_LIST, .resource = &td_drainrequests, .query = query, .token = token};
+	const struct td_kube_request request = {.verb = TD_KUBE_LIST,
+						.resource = &td_drainrequests,
+						.query = query,
+						.token = token};
 
 	if (token && token[0]) {
 		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
@@ -241,14 +256,16 @@ static void send_request(struct check *check)
 		break;
 	case TD_CHECK_CLUSTER:
 		get(check, &td_operator_clusters,
-		    td_workloads_cluster_name(&prechecks->cache, &prechecks->filter, prechecks->pod));
+		    td_workloads_cluster_name(&prechecks->cache, &prechecks->filter,
+					      prechecks->pod));
 		break;
 	case TD_CHECK_SERVICE:
 		get(check, &services, td_json_get_string(prechecks->pod, "spec.subdomain"));
 		break;
 	case TD_CHECK_ADMISSION:
 		json_decref(prechecks->sent_pod);
-		prechecks->sent_pod = td_replacement_pod_new(prechecks->pod, &prechecks->cache, &prechecks->filter);
+		prechecks->sent_pod = td_replacement_pod_new(prechecks->pod, &prechecks->cache,
+							     &prechecks->filter);
 		dry_run_pod(check, json_incref(prechecks->sent_pod));
 		break;
 	case TD_CHECK_QUOTAS:
@@ -257,7 +274,8 @@ static void send_request(struct check *check)
 		break;
 	case TD_CHECK_CONTROL:
 		if (prechecks->control != TD_CONTROL_NONE)
-			dry_run_pod(check, td_control_pod_new(prechecks->answered_pod, prechecks->control));
+			dry_run_pod(check, td_control_pod_new(prechecks->answered_pod,
+							      prechecks->control));
 		break;
 	case TD_CHECK_COUNT:
 		break;
@@ -268,7 +286,8 @@ void td_check_start(struct check *check, struct td_clock *clock)
 {
 	struct td_prechecks *prechecks = check->prechecks;
 	const struct td_streak *errors = &check->result.errors;
-	int64_t doubt_since_ms = errors->is_running ? errors->since_ms : clock->now_ms - TD_FRESH_CHECK_MS;
+	int64_t doubt_since_ms =
+		errors->is_running ? errors->since_ms : clock->now_ms - TD_FRESH_CHECK_MS;
 
 	check->sent_key = td_check_key(prechecks, check->id);
 	check->sent_ms = clock->now_ms;
@@ -278,7 +297,8 @@ void td_check_start(struct check *check, struct td_clock *clock)
 		return;
 	if (check->id != TD_CHECK_TOKEN || !prechecks->token_file[0]) {
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
-		check->result = (struct td_check_result){.kind = TD_RESULT_SKIPPED, .key = check->sent_key};
+		check->result =
+			(struct td_check_result){.kind = TD_RESULT_SKIPPED, .key = check->sent_key};
 	}
 	clock->wake_ms = clock->now_ms;
 }

@@ -11,7 +11,8 @@
 #define RETRY_MAX_MS 10000
 /* Less than TD_FRESH_CHECK_MS, so that a result does not go stale while another is on its way. */
 #define ACTING_PERIOD_MS 4000
-/* A result stays valid for this long after it is due, which is the time that its successor may take. */
+/* A result stays valid for this long after it is due, which is the time that its successor may
+ * take. */
 #define GRACE_MS 15000
 #define DRY_RUN_GRACE_MS 40000
 
@@ -76,7 +77,8 @@ static int64_t period_ms(enum td_check check, const struct td_check_demand *dema
 	const struct row *row = row_of(check, demand->owner_kinds);
 
 	if (demand->pace == TD_PACE_IDLE)
-		return INT64_C(1000) * row->idle_s * (demand->owner_kinds ? demand->owner_kinds : 1);
+		return INT64_C(1000) * row->idle_s *
+		       (demand->owner_kinds ? demand->owner_kinds : 1);
 	return INT64_C(1000) * (demand->pace == TD_PACE_WAITING ? row->waiting_s : row->draining_s);
 }
 
@@ -85,13 +87,15 @@ static int64_t earlier(int64_t a_ms, int64_t b_ms)
 	return a_ms < b_ms ? a_ms : b_ms;
 }
 
-static int64_t answer_due_ms(enum td_check check, struct td_check_result *result, const struct td_check_demand *demand)
+static int64_t answer_due_ms(enum td_check check, struct td_check_result *result,
+			     const struct td_check_demand *demand)
 {
 	bool is_dry_run = check == TD_CHECK_ADMISSION || check == TD_CHECK_CONTROL;
 	int64_t due_ms = result->time.observed_ms + period_ms(check, demand);
 
 	if (result->refusals.is_running && demand->pace != TD_PACE_IDLE)
-		due_ms = earlier(due_ms, td_streak_retry_ms(&result->refusals, result->time.observed_ms));
+		due_ms = earlier(due_ms,
+				 td_streak_retry_ms(&result->refusals, result->time.observed_ms));
 	result->expires_ms = due_ms + (is_dry_run ? DRY_RUN_GRACE_MS : GRACE_MS);
 	if (demand->pace != TD_PACE_ACTING || !td_check_guards_action(check, demand->owner_kinds))
 		return due_ms;
@@ -107,15 +111,18 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
 	int64_t due_ms = TD_NEVER_MS;
 
 	if (has_result)
-		due_ms = result->kind == TD_RESULT_SKIPPED ? INT64_MAX : answer_due_ms(check, result, demand);
-	if (result->errors.is_running && due_ms < td_streak_retry_ms(&result->errors, result->error_ms))
+		due_ms = result->kind == TD_RESULT_SKIPPED ? INT64_MAX
+							   : answer_due_ms(check, result, demand);
+	if (result->errors.is_running &&
+	    due_ms < td_streak_retry_ms(&result->errors, result->error_ms))
 		return td_streak_retry_ms(&result->errors, result->error_ms);
 	return due_ms;
 }
 
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent)
 {
-	bool lacks_right = err->http_status == 403 && strstr(err->text, " cannot ") && strstr(err->text, " resource ");
+	bool lacks_right = err->http_status == 403 && strstr(err->text, " cannot ") &&
+			   strstr(err->text, " resource ");
 
 	if (is_urgent && strstr(err->text, "failed calling webhook"))
 		return URGENT_PATIENCE_MS;

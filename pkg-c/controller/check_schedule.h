@@ -51,7 +51,8 @@ struct td_check_demand {
 	enum td_pace pace;
 	/* Results of requests that were sent before the controller's last action are not fresh. */
 	int64_t action_ms;
-	/* For a list of workloads: how many kinds may own the pods, if this kind is among them. Else 0. */
+	/* For a list of workloads: how many kinds may own the pods, if this kind is among them.
+	 * Else 0. */
 	unsigned owner_kinds;
 };
 
@@ -68,7 +69,8 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
 			  const struct td_check_demand *demand);
 
 /* For how long errors like this must last before they count. 0: the error is an answer at once.
- * An API server that is starting responds 401 or 403 to everything. is_urgent: a drained pod waits. */
+ * An API server that is starting responds 401 or 403 to everything. is_urgent: a drained pod waits.
+ */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

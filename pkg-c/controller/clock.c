@@ -30,7 +30,8 @@ void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms)
 	streak->is_running = holds;
 }
 
-bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms, struct td_clock *clock)
+bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
+			     struct td_clock *clock)
 {
 	return streak->is_running && td_clock_reached_or_wake(clock, streak->since_ms + span_ms);
 }

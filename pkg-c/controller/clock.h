@@ -12,7 +12,8 @@
 #define TD_NEVER_MS (INT64_MIN / 4)
 
 struct td_clock {
-	/* Monotonic. All times of the controller are on this clock, unless their name has "wall". */
+	/* Monotonic. All times of the controller are on this clock, unless their name has "wall".
+	 */
 	int64_t now_ms;
 	int64_t wall_ms;
 	/* The earliest time that was asked about and has not come. INT64_MAX: none. */
@@ -34,7 +35,8 @@ struct td_streak {
 void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms);
 
 /* True if the streak has run for span_ms. If it runs and has not, lowers the clock's wake_ms. */
-bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms, struct td_clock *clock);
+bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
+			     struct td_clock *clock);
 
 /* When a repeated query has last seen the truth. Starts zeroed. */
 struct td_query_time {
@@ -44,8 +46,9 @@ struct td_query_time {
 	int64_t latency_ms;
 };
 
-/* Records a response to the query that was sent at sent_ms. A response counts as new when it arrives,
- * unless it is unusually late: it may have been on its way, or this process frozen, all that time. */
+/* Records a response to the query that was sent at sent_ms. A response counts as new when it
+ * arrives, unless it is unusually late: it may have been on its way, or this process frozen, all
+ * that time. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
 /* Combines the values that a result depends on into one key. Start with any key. */

@@ -21,7 +21,8 @@ static bool mentions(const struct td_error *err, const char *text)
 
 static bool is_budget_refusal(const struct td_error *err)
 {
-	return err->http_status == 429 && mentions(err, "disruption budget") && !mentions(err, "still being processed");
+	return err->http_status == 429 && mentions(err, "disruption budget") &&
+	       !mentions(err, "still being processed");
 }
 
 static bool has_several_budgets(const struct td_error *err)
@@ -43,7 +44,8 @@ bool td_error_is_transient(const struct td_error *err)
 /* True for RBAC's 403, which says nothing about the pod. */
 static bool lacks_permission(const struct td_error *err)
 {
-	return err->http_status == 403 && mentions(err, " cannot ") && mentions(err, " resource \"");
+	return err->http_status == 403 && mentions(err, " cannot ") &&
+	       mentions(err, " resource \"");
 }
 
 static bool is_rejection(const struct td_error *err)
@@ -56,28 +58,30 @@ static void describe_error(struct td_condition *ret, const struct td_error *err)
 	if (is_rejection(err)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused", "%s", err->text);
 	} else if (lacks_permission(err)) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NoRight", "the controller lacks a permission (%s).", err->text);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
+				 "the controller lacks a permission (%s).", err->text);
 		td_cure(ret, "Apply the cluster-wide part, then the release again");
 	} else if (mentions(err, "failed calling webhook")) {
 		/* ticdc-drain's own webhook fails open, so this is another webhook. */
-		td_condition_set(ret, TD_STATUS_FALSE, "WebhookFails", "another webhook fails, and blocks the request (%s).",
-				 err->text);
-		td_cure(ret,
-			"Repair it. To find it: kubectl get mutatingwebhookconfigurations,validatingwebhookconfigurations");
+		td_condition_set(ret, TD_STATUS_FALSE, "WebhookFails",
+				 "another webhook fails, and blocks the request (%s).", err->text);
+		td_cure(ret, "Repair it. To find it: kubectl get "
+			     "mutatingwebhookconfigurations,validatingwebhookconfigurations");
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "RequestFails", "the request to the API server keeps failing: %s",
-				 err->text);
+		td_condition_set(ret, TD_STATUS_FALSE, "RequestFails",
+				 "the request to the API server keeps failing: %s", err->text);
 	}
 }
 
 /* ---- PodRecreated ---- */
 
-static void describe_paused(struct td_condition *ret, const json_t *cluster, const char *state, const char *patch)
+static void describe_paused(struct td_condition *ret, const json_t *cluster, const char *state,
+			    const char *patch)
 {
-	td_condition_set(ret, TD_STATUS_FALSE, "Paused", "TiDB Operator creates no new pods while their Cluster is %s.",
-			 state);
-	td_cure_command(ret, "To resume it: kubectl patch clusters.core.pingcap.com", td_json_get_string(cluster, "metadata.name"),
-			patch);
+	td_condition_set(ret, TD_STATUS_FALSE, "Paused",
+			 "TiDB Operator creates no new pods while their Cluster is %s.", state);
+	td_cure_command(ret, "To resume it: kubectl patch clusters.core.pingcap.com",
+			td_json_get_string(cluster, "metadata.name"), patch);
 	ret->cause = TD_CAUSE_PAUSED;
 }
 
@@ -88,18 +92,24 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 
 	td_workloads_summarize(&workloads, cache, filter);
 	if (json_is_true(td_json_get_path(cache->cluster, "spec.paused")))
-		describe_paused(ret, cache->cluster, "paused", "--type=merge -p '{\"spec\":{\"paused\":false}}'");
-	else if (json_is_true(td_json_get_path(cache->cluster, "spec.suspendAction.suspendCompute")))
-		describe_paused(ret, cache->cluster, "suspended", "--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
+		describe_paused(ret, cache->cluster, "paused",
+				"--type=merge -p '{\"spec\":{\"paused\":false}}'");
+	else if (json_is_true(
+			 td_json_get_path(cache->cluster, "spec.suspendAction.suspendCompute")))
+		describe_paused(ret, cache->cluster, "suspended",
+				"--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
 	else if (pod && !td_pod_owner_reference(pod))
-		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
-				 "it has no owner, such as a StatefulSet, that would create a new pod");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoOwner",
+			"it has no owner, such as a StatefulSet, that would create a new pod");
 	else if (workloads.replicas < 0)
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the expected number of pods is not known: no StatefulSet, Deployment or "
-				 "TiCDCGroup was found, or the controller may not list them");
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "NotKnown",
+			"the expected number of pods is not known: no StatefulSet, Deployment or "
+			"TiCDCGroup was found, or the controller may not list them");
 	else
-		td_condition_set(ret, TD_STATUS_TRUE, "Owned", "the owner creates a new pod for each that is deleted%s",
+		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
+				 "the owner creates a new pod for each that is deleted%s",
 				 workloads.needs_operator ? ", as long as TiDB Operator runs" : "");
 }
 
@@ -127,8 +137,9 @@ static void describe_no_container(struct td_condition *ret, const json_t *pod, c
 		if (!first)
 			first = name;
 	}
-	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer", "the pods have no container %s. Their containers are:%s",
-			 wanted, td_buf_str(&names));
+	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer",
+			 "the pods have no container %s. Their containers are:%s", wanted,
+			 td_buf_str(&names));
 	if (first)
 		td_cure_values(ret, "ticdc.containerName=%s", td_name_for_command(first));
 	td_buf_done(&names);
@@ -164,7 +175,8 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	json_t *pod = json_deep_copy(dry_run->request);
 
 	if (wants_sidecar(dry_run) && !declines_sidecar(pod) && !td_pod_find_sidecar(pod))
-		(void)json_array_append_new(td_json_get_path(pod, "spec.containers"), json_deep_copy(dry_run->sidecar));
+		(void)json_array_append_new(td_json_get_path(pod, "spec.containers"),
+					    json_deep_copy(dry_run->sidecar));
 	return pod;
 }
 
@@ -177,14 +189,16 @@ static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *
 
 	if (quota) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-				 "the new pod would exceed the quota %s, even without the old pod. Raise its %s:", name,
-				 td_quota_exceeded_resource(quota, dry_run->old_pod, pod));
+				 "the new pod would exceed the quota %s, even without the old pod. "
+				 "Raise its %s:",
+				 name, td_quota_exceeded_resource(quota, dry_run->old_pod, pod));
 		td_cure_command(ret, "kubectl edit resourcequota", name, "");
 		if (!find_exceeded_quota(dry_run, dry_run->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
-				 "a quota has room for a new pod only when the old one is gone. Until then the API server "
+				 "a quota has room for a new pod only when the old one is gone. "
+				 "Until then the API server "
 				 "does not show whether a new pod gets the sidecar");
 	}
 	json_decref(pod);
@@ -197,16 +211,18 @@ static void suggest_resources(struct td_condition *condition, const struct td_er
 	char resource[32];
 	char quantity[32];
 
-	if (text && sscanf(text, "minimum %31[a-z-] usage per Container is %31[0-9A-Za-z]", resource, quantity) == 2)
-		td_cure_values(condition, "resources.requests.%s=%s,resources.limits.%s=%s", resource, quantity, resource,
-			       quantity);
+	if (text && sscanf(text, "minimum %31[a-z-] usage per Container is %31[0-9A-Za-z]",
+			   resource, quantity) == 2)
+		td_cure_values(condition, "resources.requests.%s=%s,resources.limits.%s=%s",
+			       resource, quantity, resource, quantity);
 }
 
 static bool is_control_admitted(const struct td_dry_run *dry_run)
 {
 	if (dry_run->control_response)
 		return true;
-	return dry_run->control_err && td_quota_fits_after_delete(dry_run->control_err->text, dry_run->old_pod);
+	return dry_run->control_err &&
+	       td_quota_fits_after_delete(dry_run->control_err->text, dry_run->old_pod);
 }
 
 static void judge_failure(struct td_condition *ret, const struct td_dry_run *dry_run)
@@ -217,7 +233,8 @@ static void judge_failure(struct td_condition *ret, const struct td_dry_run *dry
 	}
 	if (td_dry_run_control(dry_run) == TD_CONTROL_OPTED_OUT && is_control_admitted(dry_run)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-				 "the API server accepts a new pod only without the sidecar (%s).", dry_run->err->text);
+				 "the API server accepts a new pod only without the sidecar (%s).",
+				 dry_run->err->text);
 		td_cure(ret, "Change that rule, or the sidecar's values");
 		ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
@@ -239,39 +256,45 @@ static bool has_default_label(const json_t *pod)
  * SidecarTemplate would not select the control pod. */
 static bool can_try_default_label(const struct td_dry_run *dry_run)
 {
-	return !has_default_label(dry_run->request) && !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
+	return !has_default_label(dry_run->request) &&
+	       !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
 }
 
 static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	static const char add_to_pods[] =
-		"Add an entry to the value pods of the webhook's chart, and keep the entries that it has: "
-		"for the label app=cdc, --set 'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. "
+		"Add an entry to the value pods of the webhook's chart, and keep the entries that "
+		"it has: "
+		"for the label app=cdc, --set "
+		"'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. "
 		"The current entries: helm get values ticdc-drain-webhook -n ticdc-drain --all";
 	bool default_label_works = td_pod_find_sidecar(dry_run->control_response) != NULL;
-	bool default_label_was_tried = has_default_label(dry_run->request) || dry_run->control_response;
+	bool default_label_was_tried =
+		has_default_label(dry_run->request) || dry_run->control_response;
 
 	if (!find_container(dry_run->request, dry_run->template->container)) {
 		describe_no_container(ret, dry_run->request, dry_run->template->container);
 	} else if (default_label_works) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoSidecar",
-			"the webhook works, but does not cover pods with the labels %s, so a new pod gets no sidecar.",
-			dry_run->selector);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the webhook works, but does not cover pods with the labels %s, "
+				 "so a new pod gets no sidecar.",
+				 dry_run->selector);
 		td_cure(ret, add_to_pods);
 	} else if (default_label_was_tried) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoSidecar",
-			"the API server adds no sidecar to a new pod: the webhook is not installed or does not answer.");
-		td_cure(ret, "Kubernetes 1.36 and later need the policies of the chart's folder cluster instead. "
-			     "If the webhook's pods are Ready, check its certificate and its value pods. "
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the API server adds no sidecar to a new pod: the webhook is not "
+				 "installed or does not answer.");
+		td_cure(ret, "Kubernetes 1.36 and later need the policies of the chart's folder "
+			     "cluster instead. "
+			     "If the webhook's pods are Ready, check its certificate and its value "
+			     "pods. "
 			     "To see its pods: kubectl -n ticdc-drain get pods");
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoSidecar",
-			"the API server adds no sidecar to a new pod. If the webhook is installed and its pods are Ready, "
-			"it does not cover pods with the labels %s.",
-			dry_run->selector);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the API server adds no sidecar to a new pod. If the webhook is "
+				 "installed and its pods are Ready, "
+				 "it does not cover pods with the labels %s.",
+				 dry_run->selector);
 		td_cure(ret, add_to_pods);
 	}
 	ret->cause = TD_CAUSE_NO_SIDECAR;
@@ -284,7 +307,8 @@ static void describe_opted_out(struct td_condition *ret, const struct td_dry_run
 
 	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
 			 "a new pod gets no sidecar, because its owner gives it %s",
-			 td_pod_opts_out(dry_run->request) ? "the annotation " TD_INJECT ": \"false\""
+			 td_pod_opts_out(dry_run->request) ? "the annotation " TD_INJECT
+							     ": \"false\""
 							   : "a restartPolicy other than Always");
 	ret->cause = TD_CAUSE_OPTED_OUT;
 }
@@ -294,34 +318,42 @@ static bool replaces_hook(const struct td_dry_run *dry_run)
 {
 	const json_t *ticdc = find_container(dry_run->old_pod, dry_run->template->container);
 
-	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->old_pod) && td_json_get_path(ticdc, "lifecycle.preStop");
+	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->old_pod) &&
+	       td_json_get_path(ticdc, "lifecycle.preStop");
 }
 
 static void describe_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
-			 replaces_hook(dry_run)
-				 ? ". In it, the sidecar's preStop hook replaces the hook that TiCDC's container has now"
-				 : "");
+			 replaces_hook(dry_run) ? ". In it, the sidecar's preStop hook replaces "
+						  "the hook that TiCDC's container has now"
+						: "");
 }
 
 /* In a dry run, injection also writes the spec.rollout that it has seen into an annotation. */
-static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run, const char *made_with)
+static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run,
+				   const char *made_with)
 {
 	const struct td_sidecartemplate *template = dry_run->template;
-	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations", "drain.ticdc.dev/rollout");
+	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations",
+						 "drain.ticdc.dev/rollout");
 
 	if (!mode) {
 		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
-				 "the cluster-wide part is of an older version and does not know spec.rollout. In the "
+				 "the cluster-wide part is of an older version and does not know "
+				 "spec.rollout. In the "
 				 "chart's folder, "
-				 "run kubectl apply -f cluster. Before Kubernetes 1.36, upgrade the webhook's release");
+				 "run kubectl apply -f cluster. Before Kubernetes 1.36, upgrade "
+				 "the webhook's release");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(dry_run)) {
-		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar", "the API server still adds a sidecar to new pods");
-	} else if (strcmp(made_with, template->made_with) != 0 || strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
-				 "the API server adds a sidecar to new pods that does not match the SidecarTemplate. Does "
+				 "the API server still adds a sidecar to new pods");
+	} else if (strcmp(made_with, template->made_with) != 0 ||
+		   strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
+		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
+				 "the API server adds a sidecar to new pods that does not match "
+				 "the SidecarTemplate. Does "
 				 "another one "
 				 "select the same pods? kubectl get sidecartemplates");
 	} else {
@@ -337,7 +369,8 @@ static bool lacks_wanted_sidecar(const struct td_dry_run *dry_run)
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	/* A sidecar without this annotation comes from the owner's pod template. */
-	const char *made_with = td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH);
+	const char *made_with =
+		td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH);
 
 	if (!dry_run->response)
 		judge_failure(ret, dry_run);
@@ -358,8 +391,9 @@ enum td_control td_dry_run_control(const struct td_dry_run *dry_run)
 	if (!wants_sidecar(dry_run) || declines_sidecar(request) || td_pod_find_sidecar(request))
 		return TD_CONTROL_NONE;
 	if (dry_run->response)
-		return lacks_wanted_sidecar(dry_run) && can_try_default_label(dry_run) ? TD_CONTROL_DEFAULT_LABEL
-										       : TD_CONTROL_NONE;
+		return lacks_wanted_sidecar(dry_run) && can_try_default_label(dry_run)
+			       ? TD_CONTROL_DEFAULT_LABEL
+			       : TD_CONTROL_NONE;
 	if (td_quota_fits_after_delete(dry_run->err->text, dry_run->old_pod))
 		return TD_CONTROL_NONE;
 	return is_rejection(dry_run->err) ? TD_CONTROL_OPTED_OUT : TD_CONTROL_NONE;
@@ -370,7 +404,8 @@ enum td_control td_dry_run_control(const struct td_dry_run *dry_run)
 /* True if the pod is of an earlier revision of its StatefulSet, as with updateStrategy OnDelete. */
 static bool is_outdated(const json_t *pod, const json_t *owner)
 {
-	const char *revision = td_json_get_map_value(pod, "metadata.labels", "controller-revision-hash");
+	const char *revision =
+		td_json_get_map_value(pod, "metadata.labels", "controller-revision-hash");
 	const char *update_revision = td_json_get_string(owner, "status.updateRevision");
 
 	return revision && update_revision && strcmp(revision, update_revision) != 0;
@@ -378,10 +413,12 @@ static bool is_outdated(const json_t *pod, const json_t *owner)
 
 static const char *ticdc_image(const struct td_dry_run *dry_run, const json_t *pod)
 {
-	return td_json_get_string_or(find_container(pod, dry_run->template->container), "image", "");
+	return td_json_get_string_or(find_container(pod, dry_run->template->container), "image",
+				     "");
 }
 
-void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run, const json_t *owner)
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run,
+				  const json_t *owner)
 {
 	const char *name = td_json_get_string_or(dry_run->old_pod, "metadata.name", "");
 	const char *old_image = ticdc_image(dry_run, dry_run->old_pod);
@@ -390,15 +427,17 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_
 	bool is_comparable = owner && dry_run->old_pod && dry_run->response;
 
 	if (is_comparable && strcmp(old_image, new_image) != 0)
-		td_condition_set(ret, TD_STATUS_FALSE, "NewImage", "replacing %s also changes TiCDC's image from %s to %s",
-				 name, old_image, new_image);
+		td_condition_set(ret, TD_STATUS_FALSE, "NewImage",
+				 "replacing %s also changes TiCDC's image from %s to %s", name,
+				 old_image, new_image);
 	else if (is_outdated(dry_run->old_pod, owner))
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NewRevision",
-			"replacing %s also applies a pending change of its owner's pod template. TiCDC's image in it is %s",
-			name, ticdc_image(dry_run, dry_run->request));
+		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
+				 "replacing %s also applies a pending change of its owner's pod "
+				 "template. TiCDC's image in it is %s",
+				 name, ticdc_image(dry_run, dry_run->request));
 	else if (is_comparable)
-		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged", "a new pod runs the same TiCDC as the old pod");
+		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
+				 "a new pod runs the same TiCDC as the old pod");
 	else
 		*ret = (struct td_condition){0};
 }
@@ -406,21 +445,24 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	long long wanted_s = dry_run->template->grace_s;
-	bool is_injected = td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH) != NULL;
+	bool is_injected = td_json_get_map_value(dry_run->response, "metadata.annotations",
+						 TD_MADE_WITH) != NULL;
 	int64_t granted_s;
 
-	if (!is_injected || !td_json_get_int(dry_run->response, "spec.terminationGracePeriodSeconds", &granted_s))
+	if (!is_injected ||
+	    !td_json_get_int(dry_run->response, "spec.terminationGracePeriodSeconds", &granted_s))
 		*ret = (struct td_condition){0};
 	else if (granted_s >= wanted_s)
-		td_condition_set(ret, TD_STATUS_TRUE, "Kept", "a new pod has a grace period of %lld s",
-				 (long long)granted_s);
+		td_condition_set(ret, TD_STATUS_TRUE, "Kept",
+				 "a new pod has a grace period of %lld s", (long long)granted_s);
 	else
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "Shortened",
-			"a policy or a webhook cuts the grace period of a new pod from %lld s to %lld s, and a drain "
-			"that takes longer is cut short. Exempt TiCDC's pods from it, or lower the value "
-			"terminationGracePeriodSeconds",
-			wanted_s, (long long)granted_s);
+		td_condition_set(ret, TD_STATUS_FALSE, "Shortened",
+				 "a policy or a webhook cuts the grace period of a new pod from "
+				 "%lld s to %lld s, and a drain "
+				 "that takes longer is cut short. Exempt TiCDC's pods from it, or "
+				 "lower the value "
+				 "terminationGracePeriodSeconds",
+				 wanted_s, (long long)granted_s);
 }
 
 /* ---- EvictionAllowed, PeersFound, SidecarsAuthorized ---- */
@@ -428,44 +470,59 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dr
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err)
 {
 	if (err->code == TD_OK) {
-		td_condition_set(ret, TD_STATUS_TRUE, "Allowed", "no PodDisruptionBudget forbids it");
+		td_condition_set(ret, TD_STATUS_TRUE, "Allowed",
+				 "no PodDisruptionBudget forbids it");
 		return;
 	}
 	describe_error(ret, err);
 	if (is_budget_refusal(err))
-		td_cure(ret, "To let the budget allow one disruption: kubectl edit poddisruptionbudgets");
+		td_cure(ret, "To let the budget allow one disruption: kubectl edit "
+			     "poddisruptionbudgets");
 	else if (has_several_budgets(err))
-		td_cure(ret, "Let only one of them select the pod: kubectl get poddisruptionbudgets");
+		td_cure(ret,
+			"Let only one of them select the pod: kubectl get poddisruptionbudgets");
 }
 
-void td_condition_peers_found(struct td_condition *ret, const json_t *service, const struct td_error *err)
+void td_condition_peers_found(struct td_condition *ret, const json_t *service,
+			      const struct td_error *err)
 {
 	const char *name = td_json_get_string_or(service, "metadata.name", "");
 
 	if (!service) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
 	} else if (json_is_true(td_json_get_path(service, "spec.publishNotReadyAddresses"))) {
-		td_condition_set(ret, TD_STATUS_TRUE, "Published", "the Service publishes pods that are not Ready yet");
+		td_condition_set(ret, TD_STATUS_TRUE, "Published",
+				 "the Service publishes pods that are not Ready yet");
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
-				 "the Service %s hides a new TiCDC from the others until it is Ready:", name);
-		td_cure_command(ret, "kubectl patch service", name, "-p '{\"spec\":{\"publishNotReadyAddresses\":true}}'");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Hidden",
+			"the Service %s hides a new TiCDC from the others until it is Ready:",
+			name);
+		td_cure_command(ret, "kubectl patch service", name,
+				"-p '{\"spec\":{\"publishNotReadyAddresses\":true}}'");
 	}
 }
 
-void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret, const struct td_error *err)
+void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret,
+				      const struct td_error *err)
 {
 	if (!err) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoToken",
-				 "the sidecars have no token. Apply the release again: it creates the Secret %s", secret);
+				 "the sidecars have no token. Apply the release again: it creates "
+				 "the Secret %s",
+				 secret);
 	} else if (err->code == TD_OK) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Authorized", "the sidecars' token works");
 	} else if (err->http_status == 403) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
-				 "the sidecars' account lacks a right. Apply the release again: %s", err->text);
+				 "the sidecars' account lacks a right. Apply the release again: %s",
+				 err->text);
 	} else if (err->http_status == 401) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NotValid", "the sidecars' token is no longer valid.");
-		td_cure_command(ret, "To renew it, delete its Secret, then apply the release again: kubectl delete secret",
+		td_condition_set(ret, TD_STATUS_FALSE, "NotValid",
+				 "the sidecars' token is no longer valid.");
+		td_cure_command(ret,
+				"To renew it, delete its Secret, then apply the release again: "
+				"kubectl delete secret",
 				secret, "");
 	} else {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
@@ -486,8 +543,8 @@ static void suggest_selector(struct td_condition *condition, json_t *labels)
 		/* In helm's --set, an unescaped comma would begin the next value. */
 		const char *separator = selector.len ? "\\," : "";
 
-		if (!json_is_string(value) ||
-		    !td_buf_append_format(&selector, "%s%s=%s", separator, key, json_string_value(value)))
+		if (!json_is_string(value) || !td_buf_append_format(&selector, "%s%s=%s", separator,
+								    key, json_string_value(value)))
 			is_complete = false;
 	}
 	if (is_complete && selector.len)
@@ -497,10 +554,12 @@ static void suggest_selector(struct td_condition *condition, json_t *labels)
 
 static void describe_no_pods(struct td_condition *ret, const struct td_pods_found_input *input)
 {
-	td_condition_set(ret, TD_STATUS_FALSE, "NoPods", "no pod has the labels %s (podSelector)", input->filter->selector);
+	td_condition_set(ret, TD_STATUS_FALSE, "NoPods", "no pod has the labels %s (podSelector)",
+			 input->filter->selector);
 	/* The only TiCDC pods of the namespace may belong to another release. */
 	if (!input->has_other_templates)
-		suggest_selector(ret, td_workloads_suggest_labels(input->cache, input->filter->container));
+		suggest_selector(
+			ret, td_workloads_suggest_labels(input->cache, input->filter->container));
 }
 
 static const char *configured_port(const struct td_pods_found_input *input)
@@ -513,13 +572,15 @@ static const char *configured_port(const struct td_pods_found_input *input)
 /* The first port that TiCDC's container declares. 0: it declares none, or the configured port. */
 static int64_t find_other_port(const struct td_pods_found_input *input)
 {
-	const json_t *ports = td_json_get_path(find_container(input->pod, input->filter->container), "ports");
+	const json_t *ports =
+		td_json_get_path(find_container(input->pod, input->filter->container), "ports");
 	int64_t configured = strtoll(configured_port(input), NULL, 10);
 	int64_t number = 0;
 
 	/* Backwards, so that number ends up as the first port. */
 	for (size_t i = json_array_size(ports); i-- > 0;)
-		if (td_json_get_int(json_array_get(ports, i), "containerPort", &number) && number == configured)
+		if (td_json_get_int(json_array_get(ports, i), "containerPort", &number) &&
+		    number == configured)
 			return 0;
 	return number;
 }
@@ -537,32 +598,39 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 {
 	const char *error = input->no_answer;
 
-	td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer", "no TiCDC answers at port %s of the pods (%s).",
-			 configured_port(input), error[0] ? error : "no error is known");
+	td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer",
+			 "no TiCDC answers at port %s of the pods (%s).", configured_port(input),
+			 error[0] ? error : "no error is known");
 	if (strstr(error, "subject name")) {
 		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
 	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
-		td_cure(ret, "The Secret ticdc.tls.secretName needs the ca.crt that signed TiCDC's certificate, and a "
+		td_cure(ret, "The Secret ticdc.tls.secretName needs the ca.crt that signed TiCDC's "
+			     "certificate, and a "
 			     "tls.crt and tls.key that TiCDC accepts");
 	} else {
-		td_cure(ret, "Does it use another port (ticdc.port), or require TLS (ticdc.tls.secretName)?");
+		td_cure(ret, "Does it use another port (ticdc.port), or require TLS "
+			     "(ticdc.tls.secretName)?");
 		suggest_port(ret, input);
 	}
 }
 
-static void suggest_second_replica(struct td_condition *condition, const struct td_workloads *workloads)
+static void suggest_second_replica(struct td_condition *condition,
+				   const struct td_workloads *workloads)
 {
 	const json_t *references = td_json_get_path(workloads->first, "metadata.ownerReferences");
 	const json_t *tidb_cluster = td_json_find(references, "kind", "TidbCluster");
 	char command[64];
 
-	td_snprintf_utf8(command, sizeof(command), "kubectl patch %s", td_workload_resources[workloads->first_kind].plural);
+	td_snprintf_utf8(command, sizeof(command), "kubectl patch %s",
+			 td_workload_resources[workloads->first_kind].plural);
 	/* TiDB Operator v1 would undo a change of its StatefulSet. */
 	if (tidb_cluster)
-		td_cure_command(condition, "kubectl patch tidbcluster", td_json_get_string(tidb_cluster, "name"),
+		td_cure_command(condition, "kubectl patch tidbcluster",
+				td_json_get_string(tidb_cluster, "name"),
 				"--type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'");
 	else if (workloads->first)
-		td_cure_command(condition, command, td_json_get_string(workloads->first, "metadata.name"),
+		td_cure_command(condition, command,
+				td_json_get_string(workloads->first, "metadata.name"),
 				"--type=merge -p '{\"spec\":{\"replicas\":2}}'");
 	else
 		td_cure(condition, "run two");
@@ -573,7 +641,8 @@ static void describe_only_one_pod(struct td_condition *ret, const struct td_pods
 	struct td_workloads workloads;
 
 	td_workloads_summarize(&workloads, input->cache, input->filter);
-	td_condition_set(ret, TD_STATUS_FALSE, "OnlyOnePod", "there is only one TiCDC pod, and its work has nowhere to go:");
+	td_condition_set(ret, TD_STATUS_FALSE, "OnlyOnePod",
+			 "there is only one TiCDC pod, and its work has nowhere to go:");
 	suggest_second_replica(ret, &workloads);
 }
 
@@ -589,12 +658,14 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		describe_only_one_pod(ret, input);
 	} else if (input->has_one_capture) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
-				 "TiCDC has no other capture that takes work. A drained pod takes none until it restarts: "
+				 "TiCDC has no other capture that takes work. A drained pod takes "
+				 "none until it restarts: "
 				 "kubectl get drains");
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* A running sidecar keeps a port that works, so only a new pod would fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
-				 "TiCDC's container does not name port %s. If TiCDC does not listen there, new pods do not "
+				 "TiCDC's container does not name port %s. If TiCDC does not "
+				 "listen there, new pods do not "
 				 "become Ready",
 				 configured_port(input));
 		suggest_port(ret, input);

@@ -43,18 +43,21 @@ void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run
 
 /* TiCDCUnchanged and GracePeriodKept warn of side effects, and stop no rollout. They are UNSET if
  * the dry run cannot tell. owner: from td_workloads_owner(). */
-void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run, const json_t *owner);
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run,
+				  const json_t *owner);
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run);
 
 /* EvictionAllowed, from the result of an eviction or of its dry run. */
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err);
 
 /* PeersFound. service: the Service that gives the pods their DNS names. NULL: err says why not. */
-void td_condition_peers_found(struct td_condition *ret, const json_t *service, const struct td_error *err);
+void td_condition_peers_found(struct td_condition *ret, const json_t *service,
+			      const struct td_error *err);
 
 /* SidecarsAuthorized, from the result of a request with the token in this Secret. err NULL: the
  * Secret has no token. */
-void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret, const struct td_error *err);
+void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret,
+				      const struct td_error *err);
 
 struct td_pods_found_input {
 	const struct td_workload_cache *cache;

@@ -36,7 +36,8 @@ struct td_controller {
 	struct td_actions actions;
 	struct td_alarm alarm;
 
-	/* The API server has denied each list and watch of the SidecarTemplates, the last at denied_ms. */
+	/* The API server has denied each list and watch of the SidecarTemplates, the last at
+	 * denied_ms. */
 	struct td_streak denials;
 	int64_t denied_ms;
 	struct td_error denial;
@@ -64,23 +65,28 @@ static void on_templates_failed(const struct td_error *err, void *userdata)
 
 	if (is_synced(controller->templates) && confirmed_ms > controller->denied_ms)
 		controller->denials.is_running = false;
-	td_streak_update(&controller->denials, err->http_status == 403 || err->http_status == 404, now_ms);
+	td_streak_update(&controller->denials, err->http_status == 403 || err->http_status == 404,
+			 now_ms);
 	controller->denied_ms = now_ms;
 	controller->denial = *err;
 	td_controller_enqueue(controller);
 }
 
-/* The error with which the API server has long kept the controller from its template. NULL: none. */
-static const struct td_error *find_lasting_denial(const struct td_controller *controller, int64_t now_ms)
+/* The error with which the API server has long kept the controller from its template. NULL: none.
+ */
+static const struct td_error *find_lasting_denial(const struct td_controller *controller,
+						  int64_t now_ms)
 {
 	const struct td_status_writer *status = &controller->status;
-	bool watch_has_recovered = is_synced(controller->templates) &&
-				   now_ms - td_informer_staleness_ms(controller->templates) > controller->denied_ms;
+	bool watch_has_recovered =
+		is_synced(controller->templates) &&
+		now_ms - td_informer_staleness_ms(controller->templates) > controller->denied_ms;
 
 	if (controller->denials.is_running && !watch_has_recovered &&
 	    controller->denied_ms - controller->denials.since_ms >= DENIED_MS)
 		return &controller->denial;
-	if (status->rejections.is_running && status->rejected_ms - status->rejections.since_ms >= DENIED_MS)
+	if (status->rejections.is_running &&
+	    status->rejected_ms - status->rejections.since_ms >= DENIED_MS)
 		return &status->rejection;
 	return NULL;
 }
@@ -91,11 +97,14 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 
 	if (denial && !controller->denial_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
-			       "no pod is replaced: the controller cannot read or write the SidecarTemplate. Apply the "
-			       "cluster-wide part (the chart's folder cluster), then the release again: %s",
-			       denial->text);
+				 "no pod is replaced: the controller cannot read or write the "
+				 "SidecarTemplate. Apply the "
+				 "cluster-wide part (the chart's folder cluster), then the release "
+				 "again: %s",
+				 denial->text);
 		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, NULL);
-		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible", message);
+		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
+				 message);
 	}
 	controller->denial_is_reported = denial != NULL;
 }
@@ -103,23 +112,27 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 /* Without a SidecarTemplate there is no status, and so no eviction. */
 static void report_abandoned_drain(struct td_controller *controller, bool template_is_absent)
 {
-	const struct td_kube_object *pod = template_is_absent ? td_find_drained_pod(controller->queue.context) : NULL;
+	const struct td_kube_object *pod =
+		template_is_absent ? td_find_drained_pod(controller->queue.context) : NULL;
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (pod && !controller->abandoned_drain_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
-			       "the SidecarTemplate was deleted during the drain of %s, which gets no work until it "
-			       "restarts. When kubectl get drains shows it as Drained: kubectl delete pod %s",
-			       pod->name, pod->name);
-		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible", message);
+				 "the SidecarTemplate was deleted during the drain of %s, which "
+				 "gets no work until it "
+				 "restarts. When kubectl get drains shows it as Drained: kubectl "
+				 "delete pod %s",
+				 pod->name, pod->name);
+		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
+				 message);
 	}
 	controller->abandoned_drain_is_reported = pod != NULL;
 }
 
 /* ---- the reconcile ---- */
 
-static void reconcile_template(struct td_controller *controller, const struct td_kube_object *template,
-			       struct td_clock *clock)
+static void reconcile_template(struct td_controller *controller,
+			       const struct td_kube_object *template, struct td_clock *clock)
 {
 	struct td_observer *observer = &controller->observer;
 	struct td_snapshot *snapshot = &observer->snapshot;
@@ -128,9 +141,11 @@ static void reconcile_template(struct td_controller *controller, const struct td
 	struct td_plan plan;
 
 	td_observe(observer, template, td_status_stored(&controller->status, template), clock);
-	snapshot->may_act = td_actions_ready_or_wake(&controller->actions, clock) && !controller->status.failures;
+	snapshot->may_act = td_actions_ready_or_wake(&controller->actions, clock) &&
+			    !controller->status.failures;
 	td_alarm_assess(&controller->alarm, template, snapshot, clock);
-	snapshot->checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED] = &controller->alarm.protection;
+	snapshot->checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED] =
+		&controller->alarm.protection;
 
 	plan = td_plan_next_action(snapshot);
 	report = (struct td_status_report){
@@ -153,7 +168,8 @@ static void reconcile_template(struct td_controller *controller, const struct td
 static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
 {
 	const struct td_error *denial = find_lasting_denial(controller, clock->now_ms);
-	const struct td_kube_object *template = td_informer_get(controller->templates, controller->template_name);
+	const struct td_kube_object *template =
+		td_informer_get(controller->templates, controller->template_name);
 	bool crd_is_gone = denial == &controller->denial && denial->http_status == 404;
 	bool is_absent = crd_is_gone || (!template && is_synced(controller->templates));
 
@@ -193,7 +209,8 @@ bool td_controller_protection_lost(const struct td_controller *controller)
 
 /* ---- putting it together ---- */
 
-static struct td_informer *watch_templates(struct td_controller *controller, const struct td_context *context)
+static struct td_informer *watch_templates(struct td_controller *controller,
+					   const struct td_context *context)
 {
 	const struct td_informer_options options = {
 		.resource = &td_sidecartemplates,
@@ -208,7 +225,8 @@ static struct td_informer *watch_templates(struct td_controller *controller, con
 	return td_informer_new(context->loop, context->kube, &options);
 }
 
-struct td_controller *td_controller_new(const struct td_context *context, const char *made_with, const char *token_file)
+struct td_controller *td_controller_new(const struct td_context *context, const char *made_with,
+					const char *token_file)
 {
 	struct td_controller *controller = td_alloc(sizeof(*controller));
 	struct td_queue *queue = &controller->queue;
@@ -217,7 +235,8 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	controller->events.queue = queue;
 	controller->dry_runs = (struct td_dry_runs){.queue = queue, .events = &controller->events};
 
-	(void)td_strlcpy_utf8(controller->template_name, sizeof(controller->template_name), made_with);
+	(void)td_strlcpy_utf8(controller->template_name, sizeof(controller->template_name),
+			      made_with);
 	controller->template_name[strcspn(controller->template_name, "/")] = '\0';
 	if (made_with[0])
 		controller->templates = watch_templates(controller, context);
@@ -231,8 +250,10 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 		.dry_runs = &controller->dry_runs,
 		.made_with = made_with,
 	};
-	controller->status = (struct td_status_writer){.queue = queue, .events = &controller->events};
-	controller->actions = (struct td_actions){.queue = queue, .observer = &controller->observer};
+	controller->status =
+		(struct td_status_writer){.queue = queue, .events = &controller->events};
+	controller->actions =
+		(struct td_actions){.queue = queue, .observer = &controller->observer};
 	controller->alarm = (struct td_alarm){
 		.queue = queue,
 		.events = &controller->events,

@@ -18,7 +18,8 @@ const char *td_name_for_command(const char *name)
 	return td_message_argument(name ? name : "", "NAME");
 }
 
-void td_condition_set(struct td_condition *ret, enum td_condition_status status, const char *reason, const char *format, ...)
+void td_condition_set(struct td_condition *ret, enum td_condition_status status, const char *reason,
+		      const char *format, ...)
 {
 	char text[2 * sizeof(ret->message)];
 	va_list args;
@@ -36,15 +37,19 @@ void td_cure(struct td_condition *condition, const char *cure)
 	char explanation[sizeof(condition->message)];
 
 	assert(strlen(cure) < CURE_MAX);
-	(void)td_strlcpy_utf8(explanation, sizeof(explanation) - strlen(cure) - 1, condition->message);
-	td_snprintf_utf8(condition->message, sizeof(condition->message), "%s %s", explanation, cure);
+	(void)td_strlcpy_utf8(explanation, sizeof(explanation) - strlen(cure) - 1,
+			      condition->message);
+	td_snprintf_utf8(condition->message, sizeof(condition->message), "%s %s", explanation,
+			 cure);
 }
 
-void td_cure_command(struct td_condition *condition, const char *before, const char *name, const char *after)
+void td_cure_command(struct td_condition *condition, const char *before, const char *name,
+		     const char *after)
 {
 	char cure[CURE_MAX];
 
-	td_snprintf_utf8(cure, sizeof(cure), "%s %s%s%s", before, td_name_for_command(name), after[0] ? " " : "", after);
+	td_snprintf_utf8(cure, sizeof(cure), "%s %s%s%s", before, td_name_for_command(name),
+			 after[0] ? " " : "", after);
 	td_cure(condition, cure);
 }
 

@@ -66,13 +66,16 @@ static bool take_turn_or_wake(struct td_dry_runs *dry_runs, uint64_t key, struct
 		return false;
 	dry_runs->request_key = key;
 	dry_runs->repeats = is_repeat ? dry_runs->repeats + 1 : 1;
-	dry_runs->repeat_ms = clock->now_ms + td_backoff_ms(dry_runs->repeats, REPEAT_FIRST_MS, REPEAT_MAX_MS);
+	dry_runs->repeat_ms =
+		clock->now_ms + td_backoff_ms(dry_runs->repeats, REPEAT_FIRST_MS, REPEAT_MAX_MS);
 	return true;
 }
 
-static void delete_request(struct td_dry_runs *dry_runs, const struct td_kube_object *object, struct td_clock *clock)
+static void delete_request(struct td_dry_runs *dry_runs, const struct td_kube_object *object,
+			   struct td_clock *clock)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = object->name};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = object->name};
 
 	if (take_turn_or_wake(dry_runs, td_key_add_text(TD_KUBE_DELETE, object->uid), clock))
 		td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
@@ -90,14 +93,16 @@ static void warn_of_missing_sidecar(struct td_dry_runs *dry_runs, const struct t
 			continue;
 		(void)td_strlcpy_utf8(dry_runs->warned_uid, sizeof(dry_runs->warned_uid), pod->uid);
 		td_events_record(dry_runs->events, &subject, "Warning", "NoSidecar",
-				 "Other TiCDC pods have a drain sidecar and this one has none, so it would stop undrained: "
+				 "Other TiCDC pods have a drain sidecar and this one has none, so "
+				 "it would stop undrained: "
 				 "kubectl ticdc-drain rollout");
 		return;
 	}
 }
 
-static void create_request(struct td_dry_runs *dry_runs, const char *name, const struct td_kube_object *pod,
-			   bool injection_enabled, struct td_clock *clock)
+static void create_request(struct td_dry_runs *dry_runs, const char *name,
+			   const struct td_kube_object *pod, bool injection_enabled,
+			   struct td_clock *clock)
 {
 	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests};
 
@@ -111,7 +116,8 @@ static void create_request(struct td_dry_runs *dry_runs, const char *name, const
 
 /* ---- what is outdated ---- */
 
-/* A finished request of this release whose pod is gone or has a sidecar now. NULL: there is none. */
+/* A finished request of this release whose pod is gone or has a sidecar now. NULL: there is none.
+ */
 static const struct td_kube_object *find_orphan(const struct td_context *context)
 {
 	const struct td_kube_object *object;
@@ -120,7 +126,8 @@ static const struct td_kube_object *find_orphan(const struct td_context *context
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 		const struct td_kube_object *pod;
 
-		if (!drain->dry_run || !drain->is_finished || strncmp(object->name, PREFIX, strlen(PREFIX)) != 0)
+		if (!drain->dry_run || !drain->is_finished ||
+		    strncmp(object->name, PREFIX, strlen(PREFIX)) != 0)
 			continue;
 		if (strcmp(object->name + strlen(PREFIX), drain->pod) != 0 ||
 		    drain->selector != td_hash_string(context->config->pod_selector))
@@ -132,7 +139,8 @@ static const struct td_kube_object *find_orphan(const struct td_context *context
 	return NULL;
 }
 
-static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs, const struct td_kube_object *pod,
+static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs,
+				const struct td_kube_object *pod,
 				const struct td_drainrequest *drain, struct td_clock *clock)
 {
 	int64_t over_ms = drain->finished_wall_ms - clock->wall_ms + clock->now_ms;
@@ -144,7 +152,8 @@ static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs, const struct
 	return !drain->is_dry_run && td_clock_reached_or_wake(clock, over_ms + FAILED_KEPT_MS);
 }
 
-void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled, struct td_clock *clock)
+void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
+			   struct td_clock *clock)
 {
 	const struct td_context *context = dry_runs->queue->context;
 	const struct td_kube_object *pod, *request;
@@ -162,12 +171,14 @@ void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
 			continue;
 		name_request(name, pod->name);
 		request = td_informer_get(context->drains, name);
-		if (request && is_outdated_or_wake(dry_runs, pod, td_drainrequest_of(request), clock)) {
+		if (request &&
+		    is_outdated_or_wake(dry_runs, pod, td_drainrequest_of(request), clock)) {
 			delete_request(dry_runs, request, clock);
 			return;
 		}
 		if (!is_renewed(dry_runs, pod->name))
-			(void)td_strlcpy_utf8(dry_runs->renewed_through, sizeof(dry_runs->renewed_through), pod->name);
+			(void)td_strlcpy_utf8(dry_runs->renewed_through,
+					      sizeof(dry_runs->renewed_through), pod->name);
 		if (!request) {
 			create_request(dry_runs, name, pod, injection_enabled, clock);
 			return;

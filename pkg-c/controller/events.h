@@ -1,5 +1,5 @@
-/* The controller's Events. They pass its rate limit, and a lost request is repeated for a minute: no
- * stall goes without its Event, and no old Event arrives after an outage. */
+/* The controller's Events. They pass its rate limit, and a lost request is repeated for a minute:
+ * no stall goes without its Event, and no old Event arrives after an outage. */
 #ifndef TD_CONTROLLER_EVENTS_H
 #define TD_CONTROLLER_EVENTS_H
 
@@ -22,8 +22,8 @@ struct td_event_recorder {
 };
 
 /* subject NULL: the controller's own pod. The Event is dropped if too many are pending. */
-void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject, const char *type,
-		      const char *reason, const char *message);
+void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject,
+		      const char *type, const char *reason, const char *message);
 
 /* Sends the next pending Event, if it is due. */
 void td_events_flush(struct td_event_recorder *recorder, struct td_clock *clock);

@@ -44,7 +44,8 @@ struct td_pod_history *td_history_find(const struct td_history *history, const c
 	return NULL;
 }
 
-static bool is_aligned(const struct td_history *history, const struct td_kube_object *const *pods, size_t count)
+static bool is_aligned(const struct td_history *history, const struct td_kube_object *const *pods,
+		       size_t count)
 {
 	for (size_t i = 0; i < count && count == history->count; i++)
 		if (strcmp(history->pods[i].uid, pods[i]->uid) != 0)
@@ -52,7 +53,8 @@ static bool is_aligned(const struct td_history *history, const struct td_kube_ob
 	return count == history->count;
 }
 
-void td_history_align(struct td_history *history, const struct td_kube_object *const *pods, size_t count, int64_t now_ms)
+void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
+		      size_t count, int64_t now_ms)
 {
 	struct td_pod_history *aligned;
 
@@ -91,12 +93,14 @@ void td_history_forget_attempts(struct td_history *history)
 
 /* ---- the pod ---- */
 
-static void follow_readiness(struct td_pod_history *history, const struct td_pod_info *pod, int64_t now_ms)
+static void follow_readiness(struct td_pod_history *history, const struct td_pod_info *pod,
+			     int64_t now_ms)
 {
 	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
 		history->ready_changes = 0;
 	/* After an absence, only the date shows that the pod was not Ready in between. */
-	if (history->ready == pod->pod.ready && history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
+	if (history->ready == pod->pod.ready &&
+	    history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
 		return;
 	history->ready = pod->pod.ready;
 	history->ready_changed_wall_ms = pod->ready_changed_wall_ms;
@@ -104,12 +108,14 @@ static void follow_readiness(struct td_pod_history *history, const struct td_pod
 	history->ready_changes++;
 }
 
-static const char *find_trouble(const struct td_pod_history *history, const struct td_pod_info *pod, struct td_clock *clock)
+static const char *find_trouble(const struct td_pod_history *history, const struct td_pod_info *pod,
+				struct td_clock *clock)
 {
 	if (pod->pod.is_node_lost)
 		return pod->not_ready_reason;
 	if (history->terminating.is_running) {
-		bool is_overdue = td_streak_lasts_or_wake(&history->terminating, pod->pod.grace_ms + OVERTIME_MS, clock);
+		bool is_overdue = td_streak_lasts_or_wake(&history->terminating,
+							  pod->pod.grace_ms + OVERTIME_MS, clock);
 
 		return is_overdue ? "its grace period is over" : "";
 	}
@@ -122,25 +128,29 @@ static const char *find_trouble(const struct td_pod_history *history, const stru
 	return "";
 }
 
-static void follow_image(struct td_pod_history *history, const struct td_pod_info *pod, struct td_clock *clock,
-			 struct td_pod_snapshot *ret)
+static void follow_image(struct td_pod_history *history, const struct td_pod_info *pod,
+			 struct td_clock *clock, struct td_pod_snapshot *ret)
 {
 	bool awaits_report =
-		!pod->pod.ready && !td_clock_reached_or_wake(clock, history->image_updated_ms + IMAGE_REPORT_MS);
+		!pod->pod.ready &&
+		!td_clock_reached_or_wake(clock, history->image_updated_ms + IMAGE_REPORT_MS);
 
 	td_streak_update(&history->image_update, pod->image_update_pending, clock->now_ms);
 	ret->image_update_pending = awaits_report;
-	if (pod->image_update_pending && !td_streak_lasts_or_wake(&history->image_update, IMAGE_RESTART_MS, clock))
+	if (pod->image_update_pending &&
+	    !td_streak_lasts_or_wake(&history->image_update, IMAGE_RESTART_MS, clock))
 		ret->image_update_pending = true;
-	if (history->image_refusal[0] && td_clock_reached_or_wake(clock, history->image_refused_ms + IMAGE_RETRY_MS))
+	if (history->image_refusal[0] &&
+	    td_clock_reached_or_wake(clock, history->image_refused_ms + IMAGE_RETRY_MS))
 		history->image_refusal[0] = '\0';
 	ret->image_refusal = history->image_refusal;
 	if (history->image_updates >= IMAGE_UPDATES_MAX && ret->drift != TD_DRIFT_NONE)
 		ret->image_refusal = "another client sets the image back each time";
 }
 
-void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod, int64_t min_ready_ms,
-			   struct td_clock *clock, struct td_pod_snapshot *ret)
+void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
+			   int64_t min_ready_ms, struct td_clock *clock,
+			   struct td_pod_snapshot *ret)
 {
 	bool is_flapping;
 
@@ -149,8 +159,10 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 	ret->terminating = pod->pod.deletion_deadline_wall_ms != 0 || history->evicted;
 	td_streak_update(&history->terminating, ret->terminating, clock->now_ms);
 	ret->ready = history->ready && !is_flapping;
-	ret->stable = td_clock_reached_or_wake(clock, history->ready_since_ms + STABLE_MS) || is_flapping;
-	ret->min_ready = ret->ready && td_clock_reached_or_wake(clock, history->ready_since_ms + min_ready_ms);
+	ret->stable =
+		td_clock_reached_or_wake(clock, history->ready_since_ms + STABLE_MS) || is_flapping;
+	ret->min_ready = ret->ready &&
+			 td_clock_reached_or_wake(clock, history->ready_since_ms + min_ready_ms);
 	ret->trouble = find_trouble(history, pod, clock);
 	ret->action_error = history->action_error;
 	follow_image(history, pod, clock, ret);
@@ -158,14 +170,15 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 
 /* ---- its drain ---- */
 
-void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts, struct td_clock *clock,
-			     struct td_drain_snapshot *ret)
+void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
+			     struct td_clock *clock, struct td_drain_snapshot *ret)
 {
 	uint64_t key = td_key_add_text(td_key_add_text(ret->phase, ret->uid), ret->capture);
 	bool is_own = !ret->is_external;
 
 	if (key != history->drain_key) {
-		/* A failure from before this process is retried at once: new settings may have cured it. */
+		/* A failure from before this process is retried at once: new settings may have
+		 * cured it. */
 		if (ret->phase == TD_DRAIN_FAILED && history->drain_key)
 			history->drain_failures++;
 		history->drain_key = key;
@@ -175,39 +188,49 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	if (ret->phase == TD_DRAIN_DONE)
 		ret->process_changed = restarts != history->drain_restarts || !ret->capture[0];
 	if (ret->phase == TD_DRAIN_FAILED) {
-		int64_t wait_ms = td_backoff_ms(history->drain_failures, DRAIN_RETRY_FIRST_MS, DRAIN_RETRY_MAX_MS);
+		int64_t wait_ms = td_backoff_ms(history->drain_failures, DRAIN_RETRY_FIRST_MS,
+						DRAIN_RETRY_MAX_MS);
 
-		ret->retry_due =
-			!history->drain_failures || td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
+		ret->retry_due = !history->drain_failures ||
+				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
 	}
-	/* The sidecar that serves a request ends it at its timeout. This request has no such sidecar. */
+	/* The sidecar that serves a request ends it at its timeout. This request has no such
+	 * sidecar. */
 	if (ret->phase == TD_DRAIN_RUNNING && is_own &&
 	    td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms + OVERTIME_MS)) {
 		ret->phase = TD_DRAIN_FAILED;
-		ret->retry_due = td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms + OVERTIME_MS +
-									 DRAIN_RETRY_FIRST_MS);
+		ret->retry_due =
+			td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms +
+								OVERTIME_MS + DRAIN_RETRY_FIRST_MS);
 	}
 }
 
-void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drainrequest *request, int64_t now_ms,
+void td_history_follow_dry_drain(struct td_pod_history *history,
+				 const struct td_drainrequest *request, int64_t now_ms,
 				 struct td_pod_snapshot *ret)
 {
 	bool has_ended = request && request->is_finished;
-	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating && !ret->opted_out;
+	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating &&
+			 !ret->opted_out;
 
 	/* While a dry run is repeated, its last result holds. */
 	if (has_ended)
-		history->dry_drain = request->is_unresponsive ? TD_DRY_DRAIN_NO_ANSWER : TD_DRY_DRAIN_ENDED;
+		history->dry_drain =
+			request->is_unresponsive ? TD_DRY_DRAIN_NO_ANSWER : TD_DRY_DRAIN_ENDED;
 	if (!is_needed)
 		ret->dry_drain = TD_DRY_DRAIN_NOT_NEEDED;
 	else
-		ret->dry_drain = history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED ? TD_DRY_DRAIN_PENDING : history->dry_drain;
-	td_streak_update(&history->dry_drain_pending, ret->dry_drain == TD_DRY_DRAIN_PENDING, now_ms);
+		ret->dry_drain = history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED
+					 ? TD_DRY_DRAIN_PENDING
+					 : history->dry_drain;
+	td_streak_update(&history->dry_drain_pending, ret->dry_drain == TD_DRY_DRAIN_PENDING,
+			 now_ms);
 }
 
 /* ---- actions ---- */
 
-static void record_failure(struct td_pod_history *history, enum td_action action, const struct td_error *err, int64_t now_ms)
+static void record_failure(struct td_pod_history *history, enum td_action action,
+			   const struct td_error *err, int64_t now_ms)
 {
 	bool is_refusal = !td_error_is_transient(err);
 
@@ -215,7 +238,8 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 	if (history->action_failures < (is_refusal ? REFUSALS_THAT_COUNT : ERRORS_THAT_COUNT))
 		return;
 	if (action == TD_ACTION_UPDATE_IMAGE && is_refusal) {
-		(void)td_strlcpy_utf8(history->image_refusal, sizeof(history->image_refusal), err->text);
+		(void)td_strlcpy_utf8(history->image_refusal, sizeof(history->image_refusal),
+				      err->text);
 		history->image_refused_ms = now_ms;
 		history->action_failures = 0;
 		history->action_error[0] = '\0';
@@ -224,8 +248,8 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 	(void)td_strlcpy_utf8(history->action_error, sizeof(history->action_error), err->text);
 }
 
-void td_history_record_action(struct td_pod_history *history, enum td_action action, const struct td_error *err,
-			      int64_t now_ms)
+void td_history_record_action(struct td_pod_history *history, enum td_action action,
+			      const struct td_error *err, int64_t now_ms)
 {
 	/* The object is gone, or another controller was faster. The watch will show it. */
 	bool is_outdated = err->http_status == 404 || err->http_status == 409;

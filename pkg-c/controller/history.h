@@ -1,5 +1,6 @@
-/* What only time tells about each pod: for how long it has been as it is, and what the controller has
- * tried with it. A new controller starts without it, and is then only slower, never bolder. Pure. */
+/* What only time tells about each pod: for how long it has been as it is, and what the controller
+ * has tried with it. A new controller starts without it, and is then only slower, never bolder.
+ * Pure. */
 #ifndef TD_CONTROLLER_HISTORY_H
 #define TD_CONTROLLER_HISTORY_H
 
@@ -16,7 +17,8 @@ struct td_pod_history {
 	/* How often ready has changed since the pod was last Ready for 10 s. */
 	unsigned ready_changes;
 	struct td_streak terminating;
-	/* True if the API server has accepted the pod's eviction, which the watch may not show yet. */
+	/* True if the API server has accepted the pod's eviction, which the watch may not show yet.
+	 */
 	bool evicted;
 
 	struct td_streak image_update;
@@ -52,7 +54,8 @@ struct td_history {
 void td_history_done(struct td_history *history);
 
 /* Makes history->pods[i] the history of pods[i], and drops that of all other pods. */
-void td_history_align(struct td_history *history, const struct td_kube_object *const *pods, size_t count, int64_t now_ms);
+void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
+		      size_t count, int64_t now_ms);
 
 /* NULL: the pod is gone. */
 struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
@@ -61,16 +64,18 @@ struct td_pod_history *td_history_find(const struct td_history *history, const c
 void td_history_forget_attempts(struct td_history *history);
 
 /* Each of these adds the present to the history, and completes *ret with what follows from it. */
-void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod, int64_t min_ready_ms,
-			   struct td_clock *clock, struct td_pod_snapshot *ret);
+void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
+			   int64_t min_ready_ms, struct td_clock *clock,
+			   struct td_pod_snapshot *ret);
 /* timeout_ms: that of the request. restarts: of TiCDC's container. */
-void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts, struct td_clock *clock,
-			     struct td_drain_snapshot *ret);
+void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
+			     struct td_clock *clock, struct td_drain_snapshot *ret);
 /* request: the pod's dry-run DrainRequest. NULL: there is none. */
-void td_history_follow_dry_drain(struct td_pod_history *history, const struct td_drainrequest *request, int64_t now_ms,
+void td_history_follow_dry_drain(struct td_pod_history *history,
+				 const struct td_drainrequest *request, int64_t now_ms,
 				 struct td_pod_snapshot *ret);
 
-void td_history_record_action(struct td_pod_history *history, enum td_action action, const struct td_error *err,
-			      int64_t now_ms);
+void td_history_record_action(struct td_pod_history *history, enum td_action action,
+			      const struct td_error *err, int64_t now_ms);
 
 #endif

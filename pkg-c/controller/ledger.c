@@ -1,5 +1,5 @@
-/* A target is committed, leaves, and is settled when its replacement has come. A replacement that does
- * not match becomes the next target, which is how one pod's replacements are counted. */
+/* A target is committed, leaves, and is settled when its replacement has come. A replacement that
+ * does not match becomes the next target, which is how one pod's replacements are counted. */
 #include "controller/ledger.h"
 
 #include "base/text.h"
@@ -17,7 +17,8 @@
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
 {
-	ledger->target = (struct td_ledger_target){.replaced_before = ledger->replaced, .futile_before = ledger->futile};
+	ledger->target = (struct td_ledger_target){.replaced_before = ledger->replaced,
+						   .futile_before = ledger->futile};
 	(void)td_strlcpy_utf8(ledger->target.name, sizeof(ledger->target.name), name);
 	(void)td_strlcpy_utf8(ledger->target.uid, sizeof(ledger->target.uid), uid);
 }
@@ -62,8 +63,8 @@ static void count_replacement(struct td_ledger *ledger)
 		ledger->drain_wall_ms = ledger->target.drain_wall_ms;
 }
 
-void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-		      enum td_action action)
+void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot,
+		      const struct td_pod_snapshot *pod, enum td_action action)
 {
 	struct td_ledger_target *target = &ledger->target;
 
@@ -82,7 +83,8 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 }
 
 /* A StatefulSet's pod has the target's name. Other owners' pods are only known to be newer. */
-static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger, const struct td_snapshot *snapshot,
+static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger,
+						      const struct td_snapshot *snapshot,
 						      bool all_are_there)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -90,13 +92,16 @@ static const struct td_pod_snapshot *find_replacement(const struct td_ledger *le
 	for (size_t i = 0; i < snapshot->count; i++)
 		if (strcmp(snapshot->pods[i].name, ledger->target.name) == 0)
 			return &snapshot->pods[i];
-	return all_are_there && newest && newest->created_wall_ms > ledger->target.after_wall_ms ? newest : NULL;
+	return all_are_there && newest && newest->created_wall_ms > ledger->target.after_wall_ms
+		       ? newest
+		       : NULL;
 }
 
-static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *replacement,
-		   int64_t now_ms)
+static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
+		   const struct td_pod_snapshot *replacement, int64_t now_ms)
 {
-	bool is_futile = replacement && td_pod_need(snapshot->mode, replacement) == TD_NEED_NEW_POD &&
+	bool is_futile = replacement &&
+			 td_pod_need(snapshot->mode, replacement) == TD_NEED_NEW_POD &&
 			 replacement->drift != TD_DRIFT_NONE;
 
 	count_replacement(ledger);
@@ -107,8 +112,8 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot, bool all_are_there,
-			  struct td_clock *clock)
+static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot,
+			  bool all_are_there, struct td_clock *clock)
 {
 	struct td_ledger_target *target = &ledger->target;
 	const struct td_pod_snapshot *pod = NULL, *replacement;
@@ -118,7 +123,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* The drain has not begun, or its process has ended. A later mark is not the controller's. */
+	/* The drain has not begun, or its process has ended. A later mark is not the controller's.
+	 */
 	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
 		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
@@ -126,7 +132,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 	if (pod)
 		return;
 	replacement = find_replacement(ledger, snapshot, all_are_there);
-	if (replacement || (all_are_there && td_streak_lasts_or_wake(&target->gone, SCALED_IN_MS, clock)))
+	if (replacement ||
+	    (all_are_there && td_streak_lasts_or_wake(&target->gone, SCALED_IN_MS, clock)))
 		settle(ledger, snapshot, replacement, clock->now_ms);
 }
 
@@ -141,8 +148,9 @@ static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td
 	return ledger->most_pods;
 }
 
-void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot, struct td_pod_snapshot *pods, int64_t replicas,
-		      bool replicas_are_current, struct td_clock *clock)
+void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
+		      struct td_pod_snapshot *pods, int64_t replicas, bool replicas_are_current,
+		      struct td_clock *clock)
 {
 	int64_t retry_ms;
 	int64_t staying = 0;
@@ -153,17 +161,20 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot, st
 		ledger->most_pods = replicas >= 0 ? replicas : staying;
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->target.uid[0])
-		follow_target(ledger, snapshot, replicas_are_current && staying >= snapshot->expected, clock);
+		follow_target(ledger, snapshot,
+			      replicas_are_current && staying >= snapshot->expected, clock);
 	for (size_t i = 0; i < snapshot->count; i++) {
 		pods[i].is_target = strcmp(pods[i].uid, ledger->target.uid) == 0;
 		pods[i].drain_asked = pods[i].is_target && ledger->target.drain_asked;
 	}
 
-	td_streak_update(&ledger->missing, (int64_t)snapshot->count < snapshot->expected, clock->now_ms);
+	td_streak_update(&ledger->missing, (int64_t)snapshot->count < snapshot->expected,
+			 clock->now_ms);
 	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
 	snapshot->replaced_pod = ledger->target.has_left ? ledger->target.name : "";
 	snapshot->replaced_uid = ledger->target.has_left ? ledger->target.uid : "";
 	snapshot->futile_replacements = ledger->futile;
 	retry_ms = ledger->futile > 1 ? LAST_RETRY_MS : FIRST_RETRY_MS;
-	snapshot->futile_backoff_over = ledger->futile && td_clock_reached_or_wake(clock, ledger->futile_ms + retry_ms);
+	snapshot->futile_backoff_over =
+		ledger->futile && td_clock_reached_or_wake(clock, ledger->futile_ms + retry_ms);
 }

@@ -1,6 +1,7 @@
-/* The account of one generation's replacements: which pod is being replaced, whether its replacement
- * has come and matches, and how many pods there should be. It is written into the status before each
- * action, and a new controller reads it from there. So a restart resets no limit. Pure. */
+/* The account of one generation's replacements: which pod is being replaced, whether its
+ * replacement has come and matches, and how many pods there should be. It is written into the
+ * status before each action, and a new controller reads it from there. So a restart resets no
+ * limit. Pure. */
 #ifndef TD_CONTROLLER_LEDGER_H
 #define TD_CONTROLLER_LEDGER_H
 
@@ -54,15 +55,18 @@ struct td_ledger_record {
 };
 
 /* Begins the account of a generation. A target that is still there stays the target. */
-void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record, int64_t now_ms);
+void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
+		    int64_t now_ms);
 
 /* Makes the pod the target of an action that is being sent, or of a drain that was seen. */
-void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-		      enum td_action action);
+void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot,
+		      const struct td_pod_snapshot *pod, enum td_action action);
 
 /* Follows the pods, sets their is_target, and completes the snapshot. pods: those of the snapshot.
- * replicas: what the owners want, or -1. replicas_are_current: they were read since the pods changed. */
-void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot, struct td_pod_snapshot *pods, int64_t replicas,
-		      bool replicas_are_current, struct td_clock *clock);
+ * replicas: what the owners want, or -1. replicas_are_current: they were read since the pods
+ * changed. */
+void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
+		      struct td_pod_snapshot *pods, int64_t replicas, bool replicas_are_current,
+		      struct td_clock *clock);
 
 #endif

@@ -23,7 +23,8 @@
 
 static bool is_selected(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
 {
-	return !pod->pod.is_terminal && !pod->pod.is_meant_to_end && td_sidecartemplate_selects(template, pod);
+	return !pod->pod.is_terminal && !pod->pod.is_meant_to_end &&
+	       td_sidecartemplate_selects(template, pod);
 }
 
 static void reserve(struct td_observer *observer, size_t count)
@@ -31,12 +32,13 @@ static void reserve(struct td_observer *observer, size_t count)
 	if (count <= observer->capacity)
 		return;
 	observer->capacity = count;
-	observer->objects = td_realloc(observer->objects, count * sizeof(const struct td_kube_object *));
+	observer->objects =
+		td_realloc(observer->objects, count * sizeof(const struct td_kube_object *));
 	observer->pods = td_realloc(observer->pods, count * sizeof(*observer->pods));
 }
 
-/* Other pods may have the labels, too. But if no pod has TiCDC's container, its name is wrong, and all
- * pods count, so that a check can say so. */
+/* Other pods may have the labels, too. But if no pod has TiCDC's container, its name is wrong, and
+ * all pods count, so that a check can say so. */
 static size_t select_pods(struct td_observer *observer, const struct td_sidecartemplate *template)
 {
 	const struct td_informer *pods = observer->context->pods;
@@ -55,7 +57,8 @@ static size_t select_pods(struct td_observer *observer, const struct td_sidecart
 	for (size_t i = 0; (object = td_informer_at(pods, i)); i++) {
 		const struct td_pod_info *pod = td_pod_info_of(object);
 
-		if (is_selected(template, pod) && (!any_has_container || td_pod_info_container(pod, template->container)))
+		if (is_selected(template, pod) &&
+		    (!any_has_container || td_pod_info_container(pod, template->container)))
 			observer->objects[count++] = object;
 	}
 	return count;
@@ -66,7 +69,8 @@ static uint64_t membership_key(const struct td_observer *observer)
 	uint64_t key = 0;
 
 	for (size_t i = 0; i < observer->snapshot.count; i++)
-		key = td_key_add_text(key + td_pod_is_terminating(observer->objects[i]), observer->objects[i]->uid);
+		key = td_key_add_text(key + td_pod_is_terminating(observer->objects[i]),
+				      observer->objects[i]->uid);
 	return key;
 }
 
@@ -87,7 +91,8 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 
 /* The controller's own request counts, unless it has ended and a user's request is open: a sidecar
  * serves only one request at a time. */
-static void read_request(const struct td_informer *drains, const struct td_kube_object *pod, struct td_drain_snapshot *ret)
+static void read_request(const struct td_informer *drains, const struct td_kube_object *pod,
+			 struct td_drain_snapshot *ret)
 {
 	const struct td_kube_object *request, *second;
 	const struct td_drainrequest *drain;
@@ -96,7 +101,8 @@ static void read_request(const struct td_informer *drains, const struct td_kube_
 	name_request(ret->name, pod->name, pod->uid);
 	request = td_informer_get(drains, ret->name);
 	if (!request || td_drainrequest_of(request)->is_finished) {
-		const struct td_kube_object *open = td_drainrequest_active_for_pod(drains, pod->name, pod->uid, "", &second);
+		const struct td_kube_object *open =
+			td_drainrequest_active_for_pod(drains, pod->name, pod->uid, "", &second);
 
 		ret->is_external = open && !td_drainrequest_of(open)->dry_run;
 		request = ret->is_external ? open : request;
@@ -134,7 +140,8 @@ static uint64_t proof_key(const struct td_pod_history *history)
 
 /* Compares the request's proof with what TiCDC has said since. */
 static void verify_proof(const struct td_observer *observer, struct td_pod_history *history,
-			 const struct td_process *process, struct td_clock *clock, struct td_drain_snapshot *ret)
+			 const struct td_process *process, struct td_clock *clock,
+			 struct td_drain_snapshot *ret)
 {
 	bool is_done = ret->phase == TD_DRAIN_DONE;
 	bool has_other_id = process->id[0] && strcmp(process->id, ret->capture) != 0;
@@ -143,12 +150,15 @@ static void verify_proof(const struct td_observer *observer, struct td_pod_histo
 		ret->process_changed = true;
 	if (is_done)
 		td_ticdc_probe_load(observer->probe, proof_key(history), clock->now_ms, ret);
-	td_streak_update(&history->drain_unconfirmed, is_done && ret->load != TD_LOAD_EMPTY, clock->now_ms);
-	ret->confirmation_overdue = td_streak_lasts_or_wake(&history->drain_unconfirmed, CONFIRMATION_MS, clock);
+	td_streak_update(&history->drain_unconfirmed, is_done && ret->load != TD_LOAD_EMPTY,
+			 clock->now_ms);
+	ret->confirmation_overdue =
+		td_streak_lasts_or_wake(&history->drain_unconfirmed, CONFIRMATION_MS, clock);
 }
 
 /* True if another release has added the pod's sidecar, and still has its SidecarTemplate. */
-static bool belongs_to_other_release(const struct td_observer *observer, const struct td_kube_object *template,
+static bool belongs_to_other_release(const struct td_observer *observer,
+				     const struct td_kube_object *template,
 				     const struct td_pod_info *pod)
 {
 	const struct td_kube_object *source = td_template_of_sidecar(observer->templates, pod);
@@ -156,8 +166,8 @@ static bool belongs_to_other_release(const struct td_observer *observer, const s
 	return source && source != template;
 }
 
-static void observe_pod(struct td_observer *observer, const struct td_kube_object *template_object, size_t index,
-			int64_t min_ready_ms, struct td_clock *clock)
+static void observe_pod(struct td_observer *observer, const struct td_kube_object *template_object,
+			size_t index, int64_t min_ready_ms, struct td_clock *clock)
 {
 	const struct td_sidecartemplate *template = td_sidecartemplate_of(template_object);
 	const struct td_kube_object *object = observer->objects[index];
@@ -166,7 +176,8 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 	const struct td_process process = td_ticdc_probe_process(observer->probe, object->uid);
 	struct td_pod_history *history = &observer->history.pods[index];
 	struct td_pod_snapshot *ret = &observer->pods[index];
-	bool is_reported_down = ticdc && ticdc->is_down && !pod->pod.ready && !pod->pod.is_node_lost;
+	bool is_reported_down =
+		ticdc && ticdc->is_down && !pod->pod.ready && !pod->pod.is_node_lost;
 
 	*ret = (struct td_pod_snapshot){
 		.name = object->name,
@@ -182,13 +193,16 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.process = process.state,
 
 	};
-	if (template->mode == TD_ROLLOUT_REMOVE && belongs_to_other_release(observer, template_object, pod))
+	if (template->mode == TD_ROLLOUT_REMOVE &&
+	    belongs_to_other_release(observer, template_object, pod))
 		ret->drift = TD_DRIFT_NONE;
 	td_history_follow_pod(history, pod, min_ready_ms, clock, ret);
 	read_request(observer->context->drains, object, &ret->drain);
-	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1, clock, &ret->drain);
+	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1,
+				clock, &ret->drain);
 	verify_proof(observer, history, &process, clock, &ret->drain);
-	td_history_follow_dry_drain(history, td_dry_runs_find(observer->dry_runs, object->name), clock->now_ms, ret);
+	td_history_follow_dry_drain(history, td_dry_runs_find(observer->dry_runs, object->name),
+				    clock->now_ms, ret);
 	if (td_streak_lasts_or_wake(&history->dry_drain_pending, DRY_DRAIN_MS, clock))
 		observer->snapshot.dry_drain_overdue = true;
 }
@@ -205,13 +219,15 @@ static int64_t find_last_drain_wall_ms(const struct td_context *context)
 		const struct td_drainrequest *drain = td_drainrequest_of(request);
 		bool is_own = strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
 
-		if (is_own && drain->created_wall_ms > last_ms && !td_pod_find(context->pods, drain->pod, drain->taken_by))
+		if (is_own && drain->created_wall_ms > last_ms &&
+		    !td_pod_find(context->pods, drain->pod, drain->taken_by))
 			last_ms = drain->created_wall_ms;
 	}
 	return last_ms;
 }
 
-static void open_ledger(struct td_observer *observer, const struct td_stored_status *stored, int64_t now_ms)
+static void open_ledger(struct td_observer *observer, const struct td_stored_status *stored,
+			int64_t now_ms)
 {
 	const struct td_sidecartemplate *status = &stored->template;
 	const struct td_kube_object *request;
@@ -231,16 +247,20 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 		record.target_name = status->pod;
 		record.target_uid = status->pod_uid;
 		record.target_drain_asked =
-			request || strcmp(status->reason, td_situation_reason(TD_SITUATION_DRAINING)) == 0;
-		record.target_drain_wall_ms = request ? td_drainrequest_of(request)->created_wall_ms : 0;
+			request ||
+			strcmp(status->reason, td_situation_reason(TD_SITUATION_DRAINING)) == 0;
+		record.target_drain_wall_ms =
+			request ? td_drainrequest_of(request)->created_wall_ms : 0;
 	}
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
 /* ---- the SidecarTemplates ---- */
 
-/* madeWith does not cover the labels, and helm does not update a template that the plugin created. */
-static bool is_current(const struct td_observer *observer, const struct td_sidecartemplate *template)
+/* madeWith does not cover the labels, and helm does not update a template that the plugin created.
+ */
+static bool is_current(const struct td_observer *observer,
+		       const struct td_sidecartemplate *template)
 {
 	if (strcmp(template->made_with, observer->made_with) != 0)
 		return false;
@@ -248,11 +268,12 @@ static bool is_current(const struct td_observer *observer, const struct td_sidec
 	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
 }
 
-static const char *find_conflicting_template(const struct td_observer *observer, const struct td_kube_object *template)
+static const char *find_conflicting_template(const struct td_observer *observer,
+					     const struct td_kube_object *template)
 {
 	for (size_t i = 0; i < observer->snapshot.count; i++) {
-		const struct td_kube_object *other =
-			td_template_injecting(observer->templates, td_pod_info_of(observer->objects[i]), template);
+		const struct td_kube_object *other = td_template_injecting(
+			observer->templates, td_pod_info_of(observer->objects[i]), template);
 
 		if (other)
 			return other->name;
@@ -269,27 +290,32 @@ static bool is_blind(const struct td_observer *observer)
 
 /* ---- the subject ---- */
 
-static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject, uint64_t membership)
+static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject,
+			    uint64_t membership)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
 	struct td_probe_scope *scope = &observer->probe_scope;
 	bool replaces_pods = snapshot->mode == TD_ROLLOUT_ALL_PODS;
 
-	*scope = (struct td_probe_scope){.snapshot = snapshot, .subject = subject, .survey_key = membership};
+	*scope = (struct td_probe_scope){
+		.snapshot = snapshot, .subject = subject, .survey_key = membership};
 	if (!subject)
 		return;
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		scope->survey_key = td_key_add(scope->survey_key, (uint64_t)observer->history.pods[i].ready_since_ms);
+		scope->survey_key = td_key_add(scope->survey_key,
+					       (uint64_t)observer->history.pods[i].ready_since_ms);
 		scope->survey_key = td_key_add(scope->survey_key, pod->stable);
 		scope->survey_key = td_key_add(scope->survey_key, pod->ticdc_down);
 		if (pod == subject)
-			scope->survey_key = td_key_add(scope->survey_key, observer->history.pods[i].drain_key);
+			scope->survey_key =
+				td_key_add(scope->survey_key, observer->history.pods[i].drain_key);
 		if (pod == subject && pod->drain.phase == TD_DRAIN_DONE && pod->drain.capture[0])
 			scope->proof_key = proof_key(&observer->history.pods[i]);
 	}
-	scope->follows_progress = replaces_pods && observer->context->config->replication_wait_seconds > 0 &&
+	scope->follows_progress = replaces_pods &&
+				  observer->context->config->replication_wait_seconds > 0 &&
 				  td_pod_need(snapshot->mode, subject) == TD_NEED_NEW_POD;
 }
 
@@ -305,7 +331,8 @@ static void observe_progress(struct td_observer *observer)
 	for (size_t i = 0; i < observer->history.count; i++)
 		if (observer->history.pods[i].ready_since_ms > since_ms)
 			since_ms = observer->history.pods[i].ready_since_ms;
-	td_progress_find_stuck(progress, observer->ledger.drain_wall_ms, since_ms, observer->stuck_changefeeds);
+	td_progress_find_stuck(progress, observer->ledger.drain_wall_ms, since_ms,
+			       observer->stuck_changefeeds);
 	ticdc->stuck_changefeeds = observer->stuck_changefeeds;
 	ticdc->progress_overdue = progress->sample_ms - since_ms >= PROGRESS_MS;
 }
@@ -318,25 +345,30 @@ static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
 	return false;
 }
 
-/* TiCDC says it. Only if TiCDC cannot be asked, or pods are on their way, the number of pods does. */
+/* TiCDC says it. Only if TiCDC cannot be asked, or pods are on their way, the number of pods does.
+ */
 static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
 {
-	bool pods_are_settled = !td_pod_is_missing(snapshot) && !td_find_unavailable_pod(snapshot, NULL);
+	bool pods_are_settled =
+		!td_pod_is_missing(snapshot) && !td_find_unavailable_pod(snapshot, NULL);
 
 	if (destination == TD_DESTINATION_FOUND)
 		return false;
-	return td_count_pods(snapshot) == 1 || (destination == TD_DESTINATION_NONE && pods_are_settled);
+	return td_count_pods(snapshot) == 1 ||
+	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }
 
 static void observe_subject(struct td_observer *observer, uint64_t membership, int64_t now_ms)
 {
 	struct td_snapshot *snapshot = &observer->snapshot;
 	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
-	struct td_prechecks_subject subject = {.pod = pod, .pod_is_missing = (int64_t)snapshot->count < snapshot->expected};
+	struct td_prechecks_subject subject = {
+		.pod = pod, .pod_is_missing = (int64_t)snapshot->count < snapshot->expected};
 	enum td_destination destination;
 
 	set_probe_scope(observer, pod, membership);
-	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms, &snapshot->ticdc);
+	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms,
+					    &snapshot->ticdc);
 	observe_progress(observer);
 	subject.pods_found = (struct td_pods_found_input){
 		.wanted = td_count_pods(snapshot),
@@ -378,13 +410,16 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 	}
 
 	membership = membership_key(observer);
-	owners = td_prechecks_set_template(observer->prechecks, template_object, membership, clock->now_ms);
+	owners = td_prechecks_set_template(observer->prechecks, template_object, membership,
+					   clock->now_ms);
 	for (size_t i = 0; i < snapshot->count; i++)
 		observe_pod(observer, template_object, i, owners.summary.min_ready_s * 1000, clock);
-	td_ledger_update(&observer->ledger, snapshot, observer->pods, owners.summary.replicas, owners.is_current, clock);
+	td_ledger_update(&observer->ledger, snapshot, observer->pods, owners.summary.replicas,
+			 owners.is_current, clock);
 	/* Another controller may have started this replacement, and may have counted others. */
 	subject = td_plan_subject(snapshot);
-	if (subject && !subject->terminating && td_replacement_started(subject) && !snapshot->replaced_pod[0])
+	if (subject && !subject->terminating && td_replacement_started(subject) &&
+	    !snapshot->replaced_pod[0])
 		td_ledger_commit(&observer->ledger, snapshot, subject, TD_ACTION_DRAIN);
 	if (stored->template.replaced > observer->ledger.replaced)
 		observer->ledger.replaced = stored->template.replaced;

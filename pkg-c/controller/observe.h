@@ -37,8 +37,8 @@ struct td_observer {
 };
 
 /* stored: the latest known status of the template. */
-void td_observe(struct td_observer *observer, const struct td_kube_object *template, const struct td_stored_status *stored,
-		struct td_clock *clock);
+void td_observe(struct td_observer *observer, const struct td_kube_object *template,
+		const struct td_stored_status *stored, struct td_clock *clock);
 
 /* A pod that stays, and for which a request of the controller is open. NULL: there is none. */
 const struct td_kube_object *td_find_drained_pod(const struct td_context *context);

@@ -1,5 +1,5 @@
-/* The order in which the rollout asks its rules. Read from td_plan_next_action(), at the end, upwards.
- * In each function the first situation that applies is the result. */
+/* The order in which the rollout asks its rules. Read from td_plan_next_action(), at the end,
+ * upwards. In each function the first situation that applies is the result. */
 #include "controller/plan.h"
 
 #include "controller/rules.h"
@@ -24,12 +24,14 @@ enum priority {
 	PRIORITY_STARTED_FIRST,
 };
 
-static enum priority priority_of(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+static enum priority priority_of(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod)
 {
 	if (pod->terminating || td_pod_need(snapshot->mode, pod) == TD_NEED_NOTHING)
 		return PRIORITY_NONE;
 	if (td_replacement_started(pod))
-		return pod->process == TD_PROCESS_MARKED ? PRIORITY_STARTED_FIRST : PRIORITY_STARTED;
+		return pod->process == TD_PROCESS_MARKED ? PRIORITY_STARTED_FIRST
+							 : PRIORITY_STARTED;
 	if (td_pod_is_broken(pod))
 		return PRIORITY_BROKEN;
 	if (pod->drain.is_external)
@@ -39,7 +41,8 @@ static enum priority priority_of(const struct td_snapshot *snapshot, const struc
 
 /* Among equals the highest ordinal goes first, as in a StatefulSet's update. Among broken pods the
  * lowest does, because a StatefulSet creates no pod behind a pod that is not Ready. */
-static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a, const struct td_pod_snapshot *b)
+static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a,
+			const struct td_pod_snapshot *b)
 {
 	enum priority priority = priority_of(snapshot, a);
 	int order = strverscmp(a->name, b->name);
@@ -56,7 +59,8 @@ static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snaps
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		if (priority_of(snapshot, pod) != PRIORITY_NONE && (!next || goes_before(snapshot, pod, next)))
+		if (priority_of(snapshot, pod) != PRIORITY_NONE &&
+		    (!next || goes_before(snapshot, pod, next)))
 			next = pod;
 	}
 	return next;
@@ -102,12 +106,16 @@ static struct td_plan rest(enum td_situation situation)
 	return (struct td_plan){.situation = situation, .pace = TD_PACE_IDLE};
 }
 
-static struct td_plan await_checks(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+static struct td_plan await_checks(const struct td_snapshot *snapshot,
+				   const struct td_pod_snapshot *pod)
 {
-	return report(snapshot->checks.error_lasts ? TD_SITUATION_CHECK_UNANSWERED : TD_SITUATION_CHECKING, pod);
+	return report(snapshot->checks.error_lasts ? TD_SITUATION_CHECK_UNANSWERED
+						   : TD_SITUATION_CHECKING,
+		      pod);
 }
 
-static struct td_plan report_failed_check(const struct td_condition *check, const struct td_pod_snapshot *pod)
+static struct td_plan report_failed_check(const struct td_condition *check,
+					  const struct td_pod_snapshot *pod)
 {
 	struct td_plan plan = report(TD_SITUATION_CHECK_FAILED, pod);
 
@@ -120,10 +128,12 @@ static struct td_plan report_failed_check(const struct td_condition *check, cons
 }
 
 /* The only way to an action. Until the evidence is fresh, the plan asks for fresh evidence. */
-static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation, const struct td_pod_snapshot *pod,
-			  enum td_action action, bool evidence_is_fresh)
+static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
+			  const struct td_pod_snapshot *pod, enum td_action action,
+			  bool evidence_is_fresh)
 {
-	struct td_plan plan = report(pod->action_error[0] ? TD_SITUATION_ACTION_REFUSED : situation, pod);
+	struct td_plan plan =
+		report(pod->action_error[0] ? TD_SITUATION_ACTION_REFUSED : situation, pod);
 
 	if (!snapshot->may_act)
 		return plan;
@@ -142,7 +152,8 @@ static bool is_stuck(const struct td_pod_snapshot *pod)
 	return pod->terminating || (!pod->ready && pod->stable && !pod->image_update_pending);
 }
 
-static struct td_plan await_pod(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+static struct td_plan await_pod(const struct td_snapshot *snapshot,
+				const struct td_pod_snapshot *pod)
 {
 	if (is_stuck(pod))
 		return report(TD_SITUATION_POD_STUCK, pod);
@@ -157,8 +168,10 @@ static struct td_plan await_pod(const struct td_snapshot *snapshot, const struct
 
 static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
 {
-	const struct td_condition *recreated = snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
-	const struct td_condition *admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	const struct td_condition *recreated =
+		snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
+	const struct td_condition *admitted =
+		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 	struct td_plan plan = report(TD_SITUATION_POD_MISSING, NULL);
 
 	if (recreated && recreated->cause == TD_CAUSE_PAUSED) {
@@ -166,7 +179,8 @@ static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
 		plan.check = recreated;
 	} else if (snapshot->missing_overdue) {
 		plan.situation = TD_SITUATION_POD_MISSING_OVERDUE;
-		if (admitted && admitted->status == TD_STATUS_FALSE && admitted->cause == TD_CAUSE_OTHER)
+		if (admitted && admitted->status == TD_STATUS_FALSE &&
+		    admitted->cause == TD_CAUSE_OTHER)
 			plan.check = admitted;
 	} else if (snapshot->replaced_pod[0]) {
 		plan.situation = TD_SITUATION_AWAITING_REPLACEMENT;
@@ -178,17 +192,20 @@ static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
 
 static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	bool ticdc_was_asked = snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
+	bool ticdc_was_asked =
+		snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
 
 	if (td_proof_has_expired(pod))
-		return act(snapshot, TD_SITUATION_DRAIN_EXPIRED, pod, TD_ACTION_DELETE_REQUEST, true);
+		return act(snapshot, TD_SITUATION_DRAIN_EXPIRED, pod, TD_ACTION_DELETE_REQUEST,
+			   true);
 	switch (pod->drain.phase) {
 	case TD_DRAIN_NONE:
 		return act(snapshot, TD_SITUATION_DRAINING, pod, TD_ACTION_DRAIN,
 			   td_view_is_fresh(snapshot) && ticdc_was_asked);
 	case TD_DRAIN_FAILED:
 		if (pod->drain.retry_due)
-			return act(snapshot, TD_SITUATION_DRAIN_RETRY, pod, TD_ACTION_DELETE_REQUEST, true);
+			return act(snapshot, TD_SITUATION_DRAIN_RETRY, pod,
+				   TD_ACTION_DELETE_REQUEST, true);
 		return report(TD_SITUATION_DRAIN_FAILED, pod);
 	case TD_DRAIN_DONE:
 		if (pod->drain.confirmation_overdue)
@@ -200,7 +217,8 @@ static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_
 	return report(TD_SITUATION_DRAINING, pod);
 }
 
-static struct td_plan drain_and_evict(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
+				      const struct td_pod_snapshot *pod)
 {
 	if (td_pod_looks_empty(pod)) {
 		/* Without its own drain under way, the eviction is a new disruption. */
@@ -215,8 +233,10 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot, const 
 	return drain(snapshot, pod);
 }
 
-/* Rule 2: no other pod is waited for, and a refusal is reported without waiting for other checks. */
-static struct td_plan finish_replacement(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+/* Rule 2: no other pod is waited for, and a refusal is reported without waiting for other checks.
+ */
+static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
+					 const struct td_pod_snapshot *pod)
 {
 	const struct td_condition *failed = td_blocking_check(snapshot, pod);
 	bool works_again = pod->drain.process_changed && !td_pod_looks_empty(pod);
@@ -228,7 +248,8 @@ static struct td_plan finish_replacement(const struct td_snapshot *snapshot, con
 	return drain_and_evict(snapshot, pod);
 }
 
-static struct td_plan start_replacement(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+static struct td_plan start_replacement(const struct td_snapshot *snapshot,
+					const struct td_pod_snapshot *pod)
 {
 	const struct td_condition *failed = td_blocking_check(snapshot, pod);
 	bool ticdc_responds = pod->process == TD_PROCESS_ALIVE || pod->process == TD_PROCESS_MARKED;
@@ -240,15 +261,18 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot, cons
 	if (td_replacing_is_futile(snapshot))
 		return report(TD_SITUATION_FUTILE, pod);
 	if (td_must_await_progress(snapshot, pod))
-		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS : TD_SITUATION_AWAITING_PROGRESS,
+		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS
+							       : TD_SITUATION_AWAITING_PROGRESS,
 			      pod);
 	/* The dry run will say why TiCDC does not respond, which is better than a failed drain. */
-	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING && !snapshot->dry_drain_overdue)
+	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING &&
+	    !snapshot->dry_drain_overdue)
 		return report(TD_SITUATION_CHECKING, pod);
 	return drain_and_evict(snapshot, pod);
 }
 
-static struct td_plan update_pod(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+static struct td_plan update_pod(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod)
 {
 	const struct td_pod_snapshot *unavailable = td_find_unavailable_pod(snapshot, pod);
 
@@ -262,7 +286,8 @@ static struct td_plan update_pod(const struct td_snapshot *snapshot, const struc
 		return start_replacement(snapshot, pod);
 	if (pod->drain.phase == TD_DRAIN_RUNNING)
 		return report(TD_SITUATION_EXTERNAL_DRAIN, pod);
-	return act(snapshot, TD_SITUATION_UPDATING_IMAGE, pod, TD_ACTION_UPDATE_IMAGE, td_view_is_fresh(snapshot));
+	return act(snapshot, TD_SITUATION_UPDATING_IMAGE, pod, TD_ACTION_UPDATE_IMAGE,
+		   td_view_is_fresh(snapshot));
 }
 
 /* ---- no pod is to be touched ---- */
@@ -293,7 +318,8 @@ static bool is_outdated(const struct td_pod_snapshot *pod)
 
 static bool keeps_sidecar(const struct td_pod_snapshot *pod)
 {
-	return is_outdated(pod) || pod->is_merged || (pod->opted_out && pod->sidecar != TD_SIDECAR_NONE);
+	return is_outdated(pod) || pod->is_merged ||
+	       (pod->opted_out && pod->sidecar != TD_SIDECAR_NONE);
 }
 
 static bool awaits_dry_drain(const struct td_pod_snapshot *pod)
@@ -317,14 +343,17 @@ static struct td_plan look(const struct td_snapshot *snapshot)
 	if (!find_pod(snapshot, is_included))
 		return report(TD_SITUATION_WRONG_OWNER, NULL);
 	if (unseen)
-		return report(snapshot->dry_drain_overdue ? TD_SITUATION_DRY_DRAIN_OVERDUE : TD_SITUATION_CHECKING, unseen);
+		return report(snapshot->dry_drain_overdue ? TD_SITUATION_DRY_DRAIN_OVERDUE
+							  : TD_SITUATION_CHECKING,
+			      unseen);
 	return report(TD_SITUATION_LOOKING, NULL);
 }
 
 /* The failed check that says that new pods would not be as the mode asks. NULL: they would. */
 static const struct td_condition *find_injection_fault(const struct td_snapshot *snapshot)
 {
-	const struct td_condition *admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	const struct td_condition *admitted =
+		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 
 	if (!admitted || admitted->status != TD_STATUS_FALSE)
 		return NULL;
@@ -370,7 +399,9 @@ static struct td_plan without_pods(const struct td_snapshot *snapshot)
 {
 	if (!snapshot->checks.complete)
 		return await_checks(snapshot, NULL);
-	return report(snapshot->checks.stray_pods ? TD_SITUATION_WRONG_SELECTOR : TD_SITUATION_NO_PODS_YET, NULL);
+	return report(snapshot->checks.stray_pods ? TD_SITUATION_WRONG_SELECTOR
+						  : TD_SITUATION_NO_PODS_YET,
+		      NULL);
 }
 
 /* ---- the whole ---- */
@@ -385,7 +416,8 @@ struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 	if (snapshot->blind)
 		return report(TD_SITUATION_CHECKING, NULL);
 	if (!snapshot->is_current)
-		return report(snapshot->is_from_release ? TD_SITUATION_RELEASE_STARTS : TD_SITUATION_TEMPLATE_OUTDATED,
+		return report(snapshot->is_from_release ? TD_SITUATION_RELEASE_STARTS
+							: TD_SITUATION_TEMPLATE_OUTDATED,
 			      NULL);
 	if (snapshot->count == 0 && snapshot->expected == 0)
 		return without_pods(snapshot);

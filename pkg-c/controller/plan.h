@@ -1,5 +1,6 @@
-/* The rollout's decision: from a snapshot, the situation that the status reports and the next action.
- * Pure. plan.c decides, with the predicates of rules.h; plan_text.c puts the result into words. */
+/* The rollout's decision: from a snapshot, the situation that the status reports and the next
+ * action. Pure. plan.c decides, with the predicates of rules.h; plan_text.c puts the result into
+ * words. */
 #ifndef TD_CONTROLLER_PLAN_H
 #define TD_CONTROLLER_PLAN_H
 
@@ -85,7 +86,8 @@ struct td_plan {
 };
 
 /* The pod that the checks are about: the next pod to touch, else the pod that tells most about new
- * pods. NULL: there is no pod. The choice does not depend on any check, so checks cannot chase it. */
+ * pods. NULL: there is no pod. The choice does not depend on any check, so checks cannot chase it.
+ */
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);
@@ -97,7 +99,8 @@ enum td_health td_situation_health(enum td_situation situation);
 #define TD_PLAN_MESSAGE_MAX 2048
 
 /* status.message: what is the case, and what helps. */
-void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan, char into[TD_PLAN_MESSAGE_MAX]);
+void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
+		     char into[TD_PLAN_MESSAGE_MAX]);
 
 /* status.pods and status.updated */
 int64_t td_count_pods(const struct td_snapshot *snapshot);

@@ -77,7 +77,8 @@ int64_t td_count_updated(const struct td_snapshot *snapshot)
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		updated += pod->drift == TD_DRIFT_NONE && !pod->terminating && !td_replacement_started(pod);
+		updated += pod->drift == TD_DRIFT_NONE && !pod->terminating &&
+			   !td_replacement_started(pod);
 	}
 	return updated;
 }
@@ -85,7 +86,9 @@ int64_t td_count_updated(const struct td_snapshot *snapshot)
 /* ---- messages ---- */
 
 /* Appends to a message of TD_PLAN_MESSAGE_MAX bytes. */
-#define append(message, ...) td_snprintf_utf8((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message), __VA_ARGS__)
+#define append(message, ...)                                                                       \
+	td_snprintf_utf8((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message),       \
+			 __VA_ARGS__)
 
 static void describe_release(const struct td_snapshot *snapshot, char *message)
 {
@@ -100,10 +103,12 @@ static void describe_release(const struct td_snapshot *snapshot, char *message)
 	append(message, "To update it: kubectl ticdc-drain %s", commands[snapshot->mode]);
 }
 
-static void describe_checking(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod, char *message)
+static void describe_checking(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+			      char *message)
 {
 	if (snapshot->blind)
-		append(message, "the controller's watches lag behind, so the state of the pods is not known");
+		append(message, "the controller's watches lag behind, so the state of the pods is "
+				"not known");
 	else if (pod)
 		append(message, "the controller checks whether %s can be replaced", pod->name);
 	else
@@ -118,27 +123,34 @@ static void describe_refusal(const struct td_pod_snapshot *pod, const char *caus
 	if (!pod)
 		append(message, "new pods would not match the SidecarTemplate: %s", cause);
 	else if (pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed)
-		append(message, "%s is drained and gets no work, but is not replaced: %s", pod->name, cause);
+		append(message, "%s is drained and gets no work, but is not replaced: %s",
+		       pod->name, cause);
 	else if (td_replacement_started(pod))
-		append(message, "%s is being drained and gets no work, but cannot be replaced: %s", pod->name, cause);
+		append(message, "%s is being drained and gets no work, but cannot be replaced: %s",
+		       pod->name, cause);
 	else
 		append(message, "%s stays as it is: %s", pod->name, cause);
 }
 
-static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan, char *message)
+static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan,
+				  char *message)
 {
 	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
 	bool would_be_recreated = is_budget || plan->check->cause == TD_CAUSE_NO_SIDECAR;
 
 	describe_refusal(plan->pod, plan->check->message, message);
-	if (plan->pod && is_budget && td_pod_is_broken(plan->pod) && !td_replacement_started(plan->pod))
-		append(message, ". To replace this broken pod undrained: kubectl delete pod %s", plan->pod->name);
+	if (plan->pod && is_budget && td_pod_is_broken(plan->pod) &&
+	    !td_replacement_started(plan->pod))
+		append(message, ". To replace this broken pod undrained: kubectl delete pod %s",
+		       plan->pod->name);
 	if (!plan->pod || !td_replacement_started(plan->pod))
 		return;
 	if (td_only_restart_helps(snapshot, plan->pod))
 		append(message, ". TiCDC has no coordinator until this pod restarts");
 	if (would_be_recreated)
-		append(message, ". To restart it now, so that it takes work again: kubectl delete pod %s", plan->pod->name);
+		append(message,
+		       ". To restart it now, so that it takes work again: kubectl delete pod %s",
+		       plan->pod->name);
 }
 
 static void describe_stuck_pod(const struct td_pod_snapshot *pod, char *message)
@@ -153,21 +165,26 @@ static void describe_settling_pod(const struct td_pod_snapshot *pod, char *messa
 	       pod->stable ? "for its owner's minReadySeconds" : "10 s");
 }
 
-static void describe_missing_pod(const struct td_snapshot *snapshot, const struct td_plan *plan, char *message)
+static void describe_missing_pod(const struct td_snapshot *snapshot, const struct td_plan *plan,
+				 char *message)
 {
-	const struct td_condition *recreated = snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
+	const struct td_condition *recreated =
+		snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
 	const struct td_pod_snapshot *next = td_plan_subject(snapshot);
 	bool owner_is_unknown = recreated && recreated->status == TD_STATUS_UNKNOWN;
 
-	append(message, "there are %zu of %lld pods: ", snapshot->count, (long long)snapshot->expected);
+	append(message, "there are %zu of %lld pods: ", snapshot->count,
+	       (long long)snapshot->expected);
 	if (plan->check) {
 		append(message, "%s", plan->check->message);
 		return;
 	}
-	append(message, "kubectl get events --field-selector type=Warning says why no new pod is created");
+	append(message,
+	       "kubectl get events --field-selector type=Warning says why no new pod is created");
 	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
 		append(message,
-		       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: kubectl delete pod %s",
+		       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: "
+		       "kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
 		append(message, ". If you have scaled in, set rollout to Look, and back to %s",
@@ -176,30 +193,39 @@ static void describe_missing_pod(const struct td_snapshot *snapshot, const struc
 		append(message, ". If an operator creates the pods, check that it runs");
 }
 
-static void describe_replacement(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod, char *message)
+static void describe_replacement(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod, char *message)
 {
 	if (pod)
 		append(message, "%s stops", pod->name);
 	else
-		append(message, "%s is being replaced: the new pod is not created yet", snapshot->replaced_pod);
+		append(message, "%s is being replaced: the new pod is not created yet",
+		       snapshot->replaced_pod);
 }
 
 static void describe_futile(const struct td_snapshot *snapshot, const char *pod, char *message)
 {
-	append(message, "%s is new, but does not match the SidecarTemplate, although a dry run does. ", pod);
-	append(message, "Was the webhook away, or does a policy or another release change new pods? ");
+	append(message,
+	       "%s is new, but does not match the SidecarTemplate, although a dry run does. ", pod);
+	append(message,
+	       "Was the webhook away, or does a policy or another release change new pods? ");
 	append(message, "kubectl get pod %s -o yaml. ", pod);
 	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX)
-		append(message, "It is replaced again after %s", snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
+		append(message, "It is replaced again after %s",
+		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
 	else
-		append(message, "It was replaced %d times. When the cause is fixed, set rollout to Look, and back to %s",
+		append(message,
+		       "It was replaced %d times. When the cause is fixed, set rollout to Look, "
+		       "and back to %s",
 		       TD_REPLACEMENTS_MAX, td_rollout_mode_name(snapshot->mode));
 }
 
 static void describe_failed_drain(const struct td_pod_snapshot *pod, char *message)
 {
-	append(message, "%s could not be drained: kubectl get drain %s -o wide says why. ", pod->name, pod->drain.name);
-	append(message, "It is tried again later. To try again now: kubectl delete drain %s. ", pod->drain.name);
+	append(message, "%s could not be drained: kubectl get drain %s -o wide says why. ",
+	       pod->name, pod->drain.name);
+	append(message, "It is tried again later. To try again now: kubectl delete drain %s. ",
+	       pod->drain.name);
 	append(message, "To replace the pod undrained: kubectl delete pod %s", pod->name);
 }
 
@@ -215,16 +241,20 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 	if (count == 1)
 		append(message, ". %s opts out (" TD_INJECT "), and is left alone", first);
 	else if (count > 1)
-		append(message, ". %s and %zu more opt out (" TD_INJECT "), and are left alone", first, count - 1);
+		append(message, ". %s and %zu more opt out (" TD_INJECT "), and are left alone",
+		       first, count - 1);
 }
 
 static void describe_look(const struct td_snapshot *snapshot, char *message)
 {
-	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED, TD_CONDITION_TICDC_UNCHANGED,
+	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED,
+							  TD_CONDITION_TICDC_UNCHANGED,
 							  TD_CONDITION_GRACE_PERIOD_KEPT};
 	int64_t pods = td_count_pods(snapshot);
 
-	append(message, "nothing is changed. rollout: AllPods would bring the sidecar into %lld of %lld pods, one at a time",
+	append(message,
+	       "nothing is changed. rollout: AllPods would bring the sidecar into %lld of %lld "
+	       "pods, one at a time",
 	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
 	append_opted_out(snapshot, message);
 	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
@@ -238,7 +268,9 @@ static void describe_look(const struct td_snapshot *snapshot, char *message)
 static void describe_only_new_pods(const struct td_snapshot *snapshot, char *message)
 {
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
-		append(message, "the pods of %s match the SidecarTemplate. Other pods change when they are next created",
+		append(message,
+		       "the pods of %s match the SidecarTemplate. Other pods change when they are "
+		       "next created",
 		       snapshot->only);
 	else
 		append(message, "pods get the current sidecar when they are next created. "
@@ -258,9 +290,11 @@ static void describe_kept_sidecar(const struct td_pod_snapshot *pod, char *messa
 {
 	append(message, "%s still has the sidecar: ", pod->name);
 	if (pod->is_merged)
-		append(message, "it is a part of the owner's pod template. Take it out there (docs/merge.md)");
+		append(message, "it is a part of the owner's pod template. Take it out there "
+				"(docs/merge.md)");
 	else if (pod->opted_out)
-		append(message, "it opts out, so it is left alone. Remove its annotation " TD_INJECT);
+		append(message,
+		       "it opts out, so it is left alone. Remove its annotation " TD_INJECT);
 	else
 		append(message, "rolloutOnly names another owner. Clear that value");
 }
@@ -275,9 +309,11 @@ static void describe_complete(const struct td_snapshot *snapshot, char *message)
 	append_opted_out(snapshot, message);
 }
 
-void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan, char into[TD_PLAN_MESSAGE_MAX])
+void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
+		     char into[TD_PLAN_MESSAGE_MAX])
 {
-	static const struct td_pod_snapshot no_pod = {.name = "", .trouble = "", .action_error = ""};
+	static const struct td_pod_snapshot no_pod = {
+		.name = "", .trouble = "", .action_error = ""};
 	const struct td_pod_snapshot *pod = plan->pod ? plan->pod : &no_pod;
 
 	into[0] = '\0';
@@ -290,27 +326,36 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		describe_release(snapshot, into);
 		break;
 	case TD_SITUATION_CONFLICT:
-		append(into, "the SidecarTemplate %s selects the same pods. ", snapshot->conflicting_template);
-		append(into, "Each release needs a podSelector that selects only its own TiCDC cluster. ");
-		append(into, "If one release is too many, set its rollout to Remove, and that of the other to AllPods");
+		append(into, "the SidecarTemplate %s selects the same pods. ",
+		       snapshot->conflicting_template);
+		append(into, "Each release needs a podSelector that selects only its own TiCDC "
+			     "cluster. ");
+		append(into, "If one release is too many, set its rollout to Remove, and that of "
+			     "the other to AllPods");
 		break;
 	case TD_SITUATION_NO_PODS_YET:
-		append(into, "no pod has the labels %s (podSelector), and the namespace has no other TiCDC pod",
+		append(into,
+		       "no pod has the labels %s (podSelector), and the namespace has no other "
+		       "TiCDC pod",
 		       snapshot->selector);
 		break;
 	case TD_SITUATION_WRONG_SELECTOR:
-		append(into, "no pod has the labels %s (podSelector), but other pods have TiCDC's container or the sidecar",
+		append(into,
+		       "no pod has the labels %s (podSelector), but other pods have TiCDC's "
+		       "container or the sidecar",
 		       snapshot->selector);
 		break;
 	case TD_SITUATION_WRONG_OWNER:
 		append(into, "no pod belongs to %s: ", snapshot->only);
-		append(into, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or TiCDCGroup");
+		append(into, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or "
+			     "TiCDCGroup");
 		break;
 	case TD_SITUATION_CHECKING:
 		describe_checking(snapshot, plan->pod, into);
 		break;
 	case TD_SITUATION_CHECK_UNANSWERED:
-		append(into, "no pod is replaced, because a check keeps failing: %s", snapshot->checks.error);
+		append(into, "no pod is replaced, because a check keeps failing: %s",
+		       snapshot->checks.error);
 		break;
 	case TD_SITUATION_CHECK_FAILED:
 	case TD_SITUATION_OWNER_PAUSED:
@@ -318,7 +363,9 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		describe_failed_check(snapshot, plan, into);
 		break;
 	case TD_SITUATION_DRY_DRAIN_OVERDUE:
-		append(into, "the dry run of a drain of %s does not end: kubectl get drains -o wide", pod->name);
+		append(into,
+		       "the dry run of a drain of %s does not end: kubectl get drains -o wide",
+		       pod->name);
 		break;
 	case TD_SITUATION_POD_TERMINATING:
 		append(into, "%s stops", pod->name);
@@ -338,10 +385,12 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		describe_missing_pod(snapshot, plan, into);
 		break;
 	case TD_SITUATION_SIDECAR_RESTARTING:
-		append(into, "%s: its sidecar restarts with the new image. TiCDC does not restart", pod->name);
+		append(into, "%s: its sidecar restarts with the new image. TiCDC does not restart",
+		       pod->name);
 		break;
 	case TD_SITUATION_EXTERNAL_DRAIN:
-		append(into, "%s is being drained. After that its sidecar gets the new image", pod->name);
+		append(into, "%s is being drained. After that its sidecar gets the new image",
+		       pod->name);
 		break;
 	case TD_SITUATION_AWAITING_REPLACEMENT:
 		describe_replacement(snapshot, plan->pod, into);
@@ -350,21 +399,30 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		describe_futile(snapshot, pod->name, into);
 		break;
 	case TD_SITUATION_AWAITING_PROGRESS:
-		append(into, "%s is next, when the changefeeds have advanced since the last replacement", pod->name);
+		append(into,
+		       "%s is next, when the changefeeds have advanced since the last replacement",
+		       pod->name);
 		break;
 	case TD_SITUATION_NO_PROGRESS:
-		append(into, "%s stays as it is: these changefeeds have made no progress since the last replacement: %s. ",
+		append(into,
+		       "%s stays as it is: these changefeeds have made no progress since the last "
+		       "replacement: %s. ",
 		       pod->name, snapshot->ticdc.stuck_changefeeds);
-		append(into, "The rollout goes on when they move or are paused, or with replicationWaitSeconds=0");
+		append(into, "The rollout goes on when they move or are paused, or with "
+			     "replicationWaitSeconds=0");
 		break;
 	case TD_SITUATION_UPDATING_IMAGE:
-		append(into, "%s: its sidecar gets the new image. TiCDC does not restart", pod->name);
+		append(into, "%s: its sidecar gets the new image. TiCDC does not restart",
+		       pod->name);
 		break;
 	case TD_SITUATION_DRAINING:
-		append(into, "%s is being drained: kubectl get drain %s", pod->name, pod->drain.name);
+		append(into, "%s is being drained: kubectl get drain %s", pod->name,
+		       pod->drain.name);
 		break;
 	case TD_SITUATION_DRAIN_EXPIRED:
-		append(into, "%s was drained before, and may have work again: it is drained once more", pod->name);
+		append(into,
+		       "%s was drained before, and may have work again: it is drained once more",
+		       pod->name);
 		break;
 	case TD_SITUATION_DRAIN_FAILED:
 		describe_failed_drain(pod, into);
@@ -373,15 +431,18 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		append(into, "the last drain of %s has failed: it is tried again", pod->name);
 		break;
 	case TD_SITUATION_DRAIN_UNCONFIRMED:
-		append(into, "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ", pod->name,
-		       snapshot->ticdc.error[0] ? snapshot->ticdc.error : "no answer");
+		append(into,
+		       "%s was drained, but its TiCDC does not confirm that it is still empty "
+		       "(%s). ",
+		       pod->name, snapshot->ticdc.error[0] ? snapshot->ticdc.error : "no answer");
 		append(into, "To replace the pod all the same: kubectl delete pod %s", pod->name);
 		break;
 	case TD_SITUATION_EVICTING:
 		append(into, "%s is empty, and is being replaced", pod->name);
 		break;
 	case TD_SITUATION_EVICTING_FOR_COORDINATOR:
-		append(into, "%s is replaced before it is empty: no other capture is left, ", pod->name);
+		append(into, "%s is replaced before it is empty: no other capture is left, ",
+		       pod->name);
 		append(into, "and TiCDC has no coordinator until this pod restarts");
 		break;
 	case TD_SITUATION_ACTION_REFUSED:

@@ -56,7 +56,8 @@ void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX])
 void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_MAX])
 {
 	for (size_t i = 0; i < json_array_size(secrets) && i < TD_PULL_SECRETS_MAX; i++)
-		into[i] = td_hash_string(td_json_get_string_or(json_array_get(secrets, i), "name", ""));
+		into[i] = td_hash_string(
+			td_json_get_string_or(json_array_get(secrets, i), "name", ""));
 }
 
 bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX])
@@ -64,7 +65,8 @@ bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels
 	return contains_all(pod->labels, labels, TD_LABELS_MAX);
 }
 
-bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod, const uint64_t secrets[TD_PULL_SECRETS_MAX])
+bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
+				  const uint64_t secrets[TD_PULL_SECRETS_MAX])
 {
 	return contains_all(pod->pull_secrets, secrets, TD_PULL_SECRETS_MAX);
 }
@@ -121,17 +123,20 @@ static void read_containers(const json_t *object, struct td_pod_info *ret)
 
 	for (size_t i = 0; i < json_array_size(containers) && i < TD_CONTAINERS_MAX; i++) {
 		const char *name = td_json_get_string_or(json_array_get(containers, i), "name", "");
-		const json_t *status = td_json_find_by_name(td_json_get_path(object, "status.containerStatuses"), name);
+		const json_t *status = td_json_find_by_name(
+			td_json_get_path(object, "status.containerStatuses"), name);
 		struct td_container_info *container = &ret->containers[i];
 
 		container->name = td_hash_string(name);
 		container->restarts = -1;
 		(void)td_json_get_int(status, "restartCount", &container->restarts);
-		container->is_down = td_json_get_path(status, "state.waiting") || td_json_get_path(status, "state.terminated");
+		container->is_down = td_json_get_path(status, "state.waiting") ||
+				     td_json_get_path(status, "state.terminated");
 	}
 }
 
-const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod, const char *name)
+const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod,
+						      const char *name)
 {
 	uint64_t wanted = td_hash_string(name);
 
@@ -145,17 +150,19 @@ const struct td_container_info *td_pod_info_container(const struct td_pod_info *
  * added or rewritten, such as a mirror's name, has no field manager of its own. */
 static bool has_foreign_image(const json_t *object, bool is_init)
 {
-	const char *containers = is_init ? "fieldsV1.f:spec.f:initContainers" : "fieldsV1.f:spec.f:containers";
+	const char *containers =
+		is_init ? "fieldsV1.f:spec.f:initContainers" : "fieldsV1.f:spec.f:containers";
 	const json_t *entry;
 	size_t i;
 
 	json_array_foreach (td_json_get_path(object, "metadata.managedFields"), i, entry) {
-		const json_t *fields =
-			json_object_get(td_json_get_path(entry, containers), "k:{\"name\":\"" TD_SIDECAR_NAME "\"}");
+		const json_t *fields = json_object_get(td_json_get_path(entry, containers),
+						       "k:{\"name\":\"" TD_SIDECAR_NAME "\"}");
 		const char *manager = td_json_get_string_or(entry, "manager", "");
 
 		if (json_object_get(fields, "f:image"))
-			return strncmp(manager, OWN_MANAGER_PREFIX, strlen(OWN_MANAGER_PREFIX)) != 0;
+			return strncmp(manager, OWN_MANAGER_PREFIX, strlen(OWN_MANAGER_PREFIX)) !=
+			       0;
 	}
 	return false;
 }
@@ -164,13 +171,16 @@ static void read_sidecar(const json_t *object, struct td_pod_info *ret)
 {
 	int64_t restarts_at_update;
 
-	(void)td_strlcpy_utf8(ret->made_with, sizeof(ret->made_with), annotation(object, TD_MADE_WITH));
+	(void)td_strlcpy_utf8(ret->made_with, sizeof(ret->made_with),
+			      annotation(object, TD_MADE_WITH));
 	ret->sidecar_restarts = td_pod_sidecar_restarts(object);
-	ret->is_init = td_json_find_by_name(td_json_get_path(object, "spec.initContainers"), TD_SIDECAR_NAME) != NULL;
+	ret->is_init = td_json_find_by_name(td_json_get_path(object, "spec.initContainers"),
+					    TD_SIDECAR_NAME) != NULL;
 	if (td_parse_int64(annotation(object, TD_RENEWED), 0, INT32_MAX, &restarts_at_update))
 		ret->image_update_pending = restarts_at_update == ret->sidecar_restarts;
 	if (has_foreign_image(object, ret->is_init))
-		ret->foreign_image = td_hash_string(td_json_get_string_or(td_pod_find_sidecar(object), "image", ""));
+		ret->foreign_image = td_hash_string(
+			td_json_get_string_or(td_pod_find_sidecar(object), "image", ""));
 }
 
 /* ---- why a pod is not Ready ---- */
@@ -190,23 +200,30 @@ static const json_t *find_stuck_container(const json_t *statuses)
 	return NULL;
 }
 
-static void read_not_ready_reason(const json_t *object, const struct td_pod *pod, char into[TD_TEXT_MAX])
+static void read_not_ready_reason(const json_t *object, const struct td_pod *pod,
+				  char into[TD_TEXT_MAX])
 {
-	const json_t *scheduled = td_json_find(td_json_get_path(object, "status.conditions"), "type", "PodScheduled");
-	const json_t *stuck = find_stuck_container(td_json_get_path(object, "status.containerStatuses"));
+	const json_t *scheduled =
+		td_json_find(td_json_get_path(object, "status.conditions"), "type", "PodScheduled");
+	const json_t *stuck =
+		find_stuck_container(td_json_get_path(object, "status.containerStatuses"));
 
 	if (!stuck)
-		stuck = find_stuck_container(td_json_get_path(object, "status.initContainerStatuses"));
+		stuck = find_stuck_container(
+			td_json_get_path(object, "status.initContainerStatuses"));
 	if (pod->is_node_lost)
-		td_snprintf_utf8(into, TD_TEXT_MAX,
-			       "its node %.128s does not respond. If the node is shut down, the taint "
-			       "node.kubernetes.io/out-of-service releases its pods",
-			       td_json_get_string_or(object, "spec.nodeName", ""));
+		td_snprintf_utf8(
+			into, TD_TEXT_MAX,
+			"its node %.128s does not respond. If the node is shut down, the taint "
+			"node.kubernetes.io/out-of-service releases its pods",
+			td_json_get_string_or(object, "spec.nodeName", ""));
 	else if (stuck)
-		td_snprintf_utf8(into, TD_TEXT_MAX, "container %s: %s", td_json_get_string_or(stuck, "name", ""),
-			       td_json_get_string(stuck, "state.waiting.reason"));
+		td_snprintf_utf8(into, TD_TEXT_MAX, "container %s: %s",
+				 td_json_get_string_or(stuck, "name", ""),
+				 td_json_get_string(stuck, "state.waiting.reason"));
 	else if (td_json_string_equals(scheduled, "status", "False"))
-		td_snprintf_utf8(into, TD_TEXT_MAX, "%s", td_json_get_string_or(scheduled, "message", "no node takes it"));
+		td_snprintf_utf8(into, TD_TEXT_MAX, "%s",
+				 td_json_get_string_or(scheduled, "message", "no node takes it"));
 }
 
 /* ---- the whole pod ---- */
@@ -225,7 +242,8 @@ bool td_pod_is_meant_to_end(const json_t *object)
 
 void td_pod_info_from_json(const json_t *object, void *value)
 {
-	const json_t *ready = td_json_find(td_json_get_path(object, "status.conditions"), "type", "Ready");
+	const json_t *ready =
+		td_json_find(td_json_get_path(object, "status.conditions"), "type", "Ready");
 	struct td_pod_info *ret = value;
 	char owner[TD_NAME_MAX];
 
@@ -237,8 +255,10 @@ void td_pod_info_from_json(const json_t *object, void *value)
 	td_hash_labels(td_json_get_path(object, "metadata.labels"), ret->labels);
 	td_hash_pull_secrets(td_json_get_path(object, "spec.imagePullSecrets"), ret->pull_secrets);
 	read_containers(object, ret);
-	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"), &ret->created_wall_ms);
-	(void)td_time_parse(td_json_get_string(ready, "lastTransitionTime"), &ret->ready_changed_wall_ms);
+	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"),
+			    &ret->created_wall_ms);
+	(void)td_time_parse(td_json_get_string(ready, "lastTransitionTime"),
+			    &ret->ready_changed_wall_ms);
 	ret->opted_out = td_pod_opts_out(object);
 	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
 	read_sidecar(object, ret);

@@ -65,14 +65,16 @@ void td_pod_info_from_json(const json_t *object, void *value);
 const struct td_pod_info *td_pod_info_of(const struct td_kube_object *object);
 
 /* NULL: the pod has no container of this name. */
-const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod, const char *name);
+const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod,
+						      const char *name);
 
 /* True if the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name owns the pod. */
 bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
 
 /* True if the pod has every entry of these arrays, which the functions below fill. */
 bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX]);
-bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod, const uint64_t secrets[TD_PULL_SECRETS_MAX]);
+bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
+				  const uint64_t secrets[TD_PULL_SECRETS_MAX]);
 
 void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX]);
 void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_MAX]);

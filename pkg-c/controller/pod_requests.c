@@ -35,14 +35,17 @@ static void remove_injected(json_t *list)
 /* Guesses the pod template of a running pod, by undoing what injection and scheduling have done. */
 static json_t *template_from_pod(const json_t *pod, const char *container)
 {
-	static const char *const annotations[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT, FORMER_GRACE_PERIOD};
-	static const char *const fields[] = {"nodeName", "ephemeralContainers", "priority", "preemptionPolicy"};
+	static const char *const annotations[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT,
+						  FORMER_GRACE_PERIOD};
+	static const char *const fields[] = {"nodeName", "ephemeralContainers", "priority",
+					     "preemptionPolicy"};
 	json_t *template = json_deep_copy(pod);
 	json_t *spec = td_json_get_path(template, "spec");
 	json_t *ticdc = td_json_find_by_name(td_json_get_path(spec, "containers"), container);
 
 	for (size_t i = 0; i < COUNT(annotations); i++)
-		(void)json_object_del(td_json_get_path(template, "metadata.annotations"), annotations[i]);
+		(void)json_object_del(td_json_get_path(template, "metadata.annotations"),
+				      annotations[i]);
 	for (size_t i = 0; i < COUNT(fields); i++)
 		(void)json_object_del(spec, fields[i]);
 	(void)json_object_del(td_json_get_path(ticdc, "lifecycle"), "preStop");
@@ -66,7 +69,8 @@ static void add_claims(json_t *spec, const json_t *workload, const char *pod_nam
 		if (td_json_find_by_name(volumes, name))
 			continue;
 		source = json_pack("{s:o}", "claimName", json_sprintf("%s-%s", name, pod_name));
-		(void)json_array_append_new(volumes, json_pack("{s:s, s:o}", "name", name, "persistentVolumeClaim", source));
+		(void)json_array_append_new(volumes, json_pack("{s:s, s:o}", "name", name,
+							       "persistentVolumeClaim", source));
 	}
 }
 
@@ -82,7 +86,8 @@ static json_t *template_from_workload(const json_t *workload, const char *pod_na
 static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 {
 	json_t *metadata = json_object();
-	json_t *pod = json_pack("{s:s, s:s, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata);
+	json_t *pod = json_pack("{s:s, s:s, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata",
+				metadata);
 
 	/* Setting blockOwnerDeletion would need a permission on the owner. */
 	for (size_t i = 0; i < json_array_size(owners); i++)
@@ -90,7 +95,8 @@ static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 	/* The old name is still in use. */
 	(void)json_object_set_new(metadata, "name", json_sprintf("%.200s-new", old_name));
 	(void)json_object_set(metadata, "labels", td_json_get_path(template, "metadata.labels"));
-	(void)json_object_set(metadata, "annotations", td_json_get_path(template, "metadata.annotations"));
+	(void)json_object_set(metadata, "annotations",
+			      td_json_get_path(template, "metadata.annotations"));
 	(void)json_object_set_new(metadata, "ownerReferences", owners);
 	(void)json_object_set(pod, "spec", td_json_get_path(template, "spec"));
 	json_decref(template);
@@ -109,13 +115,15 @@ static json_t *owner_references_new(const json_t *workload, enum td_workload_kin
 	const struct td_kube_resource *resource = &td_workload_resources[kind];
 	json_t *reference = json_pack("{s:s, s:b}", "kind", kinds[kind], "controller", true);
 
-	(void)json_object_set_new(reference, "apiVersion", json_sprintf("%s/%s", resource->group, resource->version));
+	(void)json_object_set_new(reference, "apiVersion",
+				  json_sprintf("%s/%s", resource->group, resource->version));
 	(void)json_object_set(reference, "name", td_json_get_path(workload, "metadata.name"));
 	(void)json_object_set(reference, "uid", td_json_get_path(workload, "metadata.uid"));
 	return json_pack("[o]", reference);
 }
 
-static json_t *missing_pod_new(const struct td_workload_cache *cache, const struct td_workload_filter *filter)
+static json_t *missing_pod_new(const struct td_workload_cache *cache,
+			       const struct td_workload_filter *filter)
 {
 	struct td_workloads workloads;
 	const char *name;
@@ -127,7 +135,9 @@ static json_t *missing_pod_new(const struct td_workload_cache *cache, const stru
 		template = td_workloads_group_template_new(workloads.first, filter->selector);
 	else
 		template = template_from_workload(workloads.first, name);
-	return template ? pod_new(name, template, owner_references_new(workloads.first, workloads.first_kind)) : NULL;
+	return template ? pod_new(name, template,
+				  owner_references_new(workloads.first, workloads.first_kind))
+			: NULL;
 }
 
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
@@ -139,8 +149,10 @@ json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache
 
 	if (!pod)
 		return missing_pod_new(cache, filter);
-	template = owner ? template_from_workload(owner, name) : template_from_pod(pod, filter->container);
-	return pod_new(name, template, json_deep_copy(td_json_get_path(pod, "metadata.ownerReferences")));
+	template = owner ? template_from_workload(owner, name)
+			 : template_from_pod(pod, filter->container);
+	return pod_new(name, template,
+		       json_deep_copy(td_json_get_path(pod, "metadata.ownerReferences")));
 }
 
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control)
@@ -149,10 +161,11 @@ json_t *td_control_pod_new(const json_t *replacement, enum td_control control)
 	json_t *metadata = td_json_get_path(pod, "metadata");
 
 	if (control == TD_CONTROL_OPTED_OUT)
-		(void)json_object_set_new(ensure_member(metadata, "annotations", json_object()), TD_INJECT,
-					  json_string("false"));
+		(void)json_object_set_new(ensure_member(metadata, "annotations", json_object()),
+					  TD_INJECT, json_string("false"));
 	if (control == TD_CONTROL_DEFAULT_LABEL)
-		(void)json_object_set_new(ensure_member(metadata, "labels", json_object()), TD_DEFAULT_LABEL_KEY,
+		(void)json_object_set_new(ensure_member(metadata, "labels", json_object()),
+					  TD_DEFAULT_LABEL_KEY,
 					  json_string(TD_DEFAULT_LABEL_VALUE));
 	return pod;
 }
@@ -164,17 +177,20 @@ json_t *td_eviction_new(const char *name, const char *uid)
 	json_t *eviction = json_pack("{s:s, s:s}", "apiVersion", "policy/v1", "kind", "Eviction");
 
 	(void)json_object_set_new(eviction, "metadata", json_pack("{s:s}", "name", name));
-	(void)json_object_set_new(eviction, "deleteOptions", json_pack("{s:{s:s}}", "preconditions", "uid", uid));
+	(void)json_object_set_new(eviction, "deleteOptions",
+				  json_pack("{s:{s:s}}", "preconditions", "uid", uid));
 	return eviction;
 }
 
 /* The pod keeps its NAME/SPEC, and gets the template's IMAGE. */
-static json_t *made_with_new(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+static json_t *made_with_new(const struct td_sidecartemplate *template,
+			     const struct td_pod_info *pod)
 {
 	int spec_len = (int)(td_made_with_image(pod->made_with) - pod->made_with);
 	char text[2 * TD_MADE_WITH_MAX];
 
-	td_snprintf_utf8(text, sizeof(text), "%.*s%s", spec_len, pod->made_with, td_made_with_image(template->made_with));
+	td_snprintf_utf8(text, sizeof(text), "%.*s%s", spec_len, pod->made_with,
+			 td_made_with_image(template->made_with));
 	return td_json_string(text);
 }
 
@@ -186,13 +202,15 @@ static json_t *renewed_new(const struct td_pod_info *pod)
 	return json_sprintf("%lld", (long long)pod->sidecar_restarts);
 }
 
-json_t *td_image_patch_new(const struct td_sidecartemplate *template, const struct td_kube_object *pod)
+json_t *td_image_patch_new(const struct td_sidecartemplate *template,
+			   const struct td_kube_object *pod)
 {
 	const struct td_pod_info *info = td_pod_info_of(pod);
-	json_t *annotations =
-		json_pack("{s:o, s:o}", TD_MADE_WITH, made_with_new(template, info), TD_RENEWED, renewed_new(info));
+	json_t *annotations = json_pack("{s:o, s:o}", TD_MADE_WITH, made_with_new(template, info),
+					TD_RENEWED, renewed_new(info));
 	json_t *metadata = json_pack("{s:s, s:o}", "uid", pod->uid, "annotations", annotations);
-	json_t *sidecar = json_pack("{s:s, s:s}", "name", TD_SIDECAR_NAME, "image", template->image);
+	json_t *sidecar =
+		json_pack("{s:s, s:s}", "name", TD_SIDECAR_NAME, "image", template->image);
 	const char *list = info->is_init ? "initContainers" : "containers";
 
 	return json_pack("{s:o, s:{s:[o]}}", "metadata", metadata, "spec", list, sidecar);

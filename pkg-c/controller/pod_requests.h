@@ -31,6 +31,7 @@ json_t *td_eviction_new(const char *name, const char *uid);
 
 /* A strategic merge patch that gives this very pod's sidecar the template's image. Only that
  * container restarts. */
-json_t *td_image_patch_new(const struct td_sidecartemplate *template, const struct td_kube_object *pod);
+json_t *td_image_patch_new(const struct td_sidecartemplate *template,
+			   const struct td_kube_object *pod);
 
 #endif

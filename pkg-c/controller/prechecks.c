@@ -19,7 +19,8 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 {
 	uint64_t pods = td_key_add(prechecks->spec_key, prechecks->membership);
 	uint64_t subject = td_key_add(prechecks->spec_key, prechecks->pod_key);
-	uint64_t replacement = td_key_add(td_key_add(pods, subject), prechecks->owners_key + prechecks->pod_is_missing);
+	uint64_t replacement = td_key_add(td_key_add(pods, subject),
+					  prechecks->owners_key + prechecks->pod_is_missing);
 
 	switch (id) {
 	case TD_CHECK_TEMPLATE:
@@ -40,26 +41,31 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 	case TD_CHECK_ADMISSION:
 		return replacement;
 	case TD_CHECK_QUOTAS:
-		return td_key_add(replacement, prechecks->checks[TD_CHECK_ADMISSION].answer_err.code);
+		return td_key_add(replacement,
+				  prechecks->checks[TD_CHECK_ADMISSION].answer_err.code);
 	case TD_CHECK_CONTROL:
 		return td_key_add(replacement, prechecks->control);
 	}
 	return prechecks->spec_key;
 }
 
-bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first, enum td_check last, int64_t now_ms)
+bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first,
+			 enum td_check last, int64_t now_ms)
 {
 	for (enum td_check id = first; id <= last; id++)
-		if (!td_check_is_valid(&prechecks->checks[id].result, td_check_key(prechecks, id), now_ms))
+		if (!td_check_is_valid(&prechecks->checks[id].result, td_check_key(prechecks, id),
+				       now_ms))
 			return false;
 	return true;
 }
 
 static bool inputs_are_valid(const struct td_prechecks *prechecks, enum td_check id, int64_t now_ms)
 {
-	if (id >= TD_CHECK_CLUSTER && !td_checks_are_valid(prechecks, TD_CHECK_TEMPLATE, TD_CHECK_GROUPS, now_ms))
+	if (id >= TD_CHECK_CLUSTER &&
+	    !td_checks_are_valid(prechecks, TD_CHECK_TEMPLATE, TD_CHECK_GROUPS, now_ms))
 		return false;
-	return id <= TD_CHECK_ADMISSION || td_checks_are_valid(prechecks, TD_CHECK_ADMISSION, id - 1, now_ms);
+	return id <= TD_CHECK_ADMISSION ||
+	       td_checks_are_valid(prechecks, TD_CHECK_ADMISSION, id - 1, now_ms);
 }
 
 bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id)
@@ -71,7 +77,8 @@ bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id
 
 static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_kind kind)
 {
-	return prechecks->workloads.replicas < 0 || json_array_size(prechecks->cache.lists[kind]) > 0;
+	return prechecks->workloads.replicas < 0 ||
+	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
 /* As in struct td_check_demand. */
@@ -100,7 +107,8 @@ static int64_t view_due_ms(const struct td_prechecks *prechecks, bool needs_view
 	if (needs_view)
 		return view_matches ? result->time.observed_ms + TD_FRESH_CHECK_MS : TD_NEVER_MS;
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
-		if (prechecks->checks[id].result.errors.is_running && !prechecks->checks[id].err_lasts)
+		if (prechecks->checks[id].result.errors.is_running &&
+		    !prechecks->checks[id].err_lasts)
 			return result->time.observed_ms + WITNESS_PERIOD_MS;
 	return INT64_MAX;
 }
@@ -123,20 +131,26 @@ static bool awaits_confirmation(const struct check *check)
 	       !check->result.errors.is_running;
 }
 
-void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view, struct td_clock *clock)
+void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view,
+		      struct td_clock *clock)
 {
-	int64_t view_ms = view_due_ms(prechecks, needs_view || pace == TD_PACE_ACTING, watch_matches(prechecks));
+	int64_t view_ms = view_due_ms(prechecks, needs_view || pace == TD_PACE_ACTING,
+				      watch_matches(prechecks));
 
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		struct check *check = &prechecks->checks[id];
-		const struct td_check_demand demand = {pace, prechecks->action_ms, owner_kinds(prechecks, id)};
-		int64_t due_ms = td_check_schedule(id, &check->result, td_check_key(prechecks, id), &demand);
+		const struct td_check_demand demand = {pace, prechecks->action_ms,
+						       owner_kinds(prechecks, id)};
+		int64_t due_ms =
+			td_check_schedule(id, &check->result, td_check_key(prechecks, id), &demand);
 
 		if (id == TD_CHECK_PODS && view_ms < due_ms)
 			due_ms = view_ms;
-		if (awaits_confirmation(check) && check->result.time.observed_ms + CONFIRMATION_PERIOD_MS < due_ms)
+		if (awaits_confirmation(check) &&
+		    check->result.time.observed_ms + CONFIRMATION_PERIOD_MS < due_ms)
 			due_ms = check->result.time.observed_ms + CONFIRMATION_PERIOD_MS;
-		if (td_queue_is_busy(&check->call) || !inputs_are_valid(prechecks, id, clock->now_ms))
+		if (td_queue_is_busy(&check->call) ||
+		    !inputs_are_valid(prechecks, id, clock->now_ms))
 			continue;
 		if (td_clock_reached_or_wake(clock, due_ms))
 			td_check_start(check, clock);
@@ -150,13 +164,16 @@ void td_prechecks_action_ended(struct td_prechecks *prechecks, int64_t now_ms)
 
 /* ---- the report ---- */
 
-struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks, const struct td_kube_object *template,
+struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
+					   const struct td_kube_object *template,
 					   uint64_t membership, int64_t now_ms)
 {
-	uint64_t spec_key = td_key_add_text((uint64_t)td_sidecartemplate_of(template)->generation, template->uid);
+	uint64_t spec_key = td_key_add_text((uint64_t)td_sidecartemplate_of(template)->generation,
+					    template->uid);
 
 	if (spec_key != prechecks->spec_key) {
-		(void)td_strlcpy_utf8(prechecks->template_name, sizeof(prechecks->template_name), template->name);
+		(void)td_strlcpy_utf8(prechecks->template_name, sizeof(prechecks->template_name),
+				      template->name);
 		prechecks->template = *td_sidecartemplate_of(template);
 		prechecks->spec_key = spec_key;
 		prechecks->spec_since_ms = now_ms;
@@ -164,15 +181,17 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks, const
 		memset(prechecks->conditions, 0, sizeof(prechecks->conditions));
 	}
 	prechecks->membership = membership;
-	return (struct td_owners){td_checks_are_valid(prechecks, TD_CHECK_STATEFULSETS, TD_CHECK_GROUPS, now_ms),
-				  prechecks->workloads};
+	return (struct td_owners){
+		td_checks_are_valid(prechecks, TD_CHECK_STATEFULSETS, TD_CHECK_GROUPS, now_ms),
+		prechecks->workloads};
 }
 
 static void set_subject(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject)
 {
 	const struct td_pod_snapshot *pod = subject->pod;
 
-	(void)td_strlcpy_utf8(prechecks->pod_name, sizeof(prechecks->pod_name), pod ? pod->name : "");
+	(void)td_strlcpy_utf8(prechecks->pod_name, sizeof(prechecks->pod_name),
+			      pod ? pod->name : "");
 	(void)td_strlcpy_utf8(prechecks->pod_uid, sizeof(prechecks->pod_uid), pod ? pod->uid : "");
 	prechecks->pod_key = td_key_add_text(0, prechecks->pod_uid);
 	prechecks->pod_is_terminating = pod && pod->terminating;
@@ -180,16 +199,19 @@ static void set_subject(struct td_prechecks *prechecks, const struct td_precheck
 	prechecks->pod_is_missing = subject->pod_is_missing;
 }
 
-static void report_results(const struct td_prechecks *prechecks, int64_t now_ms, struct td_check_snapshot *ret)
+static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,
+			   struct td_check_snapshot *ret)
 {
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		const struct check *check = &prechecks->checks[id];
 		const struct td_check_result *result = &check->result;
-		int64_t observed_ms = result->time.sent_ms < prechecks->action_ms ? TD_NEVER_MS : result->time.observed_ms;
-		bool counts_for_age =
-			result->kind == TD_RESULT_ANSWERED && td_check_guards_action(id, owner_kinds(prechecks, id));
-		bool error_lasts =
-			result->errors.is_running && check->err_lasts && !td_check_is_dispensable(check, &check->err);
+		int64_t observed_ms = result->time.sent_ms < prechecks->action_ms
+					      ? TD_NEVER_MS
+					      : result->time.observed_ms;
+		bool counts_for_age = result->kind == TD_RESULT_ANSWERED &&
+				      td_check_guards_action(id, owner_kinds(prechecks, id));
+		bool error_lasts = result->errors.is_running && check->err_lasts &&
+				   !td_check_is_dispensable(check, &check->err);
 
 		if (counts_for_age && now_ms - observed_ms > ret->age_ms)
 			ret->age_ms = now_ms - observed_ms;
@@ -205,7 +227,8 @@ static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,
 	}
 }
 
-static void report_conditions(const struct td_prechecks *prechecks, int64_t now_ms, struct td_check_snapshot *ret)
+static void report_conditions(const struct td_prechecks *prechecks, int64_t now_ms,
+			      struct td_check_snapshot *ret)
 {
 	static const struct {
 		enum td_condition_type type;
@@ -229,12 +252,13 @@ static void report_conditions(const struct td_prechecks *prechecks, int64_t now_
 	}
 }
 
-void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject, int64_t now_ms,
-			 struct td_check_snapshot *ret)
+void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject,
+			 int64_t now_ms, struct td_check_snapshot *ret)
 {
 	set_subject(prechecks, subject);
 	/* A key can return to an earlier value, and with it a result that was not evaluated. */
-	if (!prechecks->is_evaluated || prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
+	if (!prechecks->is_evaluated ||
+	    prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
 		td_checks_evaluate(prechecks, now_ms);
 	prechecks->evaluated_key = td_check_key(prechecks, TD_CHECK_ADMISSION);
 	if (td_checks_are_valid(prechecks, TD_CHECK_PODS, TD_CHECK_GROUPS, now_ms))
@@ -249,7 +273,8 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 	};
 	if (ret->watch_matches)
 		td_streak_update(&prechecks->watch_lag, false, now_ms);
-	ret->watch_lags = prechecks->watch_lag.is_running && now_ms - prechecks->watch_lag.since_ms >= WATCH_LAG_MS;
+	ret->watch_lags = prechecks->watch_lag.is_running &&
+			  now_ms - prechecks->watch_lag.since_ms >= WATCH_LAG_MS;
 	report_results(prechecks, now_ms, ret);
 	report_conditions(prechecks, now_ms, ret);
 }
@@ -267,7 +292,8 @@ struct td_prechecks *td_prechecks_new(struct td_queue *queue, const char *token_
 	prechecks->token_file = token_file;
 	prechecks->action_ms = TD_NEVER_MS;
 	prechecks->workloads.replicas = -1;
-	prechecks->filter = (struct td_workload_filter){queue->context->config->pod_selector, prechecks->template.container};
+	prechecks->filter = (struct td_workload_filter){queue->context->config->pod_selector,
+							prechecks->template.container};
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		prechecks->checks[id].prechecks = prechecks;
 		prechecks->checks[id].id = id;

@@ -1,8 +1,8 @@
-/* What only the API server can say: who owns the pods, whether a replacement would be admitted and get
- * the right sidecar, and whether a budget allows an eviction. No request has any effect.
+/* What only the API server can say: who owns the pods, whether a replacement would be admitted and
+ * get the right sidecar, and whether a budget allows an eviction. No request has any effect.
  *
- * Each check has one result, which is valid for one key and for some time (check_schedule.h). A result
- * for another generation, pod or set of pods is never reported. */
+ * Each check has one result, which is valid for one key and for some time (check_schedule.h). A
+ * result for another generation, pod or set of pods is never reported. */
 #ifndef TD_CONTROLLER_PRECHECKS_H
 #define TD_CONTROLLER_PRECHECKS_H
 
@@ -25,7 +25,8 @@ struct td_owners {
 };
 
 /* membership: a key of the pods that exist, and of which are terminating. */
-struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks, const struct td_kube_object *template,
+struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
+					   const struct td_kube_object *template,
 					   uint64_t membership, int64_t now_ms);
 
 struct td_prechecks_subject {
@@ -38,15 +39,16 @@ struct td_prechecks_subject {
 };
 
 /* The conditions in *ret are borrowed until the next call. */
-void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject, int64_t now_ms,
-			 struct td_check_snapshot *ret);
+void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject,
+			 int64_t now_ms, struct td_check_snapshot *ret);
 
 /* The latest conditions of this generation, also those that are being checked again. */
 const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
 
 /* Sends the requests that are due. needs_view: the pods must be compared with the watch now,
  * whatever the pace. */
-void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view, struct td_clock *clock);
+void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view,
+		      struct td_clock *clock);
 
 /* An action has ended. No result from before counts as fresh. */
 void td_prechecks_action_ended(struct td_prechecks *prechecks, int64_t now_ms);

@@ -98,14 +98,16 @@ static inline uint64_t version_key(const char *uid, const char *version)
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);
 
 /* True if the checks from first to last all have a valid result. */
-bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first, enum td_check last, int64_t now_ms);
+bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first,
+			 enum td_check last, int64_t now_ms);
 
 /* True if the check has an answer for its present key, however old. */
 bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id);
 
 /* ---- check_requests.c ---- */
 
-/* Sends the check's request. If none is needed, stores the result and asks for another reconcile. */
+/* Sends the check's request. If none is needed, stores the result and asks for another reconcile.
+ */
 void td_check_start(struct check *check, struct td_clock *clock);
 
 /* True if the rollout can do without what the check would have said, had it not failed with err. */
@@ -113,11 +115,13 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 
 /* ---- check_findings.c ---- */
 
-/* Updates cache, workloads and owners_key. Call it whenever an answer that they borrow is replaced. */
+/* Updates cache, workloads and owners_key. Call it whenever an answer that they borrow is replaced.
+ */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
 /* Recomputes each condition whose checks are valid. The others keep their last value. */
 void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms);
-void td_checks_evaluate_pods_found(struct td_prechecks *prechecks, const struct td_pods_found_input *given);
+void td_checks_evaluate_pods_found(struct td_prechecks *prechecks,
+				   const struct td_pods_found_input *given);
 
 #endif

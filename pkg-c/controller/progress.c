@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A changefeed whose checkpoint was at most this far behind, or had moved this recently, replicated. */
+/* A changefeed whose checkpoint was at most this far behind, or had moved this recently,
+ * replicated. */
 #define RECENT_MS 10000
 #define NAMED_MAX 3
 
@@ -35,7 +36,8 @@ static int compare_name(const void *name, const void *entry)
 	return strcmp(name, ((const struct td_progress_entry *)entry)->name);
 }
 
-static struct td_progress_entry next_entry(const struct td_progress *progress, const struct td_changefeed *changefeed)
+static struct td_progress_entry next_entry(const struct td_progress *progress,
+					   const struct td_changefeed *changefeed)
 {
 	const struct td_progress_entry *known = NULL;
 	struct td_progress_entry entry = {
@@ -46,7 +48,8 @@ static struct td_progress_entry next_entry(const struct td_progress *progress, c
 	};
 
 	if (progress->count)
-		known = bsearch(changefeed->name, progress->entries, progress->count, sizeof(*known), compare_name);
+		known = bsearch(changefeed->name, progress->entries, progress->count,
+				sizeof(*known), compare_name);
 	if (known)
 		entry = *known;
 	if (changefeed->checkpoint_wall_ms > entry.checkpoint_wall_ms) {
@@ -58,8 +61,8 @@ static struct td_progress_entry next_entry(const struct td_progress *progress, c
 	return entry;
 }
 
-void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds, size_t count,
-			    int64_t now_ms, int64_t wall_ms)
+void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
+			    size_t count, int64_t now_ms, int64_t wall_ms)
 {
 	struct td_progress_entry *entries = td_alloc((count + 1) * sizeof(*entries));
 
@@ -74,11 +77,12 @@ static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms
 {
 	if (entry->absent_wall_ms > wall_ms)
 		return false;
-	return entry->checkpoint_wall_ms >= wall_ms - RECENT_MS || entry->moved_after_wall_ms >= wall_ms - RECENT_MS;
+	return entry->checkpoint_wall_ms >= wall_ms - RECENT_MS ||
+	       entry->moved_after_wall_ms >= wall_ms - RECENT_MS;
 }
 
-void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms, int64_t since_ms,
-			    char into[TD_TEXT_MAX])
+void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
+			    int64_t since_ms, char into[TD_TEXT_MAX])
 {
 	size_t stuck = 0;
 
@@ -90,8 +94,10 @@ void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wa
 		if (!replicated_at(entry, drain_wall_ms) || entry->moved_after_ms >= since_ms)
 			continue;
 		if (stuck++ < NAMED_MAX)
-			td_snprintf_utf8(into + len, TD_TEXT_MAX - len, "%s%.90s", len ? ", " : "", entry->name);
+			td_snprintf_utf8(into + len, TD_TEXT_MAX - len, "%s%.90s", len ? ", " : "",
+					 entry->name);
 	}
 	if (stuck > NAMED_MAX)
-		td_snprintf_utf8(into + strlen(into), TD_TEXT_MAX - strlen(into), " and %zu more", stuck - NAMED_MAX);
+		td_snprintf_utf8(into + strlen(into), TD_TEXT_MAX - strlen(into), " and %zu more",
+				 stuck - NAMED_MAX);
 }

@@ -22,12 +22,12 @@ struct td_progress {
 void td_progress_done(struct td_progress *progress);
 
 /* changefeeds: all that should replicate, sorted by name. */
-void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds, size_t count,
-			    int64_t now_ms, int64_t wall_ms);
+void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
+			    size_t count, int64_t now_ms, int64_t wall_ms);
 
-/* Writes the names of the changefeeds that replicated at drain_wall_ms and have not been seen to move
- * after since_ms. "": there are none. */
-void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms, int64_t since_ms,
-			    char into[TD_TEXT_MAX]);
+/* Writes the names of the changefeeds that replicated at drain_wall_ms and have not been seen to
+ * move after since_ms. "": there are none. */
+void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
+			    int64_t since_ms, char into[TD_TEXT_MAX]);
 
 #endif

@@ -3,11 +3,12 @@
 
 #include "controller/cure.h"
 
-static void assess_without_injection(const struct td_protection_input *input, struct td_condition *ret)
+static void assess_without_injection(const struct td_protection_input *input,
+				     struct td_condition *ret)
 {
 	size_t pods = input->exposed_pods;
-	const char *lose =
-		pods == 1 ? "pod has a sidecar and loses it when it is" : "pods have a sidecar and lose it when they are";
+	const char *lose = pods == 1 ? "pod has a sidecar and loses it when it is"
+				     : "pods have a sidecar and lose it when they are";
 
 	if (pods == 0)
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
@@ -15,11 +16,13 @@ static void assess_without_injection(const struct td_protection_input *input, st
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecarTemplate",
 			"%zu %s next created, because the release has no SidecarTemplate any more. "
-			"Upgrade the release with sidecarTemplate.rollout=AllPods, or with Remove to take the sidecars out",
+			"Upgrade the release with sidecarTemplate.rollout=AllPods, or with Remove "
+			"to take the sidecars out",
 			pods, lose);
 	else
 		td_condition_set(ret, TD_STATUS_FALSE, "Look",
-				 "%zu %s next created, because rollout is Look. Set it to NewPods or AllPods, "
+				 "%zu %s next created, because rollout is Look. Set it to NewPods "
+				 "or AllPods, "
 				 "or to Remove to take the sidecars out",
 				 pods, lose);
 	if (pods && input->snapshot && input->snapshot->is_from_release)
@@ -28,17 +31,20 @@ static void assess_without_injection(const struct td_protection_input *input, st
 
 static void assess_admission(const struct td_condition *admitted, struct td_condition *ret)
 {
-	bool gets_none = admitted->cause == TD_CAUSE_NO_SIDECAR || admitted->cause == TD_CAUSE_SIDECAR_REFUSED;
+	bool gets_none = admitted->cause == TD_CAUSE_NO_SIDECAR ||
+			 admitted->cause == TD_CAUSE_SIDECAR_REFUSED;
 
 	if (gets_none)
 		*ret = *admitted;
 	else if (admitted->cause == TD_CAUSE_OPTED_OUT || admitted->status == TD_STATUS_UNSET)
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
 	else if (admitted->status == TD_STATUS_TRUE)
-		td_condition_set(ret, TD_STATUS_TRUE, "Injected", "a new pod would get the sidecar");
+		td_condition_set(ret, TD_STATUS_TRUE, "Injected",
+				 "a new pod would get the sidecar");
 	else
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the dry run does not show whether a new pod would get this sidecar: see PodAdmitted");
+				 "the dry run does not show whether a new pod would get this "
+				 "sidecar: see PodAdmitted");
 }
 
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret)

@@ -1,5 +1,5 @@
-/* Rule 4: would a new TiCDC pod get a sidecar, where it should? It should if pods have sidecars, or if
- * the mode is NewPods or AllPods. Pure. */
+/* Rule 4: would a new TiCDC pod get a sidecar, where it should? It should if pods have sidecars, or
+ * if the mode is NewPods or AllPods. Pure. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 
@@ -8,12 +8,13 @@
 struct td_protection_input {
 	/* NULL: the release's SidecarTemplate does not exist. */
 	const struct td_snapshot *snapshot;
-	/* Pods with an injected sidecar whose replacement no other SidecarTemplate would give one. */
+	/* Pods with an injected sidecar whose replacement no other SidecarTemplate would give one.
+	 */
 	size_t exposed_pods;
 };
 
-/* Sets the condition NewPodsProtected, or clears it if no protection is expected. Returns false, and
- * leaves *ret as it is, while a check that it depends on has no result. */
+/* Sets the condition NewPodsProtected, or clears it if no protection is expected. Returns false,
+ * and leaves *ret as it is, while a check that it depends on has no result. */
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret);
 
 #endif

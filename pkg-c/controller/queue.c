@@ -17,7 +17,9 @@ static void on_timer(void *userdata)
 {
 	struct td_queue *queue = userdata;
 	struct td_loop *loop = queue->context->loop;
-	struct td_clock clock = {.now_ms = td_loop_now_ms(loop), .wall_ms = td_loop_wall_ms(loop), .wake_ms = INT64_MAX};
+	struct td_clock clock = {.now_ms = td_loop_now_ms(loop),
+				 .wall_ms = td_loop_wall_ms(loop),
+				 .wake_ms = INT64_MAX};
 
 	if (td_clock_reached_or_wake(&clock, queue->resume_ms))
 		queue->reconcile(&clock, queue->userdata);
@@ -100,7 +102,8 @@ static void check_list_end(const struct td_framer *framer, struct td_error *err)
 {
 	json_t *list = td_kube_parse(td_buf_str(&framer->rest), framer->rest.len, err);
 	const json_t *items = json_object_get(list, "items");
-	bool has_no_other_items = json_is_null(items) || (json_is_array(items) && json_array_size(items) == 0);
+	bool has_no_other_items =
+		json_is_null(items) || (json_is_array(items) && json_array_size(items) == 0);
 
 	if (list && !has_no_other_items)
 		(void)td_error_set(err, TD_ERR_PROTOCOL, "the response is no list");
@@ -122,13 +125,15 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	td_queue_add(call->queue);
 }
 
-void td_queue_list(struct td_queue *queue, struct td_queue_call *call, const struct td_kube_request *request,
-		   td_queue_item_fn on_item, td_kube_done_fn done, void *userdata)
+void td_queue_list(struct td_queue *queue, struct td_queue_call *call,
+		   const struct td_kube_request *request, td_queue_item_fn on_item,
+		   td_kube_done_fn done, void *userdata)
 {
 	struct td_kube_request sent = *request;
 
 	assert(!td_queue_is_busy(call));
-	*call = (struct td_queue_call){.queue = queue, .done = done, .on_item = on_item, .userdata = userdata};
+	*call = (struct td_queue_call){
+		.queue = queue, .done = done, .on_item = on_item, .userdata = userdata};
 	if (on_item) {
 		td_framer_init(&call->framer, TD_FRAMER_ITEMS, ITEM_MAX);
 		sent.on_data = on_data;
@@ -137,8 +142,8 @@ void td_queue_list(struct td_queue *queue, struct td_queue_call *call, const str
 	call->call = td_kube_start(queue->context->kube, &sent, on_response, call);
 }
 
-void td_queue_send(struct td_queue *queue, struct td_queue_call *call, const struct td_kube_request *request,
-		   td_kube_done_fn done, void *userdata)
+void td_queue_send(struct td_queue *queue, struct td_queue_call *call,
+		   const struct td_kube_request *request, td_kube_done_fn done, void *userdata)
 {
 	td_queue_list(queue, call, request, NULL, done, userdata);
 }

@@ -1,8 +1,8 @@
 /* The controller's work queue, and its only way to the API server beside the watches.
  *
- * Requests are sent only during a reconcile, and each takes a token from one bucket. When the bucket
- * is empty, reconciles are postponed. So no fault, also none of the controller's own, sends more
- * than the bucket's size, the requests of one reconcile, and two requests a second. */
+ * Requests are sent only during a reconcile, and each takes a token from one bucket. When the
+ * bucket is empty, reconciles are postponed. So no fault, also none of the controller's own, sends
+ * more than the bucket's size, the requests of one reconcile, and two requests a second. */
 #ifndef TD_CONTROLLER_QUEUE_H
 #define TD_CONTROLLER_QUEUE_H
 
@@ -47,13 +47,14 @@ void td_queue_add(struct td_queue *queue);
 bool td_queue_has_spare_or_wake(const struct td_queue *queue, struct td_clock *clock);
 
 /* As td_kube_start(). The call must not be busy. */
-void td_queue_send(struct td_queue *queue, struct td_queue_call *call, const struct td_kube_request *request,
-		   td_kube_done_fn done, void *userdata);
+void td_queue_send(struct td_queue *queue, struct td_queue_call *call,
+		   const struct td_kube_request *request, td_kube_done_fn done, void *userdata);
 
 /* Sends a LIST and passes its items to on_item, with one item in memory at a time. done gets no
  * object. If it gets an error, the items were not the complete list. */
-void td_queue_list(struct td_queue *queue, struct td_queue_call *call, const struct td_kube_request *request,
-		   td_queue_item_fn on_item, td_kube_done_fn done, void *userdata);
+void td_queue_list(struct td_queue *queue, struct td_queue_call *call,
+		   const struct td_kube_request *request, td_queue_item_fn on_item,
+		   td_kube_done_fn done, void *userdata);
 
 bool td_queue_is_busy(const struct td_queue_call *call);
 

@@ -19,8 +19,9 @@ static double parse_quantity(const char *text)
 	static const struct {
 		const char *suffix;
 		double factor;
-	} units[] = {{"", 1},	     {"n", 1e-9},    {"u", 1e-6},    {"m", 1e-3},   {"k", 1e3},	    {"M", 1e6},
-		     {"G", 1e9},     {"T", 1e12},    {"P", 1e15},    {"E", 1e18},   {"Ki", 0x1p10}, {"Mi", 0x1p20},
+	} units[] = {{"", 1},	     {"n", 1e-9},    {"u", 1e-6},    {"m", 1e-3},
+		     {"k", 1e3},     {"M", 1e6},     {"G", 1e9},     {"T", 1e12},
+		     {"P", 1e15},    {"E", 1e18},    {"Ki", 0x1p10}, {"Mi", 0x1p20},
 		     {"Gi", 0x1p30}, {"Ti", 0x1p40}, {"Pi", 0x1p50}, {"Ei", 0x1p60}};
 	char *end;
 	double number;
@@ -96,7 +97,8 @@ static bool has_prefix(const char *text, const char *prefix)
 static double pod_usage(const json_t *pod, const char *name)
 {
 	bool is_limit = has_prefix(name, "limits.");
-	const char *resource = is_limit || has_prefix(name, "requests.") ? strchr(name, '.') + 1 : name;
+	const char *resource =
+		is_limit || has_prefix(name, "requests.") ? strchr(name, '.') + 1 : name;
 	double amount;
 
 	if (!pod)
@@ -172,7 +174,8 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 
 static bool is_best_effort(const json_t *pod)
 {
-	static const char *const names[] = {"requests.cpu", "requests.memory", "limits.cpu", "limits.memory"};
+	static const char *const names[] = {"requests.cpu", "requests.memory", "limits.cpu",
+					    "limits.memory"};
 
 	for (size_t i = 0; i < COUNT(names); i++)
 		if (pod_usage(pod, names[i]) > 0)
@@ -193,7 +196,8 @@ static bool has_cross_namespace_term(const json_t *affinity)
 			const json_t *weighted = td_json_get_path(item, "podAffinityTerm");
 			const json_t *term = weighted ? weighted : item;
 
-			if (json_array_size(td_json_get_path(term, "namespaces")) || td_json_get_path(term, "namespaceSelector"))
+			if (json_array_size(td_json_get_path(term, "namespaces")) ||
+			    td_json_get_path(term, "namespaceSelector"))
 				return true;
 		}
 	}
@@ -226,7 +230,8 @@ static bool matches_priority_class(const json_t *expression, const char *priorit
 }
 
 /* Scopes that are not known here match, so that their quotas are checked. */
-static bool matches_scope(const char *scope, const json_t *expression, const json_t *pod, const char *priority_class)
+static bool matches_scope(const char *scope, const json_t *expression, const json_t *pod,
+			  const char *priority_class)
 {
 	bool has_deadline = td_json_get_path(pod, "spec.activeDeadlineSeconds") != NULL;
 
@@ -241,8 +246,10 @@ static bool matches_scope(const char *scope, const json_t *expression, const jso
 	if (strcmp(scope, "PriorityClass") == 0)
 		return matches_priority_class(expression, priority_class);
 	if (strcmp(scope, "CrossNamespacePodAffinity") == 0)
-		return has_cross_namespace_term(td_json_get_path(pod, "spec.affinity.podAffinity")) ||
-		       has_cross_namespace_term(td_json_get_path(pod, "spec.affinity.podAntiAffinity"));
+		return has_cross_namespace_term(
+			       td_json_get_path(pod, "spec.affinity.podAffinity")) ||
+		       has_cross_namespace_term(
+			       td_json_get_path(pod, "spec.affinity.podAntiAffinity"));
 	return true;
 }
 
@@ -253,15 +260,18 @@ static bool counts_pod(const json_t *quota, const json_t *pod, const char *prior
 	size_t i;
 
 	json_array_foreach (td_json_get_path(quota, "spec.scopes"), i, item)
-		if (json_is_string(item) && !matches_scope(json_string_value(item), NULL, pod, priority_class))
+		if (json_is_string(item) &&
+		    !matches_scope(json_string_value(item), NULL, pod, priority_class))
 			return false;
 	json_array_foreach (td_json_get_path(quota, "spec.scopeSelector.matchExpressions"), i, item)
-		if (!matches_scope(td_json_get_string_or(item, "scopeName", ""), item, pod, priority_class))
+		if (!matches_scope(td_json_get_string_or(item, "scopeName", ""), item, pod,
+				   priority_class))
 			return false;
 	return true;
 }
 
-const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod, const json_t *new_pod)
+const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod,
+				       const json_t *new_pod)
 {
 	const char *old_class = td_json_get_string_or(old_pod, "spec.priorityClassName", "");
 	/* Before admission, the new pod lacks the cluster's default PriorityClass. */
@@ -277,7 +287,8 @@ const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_po
 		double used = read_amount(quota, "status.used", resource);
 		double freed = counts_old_pod ? pod_usage(old_pod, resource) : 0;
 
-		if (requested > 0 && !is_within(used - freed + requested, parse_quantity(json_string_value(limit))))
+		if (requested > 0 &&
+		    !is_within(used - freed + requested, parse_quantity(json_string_value(limit))))
 			return resource;
 	}
 	return NULL;

@@ -13,6 +13,7 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod);
 
 /* The API server's error names only one quota, so the others are checked with this. Returns the
  * first resource that has no room for the new pod once the old pod is gone. NULL: all have room. */
-const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod, const json_t *new_pod);
+const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod,
+				       const json_t *new_pod);
 
 #endif

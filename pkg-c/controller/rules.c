@@ -28,7 +28,8 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
-	/* A user's request may be deleted at any moment. Only a sidecar's hook would make up for that. */
+	/* A user's request may be deleted at any moment. Only a sidecar's hook would make up for
+	 * that. */
 	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
@@ -39,7 +40,8 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 /* True if the kubelet and TiCDC's port agree that the pod has no TiCDC process. */
 static bool runs_no_ticdc(const struct td_pod_snapshot *pod)
 {
-	bool is_silent = pod->process == TD_PROCESS_ABSENT || pod->process == TD_PROCESS_UNREACHABLE;
+	bool is_silent =
+		pod->process == TD_PROCESS_ABSENT || pod->process == TD_PROCESS_UNREACHABLE;
 
 	return pod->ticdc_down && is_silent;
 }
@@ -53,10 +55,12 @@ static bool has_valid_proof(const struct td_pod_snapshot *pod)
  * keeps the pod empty. That sidecar's hook proves it once more before TiCDC is stopped. */
 static bool sidecar_vouches(const struct td_pod_snapshot *pod)
 {
-	bool is_unreachable = pod->process == TD_PROCESS_UNREACHABLE && pod->drain.load == TD_LOAD_UNREADABLE;
+	bool is_unreachable =
+		pod->process == TD_PROCESS_UNREACHABLE && pod->drain.load == TD_LOAD_UNREADABLE;
 	bool sidecar_works = pod->sidecar == TD_SIDECAR_RUNS && pod->ready;
 
-	return is_unreachable && sidecar_works && pod->drain.is_open && pod->drain.is_served_locally;
+	return is_unreachable && sidecar_works && pod->drain.is_open &&
+	       pod->drain.is_served_locally;
 }
 
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod)
@@ -86,7 +90,8 @@ bool td_checks_are_fresh(const struct td_snapshot *snapshot)
 	return snapshot->checks.complete && snapshot->checks.age_ms <= TD_FRESH_CHECK_MS;
 }
 
-static bool check_matters(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod, enum td_condition_type type)
+static bool check_matters(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+			  enum td_condition_type type)
 {
 	enum td_cause cause = snapshot->checks.conditions[type]->cause;
 	bool only_lacks_sidecar = cause == TD_CAUSE_NO_SIDECAR || cause == TD_CAUSE_TOO_OLD;
@@ -102,18 +107,21 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 	return true;
 }
 
-const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
+					     const struct td_pod_snapshot *pod)
 {
 	/* The budget comes last: its message advises a deletion, which needs all others to pass. */
 	static const enum td_condition_type required[] = {
-		TD_CONDITION_POD_RECREATED, TD_CONDITION_POD_ADMITTED,	   TD_CONDITION_SIDECARS_AUTHORIZED,
-		TD_CONDITION_PODS_FOUND,    TD_CONDITION_EVICTION_ALLOWED,
+		TD_CONDITION_POD_RECREATED,	  TD_CONDITION_POD_ADMITTED,
+		TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_PODS_FOUND,
+		TD_CONDITION_EVICTION_ALLOWED,
 	};
 
 	for (size_t i = 0; i < sizeof(required) / sizeof(required[0]); i++) {
 		const struct td_condition *condition = snapshot->checks.conditions[required[i]];
 
-		if (condition && condition->status == TD_STATUS_FALSE && check_matters(snapshot, pod, required[i]))
+		if (condition && condition->status == TD_STATUS_FALSE &&
+		    check_matters(snapshot, pod, required[i]))
 			return condition;
 	}
 	return NULL;
@@ -147,7 +155,8 @@ static bool is_available(const struct td_pod_snapshot *pod)
 
 static bool awaits_repair(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	return td_pod_is_broken(pod) && !pod->terminating && td_pod_need(snapshot->mode, pod) != TD_NEED_NOTHING;
+	return td_pod_is_broken(pod) && !pod->terminating &&
+	       td_pod_need(snapshot->mode, pod) != TD_NEED_NOTHING;
 }
 
 static bool holds_back(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
@@ -161,7 +170,8 @@ static bool holds_back(const struct td_snapshot *snapshot, const struct td_pod_s
 	return !is_available(pod) || (pod != next && !pod->min_ready);
 }
 
-const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot, const struct td_pod_snapshot *next)
+const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot,
+						      const struct td_pod_snapshot *next)
 {
 	const struct td_pod_snapshot *found = NULL;
 
@@ -182,7 +192,8 @@ bool td_pod_is_missing(const struct td_snapshot *snapshot)
 
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	return td_pod_is_broken(pod) && (pod->ticdc_down || td_pod_need(snapshot->mode, pod) == TD_NEED_IMAGE);
+	return td_pod_is_broken(pod) &&
+	       (pod->ticdc_down || td_pod_need(snapshot->mode, pod) == TD_NEED_IMAGE);
 }
 
 bool td_view_is_fresh(const struct td_snapshot *snapshot)

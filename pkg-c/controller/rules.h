@@ -1,5 +1,5 @@
-/* The rollout's safety rules, each as one predicate of a snapshot. plan.c decides in which order they
- * are asked; nothing else may allow an action. Pure. */
+/* The rollout's safety rules, each as one predicate of a snapshot. plan.c decides in which order
+ * they are asked; nothing else may allow an action. Pure. */
 #ifndef TD_CONTROLLER_RULES_H
 #define TD_CONTROLLER_RULES_H
 
@@ -31,7 +31,8 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
 /* The failed check that forbids replacing the pod. NULL: none of the valid results does. */
-const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
+					     const struct td_pod_snapshot *pod);
 
 /* ---- rule 2: a drain that has begun is finished first ---- */
 

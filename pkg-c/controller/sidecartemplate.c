@@ -10,7 +10,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-const struct td_kube_resource td_sidecartemplates = {"drain.ticdc.dev", "v1alpha1", "sidecartemplates"};
+const struct td_kube_resource td_sidecartemplates = {"drain.ticdc.dev", "v1alpha1",
+						     "sidecartemplates"};
 
 static const char *const mode_names[TD_ROLLOUT_MODE_COUNT] = {
 	[TD_ROLLOUT_NEW_PODS] = "NewPods",
@@ -59,14 +60,21 @@ static size_t parse_enum(const char *const *names, size_t count, const char *nam
 
 static void read_spec(const json_t *spec, struct td_sidecartemplate *ret)
 {
-	const json_t *token = td_json_find_by_name(td_json_get_path(spec, "volumes"), "ticdc-drain-token");
+	const json_t *token =
+		td_json_find_by_name(td_json_get_path(spec, "volumes"), "ticdc-drain-token");
 
-	ret->mode = (enum td_rollout_mode)parse_enum(mode_names, COUNT(mode_names), td_json_get_string(spec, "rollout"));
-	(void)td_strlcpy_utf8(ret->only, sizeof(ret->only), td_json_get_string(spec, "rolloutOnly"));
-	(void)td_strlcpy_utf8(ret->made_with, sizeof(ret->made_with), td_json_get_string(spec, "madeWith"));
-	(void)td_strlcpy_utf8(ret->image, sizeof(ret->image), td_json_get_string(spec, "sidecar.image"));
-	(void)td_strlcpy_utf8(ret->container, sizeof(ret->container), td_json_get_string(spec, "containerName"));
-	(void)td_strlcpy_utf8(ret->token, sizeof(ret->token), td_json_get_string(token, "secret.secretName"));
+	ret->mode = (enum td_rollout_mode)parse_enum(mode_names, COUNT(mode_names),
+						     td_json_get_string(spec, "rollout"));
+	(void)td_strlcpy_utf8(ret->only, sizeof(ret->only),
+			      td_json_get_string(spec, "rolloutOnly"));
+	(void)td_strlcpy_utf8(ret->made_with, sizeof(ret->made_with),
+			      td_json_get_string(spec, "madeWith"));
+	(void)td_strlcpy_utf8(ret->image, sizeof(ret->image),
+			      td_json_get_string(spec, "sidecar.image"));
+	(void)td_strlcpy_utf8(ret->container, sizeof(ret->container),
+			      td_json_get_string(spec, "containerName"));
+	(void)td_strlcpy_utf8(ret->token, sizeof(ret->token),
+			      td_json_get_string(token, "secret.secretName"));
 	td_hash_labels(td_json_get_path(spec, "podLabels"), ret->labels);
 	td_hash_pull_secrets(td_json_get_path(spec, "imagePullSecrets"), ret->pull_secrets);
 	(void)td_json_get_int(spec, "terminationGracePeriodSeconds", &ret->grace_s);
@@ -77,7 +85,8 @@ static void read_last_transition(const json_t *condition, struct td_last_transit
 	const char *status = td_json_get_string(condition, "status");
 
 	if (td_time_parse(td_json_get_string(condition, "lastTransitionTime"), &ret->wall_ms))
-		ret->status = (enum td_condition_status)parse_enum(status_names, COUNT(status_names), status);
+		ret->status = (enum td_condition_status)parse_enum(status_names,
+								   COUNT(status_names), status);
 }
 
 static bool names_generation(const json_t *status, const char *field, int64_t generation)
@@ -92,15 +101,19 @@ static void read_status(const json_t *status, struct td_sidecartemplate *ret)
 	const json_t *conditions = td_json_get_path(status, "conditions");
 
 	for (size_t type = 0; type < TD_CONDITION_COUNT; type++)
-		read_last_transition(td_json_find(conditions, "type", type_names[type]), &ret->last_transition[type]);
-	ret->sidecar_refused = names_generation(status, "sidecarRefusedGeneration", ret->generation);
+		read_last_transition(td_json_find(conditions, "type", type_names[type]),
+				     &ret->last_transition[type]);
+	ret->sidecar_refused =
+		names_generation(status, "sidecarRefusedGeneration", ret->generation);
 	if (!names_generation(status, "observedGeneration", ret->generation))
 		return;
 	(void)td_json_get_int(status, "pods", &ret->pods);
 	(void)td_json_get_int(status, "replaced", &ret->replaced);
-	(void)td_strlcpy_utf8(ret->reason, sizeof(ret->reason), td_json_get_string(status, "reason"));
+	(void)td_strlcpy_utf8(ret->reason, sizeof(ret->reason),
+			      td_json_get_string(status, "reason"));
 	(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod), td_json_get_string(status, "pod"));
-	(void)td_strlcpy_utf8(ret->pod_uid, sizeof(ret->pod_uid), td_json_get_string(status, "podUID"));
+	(void)td_strlcpy_utf8(ret->pod_uid, sizeof(ret->pod_uid),
+			      td_json_get_string(status, "podUID"));
 }
 
 void td_sidecartemplate_from_json(const json_t *object, void *value)
@@ -126,13 +139,15 @@ bool td_sidecartemplate_injects(const struct td_sidecartemplate *template)
 
 /* ---- comparing with pods ---- */
 
-bool td_sidecartemplate_selects(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+bool td_sidecartemplate_selects(const struct td_sidecartemplate *template,
+				const struct td_pod_info *pod)
 {
 	return template->labels[0] != 0 && td_pod_info_has_labels(pod, template->labels);
 }
 
 /* Compares the sums of the labels' hashes, so that their order does not matter. */
-bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template, const char *selector)
+bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
+				     const char *selector)
 {
 	uint64_t labels_sum = 0;
 	uint64_t selector_sum = 0;
@@ -168,7 +183,8 @@ static bool has_other_spec(const struct td_sidecartemplate *template, const stru
 
 /* Mirrors and digests change an image's name, so the annotation is compared instead. It is wrong
  * only after another client has set the image, as `kubectl set image` does. */
-static bool has_other_image(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+static bool has_other_image(const struct td_sidecartemplate *template,
+			    const struct td_pod_info *pod)
 {
 	const char *image_hash = td_made_with_image(template->made_with);
 
@@ -179,7 +195,8 @@ static bool has_other_image(const struct td_sidecartemplate *template, const str
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;
 }
 
-unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
+unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
+				  const struct td_pod_info *pod)
 {
 	bool has_sidecar = pod->pod.sidecar != TD_SIDECAR_NONE;
 	bool is_injected = has_sidecar && pod->made_with[0];
@@ -196,13 +213,15 @@ unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, con
 	/* A running pod cannot get a pull Secret, and the kubelet stops the old container before it
 	 * pulls the new image. Without the Secret, the pod would be left with no sidecar. */
 	if (has_other_image(template, pod))
-		drift |= td_pod_info_has_pull_secrets(pod, template->pull_secrets) ? TD_DRIFT_IMAGE : TD_DRIFT_SPEC;
+		drift |= td_pod_info_has_pull_secrets(pod, template->pull_secrets) ? TD_DRIFT_IMAGE
+										   : TD_DRIFT_SPEC;
 	return drift;
 }
 
 /* ---- writing the status ---- */
 
-static json_t *condition_new(const struct td_sidecartemplate_status *status, size_t type, int64_t transition_wall_ms)
+static json_t *condition_new(const struct td_sidecartemplate_status *status, size_t type,
+			     int64_t transition_wall_ms)
 {
 	const struct td_condition *condition = &status->conditions[type];
 	bool is_summary = type == TD_CONDITION_READY || type == TD_CONDITION_STALLED;
@@ -215,7 +234,8 @@ static json_t *condition_new(const struct td_sidecartemplate_status *status, siz
 	(void)json_object_set_new(object, "type", json_string(type_names[type]));
 	(void)json_object_set_new(object, "status", json_string(status_names[condition->status]));
 	(void)json_object_set_new(object, "reason", json_string(reason));
-	(void)json_object_set_new(object, "message", td_message_with_namespace(message, status->namespace_));
+	(void)json_object_set_new(object, "message",
+				  td_message_with_namespace(message, status->namespace_));
 	if (condition->set[0])
 		(void)json_object_set_new(object, "set", td_json_string(condition->set));
 	(void)json_object_set_new(object, "lastTransitionTime", json_string(time));
@@ -223,10 +243,13 @@ static json_t *condition_new(const struct td_sidecartemplate_status *status, siz
 	return object;
 }
 
-json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
-					struct td_last_transition last_transition[TD_CONDITION_COUNT], int64_t wall_ms)
+json_t *
+td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
+				struct td_last_transition last_transition[TD_CONDITION_COUNT],
+				int64_t wall_ms)
 {
-	json_t *refusal_mark = status->sidecar_refused ? json_integer(status->generation) : json_null();
+	json_t *refusal_mark =
+		status->sidecar_refused ? json_integer(status->generation) : json_null();
 	json_t *conditions = json_array();
 	json_t *object = json_object();
 
@@ -237,7 +260,8 @@ json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *
 			continue;
 		if (now != last_transition[type].status)
 			last_transition[type] = (struct td_last_transition){now, wall_ms};
-		(void)json_array_append_new(conditions, condition_new(status, type, last_transition[type].wall_ms));
+		(void)json_array_append_new(
+			conditions, condition_new(status, type, last_transition[type].wall_ms));
 	}
 	(void)json_object_set_new(object, "observedGeneration", json_integer(status->generation));
 	(void)json_object_set_new(object, "sidecarRefusedGeneration", refusal_mark);
@@ -247,7 +271,8 @@ json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *
 	(void)json_object_set_new(object, "pod", json_string(status->pod));
 	(void)json_object_set_new(object, "podUID", json_string(status->pod_uid));
 	(void)json_object_set_new(object, "reason", json_string(status->reason));
-	(void)json_object_set_new(object, "message", td_message_with_namespace(status->message, status->namespace_));
+	(void)json_object_set_new(object, "message",
+				  td_message_with_namespace(status->message, status->namespace_));
 	(void)json_object_set_new(object, "conditions", conditions);
 	return json_pack("{s:o}", "status", object);
 }

@@ -9,7 +9,13 @@
 extern const struct td_kube_resource td_sidecartemplates;
 
 /* spec.rollout. NewPods is the default. */
-enum td_rollout_mode { TD_ROLLOUT_NEW_PODS, TD_ROLLOUT_LOOK, TD_ROLLOUT_ALL_PODS, TD_ROLLOUT_REMOVE, TD_ROLLOUT_MODE_COUNT };
+enum td_rollout_mode {
+	TD_ROLLOUT_NEW_PODS,
+	TD_ROLLOUT_LOOK,
+	TD_ROLLOUT_ALL_PODS,
+	TD_ROLLOUT_REMOVE,
+	TD_ROLLOUT_MODE_COUNT
+};
 const char *td_rollout_mode_name(enum td_rollout_mode mode);
 
 enum td_condition_type {
@@ -102,10 +108,12 @@ const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_obje
 bool td_sidecartemplate_injects(const struct td_sidecartemplate *template);
 
 /* True if the pod has all of the podLabels. */
-bool td_sidecartemplate_selects(const struct td_sidecartemplate *template, const struct td_pod_info *pod);
+bool td_sidecartemplate_selects(const struct td_sidecartemplate *template,
+				const struct td_pod_info *pod);
 
 /* True if the podLabels are exactly those of the selector "a=b,c=d". */
-bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template, const char *selector);
+bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
+				     const char *selector);
 
 enum td_drift {
 	TD_DRIFT_NONE = 0,
@@ -117,7 +125,8 @@ enum td_drift {
 
 /* How the pod differs from the template, as flags of enum td_drift. A pod that opts out needs no
  * sidecar. A sidecar from the owner's pod template is no drift, because it would come back. */
-unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template, const struct td_pod_info *pod);
+unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
+				  const struct td_pod_info *pod);
 
 /* The ".IMAGE" of a madeWith. If it has none, the empty string at its end. */
 const char *td_made_with_image(const char *made_with);
@@ -139,7 +148,9 @@ struct td_sidecartemplate_status {
 };
 
 /* A new merge patch for the status. Updates last_transition for each condition that changes. */
-json_t *td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
-					struct td_last_transition last_transition[TD_CONDITION_COUNT], int64_t wall_ms);
+json_t *
+td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
+				struct td_last_transition last_transition[TD_CONDITION_COUNT],
+				int64_t wall_ms);
 
 #endif

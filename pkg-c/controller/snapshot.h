@@ -98,7 +98,8 @@ struct td_pod_snapshot {
 
 	struct td_drain_snapshot drain;
 	enum td_dry_drain dry_drain;
-	/* True if this is the pod that the controller has last asked to drain, or must replace again. */
+	/* True if this is the pod that the controller has last asked to drain, or must replace
+	 * again. */
 	bool is_target;
 	/* True if the controller has asked to drain the TiCDC process that runs in the pod now. */
 	bool drain_asked;
@@ -132,9 +133,11 @@ struct td_ticdc_snapshot {
 	/* True if TiCDC was asked since the pods last changed. */
 	bool surveyed;
 	int64_t age_ms;
-	/* For how long all surveys have shown no coordinator and no other capture. -1: they do not. */
+	/* For how long all surveys have shown no coordinator and no other capture. -1: they do not.
+	 */
 	int64_t headless_ms;
-	/* Changefeeds that replicated before the last replacement and have not moved since. "": none. */
+	/* Changefeeds that replicated before the last replacement and have not moved since. "":
+	 * none. */
 	const char *stuck_changefeeds;
 	bool progress_overdue;
 	/* Why the subject's TiCDC could not be asked. "": no error. */

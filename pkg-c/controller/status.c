@@ -20,7 +20,8 @@
 
 /* The reason of ReplacementMatches is where the count of futile replacements is stored: a CRD of an
  * earlier release would prune a new field. */
-static const char *const futile_reasons[TD_REPLACEMENTS_MAX + 1] = {"", "FailedOnce", "FailedTwice", "GaveUp"};
+static const char *const futile_reasons[TD_REPLACEMENTS_MAX + 1] = {"", "FailedOnce", "FailedTwice",
+								    "GaveUp"};
 
 /* ---- reading ---- */
 
@@ -33,18 +34,23 @@ void td_stored_status_from_json(const json_t *object, void *value)
 {
 	struct td_stored_status *ret = value;
 	const json_t *status = td_json_get_path(object, "status");
-	const json_t *matches = td_json_find(td_json_get_path(status, "conditions"), "type", "ReplacementMatches");
+	const json_t *matches =
+		td_json_find(td_json_get_path(status, "conditions"), "type", "ReplacementMatches");
 	const json_t *condition;
 	size_t i;
 
 	td_sidecartemplate_from_json(object, &ret->template);
 	ret->key = td_key_add_text(ret->template.sidecar_refused, ret->template.reason);
 	ret->key = td_key_add_text(ret->key, td_json_get_string_or(status, "message", ""));
-	ret->key = td_key_add(ret->key, (uint64_t)json_integer_value(td_json_get_path(status, "updated")));
-	ret->key = td_key_add(td_key_add(ret->key, (uint64_t)ret->template.pods), (uint64_t)ret->template.replaced);
+	ret->key = td_key_add(ret->key,
+			      (uint64_t)json_integer_value(td_json_get_path(status, "updated")));
+	ret->key = td_key_add(td_key_add(ret->key, (uint64_t)ret->template.pods),
+			      (uint64_t)ret->template.replaced);
 	json_array_foreach (td_json_get_path(status, "conditions"), i, condition) {
-		ret->key = td_key_add_text(ret->key, td_json_get_string_or(condition, "status", ""));
-		ret->key = td_key_add_text(ret->key, td_json_get_string_or(condition, "reason", ""));
+		ret->key =
+			td_key_add_text(ret->key, td_json_get_string_or(condition, "status", ""));
+		ret->key =
+			td_key_add_text(ret->key, td_json_get_string_or(condition, "reason", ""));
 	}
 	if (!ret->template.reason[0])
 		return;
@@ -53,12 +59,14 @@ void td_stored_status_from_json(const json_t *object, void *value)
 	for (unsigned count = 1; count <= TD_REPLACEMENTS_MAX; count++)
 		if (td_json_string_equals(matches, "reason", futile_reasons[count]))
 			ret->futile_replacements = count;
-	ret->names_target = has_reason(ret, TD_SITUATION_DRAINING) || has_reason(ret, TD_SITUATION_EVICTING) ||
+	ret->names_target = has_reason(ret, TD_SITUATION_DRAINING) ||
+			    has_reason(ret, TD_SITUATION_EVICTING) ||
 			    has_reason(ret, TD_SITUATION_FUTILE);
 }
 
 /* True if the response to the last write is newer than what the watch has shown. */
-static bool response_is_newer(const struct td_status_writer *writer, const struct td_kube_object *template)
+static bool response_is_newer(const struct td_status_writer *writer,
+			      const struct td_kube_object *template)
 {
 	int64_t written, watched;
 
@@ -66,11 +74,13 @@ static bool response_is_newer(const struct td_status_writer *writer, const struc
 	       td_parse_int64(template->version, 0, INT64_MAX, &watched) && written > watched;
 }
 
-const struct td_stored_status *td_status_stored(struct td_status_writer *writer, const struct td_kube_object *template)
+const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
+						const struct td_kube_object *template)
 {
 	if (strcmp(writer->uid, template->uid) != 0) {
 		td_queue_cancel(&writer->call);
-		*writer = (struct td_status_writer){.queue = writer->queue, .events = writer->events};
+		*writer =
+			(struct td_status_writer){.queue = writer->queue, .events = writer->events};
 		(void)td_strlcpy_utf8(writer->name, sizeof(writer->name), template->name);
 		(void)td_strlcpy_utf8(writer->uid, sizeof(writer->uid), template->uid);
 	}
@@ -80,21 +90,25 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 /* ---- composing ---- */
 
 /* The refusal mark stays as it is while the dry run has no result. */
-static bool is_sidecar_refused(const struct td_snapshot *snapshot, const struct td_stored_status *stored)
+static bool is_sidecar_refused(const struct td_snapshot *snapshot,
+			       const struct td_stored_status *stored)
 {
-	const struct td_condition *admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	const struct td_condition *admitted =
+		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
-	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED : stored->template.sidecar_refused;
+	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED
+			: stored->template.sidecar_refused;
 }
 
 static void describe_futility(unsigned count, struct td_condition *ret)
 {
 	count = count < TD_REPLACEMENTS_MAX ? count : TD_REPLACEMENTS_MAX;
-	td_condition_set(ret, TD_STATUS_FALSE, futile_reasons[count],
-			 "a pod was replaced %u of at most %d times, and does not match the SidecarTemplate", count,
-			 TD_REPLACEMENTS_MAX);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, futile_reasons[count],
+		"a pod was replaced %u of at most %d times, and does not match the SidecarTemplate",
+		count, TD_REPLACEMENTS_MAX);
 }
 
 static enum td_condition_status status_of(bool holds)
@@ -116,8 +130,10 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
-	/* A new controller must learn which replacement is awaited, whatever else there is to say. */
-	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE && plan->pace == TD_PACE_WAITING) {
+	/* A new controller must learn which replacement is awaited, whatever else there is to say.
+	 */
+	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE &&
+	    plan->pace == TD_PACE_WAITING) {
 		ret->pod = snapshot->replaced_pod;
 		ret->pod_uid = snapshot->replaced_uid;
 	}
@@ -127,15 +143,19 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->conditions[TD_CONDITION_STALLED].status = status_of(health == TD_HEALTH_STALLED);
 	ret->conditions[TD_CONDITION_NEW_PODS_PROTECTED] = *report->protection;
 	if (snapshot->futile_replacements)
-		describe_futility(snapshot->futile_replacements, &ret->conditions[TD_CONDITION_REPLACEMENT_MATCHES]);
+		describe_futility(snapshot->futile_replacements,
+				  &ret->conditions[TD_CONDITION_REPLACEMENT_MATCHES]);
 }
 
-static struct td_status_summary summarize(const struct td_sidecartemplate_status *status, const struct td_plan *plan)
+static struct td_status_summary summarize(const struct td_sidecartemplate_status *status,
+					  const struct td_plan *plan)
 {
 	struct td_status_summary summary = {.situation = plan->situation};
-	const int64_t numbers[] = {status->pods, status->updated, status->replaced, status->sidecar_refused};
+	const int64_t numbers[] = {status->pods, status->updated, status->replaced,
+				   status->sidecar_refused};
 
-	summary.state = td_key_add_text(td_key_add(plan->situation, (uint64_t)status->generation), status->pod_uid);
+	summary.state = td_key_add_text(td_key_add(plan->situation, (uint64_t)status->generation),
+					status->pod_uid);
 	summary.state = td_key_add_text(summary.state, plan->check ? plan->check->reason : "");
 	summary.key = td_key_add_text(summary.state, status->message);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
@@ -152,13 +172,15 @@ static struct td_status_summary summarize(const struct td_sidecartemplate_status
 
 static void announce(struct td_status_writer *writer)
 {
-	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate", writer->name, writer->uid};
+	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate",
+						    writer->name, writer->uid};
 	const char *reason = td_situation_reason(writer->sent.situation);
 	bool is_stalled = td_situation_health(writer->sent.situation) == TD_HEALTH_STALLED;
 
 	if (writer->sent.state == writer->written.state)
 		return;
-	td_log(is_stalled ? TD_LOG_WARN : TD_LOG_INFO, "rollout", "reason", reason, "message", writer->sent_message, NULL);
+	td_log(is_stalled ? TD_LOG_WARN : TD_LOG_INFO, "rollout", "reason", reason, "message",
+	       writer->sent_message, NULL);
 	if (is_stalled)
 		td_events_record(writer->events, &subject, "Warning", reason, writer->sent_message);
 	else if (writer->sent.situation == TD_SITUATION_COMPLETE && !writer->sent_over_complete)
@@ -171,13 +193,15 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	int64_t now_ms = td_loop_now_ms(writer->queue->context->loop);
 	bool is_conflict = err->http_status == 409;
 
-	td_streak_update(&writer->rejections, err->code == TD_ERR_HTTP && !td_error_is_transient(err), now_ms);
+	td_streak_update(&writer->rejections,
+			 err->code == TD_ERR_HTTP && !td_error_is_transient(err), now_ms);
 	if (err->code != TD_OK) {
 		writer->rejection = *err;
 		writer->rejected_ms = now_ms;
 		writer->failures++;
 		writer->retry_ms =
-			now_ms + td_backoff_ms(writer->failures, is_conflict ? 250 : RETRY_FIRST_MS, RETRY_MAX_MS);
+			now_ms + td_backoff_ms(writer->failures, is_conflict ? 250 : RETRY_FIRST_MS,
+					       RETRY_MAX_MS);
 		/* The write may have taken effect, so the object's status is not known. */
 		writer->written.key = 0;
 		return;
@@ -188,21 +212,25 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	memset(&writer->response, 0, sizeof(writer->response));
 	td_stored_status_from_json(object, &writer->response);
 	(void)td_strlcpy_utf8(writer->response_version, sizeof(writer->response_version),
-			   td_json_get_string(object, "metadata.resourceVersion"));
+			      td_json_get_string(object, "metadata.resourceVersion"));
 }
 
 static void send_status(struct td_status_writer *writer, const struct td_kube_object *template,
 			const struct td_sidecartemplate_status *status, int64_t wall_ms)
 {
 	const struct td_stored_status *stored = td_status_stored(writer, template);
-	const char *version = response_is_newer(writer, template) ? writer->response_version : template->version;
+	const char *version =
+		response_is_newer(writer, template) ? writer->response_version : template->version;
 	struct td_last_transition transitions[TD_CONDITION_COUNT];
-	struct td_kube_request request = {
-		.verb = TD_KUBE_MERGE_PATCH, .resource = &td_sidecartemplates, .name = writer->name, .subresource = "status"};
+	struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH,
+					  .resource = &td_sidecartemplates,
+					  .name = writer->name,
+					  .subresource = "status"};
 
 	memcpy(transitions, stored->template.last_transition, sizeof(transitions));
 	request.body = td_sidecartemplate_status_patch(status, transitions, wall_ms);
-	(void)json_object_set_new(request.body, "metadata", json_pack("{s:s}", "resourceVersion", version));
+	(void)json_object_set_new(request.body, "metadata",
+				  json_pack("{s:s}", "resourceVersion", version));
 	(void)td_strlcpy_utf8(writer->sent_message, sizeof(writer->sent_message), status->message);
 	writer->sent_over_complete = stored->is_complete;
 	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);
@@ -210,7 +238,8 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 
 /* True if another controller's status for this generation is to be left alone for now. */
 static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
-			   const struct td_snapshot *snapshot, bool has_news, struct td_clock *clock)
+			   const struct td_snapshot *snapshot, bool has_news,
+			   struct td_clock *clock)
 {
 	bool is_foreign = stored->template.reason[0] && stored->key != writer->response.key;
 	/* During an upgrade the controller of the template's own version has the word. */
@@ -226,8 +255,9 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 		return !td_streak_lasts_or_wake(&writer->foreign, FOREIGN_MAX_MS, clock);
 	if (has_news)
 		return false;
-	return !td_streak_lasts_or_wake(&writer->foreign,
-					td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
+	return !td_streak_lasts_or_wake(
+		&writer->foreign,
+		td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
 }
 
 /* Rule 3. After an outage the watch is old, and what it shows must not be reported as a verdict. A
@@ -238,12 +268,14 @@ static bool needs_view(const struct td_status_writer *writer, const struct td_pl
 	bool is_verdict = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
 
-	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING || plan->situation == TD_SITUATION_CHECK_UNANSWERED)
+	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||
+	    plan->situation == TD_SITUATION_CHECK_UNANSWERED)
 		return false;
 	return writer->failures > 0 || (is_verdict && summary->state != writer->written.state);
 }
 
-enum td_status_sync td_status_sync(struct td_status_writer *writer, const struct td_kube_object *template,
+enum td_status_sync td_status_sync(struct td_status_writer *writer,
+				   const struct td_kube_object *template,
 				   const struct td_status_report *report, struct td_clock *clock)
 {
 	const struct td_stored_status *stored = td_status_stored(writer, template);
@@ -253,7 +285,8 @@ enum td_status_sync td_status_sync(struct td_status_writer *writer, const struct
 	struct td_status_summary summary;
 	bool has_news;
 
-	td_streak_update(&writer->checking, plan->situation == TD_SITUATION_CHECKING, clock->now_ms);
+	td_streak_update(&writer->checking, plan->situation == TD_SITUATION_CHECKING,
+			 clock->now_ms);
 	if (td_queue_is_busy(&writer->call))
 		return TD_STATUS_PENDING;
 	if (writer->checking.is_running && stored->template.reason[0] &&

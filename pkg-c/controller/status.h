@@ -1,7 +1,9 @@
-/* Reads and writes the status of the release's SidecarTemplate, and records an Event for each stall.
+/* Reads and writes the status of the release's SidecarTemplate, and records an Event for each
+ * stall.
  *
- * Each write names the resourceVersion that it was decided on, so a late write never replaces a newer
- * status. A status that another controller has written is replaced only after a growing wait. */
+ * Each write names the resourceVersion that it was decided on, so a late write never replaces a
+ * newer status. A status that another controller has written is replaced only after a growing wait.
+ */
 #ifndef TD_CONTROLLER_STATUS_H
 #define TD_CONTROLLER_STATUS_H
 
@@ -78,17 +80,20 @@ struct td_status_writer {
 };
 
 /* The latest known version of the object's status. Borrowed until the next response. */
-const struct td_stored_status *td_status_stored(struct td_status_writer *writer, const struct td_kube_object *template);
+const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
+						const struct td_kube_object *template);
 
 enum td_status_sync {
 	/* The object has had this status, so the plan's action may follow. */
 	TD_STATUS_WRITTEN,
 	TD_STATUS_PENDING,
-	/* The status rests on the watch alone, and is written when a LIST has confirmed the pods. */
+	/* The status rests on the watch alone, and is written when a LIST has confirmed the pods.
+	 */
 	TD_STATUS_NEEDS_VIEW,
 };
 
-enum td_status_sync td_status_sync(struct td_status_writer *writer, const struct td_kube_object *template,
+enum td_status_sync td_status_sync(struct td_status_writer *writer,
+				   const struct td_kube_object *template,
 				   const struct td_status_report *report, struct td_clock *clock);
 
 #endif

@@ -1,4 +1,5 @@
-/* Looks up the SidecarTemplates of the namespace, where several releases may each have their own. */
+/* Looks up the SidecarTemplates of the namespace, where several releases may each have their own.
+ */
 #ifndef TD_CONTROLLER_TEMPLATES_H
 #define TD_CONTROLLER_TEMPLATES_H
 
@@ -8,10 +9,12 @@
 bool td_made_with_names(const char *made_with, const char *template_name);
 
 /* The SidecarTemplate that has added the pod's sidecar. NULL: none, or it is gone. */
-const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates, const struct td_pod_info *pod);
+const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates,
+						    const struct td_pod_info *pod);
 
 /* A SidecarTemplate other than `except` that gives such a pod a sidecar. NULL: there is none. */
-const struct td_kube_object *td_template_injecting(const struct td_informer *templates, const struct td_pod_info *pod,
+const struct td_kube_object *td_template_injecting(const struct td_informer *templates,
+						   const struct td_pod_info *pod,
 						   const struct td_kube_object *except);
 
 #endif

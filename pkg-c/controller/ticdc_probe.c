@@ -1,5 +1,5 @@
-/* One survey and one load read are in flight at most. All calls of a survey run side by side, and it
- * ends after a few seconds whatever they do: a pod on a dead node must not delay it. */
+/* One survey and one load read are in flight at most. All calls of a survey run side by side, and
+ * it ends after a few seconds whatever they do: a pod on a dead node must not delay it. */
 #include "controller/ticdc_probe.h"
 
 #include "base/memory.h"
@@ -16,10 +16,14 @@
 /* After errors for this long the checkpoints count as unknown. */
 #define PROGRESS_KEPT_MS 30000
 
-static const int64_t survey_periods_ms[] = {
-	[TD_PACE_IDLE] = 240000, [TD_PACE_WAITING] = 10000, [TD_PACE_DRAINING] = 5000, [TD_PACE_ACTING] = 1500};
-static const int64_t load_periods_ms[] = {
-	[TD_PACE_IDLE] = 240000, [TD_PACE_WAITING] = 10000, [TD_PACE_DRAINING] = 10000, [TD_PACE_ACTING] = 1500};
+static const int64_t survey_periods_ms[] = {[TD_PACE_IDLE] = 240000,
+					    [TD_PACE_WAITING] = 10000,
+					    [TD_PACE_DRAINING] = 5000,
+					    [TD_PACE_ACTING] = 1500};
+static const int64_t load_periods_ms[] = {[TD_PACE_IDLE] = 240000,
+					  [TD_PACE_WAITING] = 10000,
+					  [TD_PACE_DRAINING] = 10000,
+					  [TD_PACE_ACTING] = 1500};
 
 /* A process in one of the pods, or an outsider: a capture that runs in none of them. */
 struct member {
@@ -87,7 +91,8 @@ static int64_t now_of(const struct td_ticdc_probe *probe)
 }
 
 /* False if the pod has no address. */
-static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *pod, struct endpoint *ret)
+static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *pod,
+			  struct endpoint *ret)
 {
 	const struct td_context *context = probe->queue->context;
 	const struct td_kube_object *object = td_informer_get(context->pods, pod->name);
@@ -127,7 +132,8 @@ static bool is_headless(const struct survey *survey)
 	return true;
 }
 
-static enum td_destination find_destination(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *subject)
+static enum td_destination find_destination(const struct td_ticdc_probe *probe,
+					    const struct td_pod_snapshot *subject)
 {
 	const struct survey *survey = &probe->last;
 
@@ -136,9 +142,11 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe, 
 	for (size_t i = 0; i < survey->capture_count; i++) {
 		const struct td_capture *capture = &survey->captures[i];
 		const struct member *member = find_by_id(survey, capture->id);
-		const struct td_kube_object *pod = td_informer_get(probe->queue->context->pods, subject->name);
+		const struct td_kube_object *pod =
+			td_informer_get(probe->queue->context->pods, subject->name);
 
-		if (member && !member->is_subject && !member->is_terminating && member->state == TD_PROCESS_ALIVE)
+		if (member && !member->is_subject && !member->is_terminating &&
+		    member->state == TD_PROCESS_ALIVE)
 			return TD_DESTINATION_FOUND;
 		/* A capture that the controller does not reach may well be reached by TiCDC. */
 		if (!member && !td_pod_has_address(pod, capture->address, ""))
@@ -150,12 +158,13 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe, 
 static void remember_outsiders(struct td_ticdc_probe *probe, const struct survey *survey)
 {
 	probe->outsider_count = 0;
-	for (size_t i = 0; i < survey->capture_count && probe->outsider_count < OUTSIDERS_MAX; i++) {
+	for (size_t i = 0; i < survey->capture_count && probe->outsider_count < OUTSIDERS_MAX;
+	     i++) {
 		const struct member *member = find_by_id(survey, survey->captures[i].id);
 
 		if (!member || !member->pod_uid[0])
-			(void)td_strlcpy_utf8(probe->outsiders[probe->outsider_count++], TD_ADDRESS_MAX,
-					   survey->captures[i].address);
+			(void)td_strlcpy_utf8(probe->outsiders[probe->outsider_count++],
+					      TD_ADDRESS_MAX, survey->captures[i].address);
 	}
 }
 
@@ -220,7 +229,8 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 	count_response(member->probe);
 }
 
-static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
+			void *userdata)
 {
 	struct td_ticdc_probe *probe = userdata;
 	struct survey *survey = &probe->running;
@@ -228,13 +238,15 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	probe->captures_call = NULL;
 	survey->has_no_leader = td_ticdc_is_no_leader(err);
 	if (err->code == TD_OK) {
-		survey->captures = memcpy(td_alloc(count * sizeof(*captures)), captures, count * sizeof(*captures));
+		survey->captures = memcpy(td_alloc(count * sizeof(*captures)), captures,
+					  count * sizeof(*captures));
 		survey->capture_count = count;
 	}
 	count_response(probe);
 }
 
-static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count, const struct td_error *err, void *userdata)
+static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
+			   const struct td_error *err, void *userdata)
 {
 	struct td_ticdc_probe *probe = userdata;
 
@@ -255,7 +267,8 @@ static struct member *add_member(struct td_ticdc_probe *probe, const struct td_t
 	member->probe = probe;
 	member->state = peer ? TD_PROCESS_UNREACHABLE : TD_PROCESS_ABSENT;
 	if (peer) {
-		member->call = td_ticdc_get_status(probe->queue->context->ticdc, peer, on_status, member);
+		member->call =
+			td_ticdc_get_status(probe->queue->context->ticdc, peer, on_status, member);
 		probe->pending_calls++;
 	}
 	return member;
@@ -273,7 +286,8 @@ static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope 
 	return NULL;
 }
 
-static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, int64_t now_ms)
+static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+			 int64_t now_ms)
 {
 	struct td_ticdc_client *ticdc = probe->queue->context->ticdc;
 	const struct td_snapshot *snapshot = scope->snapshot;
@@ -282,7 +296,8 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 
 	probe->running.key = scope->survey_key;
 	probe->running.sent_ms = now_ms;
-	probe->running.members = td_alloc((snapshot->count + probe->outsider_count) * sizeof(struct member));
+	probe->running.members =
+		td_alloc((snapshot->count + probe->outsider_count) * sizeof(struct member));
 	probe->pending_calls = 0;
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
@@ -290,7 +305,8 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 
 		if (i >= PODS_MAX && pod != scope->subject)
 			continue;
-		member = add_member(probe, find_endpoint(probe, pod, &endpoint) ? &endpoint.peer : NULL);
+		member = add_member(probe,
+				    find_endpoint(probe, pod, &endpoint) ? &endpoint.peer : NULL);
 		(void)td_strlcpy_utf8(member->pod_uid, sizeof(member->pod_uid), pod->uid);
 		member->is_subject = pod == scope->subject;
 		member->is_terminating = pod->terminating;
@@ -298,15 +314,18 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	for (size_t i = 0; i < probe->outsider_count; i++)
 		(void)add_member(probe, &(struct td_ticdc_endpoint){.name = probe->outsiders[i]});
 	if (gateway && find_endpoint(probe, gateway, &endpoint)) {
-		probe->captures_call = td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
+		probe->captures_call =
+			td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
 		if (scope->follows_progress)
-			probe->changefeeds_call = td_ticdc_list_changefeeds(ticdc, &endpoint.peer, on_changefeeds, probe);
+			probe->changefeeds_call = td_ticdc_list_changefeeds(ticdc, &endpoint.peer,
+									    on_changefeeds, probe);
 		probe->pending_calls += 1u + scope->follows_progress;
 	}
 	td_timer_arm(probe->timeout, probe->pending_calls ? SURVEY_TIMEOUT_MS : 0);
 }
 
-static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace)
+static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+			     enum td_pace pace)
 {
 	int64_t period_ms = survey_periods_ms[pace];
 
@@ -327,14 +346,15 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	if (!load)
 		probe->load = TD_LOAD_UNREADABLE;
 	else
-		probe->load = td_work_counts_nonzero(&load->counts) ? TD_LOAD_HAS_WORK : TD_LOAD_EMPTY;
+		probe->load =
+			td_work_counts_nonzero(&load->counts) ? TD_LOAD_HAS_WORK : TD_LOAD_EMPTY;
 	(void)td_strlcpy_utf8(probe->load_error, sizeof(probe->load_error), load ? "" : err->text);
 	td_query_answered(&probe->load_time, probe->load_sent_ms, now_of(probe));
 	td_queue_add(probe->queue);
 }
 
-static void run_load_read(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace,
-			  struct td_clock *clock)
+static void run_load_read(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+			  enum td_pace pace, struct td_clock *clock)
 {
 	struct endpoint endpoint;
 
@@ -345,20 +365,21 @@ static void run_load_read(struct td_ticdc_probe *probe, const struct td_probe_sc
 		probe->load_time = (struct td_query_time){.observed_ms = TD_NEVER_MS};
 		probe->load_error[0] = '\0';
 	}
-	if (!scope->proof_key || probe->load_call || !find_endpoint(probe, scope->subject, &endpoint))
+	if (!scope->proof_key || probe->load_call ||
+	    !find_endpoint(probe, scope->subject, &endpoint))
 		return;
 	if (!td_clock_reached_or_wake(clock, probe->load_time.observed_ms + load_periods_ms[pace]))
 		return;
 	/* The read fails unless the process still has this ID after its metrics. */
-	probe->load_call = td_ticdc_get_load(probe->queue->context->ticdc, &endpoint.peer, scope->subject->drain.capture,
-					     on_load, probe);
+	probe->load_call = td_ticdc_get_load(probe->queue->context->ticdc, &endpoint.peer,
+					     scope->subject->drain.capture, on_load, probe);
 	probe->load_sent_ms = clock->now_ms;
 }
 
 /* ---- the whole ---- */
 
-void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace,
-			struct td_clock *clock)
+void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+			enum td_pace pace, struct td_clock *clock)
 {
 	run_load_read(probe, scope, pace, clock);
 	if (!scope->subject || probe->running.members)
@@ -373,7 +394,8 @@ struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, con
 		const struct member *member = &probe->last.members[i];
 
 		if (strcmp(member->pod_uid, pod_uid) == 0)
-			return (struct td_process){member->state, member->status.id, probe->last.sent_ms};
+			return (struct td_process){member->state, member->status.id,
+						   probe->last.sent_ms};
 	}
 	return (struct td_process){TD_PROCESS_NOT_ASKED, "", TD_NEVER_MS};
 }
@@ -387,14 +409,17 @@ void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key,
 	ret->load_age_ms = now_ms - probe->load_time.observed_ms;
 }
 
-enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
-					  int64_t now_ms, struct td_ticdc_snapshot *ret)
+enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
+					  const struct td_probe_scope *scope, int64_t now_ms,
+					  struct td_ticdc_snapshot *ret)
 {
 	ret->surveyed = probe->last.members && probe->last.key == scope->survey_key;
 	ret->age_ms = now_ms - probe->survey_ms;
-	ret->headless_ms = probe->headless.is_running ? probe->survey_ms - probe->headless.since_ms : -1;
+	ret->headless_ms =
+		probe->headless.is_running ? probe->survey_ms - probe->headless.since_ms : -1;
 	ret->error = probe->load_error[0] ? probe->load_error : probe->last.error;
-	return ret->surveyed && scope->subject ? find_destination(probe, scope->subject) : TD_DESTINATION_UNKNOWN;
+	return ret->surveyed && scope->subject ? find_destination(probe, scope->subject)
+					       : TD_DESTINATION_UNKNOWN;
 }
 
 const struct td_progress *td_ticdc_probe_progress(const struct td_ticdc_probe *probe)

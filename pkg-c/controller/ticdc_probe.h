@@ -1,7 +1,8 @@
 /* What only TiCDC can say. The controller asks it directly, and changes nothing in it.
  *
  * A survey asks every pod's process who it is, and TiCDC for its captures and changefeeds. A load
- * read asks one drained process what it holds now. Neither relies on what a sidecar has reported. */
+ * read asks one drained process what it holds now. Neither relies on what a sidecar has reported.
+ */
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
@@ -44,14 +45,15 @@ enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATIO
 
 /* Fills in all of *ret that is not about changefeeds. Returns whether another capture than the
  * subject's takes work. */
-enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
-					  int64_t now_ms, struct td_ticdc_snapshot *ret);
+enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
+					  const struct td_probe_scope *scope, int64_t now_ms,
+					  struct td_ticdc_snapshot *ret);
 
 /* Empty while the checkpoints are not followed, or cannot be read. */
 const struct td_progress *td_ticdc_probe_progress(const struct td_ticdc_probe *probe);
 
 /* Starts the survey and the load read if they are due. */
-void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope, enum td_pace pace,
-			struct td_clock *clock);
+void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+			enum td_pace pace, struct td_clock *clock);
 
 #endif

@@ -97,17 +97,20 @@ static enum match match_group(const json_t *group, const char *selector)
 
 static bool has_container(const json_t *workload, const char *container)
 {
-	return td_json_find_by_name(td_json_get_path(workload, "spec.template.spec.containers"), container) != NULL;
+	return td_json_find_by_name(td_json_get_path(workload, "spec.template.spec.containers"),
+				    container) != NULL;
 }
 
-static enum match match(const json_t *workload, enum td_workload_kind kind, const struct td_workload_filter *filter)
+static enum match match(const json_t *workload, enum td_workload_kind kind,
+			const struct td_workload_filter *filter)
 {
 	if (kind == TD_WORKLOAD_GROUPS)
 		return match_group(workload, filter->selector);
 	/* Other workloads may have TiCDC's labels, too: an exporter, for example. */
 	if (!has_container(workload, filter->container))
 		return MATCH_NO;
-	return match_selector(td_json_get_path(workload, "spec.template.metadata.labels"), filter->selector, MATCH_NO);
+	return match_selector(td_json_get_path(workload, "spec.template.metadata.labels"),
+			      filter->selector, MATCH_NO);
 }
 
 /* ---- the cache ---- */
@@ -117,7 +120,8 @@ static int64_t read_replicas(const json_t *workload)
 {
 	int64_t replicas = 1;
 
-	if (td_json_get_path(workload, "spec.replicas") && !td_json_get_int(workload, "spec.replicas", &replicas))
+	if (td_json_get_path(workload, "spec.replicas") &&
+	    !td_json_get_int(workload, "spec.replicas", &replicas))
 		return -1;
 	return replicas >= 0 && replicas <= INT32_MAX ? replicas : -1;
 }
@@ -138,14 +142,15 @@ static json_t *find_running_container(const json_t *workloads, const char *conta
 	return NULL;
 }
 
-void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page, const struct td_workload_filter *filter)
+void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page,
+		       const struct td_workload_filter *filter)
 {
 	json_t *workload;
 	size_t i;
 
 	json_array_foreach (td_json_get_path(page, "items"), i, workload) {
-		bool is_first_with_container =
-			runs_container(workload, filter->container) && !find_running_container(kept, filter->container);
+		bool is_first_with_container = runs_container(workload, filter->container) &&
+					       !find_running_container(kept, filter->container);
 
 		if (is_first_with_container || match(workload, kind, filter) != MATCH_NO)
 			(void)json_array_append(kept, workload);
@@ -162,7 +167,8 @@ void td_workload_cache_done(struct td_workload_cache *cache)
 
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container)
 {
-	const json_t *workload = find_running_container(cache->lists[TD_WORKLOAD_STATEFULSETS], container);
+	const json_t *workload =
+		find_running_container(cache->lists[TD_WORKLOAD_STATEFULSETS], container);
 
 	if (!workload)
 		workload = find_running_container(cache->lists[TD_WORKLOAD_DEPLOYMENTS], container);
@@ -171,7 +177,8 @@ json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const
 
 /* ---- the summary ---- */
 
-static void add_workload(struct td_workloads *summary, const json_t *workload, enum td_workload_kind kind)
+static void add_workload(struct td_workloads *summary, const json_t *workload,
+			 enum td_workload_kind kind)
 {
 	int64_t replicas = read_replicas(workload);
 	int64_t min_ready_s = 0;
@@ -217,12 +224,13 @@ void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_c
 			    const struct td_workload_filter *filter)
 {
 	*ret = (struct td_workloads){0};
-	if (!add_matching(ret, cache, filter, MATCH_YES) && !add_matching(ret, cache, filter, MATCH_MAYBE))
+	if (!add_matching(ret, cache, filter, MATCH_YES) &&
+	    !add_matching(ret, cache, filter, MATCH_MAYBE))
 		ret->replicas = -1;
 }
 
-const char *td_workloads_cluster_name(const struct td_workload_cache *cache, const struct td_workload_filter *filter,
-				      const json_t *pod)
+const char *td_workloads_cluster_name(const struct td_workload_cache *cache,
+				      const struct td_workload_filter *filter, const json_t *pod)
 {
 	struct td_workloads workloads;
 
@@ -237,13 +245,17 @@ const char *td_workloads_cluster_name(const struct td_workload_cache *cache, con
 /* The operator uses the group's resources as both requests and limits. */
 static json_t *group_container_new(const json_t *group)
 {
-	const char *image = td_json_get_string_or(group, "spec.template.spec.image", "pingcap/ticdc");
+	const char *image =
+		td_json_get_string_or(group, "spec.template.spec.image", "pingcap/ticdc");
 	const char *version = td_json_get_string_or(group, "spec.template.spec.version", "latest");
 	bool has_tag = strchr(basename(image), ':') != NULL;
 	json_t *limits = json_deep_copy(td_json_get_path(group, "spec.template.spec.resources"));
-	json_t *container = json_pack("{s:s, s:{s:o*}}", "name", "ticdc", "resources", "limits", limits);
+	json_t *container =
+		json_pack("{s:s, s:{s:o*}}", "name", "ticdc", "resources", "limits", limits);
 
-	(void)json_object_set_new(container, "image", has_tag ? json_string(image) : json_sprintf("%s:%s", image, version));
+	(void)json_object_set_new(container, "image",
+				  has_tag ? json_string(image)
+					  : json_sprintf("%s:%s", image, version));
 	return container;
 }
 
@@ -256,10 +268,14 @@ json_t *td_workloads_group_template_new(const json_t *group, const char *selecto
 	if (match_group(group, selector) != MATCH_YES)
 		return NULL;
 	container = group_container_new(group);
-	(void)json_object_update_recursive(container, td_json_find_by_name(td_json_get_path(overlay, "spec.containers"), "ticdc"));
-	template = json_pack("{s:{s:o}, s:{}}", "metadata", "labels", group_pod_labels_new(group), "spec");
+	(void)json_object_update_recursive(
+		container,
+		td_json_find_by_name(td_json_get_path(overlay, "spec.containers"), "ticdc"));
+	template = json_pack("{s:{s:o}, s:{}}", "metadata", "labels", group_pod_labels_new(group),
+			     "spec");
 	(void)json_object_update_recursive(template, overlay);
-	(void)json_object_set_new(td_json_get_path(template, "spec"), "containers", json_pack("[o]", container));
+	(void)json_object_set_new(td_json_get_path(template, "spec"), "containers",
+				  json_pack("[o]", container));
 	/* These entries may be incomplete, because they are merged into the operator's own. */
 	(void)json_object_del(td_json_get_path(template, "spec"), "initContainers");
 	return template;
@@ -276,12 +292,14 @@ static bool is_below_partition(const json_t *statefulset, const char *pod_name)
 	int64_t partition = 0;
 	int64_t ordinal;
 
-	if (!update_revision || td_json_string_equals(statefulset, "status.currentRevision", update_revision))
+	if (!update_revision ||
+	    td_json_string_equals(statefulset, "status.currentRevision", update_revision))
 		return false;
 	if (!dash || !td_parse_int64(dash + 1, 0, INT32_MAX, &ordinal))
 		return false;
 	(void)td_json_get_int(statefulset, "spec.ordinals.start", &start);
-	(void)td_json_get_int(statefulset, "spec.updateStrategy.rollingUpdate.partition", &partition);
+	(void)td_json_get_int(statefulset, "spec.updateStrategy.rollingUpdate.partition",
+			      &partition);
 	return start >= 0 && ordinal - start < partition;
 }
 
@@ -296,11 +314,15 @@ const json_t *td_workloads_owner(const struct td_workload_cache *cache, const js
 		return NULL;
 	td_pod_workload_name(pod, name);
 	if (td_json_string_equals(reference, "kind", "StatefulSet")) {
-		workload = td_json_find(cache->lists[TD_WORKLOAD_STATEFULSETS], "metadata.name", name);
-		return is_below_partition(workload, td_json_get_string_or(pod, "metadata.name", "")) ? NULL : workload;
+		workload =
+			td_json_find(cache->lists[TD_WORKLOAD_STATEFULSETS], "metadata.name", name);
+		return is_below_partition(workload, td_json_get_string_or(pod, "metadata.name", ""))
+			       ? NULL
+			       : workload;
 	}
 	if (td_json_string_equals(reference, "kind", "ReplicaSet")) {
-		workload = td_json_find(cache->lists[TD_WORKLOAD_DEPLOYMENTS], "metadata.name", name);
+		workload =
+			td_json_find(cache->lists[TD_WORKLOAD_DEPLOYMENTS], "metadata.name", name);
 		return json_is_true(td_json_get_path(workload, "spec.paused")) ? NULL : workload;
 	}
 	return NULL;

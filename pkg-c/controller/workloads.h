@@ -7,7 +7,12 @@
 #include "controller/pod_info.h"
 
 /* TiDB Operator v1 creates a StatefulSet. v2 creates the pods of a TiCDCGroup itself. */
-enum td_workload_kind { TD_WORKLOAD_STATEFULSETS, TD_WORKLOAD_DEPLOYMENTS, TD_WORKLOAD_GROUPS, TD_WORKLOAD_KIND_COUNT };
+enum td_workload_kind {
+	TD_WORKLOAD_STATEFULSETS,
+	TD_WORKLOAD_DEPLOYMENTS,
+	TD_WORKLOAD_GROUPS,
+	TD_WORKLOAD_KIND_COUNT
+};
 
 extern const struct td_kube_resource td_workload_resources[TD_WORKLOAD_KIND_COUNT];
 
@@ -36,8 +41,8 @@ void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *p
 		       const struct td_workload_filter *filter);
 
 /* The Cluster that the pod belongs to; if pod is NULL, that of the TiCDCGroup. NULL: none. */
-const char *td_workloads_cluster_name(const struct td_workload_cache *cache, const struct td_workload_filter *filter,
-				      const json_t *pod);
+const char *td_workloads_cluster_name(const struct td_workload_cache *cache,
+				      const struct td_workload_filter *filter, const json_t *pod);
 
 struct td_workloads {
 	/* How many pods there should be. -1: not known. */

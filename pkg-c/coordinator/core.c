@@ -1,4 +1,5 @@
-/* See core.h. Takes in what is wanted and what was answered; what follows from it is up to the states. */
+/* See core.h. Takes in what is wanted and what was answered; what follows from it is up to the
+ * states. */
 #include "coordinator/core.h"
 
 #include "base/text.h"
@@ -13,8 +14,8 @@
 #define SUSPENDED_MS 5000
 #define STRIKES 3 /* errors in a row, or one silence: then another way is tried */
 
-/* A core that is woken so much later than it wanted was suspended with the whole machine. An answer to an earlier question may have waited all
- * that time, so the question is asked again. */
+/* A core that is woken so much later than it wanted was suspended with the whole machine. An answer
+ * to an earlier question may have waited all that time, so the question is asked again. */
 static void set_clock(struct td_core *core, int64_t now_ms)
 {
 	core->now_ms = now_ms;
@@ -28,8 +29,8 @@ static void set_clock(struct td_core *core, int64_t now_ms)
 	}
 }
 
-/* What TiCDC, its captures and my process have said counts no more. Who my process is stays; what it held at first, too, when it is already
- * being drained. */
+/* What TiCDC, its captures and my process have said counts no more. Who my process is stays; what
+ * it held at first, too, when it is already being drained. */
 static void forget_answers(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
@@ -49,8 +50,8 @@ static void forget_answers(struct td_core *core)
 	core->peer_loss.seen_ms = core->now_ms; /* a loss concerns no goal, and ages by itself */
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
-	core->unregistered_ms = core->no_destination_ms = core->no_coordinator_ms = core->zero_ms = core->blocked_ms =
-		core->unmovable_ms = INT64_MAX;
+	core->unregistered_ms = core->no_destination_ms = core->no_coordinator_ms = core->zero_ms =
+		core->blocked_ms = core->unmovable_ms = INT64_MAX;
 	td_proof_reset(core);
 }
 
@@ -69,7 +70,8 @@ static void forget_process(struct td_core *core)
 
 void td_core_init(struct td_core *core, const struct td_core_snapshot *memory, int64_t now_ms)
 {
-	*core = (struct td_core){.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
+	*core = (struct td_core){
+		.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
 	forget_process(core);
 	if (!memory)
 		return;
@@ -80,14 +82,16 @@ void td_core_init(struct td_core *core, const struct td_core_snapshot *memory, i
 	core->initial_known = memory->is_marked;
 	if (memory->has_lost_peers)
 		core->peer_loss = memory->peer_loss;
-	/* Which tables an interrupted round has moved is not remembered, so it counts as complete. */
+	/* Which tables an interrupted round has moved is not remembered, so it counts as complete.
+	 */
 	core->hand_off = memory->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
 
 void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret)
 {
-	*ret = (struct td_core_snapshot){.is_marked = core->initial_known && core->status.liveness > TD_ALIVE};
+	*ret = (struct td_core_snapshot){.is_marked = core->initial_known &&
+						      core->status.liveness > TD_ALIVE};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
 	if (core->responded_ms != INT64_MIN)
 		ret->responded_ms = core->responded_ms;
@@ -106,18 +110,22 @@ void td_core_capture_restarted(struct td_core *core, int64_t now_ms)
 
 bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 {
-	return a->pod_terminating == b->pod_terminating && a->hook_waits == b->hook_waits && a->requested == b->requested &&
-	       a->dry_run == b->dry_run && a->namespace_terminating == b->namespace_terminating && a->is_down == b->is_down &&
-	       a->has_ended == b->has_ended && a->drained_remotely == b->drained_remotely && a->since_ms == b->since_ms &&
-	       a->deadline_ms == b->deadline_ms && a->peers_terminating == b->peers_terminating;
+	return a->pod_terminating == b->pod_terminating && a->hook_waits == b->hook_waits &&
+	       a->requested == b->requested && a->dry_run == b->dry_run &&
+	       a->namespace_terminating == b->namespace_terminating && a->is_down == b->is_down &&
+	       a->has_ended == b->has_ended && a->drained_remotely == b->drained_remotely &&
+	       a->since_ms == b->since_ms && a->deadline_ms == b->deadline_ms &&
+	       a->peers_terminating == b->peers_terminating;
 }
 
 void td_core_set_desired(struct td_core *core, const struct td_desired *goal, int64_t now_ms)
 {
 	const struct td_desired *old = &core->desired;
-	bool anew = (goal->hook_waits && !old->hook_waits) || (goal->pod_terminating && !old->pod_terminating) ||
+	bool anew = (goal->hook_waits && !old->hook_waits) ||
+		    (goal->pod_terminating && !old->pod_terminating) ||
 		    (goal->requested && !old->requested) || (goal->dry_run && !old->dry_run) ||
-		    (!goal->pod_terminating && (goal->requested || goal->dry_run) && goal->since_ms != old->since_ms);
+		    (!goal->pod_terminating && (goal->requested || goal->dry_run) &&
+		     goal->since_ms != old->since_ms);
 
 	set_clock(core, now_ms);
 	if (goal->peers_terminating < old->peers_terminating) {
@@ -127,9 +135,12 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *goal, in
 			core->peers.slot_pod[0] = '\0'; /* it may be the one that has gone */
 	}
 	if (goal->peers_terminating != old->peers_terminating)
-		core->peers.has_terminating = goal->peers_terminating; /* until TiCDC's list says that these have no capture */
+		core->peers.has_terminating =
+			goal->peers_terminating; /* until TiCDC's list says that these have no
+						    capture */
 	core->desired = *goal;
-	if (anew && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state))) {
+	if (anew && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED ||
+		     td_state_is_terminal(core->state))) {
 		forget_answers(core);
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	}
@@ -137,12 +148,15 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *goal, in
 
 /* ---- answers ---- */
 
-/* What an answer of this kind says is so since then, or since the last one if that is not long ago. */
-static void note(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms, bool is_so)
+/* What an answer of this kind says is so since then, or since the last one if that is not long ago.
+ */
+static void note(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
+		 bool is_so)
 {
 	if (!is_so)
 		*since_ms = INT64_MAX;
-	else if (*since_ms == INT64_MAX || core->now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
+	else if (*since_ms == INT64_MAX ||
+		 core->now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
 		*since_ms = core->now_ms;
 }
 
@@ -155,7 +169,8 @@ static void note_progress(struct td_core *core)
 
 static void take_counts(struct td_core *core, const struct td_work_counts *counts)
 {
-	if (counts->maintainers + counts->dispatchers < core->counts.maintainers + core->counts.dispatchers)
+	if (counts->maintainers + counts->dispatchers <
+	    core->counts.maintainers + core->counts.dispatchers)
 		note_progress(core);
 	if (core->state == TD_STATE_HANDING_OFF && core->moved_ms != INT64_MIN &&
 	    counts->dispatchers > core->counts.dispatchers) {
@@ -186,10 +201,12 @@ static void take_others(struct td_core *core, const struct td_peers *others)
 	note(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !others->coordinator[0]);
 }
 
-/* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown, one such answer does not end a run of zeros. */
+/* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown,
+ * one such answer does not end a run of zeros. */
 static bool may_count_calls(const struct td_core *core, int64_t left)
 {
-	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX && left == (core->remaining ? 0 : 10);
+	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
+	       left == (core->remaining ? 0 : 10);
 }
 
 static void take_left(struct td_core *core, int64_t left)
@@ -203,7 +220,8 @@ static void take_left(struct td_core *core, int64_t left)
 		note(core, TD_REQUEST_DRAIN, &core->zero_ms, true);
 		return;
 	}
-	if (core->remaining < 0 || left < core->remaining || (core->remaining == 1 && left > 1)) /* from 1 to more: it begins */
+	if (core->remaining < 0 || left < core->remaining ||
+	    (core->remaining == 1 && left > 1)) /* from 1 to more: it begins */
 		note_progress(core);
 	else if (left > core->remaining)
 		core->unmovable_ms = INT64_MAX; /* it counts again what it had forgotten */
@@ -230,7 +248,8 @@ static void take_moves(struct td_core *core, const struct td_response *answer)
 	}
 }
 
-/* While this sidecar is cut off, the silence of a remote process says nothing about that process. */
+/* While this sidecar is cut off, the silence of a remote process says nothing about that process.
+ */
 static void take_network(struct td_core *core, bool connected)
 {
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
@@ -279,11 +298,12 @@ static void take(struct td_core *core, const struct td_response *answer)
 /* Nothing is read into their silence, and their errors say nothing about the way to TiCDC. */
 static bool may_take_long(enum td_request_kind kind)
 {
-	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE || kind == TD_REQUEST_PEERS ||
-	       kind == TD_REQUEST_NETWORK;
+	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
+	       kind == TD_REQUEST_PEERS || kind == TD_REQUEST_NETWORK;
 }
 
-static void take_failure(struct td_core *core, enum td_request_kind kind, const char *why, unsigned strikes)
+static void take_failure(struct td_core *core, enum td_request_kind kind, const char *why,
+			 unsigned strikes)
 {
 	struct td_poll *ask = &core->polls[kind];
 
@@ -318,7 +338,8 @@ static bool tells_who(enum td_request_kind kind)
 static bool is_lost(const struct td_core *core, const struct td_response *answer)
 {
 	return answer->unknown_capture &&
-	       (core->state == TD_STATE_ASKING || core->state == TD_STATE_MOVING || core->state == TD_STATE_PROVING);
+	       (core->state == TD_STATE_ASKING || core->state == TD_STATE_MOVING ||
+		core->state == TD_STATE_PROVING);
 }
 
 void td_core_handle_response(struct td_core *core, const struct td_response *answer, int64_t now_ms)
@@ -361,14 +382,15 @@ void td_core_handle_response(struct td_core *core, const struct td_response *ans
 
 /* ---- questions ---- */
 
-/* A question that hangs is given up for the next one, which may go another way. That one has all the time that the owner gives it: a TiCDC
- * that is slow would never be heard else. */
+/* A question that hangs is given up for the next one, which may go another way. That one has all
+ * the time that the owner gives it: a TiCDC that is slow would never be heard else. */
 static void lose_patience(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		struct td_poll *ask = &core->polls[i];
 
-		if (!ask->in_flight || ask->failing_ms != INT64_MAX || may_take_long((enum td_request_kind)i) ||
+		if (!ask->in_flight || ask->failing_ms != INT64_MAX ||
+		    may_take_long((enum td_request_kind)i) ||
 		    !td_elapsed(core, ask->sent_ms, PATIENCE_MS))
 			continue;
 		ask->in_flight = false;
@@ -393,7 +415,8 @@ static void run(struct td_core *core)
 /* True if TiCDC forwards such a request, so that any capture can be asked. */
 static bool is_forwarded(enum td_request_kind kind)
 {
-	return !tells_who(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS && kind != TD_REQUEST_NETWORK;
+	return !tells_who(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS &&
+	       kind != TD_REQUEST_NETWORK;
 }
 
 static void ask(struct td_core *core, enum td_request_kind kind, struct td_request *ret)
@@ -426,7 +449,8 @@ bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_reques
 	set_clock(core, now_ms);
 	run(core);
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
-		if (!core->polls[i].wanted || core->polls[i].in_flight || (i == TD_REQUEST_DRAIN && td_core_yields_slot(core)))
+		if (!core->polls[i].wanted || core->polls[i].in_flight ||
+		    (i == TD_REQUEST_DRAIN && td_core_yields_slot(core)))
 			continue;
 		ask(core, (enum td_request_kind)i, ret);
 		return true;
@@ -446,7 +470,8 @@ bool td_core_looks_empty(const struct td_core *core)
 
 bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms)
 {
-	return core->state == TD_STATE_EMPTY && core->desired.hook_waits && now_ms - core->proof_ms < TD_PROOF_VALID_MS;
+	return core->state == TD_STATE_EMPTY && core->desired.hook_waits &&
+	       now_ms - core->proof_ms < TD_PROOF_VALID_MS;
 }
 
 const char *td_family_name(enum td_family family)

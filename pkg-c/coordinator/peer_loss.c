@@ -38,7 +38,8 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* A capture that can still coordinate replicates meanwhile, so it can wait for a newcomer. */
+	/* A capture that can still coordinate replicates meanwhile, so it can wait for a newcomer.
+	 */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If the local process is silent too, the fault may be in the prober's own network. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
@@ -49,7 +50,8 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 		return;
 	}
 	if (loss->since_ms == INT64_MAX || has_gap)
-		*loss = (struct td_peer_loss){.since_ms = core->now_ms, .least_work = total(&core->counts)};
+		*loss = (struct td_peer_loss){.since_ms = core->now_ms,
+					      .least_work = total(&core->counts)};
 	loss->probed_ms = core->now_ms;
 	loss->newcomer = probe->starting;
 	core->via_peer = false; /* no peer could forward a request */
@@ -106,13 +108,15 @@ static bool has_lasted_long_enough(const struct td_core *core)
 		return true;
 	if (!needs_restart(core) || loss->newcomer)
 		return false;
-	return has_lasted(core, loss->since_ms, LEADERLESS_MS) && has_lasted(core, core->no_coordinator_ms, LEADERLESS_MS);
+	return has_lasted(core, loss->since_ms, LEADERLESS_MS) &&
+	       has_lasted(core, core->no_coordinator_ms, LEADERLESS_MS);
 }
 
 bool td_peer_loss_is_confirmed(struct td_core *core)
 {
 	const struct td_peer_loss *loss = &core->peer_loss;
-	bool ticdc_has_no_peer = core->no_destination_ms != INT64_MAX || core->no_coordinator_ms != INT64_MAX;
+	bool ticdc_has_no_peer =
+		core->no_destination_ms != INT64_MAX || core->no_coordinator_ms != INT64_MAX;
 
 	if (loss->since_ms == INT64_MAX) {
 		if (ticdc_has_no_peer || td_elapsed(core, loss->seen_ms, QUIET_MS))

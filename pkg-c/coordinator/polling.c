@@ -39,10 +39,12 @@ bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind)
 {
 	const struct td_poll *ask = &core->polls[kind];
 
-	return ask->fresh_event > core->entered_event && core->now_ms - ask->received_ms < TD_STALE_MS;
+	return ask->fresh_event > core->entered_event &&
+	       core->now_ms - ask->received_ms < TD_STALE_MS;
 }
 
-bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms, int64_t span_ms)
+bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
+		     int64_t span_ms)
 {
 	const struct td_poll *ask = &core->polls[kind];
 

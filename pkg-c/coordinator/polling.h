@@ -1,4 +1,5 @@
-/* What every state is made of: questions with their rhythm, spans of time, and the one writer of the state. For coordinator/ alone. */
+/* What every state is made of: questions with their rhythm, spans of time, and the one writer of
+ * the state. For coordinator/ alone. */
 #ifndef TD_COORDINATOR_POLLING_H
 #define TD_COORDINATOR_POLLING_H
 
@@ -24,15 +25,17 @@ void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_
 /* Both: at once when the state begins, and then in its rhythm. */
 void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* span_ms have passed since from_ms. If not, the core will look again when they have. INT64_MIN: it never was, so any span has passed. For
- * rhythms and deadlines; what has lasted is told by the next two. */
+/* span_ms have passed since from_ms. If not, the core will look again when they have. INT64_MIN: it
+ * never was, so any span has passed. For rhythms and deadlines; what has lasted is told by the next
+ * two. */
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 
 /* A whole answer came to a question that was asked since the state began, and not long ago. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* What answers of this kind have said since since_ms was still so when one was asked for span_ms later; both since the state began, and that
- * one is no old news. */
-bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms, int64_t span_ms);
+/* What answers of this kind have said since since_ms was still so when one was asked for span_ms
+ * later; both since the state began, and that one is no old news. */
+bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
+		     int64_t span_ms);
 
 #endif

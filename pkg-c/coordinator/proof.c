@@ -1,16 +1,19 @@
 /* See proof.h.
  *
- * Where captures share data, the event broker feeds dispatchers also after they have moved, until they have found another one (TiCDC
- * issue 6316). Elsewhere nobody reads what is left in it, and it is not waited for. TiCDC recomputes its gauge every 5 s, so a 0 may be as old
- * as that. It is fresh when the gauge was seen to go down to it while the tables went or after, or when it was read a whole interval later.
- * An entry can stay behind for ever: that nobody reads through it any more is likely then, so it is not waited for longer than 15 s. */
+ * Where captures share data, the event broker feeds dispatchers also after they have moved, until
+ * they have found another one (TiCDC issue 6316). Elsewhere nobody reads what is left in it, and it
+ * is not waited for. TiCDC recomputes its gauge every 5 s, so a 0 may be as old as that. It is
+ * fresh when the gauge was seen to go down to it while the tables went or after, or when it was
+ * read a whole interval later. An entry can stay behind for ever: that nobody reads through it any
+ * more is likely then, so it is not waited for longer than 15 s. */
 #include "coordinator/proof.h"
 
 #include "coordinator/polling.h"
 
 #define BROKER_REFRESH_MS 5200
 #define LONG_MS 15000
-#define PLACING_MS 1000 /* from a coordinator's decision to place a table until the metrics show it */
+#define PLACING_MS                                                                                 \
+	1000 /* from a coordinator's decision to place a table until the metrics show it */
 
 bool td_work_counts_nonzero(const struct td_work_counts *counts)
 {
@@ -34,13 +37,15 @@ bool td_proof_by_duration(const struct td_core *core)
 	return has_been_empty_for(core, LONG_MS);
 }
 
-/* The classic family has no event broker. It never marks a capture that held nothing, so there the process is read twice. */
+/* The classic family has no event broker. It never marks a capture that held nothing, so there the
+ * process is read twice. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
 	if (core->family == TD_FAMILY_CLASSIC)
 		return !is_first;
 	return !core->shares_data || td_proof_by_duration(core) ||
-	       (core->counts.brokers == 0 && (core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS)));
+	       (core->counts.brokers == 0 &&
+		(core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS)));
 }
 
 void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts)
@@ -62,7 +67,8 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* What TiCDC thinks of a capture that it has drained. The classic family does not say it of one that held nothing. */
+/* What TiCDC thinks of a capture that it has drained. The classic family does not say it of one
+ * that held nothing. */
 static bool is_marked(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;

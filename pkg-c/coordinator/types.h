@@ -1,4 +1,5 @@
-/* The words that the core, the TiCDC layer and the sidecar share. Source of every rule about TiCDC: docs/ticdc.md. */
+/* The words that the core, the TiCDC layer and the sidecar share. Source of every rule about TiCDC:
+ * docs/ticdc.md. */
 #ifndef TD_COORDINATOR_TYPES_H
 #define TD_COORDINATOR_TYPES_H
 
@@ -28,8 +29,8 @@ enum td_liveness { TD_ALIVE, TD_DRAINING, TD_STOPPING, TD_LIVENESS_COUNT };
 struct td_capture_status {
 	char id[TD_ID_MAX];  /* "": not yet somebody */
 	bool is_coordinator; /* of TiCDC */
-	int liveness; /* as on the wire: 0, 1, 2. The families mean different things by 1; none says it of a capture that is not
-			      * being drained or about to stop */
+	int liveness; /* as on the wire: 0, 1, 2. The families mean different things by 1; none says
+		       * it of a capture that is not being drained or about to stop */
 };
 
 /* One dispatcher: a table span. mode 0 is the ordinary one, 1 the redo one (new architecture). */
@@ -53,7 +54,8 @@ enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 struct td_capture_load {
 	struct td_capture_status status; /* of the process, as it was read at the same time */
 	struct td_work_counts counts;
-	const char *const *changefeeds[TD_WORK_COUNT]; /* "keyspace/name" of those that have such work there; sorted */
+	const char *const *changefeeds[TD_WORK_COUNT]; /* "keyspace/name" of those that have such
+							  work there; sorted */
 	size_t changefeed_counts[TD_WORK_COUNT];       /* names beyond 4 MiB are left out */
 };
 

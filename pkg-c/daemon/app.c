@@ -70,7 +70,8 @@ static void enqueue_all(void *userdata)
 {
 	struct td_app *app = userdata;
 
-	if (!app->is_synced && td_informer_staleness_ms(app->pods) >= 0 && td_informer_staleness_ms(app->drains) >= 0) {
+	if (!app->is_synced && td_informer_staleness_ms(app->pods) >= 0 &&
+	    td_informer_staleness_ms(app->drains) >= 0) {
 		app->is_synced = true;
 		td_log(TD_LOG_INFO, "synced", NULL);
 	}
@@ -85,7 +86,8 @@ static void enqueue_all(void *userdata)
 static void on_kube_failed(const struct td_error *err, void *userdata)
 {
 	((struct td_app *)userdata)->kube_failures++;
-	td_log(TD_LOG_WARN, "kube_failed", "code", td_error_name(err->code), "error", err->text, NULL);
+	td_log(TD_LOG_WARN, "kube_failed", "code", td_error_name(err->code), "error", err->text,
+	       NULL);
 }
 
 static void on_signal(int signo, void *userdata)
@@ -106,7 +108,8 @@ static void on_settings_changed(void *userdata)
 	td_loop_stop(app->loop);
 }
 
-static void refuse_settings(const struct td_app *app, const struct td_error *err, const char *what_stays)
+static void refuse_settings(const struct td_app *app, const struct td_error *err,
+			    const char *what_stays)
 {
 	char text[2 * sizeof(err->text)];
 
@@ -124,8 +127,8 @@ static void on_settings_refused(const struct td_error *err, void *userdata)
 						: "the sidecar uses its options alone");
 }
 
-/* What leads to TiCDC stays until other settings have led there, too. In a container that starts again it is the options: the file may have
- * become wrong in the meantime. */
+/* What leads to TiCDC stays until other settings have led there, too. In a container that starts
+ * again it is the options: the file may have become wrong in the meantime. */
 static void load_settings(struct td_app *app)
 {
 	struct td_shared_state *kept = app->kept;
@@ -143,7 +146,8 @@ static void on_tried(const struct td_error *err, void *userdata)
 	if (err->code == TD_OK) {
 		app->kept->connection_settings = app->kept->settings;
 		on_settings_changed(app);
-	} else if (td_readiness_ticdc_responds(app->ready) && strcmp(app->misled.text, err->text) != 0) {
+	} else if (td_readiness_ticdc_responds(app->ready) &&
+		   strcmp(app->misled.text, err->text) != 0) {
 		refuse_settings(app, err, "the previous settings stay in use");
 		app->misled = *err;
 	}
@@ -176,7 +180,8 @@ static void tell_endpoints(struct td_endpoints_state *ret, void *userdata)
 {
 	static const struct td_core idle;
 	const struct td_app *app = userdata;
-	const char *failure = find_failure(app), *missing = td_readiness_not_ready_reason(app->ready);
+	const char *failure = find_failure(app),
+		   *missing = td_readiness_not_ready_reason(app->ready);
 
 	*ret = (struct td_endpoints_state){
 		.version = app->version,
@@ -187,8 +192,10 @@ static void tell_endpoints(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(app->loop),
 		.kube_failures = app->kube_failures,
 		.is_controller = app->controller != NULL,
-		.protection_lost = app->controller && td_controller_protection_lost(app->controller),
-		.settings_are_valid = td_settings_file_is_valid(app->settings) && app->misled.code == TD_OK,
+		.protection_lost =
+			app->controller && td_controller_protection_lost(app->controller),
+		.settings_are_valid =
+			td_settings_file_is_valid(app->settings) && app->misled.code == TD_OK,
 		.hook_waits = td_gate_waiting_since_ms(app->gate, TD_HOOK_TICDC) != INT64_MAX};
 }
 
@@ -199,7 +206,8 @@ static const char *given(const char *option)
 	return option[0] ? option : NULL;
 }
 
-/* By the environment and not by options, or the image of an older release would not start with them. */
+/* By the environment and not by options, or the image of an older release would not start with
+ * them. */
 static const char *variable(const char *name)
 {
 	const char *value = getenv(name);
@@ -207,55 +215,64 @@ static const char *variable(const char *name)
 	return value ? value : "";
 }
 
-static struct td_informer *follow(struct td_app *app, const struct td_kube_resource *resource, const char *label_selector,
-				  size_t value_size, void (*project)(const json_t *object, void *value))
+static struct td_informer *follow(struct td_app *app, const struct td_kube_resource *resource,
+				  const char *label_selector, size_t value_size,
+				  void (*project)(const json_t *object, void *value))
 {
-	return td_informer_new(app->loop, app->context.kube,
-			       &(struct td_informer_options){.resource = resource,
-							     .namespace_ = app->kube_config.namespace_,
-							     .label_selector = label_selector,
-							     .value_size = value_size,
-							     .transform = project,
-							     .changed = enqueue_all,
-							     .failed = on_kube_failed,
-							     .userdata = app});
+	return td_informer_new(
+		app->loop, app->context.kube,
+		&(struct td_informer_options){.resource = resource,
+					      .namespace_ = app->kube_config.namespace_,
+					      .label_selector = label_selector,
+					      .value_size = value_size,
+					      .transform = project,
+					      .changed = enqueue_all,
+					      .failed = on_kube_failed,
+					      .userdata = app});
 }
 
-static struct td_context make_context(const struct td_app *app, struct td_kube_client *kube, const struct td_config *config)
+static struct td_context make_context(const struct td_app *app, struct td_kube_client *kube,
+				      const struct td_config *config)
 {
 	const struct td_ticdc_options ticdc = {
-		.tls = {given(config->ticdc_ca), given(config->ticdc_cert), given(config->ticdc_key)},
+		.tls = {given(config->ticdc_ca), given(config->ticdc_cert),
+			given(config->ticdc_key)},
 		.user = given(config->ticdc_user),
 		.user_file = given(config->ticdc_user_file),
 		.password_file = given(config->ticdc_password_file),
 	};
 
-	return (struct td_context){
-		.config = config,
-		.loop = app->loop,
-		.kube = kube,
-		.ticdc = td_ticdc_client_new(app->http, &ticdc),
-		.namespace_ = app->kube_config.namespace_,
-		.pod_name = config->pod_name,
-		.pod_uid = config->pod_uid,
-		.process = {config->ticdc_server_name[0] ? config->ticdc_server_name : config->ticdc_address,
-			    config->ticdc_address, config->pod_ip}};
+	return (struct td_context){.config = config,
+				   .loop = app->loop,
+				   .kube = kube,
+				   .ticdc = td_ticdc_client_new(app->http, &ticdc),
+				   .namespace_ = app->kube_config.namespace_,
+				   .pod_name = config->pod_name,
+				   .pod_uid = config->pod_uid,
+				   .process = {config->ticdc_server_name[0]
+						       ? config->ticdc_server_name
+						       : config->ticdc_address,
+					       config->ticdc_address, config->pod_ip}};
 }
 
 static void fill_contexts(struct td_app *app)
 {
-	struct td_kube_client *kube = td_kube_client_new(app->http, &app->kube_config, "User-Agent: ticdc-drain-sidecar");
+	struct td_kube_client *kube =
+		td_kube_client_new(app->http, &app->kube_config, "User-Agent: ticdc-drain-sidecar");
 	struct td_context *context = &app->context;
 
 	*context = make_context(app, kube, &app->config);
 	app->other_context = make_context(app, kube, &app->other);
 	if (app->config.preflight)
-		app->pods =
-			follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod_info), td_pod_info_from_json);
+		app->pods = follow(app, &td_pods, app->config.pod_selector,
+				   sizeof(struct td_pod_info), td_pod_info_from_json);
 	else
-		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod), td_pod_from_json);
+		app->pods = follow(app, &td_pods, app->config.pod_selector, sizeof(struct td_pod),
+				   td_pod_from_json);
 	context->pods = app->pods;
-	context->drains = app->drains = follow(app, &td_drainrequests, NULL, sizeof(struct td_drainrequest), td_drainrequest_from_json);
+	context->drains = app->drains =
+		follow(app, &td_drainrequests, NULL, sizeof(struct td_drainrequest),
+		       td_drainrequest_from_json);
 }
 
 static bool start_server(struct td_app *app, struct td_error *err)
@@ -334,27 +351,31 @@ static bool start(struct td_app *app, struct td_error *err)
 	struct td_shared_state *kept = app->kept;
 
 	load_settings(app);
-	td_log_set_level((enum td_log_level)td_log_level_from_text(app->config.log_level)); /* checked by then */
+	td_log_set_level((enum td_log_level)td_log_level_from_text(
+		app->config.log_level)); /* checked by then */
 	app->beat = td_timer_new(app->loop, beat, app);
 	app->again = td_timer_new(app->loop, start_parts, app);
-	if (td_kube_config_load(&app->kube_config, app->config.service_account, kept->namespace_, err) != TD_OK)
+	if (td_kube_config_load(&app->kube_config, app->config.service_account, kept->namespace_,
+				err) != TD_OK)
 		return false;
 	app->http = td_http_client_new(app->loop);
 	fill_contexts(app);
-	app->settings = td_settings_file_new(&(struct td_settings_file_options){.loop = app->loop,
-										.config = app->options,
-										.in_use = &kept->settings,
-										.changed = on_settings_changed,
-										.refused = on_settings_refused,
-										.userdata = app});
+	app->settings = td_settings_file_new(
+		&(struct td_settings_file_options){.loop = app->loop,
+						   .config = app->options,
+						   .in_use = &kept->settings,
+						   .changed = on_settings_changed,
+						   .refused = on_settings_refused,
+						   .userdata = app});
 	app->ready = td_readiness_new(context, &kept->was_ready, &kept->family);
 	app->housekeeping = td_request_gc_new(context);
 	app->remote = td_remote_drain_new(context);
 	app->still_running = td_still_running_new(context);
-	app->gate = td_gate_new(app->loop, context->namespace_, context->pod_name, &kept->network, enqueue_local_drain, app);
+	app->gate = td_gate_new(app->loop, context->namespace_, context->pod_name, &kept->network,
+				enqueue_local_drain, app);
 	if (app->config.preflight)
-		app->controller =
-			td_controller_new(context, variable("TICDC_DRAIN_TEMPLATE"), variable("TICDC_DRAIN_SIDECAR_TOKEN"));
+		app->controller = td_controller_new(context, variable("TICDC_DRAIN_TEMPLATE"),
+						    variable("TICDC_DRAIN_SIDECAR_TOKEN"));
 	else
 		app->local = new_local_drain(app);
 	if (app->local && !td_config_connection_equal(&app->config, &app->other))
@@ -371,8 +392,8 @@ static bool start(struct td_app *app, struct td_error *err)
 	return true;
 }
 
-struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options, const char *version, struct td_shared_state *kept,
-			    struct td_error *err)
+struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options,
+			    const char *version, struct td_shared_state *kept, struct td_error *err)
 {
 	struct td_app *app = td_alloc(sizeof(*app));
 
@@ -382,8 +403,8 @@ struct td_app *td_app_start(struct td_loop *loop, const struct td_config *option
 	app->loop = loop;
 	if (!start(app, err))
 		return NULL; /* NOLINT(clang-analyzer-unix.Malloc): the process exits */
-	td_log(TD_LOG_INFO, "started", "version", version, "pod", app->config.pod_name, "ticdc", app->config.ticdc_address,
-	       NULL);
+	td_log(TD_LOG_INFO, "started", "version", version, "pod", app->config.pod_name, "ticdc",
+	       app->config.ticdc_address, NULL);
 	return app;
 }
 

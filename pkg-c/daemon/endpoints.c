@@ -16,7 +16,8 @@ static void reply_text(struct td_http_exchange *exchange, int status, const char
 	td_http_reply(exchange, status, "text/plain; charset=utf-8", text, strlen(text));
 }
 
-/* The loop turns: that is all that may be asked here. Restarting the sidecar cures nothing that is wrong elsewhere. */
+/* The loop turns: that is all that may be asked here. Restarting the sidecar cures nothing that is
+ * wrong elsewhere. */
 static void healthz(struct td_http_exchange *exchange, void *userdata)
 {
 	(void)userdata;
@@ -29,7 +30,8 @@ static void readyz(struct td_http_exchange *exchange, void *userdata)
 	struct td_endpoints_state state = {0};
 
 	endpoints->get_state(&state, endpoints->userdata);
-	reply_text(exchange, state.not_ready ? 503 : 200, state.not_ready ? state.not_ready : "ok\n");
+	reply_text(exchange, state.not_ready ? 503 : 200,
+		   state.not_ready ? state.not_ready : "ok\n");
 }
 
 static bool append_head(struct td_buf *out, const char *name, const char *type, const char *help)
@@ -37,19 +39,23 @@ static bool append_head(struct td_buf *out, const char *name, const char *type, 
 	return td_buf_append_format(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-static bool append(struct td_buf *out, const char *name, const char *type, const char *help, uint64_t value)
+static bool append(struct td_buf *out, const char *name, const char *type, const char *help,
+		   uint64_t value)
 {
-	return append_head(out, name, type, help) && td_buf_append_format(out, "%s %llu\n", name, (unsigned long long)value);
+	return append_head(out, name, type, help) &&
+	       td_buf_append_format(out, "%s %llu\n", name, (unsigned long long)value);
 }
 
 static bool append_version(struct td_buf *out, const char *version)
 {
-	return append_head(out, "ticdc_drain_build_info", "gauge", "1, with the sidecar's version.") &&
+	return append_head(out, "ticdc_drain_build_info", "gauge",
+			   "1, with the sidecar's version.") &&
 	       td_buf_append_format(out, "ticdc_drain_build_info{version=\"%s\"} 1\n", version);
 }
 
 /* What was never read is no zero. */
-static bool append_left(struct td_buf *out, const char *name, const char *help, const struct td_core *core, uint32_t left)
+static bool append_left(struct td_buf *out, const char *name, const char *help,
+			const struct td_core *core, uint32_t left)
 {
 	return append_head(out, name, "gauge", help) &&
 	       (!core->initial_known || td_buf_append_format(out, "%s %u\n", name, left));
@@ -62,21 +68,23 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 
 	for (int i = 0; i < TD_STATE_COUNT; i++)
 		whole = whole && td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
-						      td_state_name((enum td_core_state)i), core->state == (enum td_core_state)i);
+						      td_state_name((enum td_core_state)i),
+						      core->state == (enum td_core_state)i);
 	return whole;
 }
 
 /* ---- how pods have stopped ----
  *
- * Told from their reports, which outlive them. Whoever counted by himself would die with his pod, often before anybody asked, and one that
- * is new would know nothing of the pods before him. */
+ * Told from their reports, which outlive them. Whoever counted by himself would die with his pod,
+ * often before anybody asked, and one that is new would know nothing of the pods before him. */
 
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
 /* Our own words are fewer. What others invent beyond them is not told. */
 struct stops {
 	struct {
-		const struct td_drainrequest *first; /* of all reports that ended with the same words */
+		const struct td_drainrequest
+			*first; /* of all reports that ended with the same words */
 		int64_t figures[FIGURES];
 	} rows[32];
 	size_t count;
@@ -90,11 +98,13 @@ static struct stops sum_up(const struct td_informer *drains)
 
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
-		int64_t last_s = drain->finished_wall_ms / 1000, took_s = last_s - drain->created_wall_ms / 1000, *figures;
+		int64_t last_s = drain->finished_wall_ms / 1000,
+			took_s = last_s - drain->created_wall_ms / 1000, *figures;
 		size_t row = 0;
 
-		while (row < stops.count && (strcmp(drain->phase, stops.rows[row].first->phase) != 0 ||
-					     strcmp(drain->reason, stops.rows[row].first->reason) != 0))
+		while (row < stops.count &&
+		       (strcmp(drain->phase, stops.rows[row].first->phase) != 0 ||
+			strcmp(drain->reason, stops.rows[row].first->reason) != 0))
 			row++;
 		if (!drain->phase[0] || row == sizeof(stops.rows) / sizeof(stops.rows[0]))
 			continue;
@@ -108,14 +118,16 @@ static struct stops sum_up(const struct td_informer *drains)
 	return stops;
 }
 
-static bool append_stops(struct td_buf *out, const struct stops *stops, int figure, const char *name, const char *help)
+static bool append_stops(struct td_buf *out, const struct stops *stops, int figure,
+			 const char *name, const char *help)
 {
 	bool whole = append_head(out, name, "gauge", help);
 
 	for (size_t i = 0; i < stops->count; i++)
-		whole = whole &&
-			td_buf_append_format(out, "%s{phase=\"%s\",reason=\"%s\"} %lld\n", name, stops->rows[i].first->phase,
-					     stops->rows[i].first->reason, (long long)stops->rows[i].figures[figure]);
+		whole = whole && td_buf_append_format(out, "%s{phase=\"%s\",reason=\"%s\"} %lld\n",
+						      name, stops->rows[i].first->phase,
+						      stops->rows[i].first->reason,
+						      (long long)stops->rows[i].figures[figure]);
 	return whole;
 }
 
@@ -125,19 +137,23 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
 	const struct td_kube_object *object;
 	int told = 0;
-	bool whole = append_head(out, "ticdc_drain_stopping", "gauge",
-				 "1 for each pod that stops, or has stopped in the last 5 minutes, and how." SAME);
+	bool whole = append_head(
+		out, "ticdc_drain_stopping", "gauge",
+		"1 for each pod that stops, or has stopped in the last 5 minutes, and how." SAME);
 
 	for (size_t i = 0; whole && told < TOLD_MAX && (object = td_informer_at(drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
 		if (!drain->report_of[0] ||
-		    (drain->is_finished && (!drain->phase[0] || drain->finished_wall_ms < wall_ms - TOLD_MS)) ||
+		    (drain->is_finished &&
+		     (!drain->phase[0] || drain->finished_wall_ms < wall_ms - TOLD_MS)) ||
 		    drain->pod[strspn(drain->pod, letters)]) /* no pod is called that */
 			continue;
 		told++;
-		whole = td_buf_append_format(out, "ticdc_drain_stopping{report=\"%s\",stopping_pod=\"%s\",phase=\"%s\"} 1\n",
-					     object->name, drain->pod, drain->is_finished ? drain->phase : "Draining");
+		whole = td_buf_append_format(
+			out,
+			"ticdc_drain_stopping{report=\"%s\",stopping_pod=\"%s\",phase=\"%s\"} 1\n",
+			object->name, drain->pod, drain->is_finished ? drain->phase : "Draining");
 	}
 	return whole;
 }
@@ -147,7 +163,8 @@ static bool append_protection(struct td_buf *out, const struct td_endpoints_stat
 	if (!state->is_controller)
 		return true;
 	return append(out, "ticdc_drain_protection_lost", "gauge",
-		      "1 while a new TiCDC pod should get a sidecar, and would get none.", state->protection_lost);
+		      "1 while a new TiCDC pod should get a sidecar, and would get none.",
+		      state->protection_lost);
 }
 
 static void metrics(struct td_http_exchange *exchange, void *userdata)
@@ -162,16 +179,20 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	stops = sum_up(state.drains);
 	/* A text that lacks a line would look like one without that metric. */
 	if (append_version(&out, state.version) &&
-	    append(&out, "ticdc_drain_ready", "gauge", "1 while everything is there that a drain of this pod needs.",
+	    append(&out, "ticdc_drain_ready", "gauge",
+		   "1 while everything is there that a drain of this pod needs.",
 		   !state.not_drainable) &&
-	    append(&out, "ticdc_drain_hook_waiting", "gauge", "1 while TiCDC's preStop hook waits.", state.hook_waits) &&
+	    append(&out, "ticdc_drain_hook_waiting", "gauge", "1 while TiCDC's preStop hook waits.",
+		   state.hook_waits) &&
 	    append(&out, "ticdc_drain_settings_ok", "gauge",
-		   "0 while the settings file is wrong, and the previous settings stay in use.", state.settings_are_valid) &&
+		   "0 while the settings file is wrong, and the previous settings stay in use.",
+		   state.settings_are_valid) &&
 	    append_protection(&out, &state) && append_state(&out, state.core) &&
 	    append_left(&out, "ticdc_drain_changefeeds_left",
 			"Changefeeds that this pod's process runs, at its last answer.", state.core,
 			state.core->counts.maintainers) &&
-	    append_left(&out, "ticdc_drain_tables_left", "Tables in this pod's process, at its last answer.", state.core,
+	    append_left(&out, "ticdc_drain_tables_left",
+			"Tables in this pod's process, at its last answer.", state.core,
 			state.core->counts.dispatchers) &&
 	    append_stops(&out, &stops, PODS, "ticdc_drain_pods_stopped",
 			 "Pods that stopped in the last 7 days, by phase and reason." SAME) &&
@@ -180,9 +201,10 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_stops(&out, &stops, LONGEST_S, "ticdc_drain_longest_seconds",
 			 "Duration of the longest drain of these pods." SAME) &&
 	    append_stopping(&out, state.drains, state.wall_ms) &&
-	    append(&out, "ticdc_drain_kube_failures_total", "counter", "Failed lists and watches of the Kubernetes API.",
-		   state.kube_failures))
-		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", td_buf_str(&out), out.len);
+	    append(&out, "ticdc_drain_kube_failures_total", "counter",
+		   "Failed lists and watches of the Kubernetes API.", state.kube_failures))
+		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",
+			      td_buf_str(&out), out.len);
 	else
 		reply_text(exchange, 500, "more than 64 KiB\n");
 	td_buf_done(&out);

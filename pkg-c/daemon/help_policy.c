@@ -44,7 +44,8 @@ static bool is_drainable(const struct td_pod *pod)
 	if (!pod->ip[0] || pod->is_meant_to_end)
 		return false;
 	/* A terminating pod without a sidecar has no hook that would wait for the drain. */
-	return !pod->deletion_deadline_wall_ms || (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
+	return !pod->deletion_deadline_wall_ms ||
+	       (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
 
 /* True if the object needs no writer any more. */
@@ -57,11 +58,13 @@ static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 {
 	if (td_drainrequest_is_helped_by(input->object, input->self))
 		return TD_CAUSE_RESUME;
-	return input->helper && td_help_is_available(input->helper) ? TD_CAUSE_NONE : TD_CAUSE_HELPER_LOST;
+	return input->helper && td_help_is_available(input->helper) ? TD_CAUSE_NONE
+								    : TD_CAUSE_HELPER_LOST;
 }
 
 /* status: what the object says about the running process, or NULL. */
-static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, const struct td_drainrequest *status)
+static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
+					   const struct td_drainrequest *status)
 {
 	if (input->pod->sidecar == TD_SIDECAR_NONE)
 		return TD_CAUSE_NO_SIDECAR;
@@ -81,7 +84,8 @@ static enum td_help_cause cause_in_sidecar(const struct td_help_input *input, co
 enum td_help_cause td_help_cause(const struct td_help_input *input)
 {
 	const struct td_drainrequest *object = input->object;
-	const struct td_drainrequest *status = object && !td_drainrequest_is_outdated(object, input->pod) ? object : NULL;
+	const struct td_drainrequest *status =
+		object && !td_drainrequest_is_outdated(object, input->pod) ? object : NULL;
 
 	if (!is_drainable(input->pod) || (!object && !input->pod->deletion_deadline_wall_ms))
 		return TD_CAUSE_NONE;

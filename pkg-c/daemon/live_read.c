@@ -19,9 +19,11 @@ struct td_live_read {
 	void *userdata;
 };
 
-static void get(struct td_live_read *read, const struct td_kube_resource *resource, const char *name, td_kube_done_fn done)
+static void get(struct td_live_read *read, const struct td_kube_resource *resource,
+		const char *name, td_kube_done_fn done)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = resource, .name = name};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = resource, .name = name};
 
 	read->call = td_kube_start(read->context->kube, &request, done, read);
 }
@@ -70,7 +72,8 @@ static void on_request(json_t *json, const struct td_error *err, void *userdata)
 	struct td_live_read *read = userdata;
 	const char *helper = td_drainrequest_helper_name(json);
 
-	if (!store(json, err, sizeof(struct td_drainrequest), td_drainrequest_from_json, &read->objects.request))
+	if (!store(json, err, sizeof(struct td_drainrequest), td_drainrequest_from_json,
+		   &read->objects.request))
 		finish(read, false);
 	else if (td_is_dns_name(helper))
 		get(read, &td_pods, helper, on_helper);
@@ -78,8 +81,8 @@ static void on_request(json_t *json, const struct td_error *err, void *userdata)
 		get(read, &td_pods, read->pod, on_pod);
 }
 
-struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod, const char *request,
-					td_live_read_fn done, void *userdata)
+struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod,
+					const char *request, td_live_read_fn done, void *userdata)
 {
 	struct td_live_read *read = td_alloc(sizeof(*read));
 

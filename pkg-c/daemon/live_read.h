@@ -17,8 +17,8 @@ struct td_live_objects {
 /* objects is borrowed for the call. It is NULL if a read has failed. The handle is gone by then. */
 typedef void (*td_live_read_fn)(const struct td_live_objects *objects, void *userdata);
 
-struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod, const char *request,
-					td_live_read_fn done, void *userdata);
+struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod,
+					const char *request, td_live_read_fn done, void *userdata);
 
 /* NULL is fine; returns NULL. */
 struct td_live_read *td_live_read_cancel(struct td_live_read *read);

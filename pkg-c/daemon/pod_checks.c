@@ -18,12 +18,14 @@ static const char *pod_argument(const json_t *pod)
 	return strlen(name) <= NAME_IN_COMMAND_MAX ? td_message_argument(name, "POD") : "POD";
 }
 
-/* The kubelet says by turns that it pulls an image and that it waits before the next try, and the same of a container that ends again and again. The
- * sentence stays the same meanwhile: each new one is an event. */
+/* The kubelet says by turns that it pulls an image and that it waits before the next try, and the
+ * same of a container that ends again and again. The sentence stays the same meanwhile: each new
+ * one is an event. */
 bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
-	const char *name = td_json_get_string(ticdc, "name"), *waits = td_json_get_string(ticdc, "state.waiting.reason");
+	const char *name = td_json_get_string(ticdc, "name"),
+		   *waits = td_json_get_string(ticdc, "state.waiting.reason");
 	const char *ended = td_json_get_string(ticdc, "state.terminated.reason");
 	const char *said = pod_argument(pod);
 
@@ -34,17 +36,20 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	name = td_message_argument(name, "CONTAINER");
 	if (ended)
 		(void)snprintf(into, TD_TEXT_MAX,
-			       "container %.63s does not run, it has ended (%.40s): kubectl logs %s -c %.63s --previous",
+			       "container %.63s does not run, it has ended (%.40s): kubectl logs "
+			       "%s -c %.63s --previous",
 			       name, ended, said, name);
 	else if (strcmp(waits, "ErrImagePull") == 0 || strcmp(waits, "ImagePullBackOff") == 0)
 		(void)snprintf(into, TD_TEXT_MAX,
-			       "container %.63s does not run, its image cannot be pulled: fix the image, then kubectl "
+			       "container %.63s does not run, its image cannot be pulled: fix the "
+			       "image, then kubectl "
 			       "delete pod %s",
 			       name, said);
 	else if (!td_waiting_reason_is_startup(waits))
 		(void)snprintf(into, TD_TEXT_MAX,
-			       "container %.63s does not run (%.40s): when that is fixed, kubectl delete pod %s", name,
-			       waits, said);
+			       "container %.63s does not run (%.40s): when that is fixed, kubectl "
+			       "delete pod %s",
+			       name, waits, said);
 	else
 		return false;
 	return true;
@@ -55,13 +60,16 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 {
 	int64_t grace_seconds = 0;
 
-	if (!td_json_get_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) || grace_seconds >= 4 * reserve_seconds)
+	if (!td_json_get_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) ||
+	    grace_seconds >= 4 * reserve_seconds)
 		return false;
-	(void)snprintf(into, TD_TEXT_MAX,
-		       "terminationGracePeriodSeconds of this pod is %lld: that leaves %lld s for a drain, and TiCDC's own "
-		       "shutdown has less than shutdownReserveSeconds (%lld). Set it to %lld or more",
-		       (long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4), (long long)reserve_seconds,
-		       (long long)(4 * reserve_seconds));
+	(void)snprintf(
+		into, TD_TEXT_MAX,
+		"terminationGracePeriodSeconds of this pod is %lld: that leaves %lld s for a "
+		"drain, and TiCDC's own "
+		"shutdown has less than shutdownReserveSeconds (%lld). Set it to %lld or more",
+		(long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
+		(long long)reserve_seconds, (long long)(4 * reserve_seconds));
 	return true;
 }
 
@@ -69,28 +77,34 @@ static bool names_another(const char *word, const char *namespace_, const char *
 {
 	size_t len = strlen(namespace_);
 
-	return strncmp(word, "Pod: ", 5) == 0 && (strncmp(word + 5, namespace_, len) != 0 || word[5 + len] != '/' ||
-						  (word[6 + len] && strcmp(word + 6 + len, name) != 0));
+	return strncmp(word, "Pod: ", 5) == 0 &&
+	       (strncmp(word + 5, namespace_, len) != 0 || word[5 + len] != '/' ||
+		(word[6 + len] && strcmp(word + 6 + len, name) != 0));
 }
 
-/* On the node's own network the gate's port may be another pod's, and only that header tells whose hook it is. */
+/* On the node's own network the gate's port may be another pod's, and only that header tells whose
+ * hook it is. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 {
-	const char *name = td_json_get_string(pod, "metadata.name"), *namespace_ = td_json_get_string(pod, "metadata.namespace");
+	const char *name = td_json_get_string(pod, "metadata.name"),
+		   *namespace_ = td_json_get_string(pod, "metadata.namespace");
 	const json_t *container, *word;
 	size_t i, k;
 
 	if (!name || !namespace_ || !json_is_true(td_json_get_path(pod, "spec.hostNetwork")))
 		return false;
 	json_array_foreach (td_json_get_path(pod, "spec.containers"), i, container) {
-		json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"), k, word) {
-			if (!json_is_string(word) || !names_another(json_string_value(word), namespace_, name))
+		json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"),
+				    k, word) {
+			if (!json_is_string(word) ||
+			    !names_another(json_string_value(word), namespace_, name))
 				continue;
-			(void)snprintf(
-				into, TD_TEXT_MAX,
-				"the preStop hook of this pod names another one (%.80s), as after a restore, so the "
-				"sidecar ignores it. Drain the pod with a DrainRequest, then kubectl delete pod %.80s",
-				json_string_value(word) + 5, pod_argument(pod));
+			(void)snprintf(into, TD_TEXT_MAX,
+				       "the preStop hook of this pod names another one (%.80s), as "
+				       "after a restore, so the "
+				       "sidecar ignores it. Drain the pod with a DrainRequest, "
+				       "then kubectl delete pod %.80s",
+				       json_string_value(word) + 5, pod_argument(pod));
 			return true;
 		}
 	}

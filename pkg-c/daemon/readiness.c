@@ -1,5 +1,6 @@
-/* See readiness.h. One step after the other; a step that fails is tried again every 2 s, and its reason is told once as an event of my pod:
- * `kubectl describe pod` is where people look when a rollout stands still. */
+/* See readiness.h. One step after the other; a step that fails is tried again every 2 s, and its
+ * reason is told once as an event of my pod: `kubectl describe pod` is where people look when a
+ * rollout stands still. */
 #include "daemon/readiness.h"
 
 #include "base/log.h"
@@ -20,13 +21,16 @@
 #define RETRY_MS 2000
 #define AGAIN_MS 300000 /* half of what the alert waits */
 #define AGAIN_RETRY_MS 30000
-#define LOOK_MS 3000 /* at changefeeds: 10,000 of them are most of a second's work for a tenth of a processor */
-#define FEW 500	     /* may be looked at more often while everything starts */
+#define LOOK_MS                                                                                    \
+	3000	/* at changefeeds: 10,000 of them are most of a second's work for a tenth of a     \
+		   processor */
+#define FEW 500 /* may be looked at more often while everything starts */
 #define OWN_HOOK "ticdc-drain-sidecar"
-/* A new-architecture process waits with its registration until all older ones have left: its pod must not stop that rollout. Nor must a TiCDC
- * that gives no clear answer. */
+/* A new-architecture process waits with its registration until all older ones have left: its pod
+ * must not stop that rollout. Nor must a TiCDC that gives no clear answer. */
 #define PATIENCE_MS 60000
-#define START_MS 10000 /* so long things may be missing because everything starts at the same time */
+#define START_MS                                                                                   \
+	10000 /* so long things may be missing because everything starts at the same time */
 #define START_RETRY_MS 300
 #define NOBODY "ticdc-drain-probe"
 #define PREDECESSOR_MS (60 * 60 * 1000) /* who left longer ago was not replaced by my pod */
@@ -48,14 +52,17 @@ struct td_readiness {
 	char capture[TD_ID_MAX];
 	char missing[TD_TEXT_MAX];
 	bool is_told;
-	bool is_again;	    /* it was ready: what is missing now is told, and takes the pod out of nothing */
-	bool has_restarted; /* my container: then the pod was in service, and a backlog must not take it out */
+	bool is_again;	    /* it was ready: what is missing now is told, and takes the pod out of
+			       nothing */
+	bool has_restarted; /* my container: then the pod was in service, and a backlog must not
+			       take it out */
 };
 
-static void tell(const struct td_readiness *ready, const char *type, const char *reason, const char *text)
+static void tell(const struct td_readiness *ready, const char *type, const char *reason,
+		 const char *text)
 {
-	td_log(strcmp(type, "Normal") == 0 ? TD_LOG_INFO : TD_LOG_WARN, "readiness", "reason", reason, "message", text,
-	       NULL);
+	td_log(strcmp(type, "Normal") == 0 ? TD_LOG_INFO : TD_LOG_WARN, "readiness", "reason",
+	       reason, "message", text, NULL);
 	td_event_record(ready->context, type, reason, text);
 }
 
@@ -79,7 +86,8 @@ static void tell_missing(struct td_readiness *ready, const char *type, const cha
 	ready->is_told = true;
 }
 
-static void retry(struct td_readiness *ready, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void retry(struct td_readiness *ready, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 static void retry(struct td_readiness *ready, const char *format, ...)
 {
@@ -110,8 +118,8 @@ static void rest(struct td_readiness *ready)
 static void go_on(struct td_readiness *ready)
 {
 	ready->step++;
-	if (ready->step == CAUGHT_UP &&
-	    (!ready->context->config->replication_wait_seconds || ready->has_restarted || ready->is_again))
+	if (ready->step == CAUGHT_UP && (!ready->context->config->replication_wait_seconds ||
+					 ready->has_restarted || ready->is_again))
 		ready->step++;
 	if (ready->step == READY) {
 		*ready->was_ready = true;
@@ -127,16 +135,19 @@ static void go_on(struct td_readiness *ready)
 
 static void retry_listing(struct td_readiness *ready, const struct td_error *why)
 {
-	if (why->http_status == 401) /* keys of the API server were replaced, or the Secret is another release's */
+	if (why->http_status ==
+	    401) /* keys of the API server were replaced, or the Secret is another release's */
 		retry(ready,
-		      "pods cannot be listed: the Kubernetes API does not accept the sidecar's token. Delete its Secret, "
+		      "pods cannot be listed: the Kubernetes API does not accept the sidecar's "
+		      "token. Delete its Secret, "
 		      "and "
 		      "apply the release's objects again: %s",
 		      why->text);
 	else if (why->http_status)
 		retry(ready, "pods cannot be listed (a missing right?): %s", why->text);
 	else
-		retry(ready, "pods cannot be listed: the Kubernetes API does not answer (a NetworkPolicy?)");
+		retry(ready, "pods cannot be listed: the Kubernetes API does not answer (a "
+			     "NetworkPolicy?)");
 }
 
 static void check_selected(struct td_readiness *ready)
@@ -148,11 +159,14 @@ static void check_selected(struct td_readiness *ready)
 		return;
 	}
 	if (o->config->preflight)
-		ready->step = CAUGHT_UP; /* the last one: the release's own pod needs no TiCDC, and there may be none yet */
+		ready->step = CAUGHT_UP; /* the last one: the release's own pod needs no TiCDC, and
+					    there may be none yet */
 	if (o->config->preflight || td_informer_get(o->pods, o->pod_name))
 		go_on(ready);
 	else
-		retry(ready, "podSelector %s does not select this pod: set it to labels that all TiCDC pods have",
+		retry(ready,
+		      "podSelector %s does not select this pod: set it to labels that all TiCDC "
+		      "pods have",
 		      o->config->pod_selector);
 }
 
@@ -173,15 +187,19 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	ready->kube_call = NULL;
 	ready->has_restarted = td_pod_sidecar_restarts(object) > 0;
 	if (err->code != TD_OK)
-		retry(ready, "this pod cannot be read (kubectl ticdc-drain check names a missing right): %s", err->text);
+		retry(ready,
+		      "this pod cannot be read (kubectl ticdc-drain check names a missing right): "
+		      "%s",
+		      err->text);
 	else if (!td_pod_has_hook(object, "spec.containers", OWN_HOOK) &&
 		 !td_pod_has_hook(object, "spec.initContainers", OWN_HOOK))
-		retry(ready,
-		      "the sidecar's own container has no preStop hook (" OWN_HOOK " wait): a node that shuts down would "
-		      "not be noticed");
+		retry(ready, "the sidecar's own container has no preStop hook (" OWN_HOOK
+			     " wait): a node that shuts down would "
+			     "not be noticed");
 	else if (!td_pod_has_hook(object, "spec.containers", ready->hook))
 		retry(ready,
-		      "no container has a preStop hook that waits at http://localhost%s: fix the pod template, then delete "
+		      "no container has a preStop hook that waits at http://localhost%s: fix the "
+		      "pod template, then delete "
 		      "this pod",
 		      ready->hook);
 	else if (td_check_hook_pod_name(object, text))
@@ -192,35 +210,40 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	}
 }
 
-/* An admission policy may refuse what we make; its refusal has any status. Only a webhook that cannot be asked in a dry run is none. */
+/* An admission policy may refuse what we make; its refusal has any status. Only a webhook that
+ * cannot be asked in a dry run is none. */
 static void on_rehearsed(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_readiness *ready = userdata;
 
 	(void)object;
 	ready->kube_call = NULL;
-	if (err->code == TD_OK || err->http_status == 409 || strstr(err->text, "does not support dry run"))
+	if (err->code == TD_OK || err->http_status == 409 ||
+	    strstr(err->text, "does not support dry run"))
 		go_on(ready);
 	else
 		retry(ready,
-		      "this pod's drain could not be reported (kubectl ticdc-drain check names a missing right or CRD): %s",
+		      "this pod's drain could not be reported (kubectl ticdc-drain check names a "
+		      "missing right or CRD): %s",
 		      err->text);
 }
 
 static void rehearse(struct td_readiness *ready)
 {
 	const struct td_context *o = ready->context;
-	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
-						.resource = &td_drainrequests,
-						.query = td_kube_dry_run,
-						.body = td_drainrequest_new_report(o->pod_name, o->pod_name, o->pod_uid)};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_CREATE,
+		.resource = &td_drainrequests,
+		.query = td_kube_dry_run,
+		.body = td_drainrequest_new_report(o->pod_name, o->pod_name, o->pod_uid)};
 
 	ready->kube_call = td_kube_start(o->kube, &request, on_rehearsed, ready);
 }
 
 static void read_my_pod(struct td_readiness *ready, td_kube_done_fn done)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = ready->context->pod_name};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = &td_pods, .name = ready->context->pod_name};
 
 	ready->kube_call = td_kube_start(ready->context->kube, &request, done, ready);
 }
@@ -244,7 +267,9 @@ static void on_down(json_t *object, const struct td_error *err, void *userdata)
 
 	(void)err; /* then it says nothing */
 	ready->kube_call = NULL;
-	retry(ready, "%s", td_check_ticdc_container(object, text) ? text : "TiCDC has not started in this pod yet");
+	retry(ready, "%s",
+	      td_check_ticdc_container(object, text) ? text
+						     : "TiCDC has not started in this pod yet");
 }
 
 static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
@@ -259,7 +284,8 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 		return;
 	}
 	if (err->code != TD_OK) {
-		retry(ready, "no TiCDC in this pod (are ticdc.port and ticdc.tls right?): %s", err->text);
+		retry(ready, "no TiCDC in this pod (are ticdc.port and ticdc.tls right?): %s",
+		      err->text);
 		return;
 	}
 	(void)td_strlcpy_utf8(ready->capture, sizeof(ready->capture), answer->status.id);
@@ -273,7 +299,8 @@ static bool has_patience(const struct td_readiness *ready)
 	return td_loop_now_ms(ready->context->loop) - ready->answered_ms < PATIENCE_MS;
 }
 
-static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
+			void *userdata)
 {
 	struct td_readiness *ready = userdata;
 
@@ -286,7 +313,8 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		retry(ready, "TiCDC has not joined its cluster yet");
 	} else {
 		tell(ready, "Warning", "NotRegistered",
-		     "TiCDC runs in this pod, but has not joined the cluster for a minute: older ones may have to leave "
+		     "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
+		     "ones may have to leave "
 		     "first");
 		ready->step = CAUGHT_UP; /* it cannot be asked about the cluster */
 		go_on(ready);
@@ -295,7 +323,8 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 /* ---- the cluster, through my capture ---- */
 
-/* Some families want a user for their drain, all of them for a move: both are asked for, of what cannot exist. */
+/* Some families want a user for their drain, all of them for a move: both are asked for, of what
+ * cannot exist. */
 static bool refuses_user(struct td_readiness *ready, const struct td_error *err)
 {
 	const struct td_config *config = ready->context->config;
@@ -304,10 +333,13 @@ static bool refuses_user(struct td_readiness *ready, const struct td_error *err)
 		return false;
 	if (!config->ticdc_user[0] && !config->ticdc_user_file[0])
 		retry(ready,
-		      "TiCDC requires a user, and this sidecar has none (ticdc.basicAuth.secretName, then a rollout): %s",
+		      "TiCDC requires a user, and this sidecar has none "
+		      "(ticdc.basicAuth.secretName, then a rollout): %s",
 		      err->text);
 	else
-		retry(ready, "TiCDC refuses the sidecar's user or password (ticdc.basicAuth.secretName, or that Secret): %s",
+		retry(ready,
+		      "TiCDC refuses the sidecar's user or password (ticdc.basicAuth.secretName, "
+		      "or that Secret): %s",
 		      err->text);
 	return true;
 }
@@ -337,12 +369,14 @@ static void on_moved(const struct td_response *answer, const struct td_error *er
 		go_on(ready);
 }
 
-static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count, const struct td_error *err, void *userdata)
+static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
+			   const struct td_error *err, void *userdata)
 {
 	struct td_readiness *ready = userdata;
 	struct td_loop *loop = ready->context->loop;
-	bool is_over = td_replication_lag_wait_is_over(&ready->catch_up, changefeeds, count, err, td_loop_now_ms(loop),
-					   td_loop_wall_ms(loop), ready->missing);
+	bool is_over = td_replication_lag_wait_is_over(&ready->catch_up, changefeeds, count, err,
+						       td_loop_now_ms(loop), td_loop_wall_ms(loop),
+						       ready->missing);
 
 	ready->ticdc_call = NULL;
 	td_message_sanitize(ready->missing);
@@ -359,16 +393,19 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 static void begin_to_wait(struct td_readiness *ready)
 {
 	const struct td_context *o = ready->context;
-	int64_t now_ms = td_loop_now_ms(o->loop), began_wall_ms = td_loop_wall_ms(o->loop) - now_ms + ready->began_ms;
-	int64_t left_wall_ms = td_drainrequest_previous_pod_deleted_wall_ms(o->drains, o->pod_name, o->pod_uid);
+	int64_t now_ms = td_loop_now_ms(o->loop),
+		began_wall_ms = td_loop_wall_ms(o->loop) - now_ms + ready->began_ms;
+	int64_t left_wall_ms =
+		td_drainrequest_previous_pod_deleted_wall_ms(o->drains, o->pod_name, o->pod_uid);
 
-	ready->catch_up = (struct td_replication_lag){.left_wall_ms = left_wall_ms > began_wall_ms - PREDECESSOR_MS ? left_wall_ms
-													     : began_wall_ms,
-					       .lag_ms = o->config->replication_lag_seconds * 1000,
-					       .until_ms = now_ms + o->config->replication_wait_seconds * 1000,
-					       .started_ms = ready->began_ms,
-					       .lap_ms = ready->began_ms,
-					       .last_lap_ms = INT64_MAX};
+	ready->catch_up = (struct td_replication_lag){
+		.left_wall_ms = left_wall_ms > began_wall_ms - PREDECESSOR_MS ? left_wall_ms
+									      : began_wall_ms,
+		.lag_ms = o->config->replication_lag_seconds * 1000,
+		.until_ms = now_ms + o->config->replication_wait_seconds * 1000,
+		.started_ms = ready->began_ms,
+		.lap_ms = ready->began_ms,
+		.last_lap_ms = INT64_MAX};
 	ready->is_told = false;
 }
 
@@ -395,36 +432,41 @@ static void step(void *userdata)
 		ready->ticdc_call = td_ticdc_get_status(o->ticdc, &o->process, on_status, ready);
 		break;
 	case REGISTERED:
-		ready->ticdc_call = td_ticdc_get_captures(o->ticdc, &o->process, on_captures, ready);
+		ready->ticdc_call =
+			td_ticdc_get_captures(o->ticdc, &o->process, on_captures, ready);
 		break;
 	case DRAINABLE:
 		ready->ticdc_call = td_ticdc_detect_family(o->ticdc, &o->process, on_family, ready);
 		break;
 	case MOVABLE:
-		ready->ticdc_call = td_ticdc_post_move_table(o->ticdc, *ready->family, &o->process, "default/" NOBODY,
-							     (struct td_table){1, 0}, NOBODY, on_moved, ready);
+		ready->ticdc_call = td_ticdc_post_move_table(
+			o->ticdc, *ready->family, &o->process, "default/" NOBODY,
+			(struct td_table){1, 0}, NOBODY, on_moved, ready);
 		break;
 	case CAUGHT_UP:
 		if (!ready->catch_up.until_ms)
 			begin_to_wait(ready);
-		ready->ticdc_call = td_ticdc_list_normal_changefeeds(o->ticdc, &o->process, on_changefeeds, ready);
+		ready->ticdc_call = td_ticdc_list_normal_changefeeds(o->ticdc, &o->process,
+								     on_changefeeds, ready);
 		break;
 	case READY:
 		return;
 	}
 }
 
-struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready, enum td_family *family)
+struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
+				      enum td_family *family)
 {
 	struct td_readiness *ready = td_alloc(sizeof(*ready));
 
 	*ready = (struct td_readiness){.context = context,
-				   .was_ready = was_ready,
-				   .family = family,
-				   .began_ms = td_loop_now_ms(context->loop),
-				   .step = *was_ready ? READY : SELECTED,
-				   .missing = "the API server has not answered yet"};
-	(void)snprintf(ready->hook, sizeof(ready->hook), ":%lld/stop", (long long)context->config->gate_port);
+				       .was_ready = was_ready,
+				       .family = family,
+				       .began_ms = td_loop_now_ms(context->loop),
+				       .step = *was_ready ? READY : SELECTED,
+				       .missing = "the API server has not answered yet"};
+	(void)snprintf(ready->hook, sizeof(ready->hook), ":%lld/stop",
+		       (long long)context->config->gate_port);
 	ready->timer = td_timer_new(context->loop, step, ready);
 	if (ready->step == READY)
 		rest(ready);

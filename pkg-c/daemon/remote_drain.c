@@ -102,7 +102,8 @@ static bool elapsed_or_requeue(const struct entry *entry, int64_t due_ms)
 
 static bool can_help(const struct td_context *context)
 {
-	const struct td_kube_object *self = td_pod_find(context->pods, context->pod_name, context->pod_uid);
+	const struct td_kube_object *self =
+		td_pod_find(context->pods, context->pod_name, context->pod_uid);
 
 	return context->config->preflight || (self && td_help_is_available(td_pod_of(self)));
 }
@@ -141,7 +142,8 @@ static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 		(void)td_strlcpy_utf8(into, TD_NAME_MAX, object ? object->name : "");
 }
 
-static const struct td_kube_object *cached_helper(const struct td_informer *pods, const struct td_kube_object *object)
+static const struct td_kube_object *cached_helper(const struct td_informer *pods,
+						  const struct td_kube_object *object)
 {
 	const struct td_kube_object *pod;
 
@@ -153,7 +155,8 @@ static const struct td_kube_object *cached_helper(const struct td_informer *pods
 	return NULL;
 }
 
-static struct suspicion suspect(const struct entry *entry, const struct td_pod *pod, const struct td_kube_object *object,
+static struct suspicion suspect(const struct entry *entry, const struct td_pod *pod,
+				const struct td_kube_object *object,
 				const struct td_kube_object *helper)
 {
 	const struct td_help_input input = {.pod = pod,
@@ -161,17 +164,20 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 					    .self = entry->remote->context->config->pod_name,
 					    .helper = helper ? td_pod_of(helper) : NULL,
 					    .port = td_sidecar_probe_port(entry->probe)};
-	struct suspicion suspicion = {.cause = td_help_cause(&input), .object = td_hash_string(object ? object->name : "")};
+	struct suspicion suspicion = {.cause = td_help_cause(&input),
+				      .object = td_hash_string(object ? object->name : "")};
 
 	if (object && td_help_patience_ms(suspicion.cause) > 0)
-		(void)td_strlcpy_utf8(suspicion.version, sizeof(suspicion.version), object->version);
+		(void)td_strlcpy_utf8(suspicion.version, sizeof(suspicion.version),
+				      object->version);
 	return suspicion;
 }
 
 static bool is_same_suspicion(const struct suspicion *a, const struct suspicion *b)
 {
 	/* A sidecar in a crash loop is down and silent by turns. */
-	bool is_still_absent = td_help_patience_ms(a->cause) > 0 && td_help_patience_ms(b->cause) > 0;
+	bool is_still_absent =
+		td_help_patience_ms(a->cause) > 0 && td_help_patience_ms(b->cause) > 0;
 
 	if (a->cause != b->cause && !is_still_absent)
 		return false;
@@ -184,7 +190,8 @@ static void start_probe_if_due(struct entry *entry)
 	const struct td_context *context = entry->remote->context;
 	const struct td_pod *pod = &entry->pod;
 
-	if (entry->probe || !pod->deletion_deadline_wall_ms || !pod->ip[0] || pod->sidecar != TD_SIDECAR_RUNS)
+	if (entry->probe || !pod->deletion_deadline_wall_ms || !pod->ip[0] ||
+	    pod->sidecar != TD_SIDECAR_RUNS)
 		return;
 	if (can_help(context) && turn_ms(context) == 0)
 		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
@@ -194,7 +201,8 @@ static void observe_caches(struct entry *entry)
 {
 	const struct td_pod *pod = &entry->pod;
 	const struct td_kube_object *object = cached_object(entry);
-	struct suspicion suspicion = suspect(entry, pod, object, cached_helper(entry->remote->context->pods, object));
+	struct suspicion suspicion =
+		suspect(entry, pod, object, cached_helper(entry->remote->context->pods, object));
 
 	if (!is_same_suspicion(&suspicion, &entry->cached)) {
 		entry->cached = suspicion;
@@ -205,19 +213,22 @@ static void observe_caches(struct entry *entry)
 		return;
 	if (pod->ip[0] && pod->sidecar != TD_SIDECAR_NONE && !pod->is_down)
 		entry->needs_report = true;
-	if (object && td_drainrequest_of(object)->has_status && !td_drainrequest_is_outdated(td_drainrequest_of(object), pod))
+	if (object && td_drainrequest_of(object)->has_status &&
+	    !td_drainrequest_is_outdated(td_drainrequest_of(object), pod))
 		entry->has_report = true;
 }
 
 /* ---- beginning to help ---- */
 
 /* What the object knows about the process. With its ID, even a hung TiCDC can be drained. */
-static struct td_core_snapshot recall(const struct entry *entry, const struct td_kube_object *object)
+static struct td_core_snapshot recall(const struct entry *entry,
+				      const struct td_kube_object *object)
 {
 	const struct td_drainrequest *drain = object ? td_drainrequest_of(object) : NULL;
 	struct td_core_snapshot memory = {0};
 
-	if (!drain || td_drainrequest_is_outdated(drain, &entry->pod) || strcmp(drain->process, entry->ended_capture) == 0)
+	if (!drain || td_drainrequest_is_outdated(drain, &entry->pod) ||
+	    strcmp(drain->process, entry->ended_capture) == 0)
 		return memory;
 	memcpy(memory.capture, drain->process, sizeof(memory.capture));
 	memory.is_marked = td_work_counts_nonzero(&drain->initial);
@@ -234,7 +245,8 @@ static void create_target(struct entry *entry, const struct td_kube_object *obje
 	help->context = *entry->remote->context;
 	help->context.pod_name = entry->name;
 	help->context.pod_uid = entry->uid;
-	help->context.process = (struct td_ticdc_endpoint){.name = help->server_name, .connect_to = help->address};
+	help->context.process =
+		(struct td_ticdc_endpoint){.name = help->server_name, .connect_to = help->address};
 	help->context.is_remote = true;
 	help->target = td_target_new(&help->context, &memory, on_changed, entry->remote);
 	memcpy(help->capture, memory.capture, sizeof(help->capture));
@@ -250,8 +262,10 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	help->began_ms = now(entry);
 	memcpy(help->ip, td_pod_of(live->pod)->ip, sizeof(help->ip));
 	object_name(entry, help->object);
-	(void)td_strlcpy_utf8(help->object_uid, sizeof(help->object_uid), live->request ? live->request->uid : "");
-	td_pod_endpoint(entry->remote->context->config, live->pod, help->server_name, help->address);
+	(void)td_strlcpy_utf8(help->object_uid, sizeof(help->object_uid),
+			      live->request ? live->request->uid : "");
+	td_pod_endpoint(entry->remote->context->config, live->pod, help->server_name,
+			help->address);
 	create_target(entry, live->request);
 	td_log(TD_LOG_INFO, "stands_in", "pod", entry->name, "ticdc", help->address, "cause",
 	       td_help_cause_name(entry->live.cause), NULL);
@@ -261,25 +275,31 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 static bool matches_caches(const struct entry *entry, const struct td_live_objects *live)
 {
 	const struct td_kube_object *object = cached_object(entry);
-	const struct td_drainrequest *drain = live->request ? td_drainrequest_of(live->request) : NULL;
+	const struct td_drainrequest *drain =
+		live->request ? td_drainrequest_of(live->request) : NULL;
 
-	if (drain && drain->taken_by[0] && !drain->report_of[0] && strcmp(drain->taken_by, entry->uid) != 0)
+	if (drain && drain->taken_by[0] && !drain->report_of[0] &&
+	    strcmp(drain->taken_by, entry->uid) != 0)
 		return false; /* it belongs to an earlier pod of this name */
 	if (strcmp(td_pod_of(live->pod)->ip, entry->pod.ip) != 0)
 		return false;
 	if (entry->pod.deletion_deadline_wall_ms)
 		return !drain || drain->report_of[0];
-	return !td_pod_is_terminating(live->pod) && object && live->request && strcmp(object->uid, live->request->uid) == 0;
+	return !td_pod_is_terminating(live->pod) && object && live->request &&
+	       strcmp(object->uid, live->request->uid) == 0;
 }
 
 /* True if the live objects confirm a suspicion that has lasted. Stores what they suggest. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
-	struct suspicion suspicion = suspect(entry, td_pod_of(live->pod), live->request, live->helper);
-	bool has_lasted = is_same_suspicion(&suspicion, &entry->cached) || is_same_suspicion(&suspicion, &entry->live);
+	struct suspicion suspicion =
+		suspect(entry, td_pod_of(live->pod), live->request, live->helper);
+	bool has_lasted = is_same_suspicion(&suspicion, &entry->cached) ||
+			  is_same_suspicion(&suspicion, &entry->live);
 
 	entry->live = suspicion;
-	return suspicion.cause != TD_CAUSE_NONE && (has_lasted || td_help_patience_ms(suspicion.cause) == 0);
+	return suspicion.cause != TD_CAUSE_NONE &&
+	       (has_lasted || td_help_patience_ms(suspicion.cause) == 0);
 }
 
 static void on_live_read(const struct td_live_objects *live, void *userdata)
@@ -291,7 +311,8 @@ static void on_live_read(const struct td_live_objects *live, void *userdata)
 	td_remote_drain_enqueue(entry->remote);
 	if (!live)
 		return;
-	entry->is_gone = !live->pod || strcmp(live->pod->uid, entry->uid) != 0 || td_pod_of(live->pod)->is_terminal;
+	entry->is_gone = !live->pod || strcmp(live->pod->uid, entry->uid) != 0 ||
+			 td_pod_of(live->pod)->is_terminal;
 	if (!entry->is_gone && matches_caches(entry, live) && confirm(entry, live))
 		begin_help(entry, live);
 }
@@ -340,7 +361,8 @@ static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
 
-	return has_failed(core) && !entry->help.is_failure_written && now(entry) - core->entered_ms > FRESH_MS;
+	return has_failed(core) && !entry->help.is_failure_written &&
+	       now(entry) - core->entered_ms > FRESH_MS;
 }
 
 /* True if it is time to ask again about a process that had not joined TiCDC. It may have joined and
@@ -349,7 +371,8 @@ static bool may_have_joined(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
 
-	if (core->state != TD_STATE_GONE || !core->desired.pod_terminating || !td_core_looks_empty(core))
+	if (core->state != TD_STATE_GONE || !core->desired.pod_terminating ||
+	    !td_core_looks_empty(core))
 		return false;
 	return elapsed_or_requeue(entry, core->entered_ms + JOIN_MS);
 }
@@ -363,7 +386,8 @@ static bool has_same_object(const struct entry *entry)
 	object_name(entry, name);
 	if (strcmp(name, entry->help.object) != 0)
 		return false;
-	return entry->pod.deletion_deadline_wall_ms || (object && strcmp(object->uid, entry->help.object_uid) == 0);
+	return entry->pod.deletion_deadline_wall_ms ||
+	       (object && strcmp(object->uid, entry->help.object_uid) == 0);
 }
 
 /* Remembers the process that the core talks to. Returns false if that may be another pod's: the
@@ -410,9 +434,11 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 		stop_help(entry, change, RESTART_MS);
 		return;
 	}
-	td_termination_update(&entry->ending, pod, INT64_MAX, INT64_MAX, entry->remote->context->config, now(entry));
+	td_termination_update(&entry->ending, pod, INT64_MAX, INT64_MAX,
+			      entry->remote->context->config, now(entry));
 	td_target_reconcile(target, &entry->ending, false);
-	if (entry->ending.is_terminating && (core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state)))
+	if (entry->ending.is_terminating &&
+	    (core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state)))
 		finality = TD_PROVISIONAL;
 	td_target_sync_status(target, finality);
 	if (has_failed(core) && td_target_flush(target) == TD_FLUSH_DONE)
@@ -469,7 +495,8 @@ static void close_report(struct entry *entry)
 	if (!entry->help.target && !adopt_orphan(entry))
 		return;
 	td_target_close(entry->help.target, &entry->pod);
-	if (td_target_flush(entry->help.target) != TD_FLUSH_DONE && !elapsed_or_requeue(entry, entry->since_ms + CLOSING_MS))
+	if (td_target_flush(entry->help.target) != TD_FLUSH_DONE &&
+	    !elapsed_or_requeue(entry, entry->since_ms + CLOSING_MS))
 		return;
 	free_target(entry);
 	entry->state = CLOSED;
@@ -504,7 +531,9 @@ static void add_entries(struct td_remote_drain *remote)
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
-		pod = drain->is_finished || drain->report_of[0] ? NULL : td_informer_get(context->pods, drain->pod);
+		pod = drain->is_finished || drain->report_of[0]
+			      ? NULL
+			      : td_informer_get(context->pods, drain->pod);
 		if (pod)
 			add_if_new(remote, pod);
 	}
@@ -522,7 +551,8 @@ static void remove_entry(struct entry *entry)
 /* Returns false if the entry is not needed any more. */
 static bool reconcile_entry(struct entry *entry)
 {
-	const struct td_kube_object *pod = td_pod_find(entry->remote->context->pods, entry->name, entry->uid);
+	const struct td_kube_object *pod =
+		td_pod_find(entry->remote->context->pods, entry->name, entry->uid);
 
 	if (pod)
 		entry->pod = *td_pod_of(pod);
@@ -557,7 +587,8 @@ static void reconcile(void *userdata)
 			remove_entry(entry);
 	}
 	if (remote->wake_ms != INT64_MAX)
-		td_timer_arm(remote->timer, remote->wake_ms - td_loop_now_ms(remote->context->loop));
+		td_timer_arm(remote->timer,
+			     remote->wake_ms - td_loop_now_ms(remote->context->loop));
 }
 
 struct td_remote_drain *td_remote_drain_new(const struct td_context *context)

@@ -11,8 +11,9 @@ struct laggards {
 	const struct td_changefeed *last; /* NULL: nobody counts */
 };
 
-static struct laggards find_laggards(const struct td_replication_lag *catch_up, const struct td_changefeed *changefeeds,
-				     size_t count, int64_t started_wall_ms, int64_t wall_ms)
+static struct laggards find_laggards(const struct td_replication_lag *catch_up,
+				     const struct td_changefeed *changefeeds, size_t count,
+				     int64_t started_wall_ms, int64_t wall_ms)
 {
 	struct laggards found = {0};
 
@@ -21,7 +22,8 @@ static struct laggards find_laggards(const struct td_replication_lag *catch_up, 
 
 		if (checkpoint_ms < catch_up->left_wall_ms - catch_up->lag_ms)
 			continue;
-		found.count += checkpoint_ms < started_wall_ms || checkpoint_ms < wall_ms - catch_up->lag_ms;
+		found.count += checkpoint_ms < started_wall_ms ||
+			       checkpoint_ms < wall_ms - catch_up->lag_ms;
 		if (!found.last || checkpoint_ms < found.last->checkpoint_wall_ms)
 			found.last = &changefeeds[i];
 	}
@@ -39,11 +41,14 @@ static bool is_last_lap(struct td_replication_lag *catch_up, int64_t now_ms)
 	return is_last;
 }
 
-bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up, const struct td_changefeed *changefeeds, size_t count,
-			 const struct td_error *err, int64_t now_ms, int64_t wall_ms, char text[TD_TEXT_MAX])
+bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up,
+				     const struct td_changefeed *changefeeds, size_t count,
+				     const struct td_error *err, int64_t now_ms, int64_t wall_ms,
+				     char text[TD_TEXT_MAX])
 {
 	int64_t to_wall_ms = wall_ms - now_ms;
-	struct laggards behind = find_laggards(catch_up, changefeeds, count, to_wall_ms + catch_up->started_ms, wall_ms);
+	struct laggards behind = find_laggards(catch_up, changefeeds, count,
+					       to_wall_ms + catch_up->started_ms, wall_ms);
 
 	text[0] = '\0';
 	if (err->code != TD_OK) {
@@ -53,9 +58,11 @@ bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up, const 
 	}
 	if (!behind.count)
 		return true;
-	(void)snprintf(text, TD_TEXT_MAX, "%zu changefeed%s behind. The slowest is %s, with a lag of %lld s", behind.count,
-		       behind.count == 1 ? " is" : "s are", behind.last->name,
+	(void)snprintf(text, TD_TEXT_MAX,
+		       "%zu changefeed%s behind. The slowest is %s, with a lag of %lld s",
+		       behind.count, behind.count == 1 ? " is" : "s are", behind.last->name,
 		       (long long)(wall_ms - behind.last->checkpoint_wall_ms) / 1000);
 	return now_ms >= catch_up->until_ms ||
-	       (behind.last->checkpoint_wall_ms >= to_wall_ms + catch_up->lap_ms && is_last_lap(catch_up, now_ms));
+	       (behind.last->checkpoint_wall_ms >= to_wall_ms + catch_up->lap_ms &&
+		is_last_lap(catch_up, now_ms));
 }

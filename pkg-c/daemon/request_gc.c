@@ -1,8 +1,10 @@
-/* See request_gc.h. A look goes through all objects, does one thing that is due, and sleeps until the next one is. What was tried comes last
- * in the next look: an object that cannot be written must not keep the others from it.
- * Another TiCDC cluster in the namespace has pods that are not among ours. So before a pod counts as missing, the API server is asked for it.
- * Dates are those of the objects against this node's clock, which may be wrong: a new request, which its pod must have time to answer, and a
- * report, from which the metrics are told, have the age that they have beside the youngest object that was ever seen. */
+/* See request_gc.h. A look goes through all objects, does one thing that is due, and sleeps until
+ * the next one is. What was tried comes last in the next look: an object that cannot be written
+ * must not keep the others from it. Another TiCDC cluster in the namespace has pods that are not
+ * among ours. So before a pod counts as missing, the API server is asked for it. Dates are those of
+ * the objects against this node's clock, which may be wrong: a new request, which its pod must have
+ * time to answer, and a report, from which the metrics are told, have the age that they have beside
+ * the youngest object that was ever seen. */
 #include "daemon/request_gc.h"
 
 #include "base/json.h"
@@ -20,7 +22,8 @@
 
 #define TURN_MS 10000LL
 #define UNANSWERED_MS 10000
-#define STRANGER_MS 60000 /* so long another cluster has time for a pod of its own that has no sidecar yet */
+#define STRANGER_MS                                                                                \
+	60000 /* so long another cluster has time for a pod of its own that has no sidecar yet */
 #define RETRY_MS 10000
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
@@ -29,13 +32,17 @@ struct td_request_gc {
 	const struct td_context *context;
 	struct td_timer *timer;
 	struct td_kube_call *call;
-	char tried[TD_NAME_MAX];     /* the object that was written or left alone last; "": begin at the first */
-	char asked[TD_NAME_MAX];     /* the object whose pod was looked for last; "": something else was done since */
+	char tried[TD_NAME_MAX]; /* the object that was written or left alone last; "": begin at the
+				    first */
+	char asked[TD_NAME_MAX]; /* the object whose pod was looked for last; "": something else was
+				    done since */
 	char missing[TD_NAME_MAX];   /* the object whose pod the API server does not have */
-	char waits_for[TD_NAME_MAX]; /* the object that is mine to do when nobody before me has by then */
+	char waits_for[TD_NAME_MAX]; /* the object that is mine to do when nobody before me has by
+					then */
 	int64_t waits_since_ms;
 	bool changed;	  /* something, since the last write began */
-	int64_t ahead_ms; /* how old the youngest object looked: so much, at most, this node's clock is ahead */
+	int64_t ahead_ms; /* how old the youngest object looked: so much, at most, this node's clock
+			     is ahead */
 };
 
 struct chore {
@@ -46,7 +53,8 @@ struct chore {
 };
 
 /* So long whoever is concerned has time to write a first status. */
-static int64_t unanswered_ms(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
+static int64_t unanswered_ms(const struct td_request_gc *housekeeping,
+			     const struct td_drainrequest *drain)
 {
 	return drain->created_wall_ms + housekeeping->ahead_ms + UNANSWERED_MS;
 }
@@ -54,37 +62,49 @@ static int64_t unanswered_ms(const struct td_request_gc *housekeeping, const str
 /* Its pod would be among ours, if it were there. A CRD of an older version drops the selector. */
 static bool is_ours(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
 {
-	return !drain->selector || drain->selector == td_hash_string(housekeeping->context->config->pod_selector);
+	return !drain->selector ||
+	       drain->selector == td_hash_string(housekeeping->context->config->pod_selector);
 }
 
-/* True if the object still needs its last status. A helper's proof does, because the pod may have got
- * work again after the helper died. An old proof is history: earlier releases never confirm theirs. */
-static bool is_unfinished(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
+/* True if the object still needs its last status. A helper's proof does, because the pod may have
+ * got work again after the helper died. An old proof is history: earlier releases never confirm
+ * theirs. */
+static bool is_unfinished(const struct td_request_gc *housekeeping,
+			  const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(housekeeping->context->loop) - drain->finished_wall_ms;
 
-	return !drain->is_finished || (td_drain_is_provisional(drain) && drain->is_drained && age_ms < PROVISIONAL_MS);
+	return !drain->is_finished ||
+	       (td_drain_is_provisional(drain) && drain->is_drained && age_ms < PROVISIONAL_MS);
 }
 
-/* A report: its pod was let go without a last word; and then it is kept for a week. One that never had a word is nobody's. */
-static void look_at_report(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain, int64_t wall_ms,
-			   struct chore *ret)
+/* A report: its pod was let go without a last word; and then it is kept for a week. One that never
+ * had a word is nobody's. */
+static void look_at_report(const struct td_request_gc *housekeeping,
+			   const struct td_drainrequest *drain, int64_t wall_ms, struct chore *ret)
 {
 	if (!is_unfinished(housekeeping, drain)) {
-		*ret = (struct chore){.due_wall_ms =
-					      drain->created_wall_ms + housekeeping->ahead_ms + TD_DRAINREQUEST_TTL_S * 1000LL,
+		*ret = (struct chore){.due_wall_ms = drain->created_wall_ms +
+						     housekeeping->ahead_ms +
+						     TD_DRAINREQUEST_TTL_S * 1000LL,
 				      .deletes = true};
-	} else if (is_ours(housekeeping, drain) && !td_pod_find(housekeeping->context->pods, drain->pod, drain->report_of)) {
-		*ret = (struct chore){.due_wall_ms = drain->has_status ? wall_ms : unanswered_ms(housekeeping, drain),
-				      .may_be_theirs = td_is_dns_name(drain->pod),
-				      .deletes = !drain->has_status,
-				      .summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
-						  .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
-		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%.150s %s", drain->pod,
+	} else if (is_ours(housekeeping, drain) &&
+		   !td_pod_find(housekeeping->context->pods, drain->pod, drain->report_of)) {
+		*ret = (struct chore){
+			.due_wall_ms =
+				drain->has_status ? wall_ms : unanswered_ms(housekeeping, drain),
+			.may_be_theirs = td_is_dns_name(drain->pod),
+			.deletes = !drain->has_status,
+			.summary = {.phase = drain->is_drained ? "Drained" : "Undrained",
+				    .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%.150s %s",
+			       drain->pod,
 			       drain->is_drained ? "was empty at its last report, and has stopped"
-						 : "stopped without a last report: its sidecar was killed (out of memory? "
+						 : "stopped without a last report: its sidecar was "
+						   "killed (out of memory? "
 						   "--force?), its node was lost, or "
-						   "the Kubernetes API did not accept it. It may have stopped undrained");
+						   "the Kubernetes API did not accept it. It may "
+						   "have stopped undrained");
 	}
 }
 
@@ -96,17 +116,22 @@ static bool is_ticdc_pod(const struct td_request_gc *housekeeping, const char *n
 }
 
 /* Somebody's request. */
-static void look_at_request(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain, int64_t wall_ms,
-			    struct chore *ret)
+static void look_at_request(const struct td_request_gc *housekeeping,
+			    const struct td_drainrequest *drain, int64_t wall_ms, struct chore *ret)
 {
 	if (drain->is_finished) {
 		if (drain->ttl_s >= 0)
-			*ret = (struct chore){.due_wall_ms = drain->finished_wall_ms + drain->ttl_s * 1000, .deletes = true};
+			*ret = (struct chore){.due_wall_ms =
+						      drain->finished_wall_ms + drain->ttl_s * 1000,
+					      .deletes = true};
 	} else if (drain->invalid[0]) {
-		*ret = (struct chore){.due_wall_ms = wall_ms, .summary = {.phase = "Failed", .reason = "InvalidRequest"}};
-		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s", drain->invalid);
+		*ret = (struct chore){.due_wall_ms = wall_ms,
+				      .summary = {.phase = "Failed", .reason = "InvalidRequest"}};
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s",
+			       drain->invalid);
 	} else if (drain->taken_by[0]) {
-		if (!is_ours(housekeeping, drain) || td_pod_exists(housekeeping->context->pods, drain->taken_by))
+		if (!is_ours(housekeeping, drain) ||
+		    td_pod_exists(housekeeping->context->pods, drain->taken_by))
 			return;
 		*ret = (struct chore){.due_wall_ms = wall_ms,
 				      .may_be_theirs = td_is_dns_name(drain->pod),
@@ -119,48 +144,60 @@ static void look_at_request(const struct td_request_gc *housekeeping, const stru
 			       : drain->dry_run	 ? "the pod was gone before it could be checked"
 						 : "the pod was gone before it was drained");
 	} else if (!drain->has_status && !is_ticdc_pod(housekeeping, drain->pod)) {
-		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) + (drain->pod[0] ? 0 : TD_WATCHDOG_TIMEOUT_MS),
+		*ret = (struct chore){.due_wall_ms = unanswered_ms(housekeeping, drain) +
+						     (drain->pod[0] ? 0 : TD_WATCHDOG_TIMEOUT_MS),
 				      .may_be_theirs = td_is_dns_name(drain->pod),
 				      .summary = {.phase = "Failed", .reason = "NotFound"}};
-		(void)snprintf(ret->summary.message, sizeof(ret->summary.message), "%s \"%s\": no TiCDC pod %s",
+		(void)snprintf(ret->summary.message, sizeof(ret->summary.message),
+			       "%s \"%s\": no TiCDC pod %s",
 			       drain->pod[0] ? "spec.podName" : "spec.captureID",
 			       drain->pod[0] ? drain->pod : drain->capture,
-			       drain->pod[0] ? "has this name" : "with a sidecar runs this capture");
+			       drain->pod[0] ? "has this name"
+					     : "with a sidecar runs this capture");
 	}
 }
 
 /* ---- is the pod of another cluster? ---- */
 
-/* The pod of this name is the one that is meant: of a request that no pod has taken up, any that may yet be served. */
-static bool is_meant(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain, const json_t *object)
+/* The pod of this name is the one that is meant: of a request that no pod has taken up, any that
+ * may yet be served. */
+static bool is_meant(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain,
+		     const json_t *object)
 {
 	const char *meant = drain->report_of[0] ? drain->report_of : drain->taken_by;
 	int64_t wall_ms = td_loop_wall_ms(housekeeping->context->loop);
 
 	if (meant[0])
 		return td_json_string_equals(object, "metadata.uid", meant);
-	return td_pod_find_sidecar(object) || wall_ms < drain->created_wall_ms + housekeeping->ahead_ms + STRANGER_MS;
+	return td_pod_find_sidecar(object) ||
+	       wall_ms < drain->created_wall_ms + housekeeping->ahead_ms + STRANGER_MS;
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_request_gc *housekeeping = userdata;
-	const struct td_kube_object *drain = td_informer_get(housekeeping->context->drains, housekeeping->asked);
+	const struct td_kube_object *drain =
+		td_informer_get(housekeeping->context->drains, housekeeping->asked);
 
 	housekeeping->call = NULL;
-	if (err->http_status == 404 || (object && drain && !is_meant(housekeeping, td_drainrequest_of(drain), object)))
-		(void)td_strlcpy_utf8(housekeeping->missing, sizeof(housekeeping->missing), housekeeping->asked);
+	if (err->http_status == 404 ||
+	    (object && drain && !is_meant(housekeeping, td_drainrequest_of(drain), object)))
+		(void)td_strlcpy_utf8(housekeeping->missing, sizeof(housekeeping->missing),
+				      housekeeping->asked);
 	else
-		(void)td_strlcpy_utf8(housekeeping->tried, sizeof(housekeeping->tried), housekeeping->asked);
+		(void)td_strlcpy_utf8(housekeeping->tried, sizeof(housekeeping->tried),
+				      housekeeping->asked);
 	td_timer_arm(housekeeping->timer, 0);
 }
 
 static void look_for_pod(struct td_request_gc *housekeeping, const struct td_kube_object *object)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = td_drainrequest_of(object)->pod};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = &td_pods, .name = td_drainrequest_of(object)->pod};
 
 	(void)td_strlcpy_utf8(housekeeping->asked, sizeof(housekeeping->asked), object->name);
-	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping);
+	housekeeping->call =
+		td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping);
 }
 
 /* ---- doing it ---- */
@@ -172,44 +209,52 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 	(void)object;
 	(void)err;
 	housekeeping->call = NULL;
-	/* The informer will tell what was written, by me or by somebody faster. Until then the object still looks as if it were due. */
+	/* The informer will tell what was written, by me or by somebody faster. Until then the
+	 * object still looks as if it were due. */
 	td_timer_arm(housekeeping->timer, housekeeping->changed ? 0 : RETRY_MS);
 }
 
-static void perform(struct td_request_gc *housekeeping, const struct td_kube_object *object, const struct chore *chore)
+static void perform(struct td_request_gc *housekeeping, const struct td_kube_object *object,
+		    const struct chore *chore)
 {
 	const struct td_drainrequest *drain = td_drainrequest_of(object);
-	const struct td_drainrequest_status_input facts = {.namespace_ = housekeeping->context->namespace_,
-					     .pod = drain->pod,
-					     .pod_uid = drain->report_of[0] ? drain->report_of : drain->taken_by,
-					     .selector = housekeeping->context->config->pod_selector,
-					     .status = &chore->summary,
-					     .is_finished = true,
-					     .now_ms = td_loop_now_ms(housekeeping->context->loop),
-					     .wall_ms = td_loop_wall_ms(housekeeping->context->loop)};
-	struct td_kube_request request = {.verb = chore->deletes ? TD_KUBE_DELETE : TD_KUBE_MERGE_PATCH,
+	const struct td_drainrequest_status_input facts = {
+		.namespace_ = housekeeping->context->namespace_,
+		.pod = drain->pod,
+		.pod_uid = drain->report_of[0] ? drain->report_of : drain->taken_by,
+		.selector = housekeeping->context->config->pod_selector,
+		.status = &chore->summary,
+		.is_finished = true,
+		.now_ms = td_loop_now_ms(housekeeping->context->loop),
+		.wall_ms = td_loop_wall_ms(housekeeping->context->loop)};
+	struct td_kube_request request = {.verb = chore->deletes ? TD_KUBE_DELETE
+								 : TD_KUBE_MERGE_PATCH,
 					  .resource = &td_drainrequests,
 					  .name = object->name,
 					  .subresource = chore->deletes ? NULL : "status"};
 
 	if (chore->deletes) {
 		/* The cache may be stale: a report that looks empty may have been written since. */
-		request.body = json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
+		request.body =
+			json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
 	} else {
 		request.body = td_drainrequest_status_patch(&facts);
 		/* Whoever writes first has done it: the next one's version is too old. */
 		td_drainrequest_require_version(request.body, object->version);
-		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason", chore->summary.reason, "message",
-		       chore->summary.message, NULL);
+		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason",
+		       chore->summary.reason, "message", chore->summary.message, NULL);
 	}
 	(void)td_strlcpy_utf8(housekeeping->tried, sizeof(housekeeping->tried), object->name);
 	housekeeping->missing[0] = housekeeping->asked[0] = '\0';
 	housekeeping->changed = false;
-	housekeeping->call = td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping);
+	housekeeping->call =
+		td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping);
 }
 
-/* The others before me had their time, and before them who helps the pod: he knows what became of it. */
-static bool is_my_turn(struct td_request_gc *housekeeping, const char *name, const struct td_drainrequest *drain)
+/* The others before me had their time, and before them who helps the pod: he knows what became of
+ * it. */
+static bool is_my_turn(struct td_request_gc *housekeeping, const char *name,
+		       const struct td_drainrequest *drain)
 {
 	const struct td_context *o = housekeeping->context;
 	int64_t now_ms = td_loop_now_ms(o->loop), left_ms;
@@ -217,7 +262,8 @@ static bool is_my_turn(struct td_request_gc *housekeeping, const char *name, con
 	int64_t turn = td_pod_rank(o->pods, o->pod_name) + awaits_helper;
 
 	if (strcmp(housekeeping->waits_for, name) != 0) {
-		(void)td_strlcpy_utf8(housekeeping->waits_for, sizeof(housekeeping->waits_for), name);
+		(void)td_strlcpy_utf8(housekeeping->waits_for, sizeof(housekeeping->waits_for),
+				      name);
 		housekeeping->waits_since_ms = now_ms;
 	}
 	left_ms = housekeeping->waits_since_ms + turn * TURN_MS - now_ms;
@@ -237,12 +283,14 @@ static void look(void *userdata)
 		return;
 	for (size_t i = 0; (object = td_informer_at(housekeeping->context->drains, i)); i++)
 		if (wall_ms - td_drainrequest_of(object)->created_wall_ms < housekeeping->ahead_ms)
-			housekeeping->ahead_ms = wall_ms - td_drainrequest_of(object)->created_wall_ms;
+			housekeeping->ahead_ms =
+				wall_ms - td_drainrequest_of(object)->created_wall_ms;
 	for (size_t i = 0; (object = td_informer_at(housekeeping->context->drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 		struct chore chore = {.due_wall_ms = NEVER};
 
-		(drain->report_of[0] ? look_at_report : look_at_request)(housekeeping, drain, wall_ms, &chore);
+		(drain->report_of[0] ? look_at_report : look_at_request)(housekeeping, drain,
+									 wall_ms, &chore);
 		if (chore.due_wall_ms <= wall_ms && strcmp(object->name, housekeeping->tried) > 0) {
 			if (!is_my_turn(housekeeping, object->name, drain))
 				return;

@@ -1,8 +1,8 @@
-/* What becomes of DrainRequests that nobody else looks after: requests that no pod takes up, reports of pods that are gone without a last
- * word, and what has been over for long.
+/* What becomes of DrainRequests that nobody else looks after: requests that no pod takes up,
+ * reports of pods that are gone without a last word, and what has been over for long.
  *
- * Every sidecar does this, the first Ready pod by name at once and each further one 10 s later than the one before: so it is done once,
- * without anybody being elected. */
+ * Every sidecar does this, the first Ready pod by name at once and each further one 10 s later than
+ * the one before: so it is done once, without anybody being elected. */
 #ifndef TD_DAEMON_REQUEST_GC_H
 #define TD_DAEMON_REQUEST_GC_H
 

@@ -21,7 +21,8 @@ struct td_sidecar_probe {
 	void *userdata;
 };
 
-static void on_response(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_response(const struct td_response *answer, const struct td_error *err,
+			void *userdata)
 {
 	struct td_sidecar_probe *probe = userdata;
 	enum td_sidecar_port before = td_sidecar_probe_port(probe);
@@ -44,7 +45,8 @@ static void send_probe(void *userdata)
 	probe->call = td_ticdc_get_status(probe->context->ticdc, &peer, on_response, probe);
 }
 
-struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context, const struct td_pod *pod,
+struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
+					      const struct td_pod *pod,
 					      void (*changed)(void *userdata), void *userdata)
 {
 	struct td_sidecar_probe *probe = td_alloc(sizeof(*probe));

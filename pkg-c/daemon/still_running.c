@@ -48,7 +48,8 @@ static bool lingers(const struct td_context *context, const struct td_kube_objec
 	report = td_drainrequest_report_for_pod(context->drains, pod->name, pod->uid);
 	if (!report || td_drainrequest_is_outdated(td_drainrequest_of(report), td_pod_of(pod)))
 		return false;
-	return td_drainrequest_of(report)->is_finished && td_drainrequest_of(report)->help == TD_HELP_NONE;
+	return td_drainrequest_of(report)->is_finished &&
+	       td_drainrequest_of(report)->help == TD_HELP_NONE;
 }
 
 static void record(const struct lingering_pod *entry, const struct td_pod *pod)
@@ -57,16 +58,19 @@ static void record(const struct lingering_pod *entry, const struct td_pod *pod)
 	long long waited_s = (td_loop_now_ms(context->loop) - entry->since_ms) / 1000;
 	char message[TD_MESSAGE_MAX];
 
-	td_snprintf_utf8(
-		message, sizeof(message),
-		"%s still runs %lld s after its drain, and Kubernetes kills it only when the grace period of %lld s is "
-		"over. TiCDC%s has not ended on SIGTERM. The usual cause is a start script that runs it in the background "
-		"or without exec, so that the signal reaches only the shell. Start it with exec, or pass the signal on",
-		entry->name, waited_s, (long long)pod->grace_ms / 1000,
-		pod->has_other_containers ? ", or another container of the pod," : "");
+	td_snprintf_utf8(message, sizeof(message),
+			 "%s still runs %lld s after its drain, and Kubernetes kills it only when "
+			 "the grace period of %lld s is "
+			 "over. TiCDC%s has not ended on SIGTERM. The usual cause is a start "
+			 "script that runs it in the background "
+			 "or without exec, so that the signal reaches only the shell. Start it "
+			 "with exec, or pass the signal on",
+			 entry->name, waited_s, (long long)pod->grace_ms / 1000,
+			 pod->has_other_containers ? ", or another container of the pod," : "");
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
-	td_event_warn_once(context, &(struct td_object_reference){"v1", "Pod", entry->name, entry->uid}, "TiCDCStillRunning",
-			   message);
+	td_event_warn_once(context,
+			   &(struct td_object_reference){"v1", "Pod", entry->name, entry->uid},
+			   "TiCDCStillRunning", message);
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
@@ -89,7 +93,8 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 
 static void read_pod(struct lingering_pod *entry)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &td_pods, .name = entry->name};
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = &td_pods, .name = entry->name};
 
 	entry->due_ms = INT64_MAX;
 	entry->call = td_kube_start(entry->watch->context->kube, &request, on_pod, entry);
@@ -108,7 +113,8 @@ static void add_if_new(struct td_still_running *watch, const struct td_kube_obje
 	(void)td_strlcpy_utf8(entry->name, sizeof(entry->name), pod->name);
 	(void)td_strlcpy_utf8(entry->uid, sizeof(entry->uid), pod->uid);
 	entry->since_ms = td_loop_now_ms(watch->context->loop);
-	entry->due_ms = entry->since_ms + (patience_ms > PATIENCE_MIN_MS ? patience_ms : PATIENCE_MIN_MS);
+	entry->due_ms =
+		entry->since_ms + (patience_ms > PATIENCE_MIN_MS ? patience_ms : PATIENCE_MIN_MS);
 	LIST_INSERT_HEAD(&watch->pods, entry, link);
 }
 

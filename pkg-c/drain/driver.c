@@ -1,7 +1,9 @@
-/* See driver.h. One slot for each kind of question: a new one gives up the old one, as the core expects.
+/* See driver.h. One slot for each kind of question: a new one gives up the old one, as the core
+ * expects.
  *
- * Whom is asked? My own process, which finds TiCDC's coordinator anew for each call. Where that does not help the core asks for a detour:
- * then it is another capture, as the last survey or the pods name them, each in its turn. */
+ * Whom is asked? My own process, which finds TiCDC's coordinator anew for each call. Where that
+ * does not help the core asks for a detour: then it is another capture, as the last survey or the
+ * pods name them, each in its turn. */
 #include "drain/driver.h"
 
 #include "base/memory.h"
@@ -27,19 +29,20 @@ struct td_driver {
 	void *userdata;
 
 	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
-	struct td_captures_probe *survey; /* for the core, or for those who manage TiCDC: both learn from it */
+	struct td_captures_probe
+		*survey; /* for the core, or for those who manage TiCDC: both learn from it */
 	bool surveys_by_detour;
-	struct td_executor *moves;	    /* of tables that TiCDC does not move; NULL: of none */
-	struct td_ticdc_endpoint way;   /* for their orders */
-	struct td_managed *managed; /* NULL: TiCDC is not of this family, as far as is known */
+	struct td_executor *moves;    /* of tables that TiCDC does not move; NULL: of none */
+	struct td_ticdc_endpoint way; /* for their orders */
+	struct td_managed *managed;   /* NULL: TiCDC is not of this family, as far as is known */
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
 	struct td_ledger ledger; /* of the hand-off's round */
 	unsigned round;
 
-	struct td_nodes nodes;	 /* by the last survey */
+	struct td_nodes nodes;	/* by the last survey */
 	struct td_strv started; /* see td_peers_note_started */
-	size_t asked_node;	 /* the last one that a detour went through */
+	size_t asked_node;	/* the last one that a detour went through */
 	unsigned detours;
 	char detour[TD_ADDRESS_MAX];
 	struct td_strv changefeeds; /* that have tables here, by the last answer */
@@ -54,7 +57,7 @@ static void look_later(struct td_driver *driver, int64_t delay_ms)
 
 static struct td_response answer_of(enum td_request_kind kind, const struct td_error *err)
 {
-	return (struct td_response){.kind = kind, .why = err->code == TD_OK ? NULL : err->text};
+	return (struct td_response){.kind = kind, .error = err->code == TD_OK ? NULL : err->text};
 }
 
 static void take(struct td_driver *driver, const struct td_response *answer)
@@ -65,7 +68,8 @@ static void take(struct td_driver *driver, const struct td_response *answer)
 }
 
 /* A managed TiCDC does not know that a capture is being drained. */
-static void judge(const struct td_driver *driver, const char *capture, struct td_capture_status *status)
+static void judge(const struct td_driver *driver, const char *capture,
+		  struct td_capture_status *status)
 {
 	int liveness = driver->managed ? td_managed_liveness(driver->managed, capture) : TD_ALIVE;
 
@@ -80,7 +84,8 @@ static void on_answer(const struct td_response *answer, const struct td_error *e
 
 	mine.no_leader = td_ticdc_is_no_leader(err);
 	judge(driver, mine.status.id, &mine.status);
-	mine.unknown_capture = mine.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
+	mine.unknown_capture =
+		mine.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (mine.family == TD_FAMILY_MANAGED)
 		td_driver_enable_managed(driver);
 	take(driver, &mine);
@@ -97,7 +102,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		judge(driver, load->status.id, &answer.status);
 		td_strv_done(&driver->changefeeds);
 		td_strv_add(&driver->changefeeds, load->changefeeds[TD_WORK_DISPATCHERS],
-			     load->changefeed_counts[TD_WORK_DISPATCHERS]);
+			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
 	}
 	take(driver, &answer);
 }
@@ -106,14 +111,15 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
  * the managed family the Lease has the liveness. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *seen)
 {
-	const struct td_node *before = td_node_find(driver->nodes.at, driver->nodes.count, seen->capture.id);
+	const struct td_node *before =
+		td_node_find(driver->nodes.at, driver->nodes.count, seen->capture.id);
 
 	if (before && seen->reachability == TD_PROBED_SILENT && !driver->managed)
 		seen->status.liveness = (int)before->reported;
 }
 
-static void on_survey(struct td_probed_capture *seen, size_t count, const struct td_strv *maintained, const struct td_error *err,
-		      void *userdata)
+static void on_survey(struct td_probed_capture *seen, size_t count,
+		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
 {
 	struct td_driver *driver = userdata;
 	struct td_response answer = answer_of(TD_REQUEST_CAPTURES, err);
@@ -125,11 +131,13 @@ static void on_survey(struct td_probed_capture *seen, size_t count, const struct
 		recall_liveness(driver, &seen[i]);
 		judge(driver, seen[i].capture.id, &seen[i].status);
 	}
-	if (td_peers_summarize(driver->context, driver->core.status.id, seen, count, err, &nodes, others))
+	if (td_peers_summarize(driver->context, driver->core.status.id, seen, count, err, &nodes,
+			       others))
 		answer.error = NULL;
 	if (!answer.error && !others->registered && driver->surveys_by_detour)
-		answer.error = "another capture was asked, and does not list this pod's capture. It may belong to another "
-			     "TiCDC cluster";
+		answer.error = "another capture was asked, and does not list this pod's capture. "
+			       "It may belong to another "
+			       "TiCDC cluster";
 	if (!answer.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
@@ -165,7 +173,8 @@ static void on_network_checked(json_t *object, const struct td_error *err, void 
 
 	(void)object;
 	driver->network_check = NULL;
-	take(driver, &(struct td_response){.kind = TD_REQUEST_NETWORK, .connected = err->code == TD_OK || err->http_status});
+	take(driver, &(struct td_response){.kind = TD_REQUEST_NETWORK,
+					   .connected = err->code == TD_OK || err->http_status});
 }
 
 /* ---- questions ---- */
@@ -174,7 +183,8 @@ static void on_network_checked(json_t *object, const struct td_error *err, void 
 static const struct td_node *next_other(struct td_driver *driver)
 {
 	for (size_t i = 0; i < driver->nodes.count; i++) {
-		const struct td_node *node = &driver->nodes.at[++driver->asked_node % driver->nodes.count];
+		const struct td_node *node =
+			&driver->nodes.at[++driver->asked_node % driver->nodes.count];
 
 		if (node->liveness == TD_ALIVE && strcmp(node->id, driver->core.status.id) != 0)
 			return node;
@@ -185,7 +195,8 @@ static const struct td_node *next_other(struct td_driver *driver)
 /* True if another TiCDC server may be listening in this pod. */
 static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
 {
-	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end && strcmp(pod->uid, driver->context->pod_uid) != 0;
+	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end &&
+	       strcmp(pod->uid, driver->context->pod_uid) != 0;
 }
 
 /* One of these, else what listens at TiCDC's port in another pod. */
@@ -199,7 +210,8 @@ static struct td_ticdc_endpoint make_detour(struct td_driver *driver)
 		(void)td_strlcpy_utf8(driver->detour, sizeof(driver->detour), other->address);
 		return (struct td_ticdc_endpoint){.name = driver->detour};
 	}
-	while ((pod = td_informer_at(driver->context->pods, driver->detours++)) && !can_forward(driver, pod))
+	while ((pod = td_informer_at(driver->context->pods, driver->detours++)) &&
+	       !can_forward(driver, pod))
 		;
 	if (!pod) {
 		driver->detours = 0;
@@ -227,16 +239,18 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 			       const struct td_ticdc_endpoint *through)
 {
 	const struct td_executor_options options = {.context = driver->context,
-						 .process = &driver->way,
-						 .capture = question->capture,
-						 .family = question->family,
-						 .ledger = question->round ? &driver->ledger : NULL,
-						 .pass_finished = on_passed,
-						 .userdata = driver};
+						    .process = &driver->way,
+						    .capture = question->capture,
+						    .family = question->family,
+						    .ledger = question->round ? &driver->ledger
+									      : NULL,
+						    .pass_finished = on_passed,
+						    .userdata = driver};
 	bool is_counted = driver->core.polls[TD_REQUEST_COUNTS].fresh_ms > 0;
-	const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)driver->changefeeds.at,
-				     .changefeed_counts[TD_WORK_DISPATCHERS] = driver->changefeeds.count,
-				     .counts.dispatchers = is_counted ? driver->core.counts.dispatchers : UINT32_MAX};
+	const struct td_capture_load load = {
+		.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)driver->changefeeds.at,
+		.changefeed_counts[TD_WORK_DISPATCHERS] = driver->changefeeds.count,
+		.counts.dispatchers = is_counted ? driver->core.counts.dispatchers : UINT32_MAX};
 
 	if (!next_other(driver) || !driver->changefeeds.count)
 		return false;
@@ -250,14 +264,16 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 	return true;
 }
 
-static void survey(struct td_driver *driver, const struct td_ticdc_endpoint *through, bool detour, int64_t patience_ms)
+static void survey(struct td_driver *driver, const struct td_ticdc_endpoint *through, bool detour,
+		   int64_t patience_ms)
 {
-	const struct td_captures_probe_options options = {.ticdc = driver->context->ticdc,
-						  .loop = driver->context->loop,
-						  .through = through,
-						  .except = driver->managed ? "" : driver->core.status.id,
-						  .loads = driver->managed,
-						  .timeout_ms = patience_ms};
+	const struct td_captures_probe_options options = {
+		.ticdc = driver->context->ticdc,
+		.loop = driver->context->loop,
+		.through = through,
+		.except = driver->managed ? "" : driver->core.status.id,
+		.loads = driver->managed,
+		.timeout_ms = patience_ms};
 
 	driver->surveys_by_detour = detour;
 	driver->survey = td_captures_probe_start(&options, on_survey, driver);
@@ -275,10 +291,13 @@ static void probe_peers(struct td_driver *driver, const struct td_request *quest
 
 static void check_network(struct td_driver *driver)
 {
-	const struct td_kube_request request = {
-		.verb = TD_KUBE_GET, .resource = &td_pods, .name = driver->context->pod_name, .timeout_ms = NETWORK_MS};
+	const struct td_kube_request request = {.verb = TD_KUBE_GET,
+						.resource = &td_pods,
+						.name = driver->context->pod_name,
+						.timeout_ms = NETWORK_MS};
 
-	driver->network_check = td_kube_start(driver->context->kube, &request, on_network_checked, driver);
+	driver->network_check =
+		td_kube_start(driver->context->kube, &request, on_network_checked, driver);
 }
 
 /* The core's own questions come first, and their answers serve, too. */
@@ -306,7 +325,8 @@ static void ask_managed(struct td_driver *driver, const struct td_ticdc_endpoint
 static bool ask(struct td_driver *driver, const struct td_request *question)
 {
 	struct td_ticdc_client *ticdc = driver->context->ticdc;
-	struct td_ticdc_endpoint peer = question->via_peer ? make_detour(driver) : driver->context->process;
+	struct td_ticdc_endpoint peer =
+		question->via_peer ? make_detour(driver) : driver->context->process;
 	struct td_ticdc_call **call = &driver->calls[question->kind];
 
 	give_up(driver, question->kind);
@@ -315,13 +335,16 @@ static bool ask(struct td_driver *driver, const struct td_request *question)
 		*call = td_ticdc_get_status(ticdc, &driver->context->process, on_answer, driver);
 		break;
 	case TD_REQUEST_COUNTS:
-		*call = td_ticdc_get_load(ticdc, &driver->context->process, question->capture, on_load, driver);
+		*call = td_ticdc_get_load(ticdc, &driver->context->process, question->capture,
+					  on_load, driver);
 		break;
 	case TD_REQUEST_SHARING:
-		*call = td_ticdc_get_data_sharing(ticdc, &driver->context->process, on_answer, driver);
+		*call = td_ticdc_get_data_sharing(ticdc, &driver->context->process, on_answer,
+						  driver);
 		break;
 	case TD_REQUEST_CAPTURES:
-		survey(driver, &peer, question->via_peer, driver->managed ? TD_LOADS_MS : STATUS_MS);
+		survey(driver, &peer, question->via_peer,
+		       driver->managed ? TD_LOADS_MS : STATUS_MS);
 		break;
 	case TD_REQUEST_FAMILY:
 		*call = td_ticdc_detect_family(ticdc, &peer, on_answer, driver);
@@ -333,7 +356,8 @@ static bool ask(struct td_driver *driver, const struct td_request *question)
 		if (question->family == TD_FAMILY_MANAGED)
 			ask_managed(driver, &peer);
 		else
-			*call = td_ticdc_put_drain(ticdc, &peer, question->capture, on_answer, driver);
+			*call = td_ticdc_put_drain(ticdc, &peer, question->capture, on_answer,
+						   driver);
 		break;
 	case TD_REQUEST_MOVE:
 		return start_single_moves(driver, question, &peer);
@@ -356,7 +380,8 @@ static void turn(void *userdata)
 	struct td_request question;
 
 	while (td_core_next_request(&driver->core, now_ms, &question)) {
-		const struct td_response nothing = {.kind = question.kind, .why = "could not be asked"};
+		const struct td_response nothing = {.kind = question.kind,
+						    .error = "could not be asked"};
 
 		if (!ask(driver, &question))
 			td_core_handle_response(&driver->core, &nothing, now_ms);
@@ -369,7 +394,8 @@ static void turn(void *userdata)
 
 /* ---- the rest ---- */
 
-struct td_driver *td_driver_new(const struct td_context *context, const struct td_core_snapshot *memory,
+struct td_driver *td_driver_new(const struct td_context *context,
+				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata)
 {
 	struct td_driver *driver = td_alloc(sizeof(*driver));

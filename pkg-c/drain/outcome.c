@@ -9,7 +9,8 @@
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
 
-#define say(summary, ...) td_snprintf_utf8((summary)->message, sizeof((summary)->message), __VA_ARGS__)
+#define say(summary, ...)                                                                          \
+	td_snprintf_utf8((summary)->message, sizeof((summary)->message), __VA_ARGS__)
 #define append(summary, format, ...) say(summary, "%s" format, (summary)->message, __VA_ARGS__)
 
 static bool has_phase(const struct td_drain_status *summary, const char *phase)
@@ -45,14 +46,16 @@ static void add_previous_totals(const struct td_drainrequest *previous, struct t
 /* True if the report is about a process that had work and was not drained. */
 static bool reports_work(const struct td_drainrequest *previous)
 {
-	return previous && previous->process[0] && !previous->is_drained && td_work_counts_nonzero(&previous->initial);
+	return previous && previous->process[0] && !previous->is_drained &&
+	       td_work_counts_nonzero(&previous->initial);
 }
 
 /* True if the kubelet has restarted TiCDC's container in the middle of this drain. A classic
  * capture also gets a new ID without a restart, so there the ID proves nothing. */
 static bool was_replaced(const struct td_outcome_input *input)
 {
-	if (!is_terminating(input) || input->core->family == TD_FAMILY_CLASSIC || !reports_work(input->previous))
+	if (!is_terminating(input) || input->core->family == TD_FAMILY_CLASSIC ||
+	    !reports_work(input->previous))
 		return false;
 	return strcmp(input->previous->process, input->core->status.id) != 0;
 }
@@ -60,7 +63,8 @@ static bool was_replaced(const struct td_outcome_input *input)
 /* True if the capture has left TiCDC before this daemon could read it, and probably with work. */
 static bool has_vanished(const struct td_outcome_input *input)
 {
-	if (!is_terminating(input) || input->core->state != TD_STATE_GONE || has_counts(input->core))
+	if (!is_terminating(input) || input->core->state != TD_STATE_GONE ||
+	    has_counts(input->core))
 		return false;
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
@@ -68,15 +72,19 @@ static bool has_vanished(const struct td_outcome_input *input)
 /* True if an earlier writer has proven the pod empty, and this daemon can learn nothing newer. */
 static bool keeps_previous_proof(const struct td_outcome_input *input)
 {
-	if (!is_terminating(input) || !input->previous || !input->previous->is_drained || has_counts(input->core))
+	if (!is_terminating(input) || !input->previous || !input->previous->is_drained ||
+	    has_counts(input->core))
 		return false;
-	return input->core->state == TD_STATE_UNRESPONSIVE || input->pod->is_node_lost || input->is_gone;
+	return input->core->state == TD_STATE_UNRESPONSIVE || input->pod->is_node_lost ||
+	       input->is_gone;
 }
 
 static void say_capture_gone(const char *pod, const char *more, struct td_drain_status *summary)
 {
-	*summary = (struct td_drain_status){.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
-	say(summary, "%s stops UNDRAINED: its capture has ended before it was drained%s", pod, more);
+	*summary = (struct td_drain_status){
+		.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
+	say(summary, "%s stops UNDRAINED: its capture has ended before it was drained%s", pod,
+	    more);
 }
 
 /* No other port or certificate would help here, so the message does not suggest them. */
@@ -95,7 +103,8 @@ static void say_not_running(const struct td_outcome_input *input, struct td_drai
 static void correct_verdict(const struct td_outcome_input *input, struct td_drain_status *summary)
 {
 	const struct td_core *core = input->core;
-	bool is_overdue = input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
+	bool is_overdue =
+		input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
 
 	if (keeps_previous_proof(input)) {
 		*summary = (struct td_drain_status){.phase = "Drained", .reason = "ProvenEmpty"};
@@ -104,9 +113,11 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 		say_capture_gone(input->pod_name, "", summary);
 	} else if (input->is_gone) {
 		td_drain_status_for_deleted_pod(core, input->pod_name, summary);
-	} else if (core->state == TD_STATE_UNRESPONSIVE && !is_terminating(input) && input->pod->is_down) {
+	} else if (core->state == TD_STATE_UNRESPONSIVE && !is_terminating(input) &&
+		   input->pod->is_down) {
 		say_not_running(input, summary);
-	} else if (is_overdue && !td_state_is_terminal(core->state) && !has_phase(summary, "Drained")) {
+	} else if (is_overdue && !td_state_is_terminal(core->state) &&
+		   !has_phase(summary, "Drained")) {
 		summary->reason = "TimedOut";
 	}
 }
@@ -120,7 +131,8 @@ static void keep_replaced_process(const struct td_outcome_input *input, struct t
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
 	outcome->core.initial_known = false;
 	if (has_phase(&outcome->status, "Drained"))
-		say_capture_gone(input->pod_name, ". No work is left in the pod now", &outcome->status);
+		say_capture_gone(input->pod_name, ". No work is left in the pod now",
+				 &outcome->status);
 }
 
 /* ---- advice ---- */
@@ -132,17 +144,22 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 	if (!is_terminating(input))
 		append(summary, ". Set a longer %s", "timeoutSeconds");
 	else if (input->pod->is_grace_cut)
-		append(summary, ". The pod was deleted with a grace period of %lld s, which is shorter than its own",
+		append(summary,
+		       ". The pod was deleted with a grace period of %lld s, which is shorter than "
+		       "its own",
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
-		append(summary, ". A node that shuts down gives the pod %lld s (nodeShutdownSeconds)", grace_s);
+		append(summary,
+		       ". A node that shuts down gives the pod %lld s (nodeShutdownSeconds)",
+		       grace_s);
 	else
 		append(summary, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
 /* Only a pod that a DrainRequest has drained is kept empty. An operator that has drained a pod may
  * let it get work again. */
-static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *summary)
+static void advise_on_slot_pod(const struct td_outcome_input *input,
+			       struct td_drain_status *summary)
 {
 	if (input->slot_pod_was_requested)
 		append(summary, ": kubectl delete pod %s (it is empty)",
@@ -154,11 +171,14 @@ static void name_lost_node(const struct td_outcome_input *input, struct td_drain
 	const char *node = td_message_argument(input->pod->lost_node, "NODE");
 
 	if (input->is_gone)
-		append(summary, ". Its node %s was lost (the taint " OUT_OF_SERVICE " removes the pods of such a node)",
+		append(summary,
+		       ". Its node %s was lost (the taint " OUT_OF_SERVICE
+		       " removes the pods of such a node)",
 		       node);
 	else
 		append(summary,
-		       ". Its node %s is lost, so Kubernetes cannot stop the pod. If the node is off, give it the "
+		       ". Its node %s is lost, so Kubernetes cannot stop the pod. If the node is "
+		       "off, give it the "
 		       "taint " OUT_OF_SERVICE "=nodeshutdown:NoExecute",
 		       node);
 }
@@ -176,14 +196,16 @@ static void add_advice(const struct td_outcome_input *input, struct td_drain_sta
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)
 {
 	/* The duration in a message stops growing when the drain has ended. */
-	int64_t until_ms = td_state_is_terminal(input->core->state) ? input->core->entered_ms : input->now_ms;
+	int64_t until_ms =
+		td_state_is_terminal(input->core->state) ? input->core->entered_ms : input->now_ms;
 
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
 	/* Remembered totals do not say how much has moved. */
 	if (!has_counts(input->core))
 		ret->core.initial_known = false;
-	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms, &ret->status);
+	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,
+				&ret->status);
 	correct_verdict(input, &ret->status);
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);

@@ -10,11 +10,12 @@ struct td_outcome_input {
 	const struct td_core *core;
 	const struct td_termination *termination;
 	const char *pod_name;
-	const struct td_pod *pod;	 /* as it was seen last; zeros if it never was */
-	const struct td_drainrequest *previous; /* what the object says about this drain so far, or NULL */
-	const char *const *changefeeds;	 /* see td_drain_status_compute() */
-	bool is_gone;			 /* all containers of the pod have ended */
-	bool slot_pod_was_requested;	 /* a DrainRequest has drained core->others.slot_pod */
+	const struct td_pod *pod; /* as it was seen last; zeros if it never was */
+	const struct td_drainrequest
+		*previous;		/* what the object says about this drain so far, or NULL */
+	const char *const *changefeeds; /* see td_drain_status_compute() */
+	bool is_gone;			/* all containers of the pod have ended */
+	bool slot_pod_was_requested;	/* a DrainRequest has drained core->others.slot_pod */
 	int64_t now_ms;
 };
 

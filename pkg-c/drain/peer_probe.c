@@ -53,7 +53,8 @@ static void finish(void *userdata)
 
 static bool is_unreachable(const struct td_error *err)
 {
-	return err->sys_errno == EHOSTUNREACH || err->sys_errno == ENETUNREACH || err->sys_errno == ETIMEDOUT;
+	return err->sys_errno == EHOSTUNREACH || err->sys_errno == ENETUNREACH ||
+	       err->sys_errno == ETIMEDOUT;
 }
 
 static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
@@ -80,7 +81,8 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 		finish(prober);
 }
 
-static void send_request(struct td_prober *prober, const struct td_ticdc_endpoint *endpoint, struct peer facts)
+static void send_request(struct td_prober *prober, const struct td_ticdc_endpoint *endpoint,
+			 struct peer facts)
 {
 	struct peer *peer;
 
@@ -109,10 +111,11 @@ static bool is_in_first_start(const struct td_kube_object *object, const struct 
 }
 
 /* The pod's IP is dialled, because the DNS name of a lost pod may no longer resolve. */
-static void probe_pod(struct td_prober *prober, const struct td_prober_options *options, const struct td_kube_object *pod,
-		      const char *own)
+static void probe_pod(struct td_prober *prober, const struct td_prober_options *options,
+		      const struct td_kube_object *pod, const char *own)
 {
-	const struct peer facts = {.is_new = is_in_first_start(pod, options->started), .is_terminating = td_pod_is_terminating(pod)};
+	const struct peer facts = {.is_new = is_in_first_start(pod, options->started),
+				   .is_terminating = td_pod_is_terminating(pod)};
 	const char *advertised = NULL;
 	char address[TD_ADDRESS_MAX];
 
@@ -123,16 +126,21 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 	for (size_t i = 0; i < options->nodes->count && !advertised; i++)
 		if (td_pod_has_address(pod, options->nodes->at[i].address, own))
 			advertised = options->nodes->at[i].address;
-	td_pod_address(td_pod_of(pod)->ip, advertised ? advertised : options->context->process.connect_to, address);
-	send_request(prober, &(struct td_ticdc_endpoint){.name = advertised ? advertised : address, .connect_to = address},
+	td_pod_address(td_pod_of(pod)->ip,
+		       advertised ? advertised : options->context->process.connect_to, address);
+	send_request(prober,
+		     &(struct td_ticdc_endpoint){.name = advertised ? advertised : address,
+						 .connect_to = address},
 		     facts);
 }
 
 struct td_prober *td_prober_start(const struct td_prober_options *options,
-				  void (*done)(const struct td_peer_probe *probe, void *userdata), void *userdata)
+				  void (*done)(const struct td_peer_probe *probe, void *userdata),
+				  void *userdata)
 {
 	const struct td_context *context = options->context;
-	const struct td_node *local = td_node_find(options->nodes->at, options->nodes->count, options->capture);
+	const struct td_node *local =
+		td_node_find(options->nodes->at, options->nodes->count, options->capture);
 	const char *own = local ? local->address : "";
 	struct td_prober *prober = td_alloc(sizeof(*prober));
 	const struct td_kube_object *pod;
@@ -146,10 +154,12 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 			probe_pod(prober, options, pod, own);
 	for (size_t i = 0; i < options->nodes->count; i++) {
 		const struct td_node *node = &options->nodes->at[i];
-		const struct td_kube_object *host = td_pod_for_address(context->pods, node->address, own);
+		const struct td_kube_object *host =
+			td_pod_for_address(context->pods, node->address, own);
 
 		if (node != local && (!host || strcmp(host->name, context->pod_name) == 0))
-			send_request(prober, &(struct td_ticdc_endpoint){.name = node->address}, (struct peer){0});
+			send_request(prober, &(struct td_ticdc_endpoint){.name = node->address},
+				     (struct peer){0});
 	}
 	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
 	if (!prober->count && !prober->result.starting)

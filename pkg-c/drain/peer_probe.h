@@ -16,14 +16,17 @@ struct td_prober;
 /* Only context is used after td_prober_start has returned. */
 struct td_prober_options {
 	const struct td_context *context;
-	const char *capture;		/* the local capture's ID */
-	const struct td_nodes *nodes;	/* TiCDC's last list. It has captures of other namespaces, too */
-	const struct td_strv *started; /* the sorted uids of pods whose capture has responded before */
+	const char *capture; /* the local capture's ID */
+	const struct td_nodes
+		*nodes; /* TiCDC's last list. It has captures of other namespaces, too */
+	const struct td_strv
+		*started; /* the sorted uids of pods whose capture has responded before */
 };
 
 /* done is called once, later, within TD_PROBE_MS. The prober is freed after it. */
 struct td_prober *td_prober_start(const struct td_prober_options *options,
-				  void (*done)(const struct td_peer_probe *probe, void *userdata), void *userdata);
+				  void (*done)(const struct td_peer_probe *probe, void *userdata),
+				  void *userdata);
 
 /* No callback follows. Accepts NULL, and returns NULL. */
 struct td_prober *td_prober_cancel(struct td_prober *prober);

@@ -39,7 +39,7 @@ struct selection {
 	char cached_version[TD_REFLECTOR_VERSION_MAX]; /* that the informer had last */
 
 	struct content sent;
-	bool is_accepted;	     /* the API server has stored the sent content */
+	bool is_accepted;		    /* the API server has stored the sent content */
 	struct td_drainrequest after_write; /* the copy right after that */
 	bool has_written;
 	bool owes_mark;
@@ -90,11 +90,13 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 static void observe_cache(struct td_status_writer *writer)
 {
 	struct selection *selected = &writer->selected;
-	const struct td_kube_object *cached = td_informer_get(writer->context->drains, selected->name);
+	const struct td_kube_object *cached =
+		td_informer_get(writer->context->drains, selected->name);
 
 	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
 		return;
-	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version), cached->version);
+	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version),
+			      cached->version);
 	td_status_writer_observe(writer, cached);
 }
 
@@ -102,8 +104,10 @@ static void observe_response(struct selection *selected, const json_t *object)
 {
 	memset(&selected->copy, 0, sizeof(selected->copy));
 	td_drainrequest_from_json(object, &selected->copy);
-	(void)td_strlcpy_utf8(selected->version, sizeof(selected->version), td_json_get_string(object, "metadata.resourceVersion"));
-	selected->exists = selected->is_report || td_json_string_equals(object, "metadata.uid", selected->uid);
+	(void)td_strlcpy_utf8(selected->version, sizeof(selected->version),
+			      td_json_get_string(object, "metadata.resourceVersion"));
+	selected->exists =
+		selected->is_report || td_json_string_equals(object, "metadata.uid", selected->uid);
 	selected->must_read = false;
 }
 
@@ -151,7 +155,8 @@ static void handle_failure(struct td_status_writer *writer, const struct td_erro
 		return;
 	selected->must_pause = true;
 	if (selected->failures++ == 0)
-		td_log(TD_LOG_WARN, "report_not_written", "request", selected->name, "error", err->text, NULL);
+		td_log(TD_LOG_WARN, "report_not_written", "request", selected->name, "error",
+		       err->text, NULL);
 }
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
@@ -163,7 +168,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	if (err->code != TD_OK) {
 		handle_failure(writer, err);
 	} else if (td_json_get_string_or(object, "metadata.resourceVersion", "")[0] == '\0') {
-		(void)td_error_set(&garbage, TD_ERR_PROTOCOL, "the response has no resourceVersion");
+		(void)td_error_set(&garbage, TD_ERR_PROTOCOL,
+				   "the response has no resourceVersion");
 		handle_failure(writer, &garbage);
 	} else {
 		handle_success(&writer->selected, object);
@@ -203,13 +209,17 @@ static bool is_written(const struct selection *selected, const struct content *c
 {
 	const struct content *sent = &selected->sent;
 
-	if (!selected->is_accepted || !td_drainrequest_has_same_status(&selected->copy, &selected->after_write))
+	if (!selected->is_accepted ||
+	    !td_drainrequest_has_same_status(&selected->copy, &selected->after_write))
 		return false;
-	if (!is_same_phase(sent, content) || strcmp(sent->summary.reason, content->summary.reason) != 0)
+	if (!is_same_phase(sent, content) ||
+	    strcmp(sent->summary.reason, content->summary.reason) != 0)
 		return false;
-	if (strcmp(sent->summary.message, content->summary.message) != 0 || strcmp(sent->capture, content->capture) != 0)
+	if (strcmp(sent->summary.message, content->summary.message) != 0 ||
+	    strcmp(sent->capture, content->capture) != 0)
 		return false;
-	if (!is_same_work(&sent->counts, &content->counts) || !is_same_work(&sent->initial, &content->initial))
+	if (!is_same_work(&sent->counts, &content->counts) ||
+	    !is_same_work(&sent->initial, &content->initial))
 		return false;
 	return sent->deadline_ms == content->deadline_ms;
 }
@@ -227,31 +237,38 @@ static enum step next_step(const struct selection *selected, const struct conten
 		return STEP_STATUS;
 	if (selected->owes_mark)
 		return STEP_MARK;
-	return selected->copy.has_finished_annotation && selected->finality != TD_FINAL ? STEP_UNMARK : STEP_NONE;
+	return selected->copy.has_finished_annotation && selected->finality != TD_FINAL
+		       ? STEP_UNMARK
+		       : STEP_NONE;
 }
 
 static int64_t pause_ms(const struct selection *selected, const struct content *content)
 {
 	if (selected->must_pause)
-		return selected->finality == TD_FINAL && selected->failures >= FINAL_TRIES ? SLOW_PACE_MS : PACE_MS;
-	if (selected->step == STEP_STATUS && content && selected->is_accepted && is_same_phase(&selected->sent, content))
+		return selected->finality == TD_FINAL && selected->failures >= FINAL_TRIES
+			       ? SLOW_PACE_MS
+			       : PACE_MS;
+	if (selected->step == STEP_STATUS && content && selected->is_accepted &&
+	    is_same_phase(&selected->sent, content))
 		return PACE_MS;
 	return 0;
 }
 
-static json_t *new_status_patch(const struct td_context *context, const struct td_status_update *update)
+static json_t *new_status_patch(const struct td_context *context,
+				const struct td_status_update *update)
 {
-	const struct td_drainrequest_status_input facts = {.namespace_ = context->namespace_,
-					     .pod = context->pod_name,
-					     .pod_uid = context->pod_uid,
-					     .selector = context->config->pod_selector,
-					     .core = update->core,
-					     .status = update->status,
-					     .is_finished = update->finality != TD_IN_PROGRESS,
-					     .is_new_process = update->is_new_process,
-					     .helper = context->is_remote ? context->config->pod_name : NULL,
-					     .now_ms = td_loop_now_ms(context->loop),
-					     .wall_ms = td_loop_wall_ms(context->loop)};
+	const struct td_drainrequest_status_input facts = {
+		.namespace_ = context->namespace_,
+		.pod = context->pod_name,
+		.pod_uid = context->pod_uid,
+		.selector = context->config->pod_selector,
+		.core = update->core,
+		.status = update->status,
+		.is_finished = update->finality != TD_IN_PROGRESS,
+		.is_new_process = update->is_new_process,
+		.helper = context->is_remote ? context->config->pod_name : NULL,
+		.now_ms = td_loop_now_ms(context->loop),
+		.wall_ms = td_loop_wall_ms(context->loop)};
 
 	return td_drainrequest_status_patch(&facts);
 }
@@ -260,14 +277,16 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 {
 	const struct td_context *context = writer->context;
 	struct selection *selected = &writer->selected;
-	struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH, .resource = &td_drainrequests, .name = selected->name};
+	struct td_kube_request request = {
+		.verb = TD_KUBE_MERGE_PATCH, .resource = &td_drainrequests, .name = selected->name};
 
 	if (selected->step == STEP_READ) {
 		request.verb = TD_KUBE_GET;
 	} else if (selected->step == STEP_CREATE) {
 		request.verb = TD_KUBE_CREATE;
 		request.name = NULL;
-		request.body = td_drainrequest_new_report(selected->name, context->pod_name, context->pod_uid);
+		request.body = td_drainrequest_new_report(selected->name, context->pod_name,
+							  context->pod_uid);
 	} else if (selected->step == STEP_STATUS && update) {
 		request.subresource = "status";
 		request.body = new_status_patch(context, update);
@@ -275,7 +294,8 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 		selected->is_accepted = false;
 		selected->owes_mark = update->finality == TD_FINAL;
 	} else {
-		request.body = td_drainrequest_finished_patch(selected->step == STEP_MARK ? selected->sent.summary.phase : NULL);
+		request.body = td_drainrequest_finished_patch(
+			selected->step == STEP_MARK ? selected->sent.summary.phase : NULL);
 	}
 	if (request.verb == TD_KUBE_MERGE_PATCH)
 		td_drainrequest_require_version(request.body, selected->version);
@@ -303,7 +323,8 @@ void td_status_writer_sync(struct td_status_writer *writer, const struct td_stat
 	selected->step = next_step(selected, content);
 	if (selected->step == STEP_NONE)
 		return;
-	wait_ms = selected->sent_ms + pause_ms(selected, content) - td_loop_now_ms(writer->context->loop);
+	wait_ms = selected->sent_ms + pause_ms(selected, content) -
+		  td_loop_now_ms(writer->context->loop);
 	if (wait_ms > 0)
 		td_timer_arm(writer->timer, wait_ms);
 	else
@@ -356,8 +377,8 @@ bool td_status_writer_namespace_terminating(const struct td_status_writer *write
 	return writer->namespace_terminating;
 }
 
-struct td_status_writer *td_status_writer_new(const struct td_context *context, void (*changed)(void *userdata),
-					      void *userdata)
+struct td_status_writer *td_status_writer_new(const struct td_context *context,
+					      void (*changed)(void *userdata), void *userdata)
 {
 	struct td_status_writer *writer = td_alloc(sizeof(*writer));
 

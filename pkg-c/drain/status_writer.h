@@ -27,8 +27,8 @@ enum td_flush {
 
 /* changed is called from the loop when a response has come or a write is due. The owner then calls
  * td_status_writer_sync() again. */
-struct td_status_writer *td_status_writer_new(const struct td_context *context, void (*changed)(void *userdata),
-					      void *userdata);
+struct td_status_writer *td_status_writer_new(const struct td_context *context,
+					      void (*changed)(void *userdata), void *userdata);
 
 /* Cancels its request; returns NULL. */
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);

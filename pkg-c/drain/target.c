@@ -89,12 +89,13 @@ static const struct td_drainrequest *open_request(const struct td_target *target
 	return target->active.uid[0] && request && !request->is_finished ? request : NULL;
 }
 
-static const struct td_kube_object *choose_request(const struct td_target *target, const struct td_kube_object **ret_other)
+static const struct td_kube_object *choose_request(const struct td_target *target,
+						   const struct td_kube_object **ret_other)
 {
 	const struct td_context *context = target->context;
 
-	return td_drainrequest_active_for_pod(context->drains, context->pod_name, context->pod_uid, td_target_core(target)->status.id,
-			       ret_other);
+	return td_drainrequest_active_for_pod(context->drains, context->pod_name, context->pod_uid,
+					      td_target_core(target)->status.id, ret_other);
 }
 
 static void select_request(struct td_target *target)
@@ -103,7 +104,8 @@ static void select_request(struct td_target *target)
 	const struct td_kube_object *chosen = choose_request(target, &other);
 	const struct td_drainrequest *request;
 
-	if (!td_status_writer_select(target->request, chosen ? chosen->name : "", chosen ? chosen->uid : ""))
+	if (!td_status_writer_select(target->request, chosen ? chosen->name : "",
+				     chosen ? chosen->uid : ""))
 		return;
 	if (!chosen)
 		target->active = (struct active_request){0};
@@ -115,10 +117,12 @@ static void select_request(struct td_target *target)
 }
 
 /* True if the request is about one process, and another process runs in the pod now. */
-static bool has_outlived_its_process(const struct td_target *target, const struct td_drainrequest *request)
+static bool has_outlived_its_process(const struct td_target *target,
+				     const struct td_drainrequest *request)
 {
 	const char *running = td_target_core(target)->status.id;
-	const char *wanted = request->capture[0] ? request->capture : target->active.drained_capture;
+	const char *wanted =
+		request->capture[0] ? request->capture : target->active.drained_capture;
 
 	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
 }
@@ -179,12 +183,14 @@ static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
 		return true;
 	if (!pod->ended_wall_ms)
 		return answered_ms < target->ending.since_ms;
-	return pod->ended_wall_ms + 1000 > td_loop_wall_ms(target->context->loop) - (now_ms - answered_ms);
+	return pod->ended_wall_ms + 1000 >
+	       td_loop_wall_ms(target->context->loop) - (now_ms - answered_ms);
 }
 
 /* The kubelet reports nothing new about a terminating pod until all of its containers have ended.
  * But TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
-static void add_process_to_goal(const struct td_target *target, int64_t now_ms, struct td_desired *goal)
+static void add_process_to_goal(const struct td_target *target, int64_t now_ms,
+				struct td_desired *goal)
 {
 	const struct td_pod *pod = &target->pod;
 	const struct td_termination *ending = &target->ending;
@@ -196,7 +202,8 @@ static void add_process_to_goal(const struct td_target *target, int64_t now_ms, 
 		/* A process that ended before the deletion has already lost its work to other
 		 * captures. */
 		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
-	} else if (ending->sidecar_hook_alone_ms && now_ms - ending->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
+	} else if (ending->sidecar_hook_alone_ms &&
+		   now_ms - ending->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
 		goal->is_down = true;
 		goal->has_ended = !pod->is_down;
 	}
@@ -220,19 +227,21 @@ static void set_goal(struct td_target *target, bool hook_waits)
 	const struct td_drainrequest *previous = previous_status(target);
 	bool is_announced = previous && previous->has_status;
 	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_finished;
-	struct td_desired goal = {.pod_terminating = target->ending.is_terminating,
-			       .hook_waits = target->ending.is_terminating && hook_waits,
-			       .namespace_terminating = td_status_writer_namespace_terminating(target->report),
-			       .drained_remotely = has_helper && !context->is_remote,
-			       .since_ms = target->ending.since_ms,
-			       .deadline_ms = target->ending.until_ms,
-			       .peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};
+	struct td_desired goal = {
+		.pod_terminating = target->ending.is_terminating,
+		.hook_waits = target->ending.is_terminating && hook_waits,
+		.namespace_terminating = td_status_writer_namespace_terminating(target->report),
+		.drained_remotely = has_helper && !context->is_remote,
+		.since_ms = target->ending.since_ms,
+		.deadline_ms = target->ending.until_ms,
+		.peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};
 
 	add_process_to_goal(target, td_loop_now_ms(context->loop), &goal);
 	add_request_to_goal(target, &goal);
 	if (goal.pod_terminating && !core->desired.pod_terminating && !is_announced)
 		td_event_record(context, "Normal", "Draining",
-				  "TiCDC's work moves to other pods before this one stops: kubectl get drains");
+				"TiCDC's work moves to other pods before this one stops: kubectl "
+				"get drains");
 	if (!td_desired_equal(&goal, &core->desired))
 		td_driver_set_desired(target->driver, &goal);
 }
@@ -248,10 +257,12 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 		.pod_name = context->pod_name,
 		.pod = &target->pod,
 		.previous = previous_status(target),
-		.changefeeds = target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
+		.changefeeds =
+			target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
 		.is_gone = is_gone,
 		.slot_pod_was_requested =
-			core->peers.slot_pod_stays && td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
+			core->peers.slot_pod_stays &&
+			td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
 		.now_ms = td_loop_now_ms(context->loop)};
 
 	td_outcome_compute(&input, &target->outcome);
@@ -264,14 +275,17 @@ static void log_state(struct td_target *target)
 	if (core->state == target->logged_state)
 		return;
 	target->logged_state = core->state;
-	td_log(TD_LOG_INFO, "drain", "pod", target->context->pod_name, "state", td_state_name(core->state), "family",
-	       td_family_name(core->family), "message", target->outcome.status.message, NULL);
+	td_log(TD_LOG_INFO, "drain", "pod", target->context->pod_name, "state",
+	       td_state_name(core->state), "family", td_family_name(core->family), "message",
+	       target->outcome.status.message, NULL);
 }
 
-void td_target_reconcile(struct td_target *target, const struct td_termination *ending, bool hook_waits)
+void td_target_reconcile(struct td_target *target, const struct td_termination *ending,
+			 bool hook_waits)
 {
 	const struct td_context *context = target->context;
-	const struct td_kube_object *pod = td_pod_find(context->pods, context->pod_name, context->pod_uid);
+	const struct td_kube_object *pod =
+		td_pod_find(context->pods, context->pod_name, context->pod_uid);
 
 	target->ending = *ending;
 	if (pod)
@@ -301,17 +315,19 @@ static bool is_unchanged(const struct td_target *target, const struct td_status_
 static enum td_access shown_access(const struct td_target *target)
 {
 	const struct td_outcome *shown = &target->shown;
-	enum td_access access = td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
+	enum td_access access =
+		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
 	/* The loss of the node is worth a report even before TiCDC has had time to respond. */
-	if (access == TD_ACCESS_UNKNOWN && target->ending.is_terminating && target->pod.is_node_lost)
+	if (access == TD_ACCESS_UNKNOWN && target->ending.is_terminating &&
+	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
 	return access;
 }
 
 /* Completes the input from the writer and the update, asks the policy, and acts on its decision. */
-static enum td_write sync_object(struct td_target *target, struct td_status_writer *writer, struct td_write_input input,
-				 struct td_status_update update)
+static enum td_write sync_object(struct td_target *target, struct td_status_writer *writer,
+				 struct td_write_input input, struct td_status_update update)
 {
 	const struct td_context *context = target->context;
 	struct td_drain_status summary = *update.status;
@@ -338,7 +354,8 @@ static enum td_write sync_report(struct td_target *target)
 	const struct td_write_input input = {.access = shown_access(target),
 					     .is_outdated = is_report_outdated(target),
 					     .is_unchanged = is_unchanged(target, target->report)};
-	struct td_status_update update = {.status = &target->shown.status, .finality = target->finality};
+	struct td_status_update update = {.status = &target->shown.status,
+					  .finality = target->finality};
 
 	/* A target that only closes the report has never run its core. */
 	if (target->shown.core.desired.pod_terminating)
@@ -362,14 +379,18 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 {
 	const struct td_drainrequest *request = open_request(target);
 	struct td_write_input input = {.access = shown_access(target),
-				       .is_unchanged = may_take_over || is_unchanged(target, target->request)};
-	struct td_status_update update = {.core = &target->shown.core, .status = &target->shown.status};
-	bool has_core_ended = !target->ending.is_terminating && td_state_is_terminal(target->shown.core.state);
+				       .is_unchanged = may_take_over ||
+						       is_unchanged(target, target->request)};
+	struct td_status_update update = {.core = &target->shown.core,
+					  .status = &target->shown.status};
+	bool has_core_ended =
+		!target->ending.is_terminating && td_state_is_terminal(target->shown.core.state);
 	struct td_drain_status restarted;
 
 	if (request && has_outlived_its_process(target, request)) {
-		td_drain_status_for_restarted_capture(request->dry_run, target->active.drained_capture[0] || request->is_drained,
-					  &restarted);
+		td_drain_status_for_restarted_capture(
+			request->dry_run, target->active.drained_capture[0] || request->is_drained,
+			&restarted);
 		input.access = TD_ACCESS_WORKS;
 		update = (struct td_status_update){.status = &restarted, .finality = TD_FINAL};
 	} else if (request && !has_news_for_request(target)) {
@@ -391,7 +412,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
 	/* If the process has ended, the further request may be meant for its successor. */
-	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX || target->pod.is_down)
+	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
+	    target->pod.is_down)
 		return NULL;
 	(void)choose_request(target, &other);
 	return other;
@@ -402,12 +424,13 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 	const struct td_kube_object *duplicate = is_writer ? find_duplicate(target) : NULL;
 	struct td_drain_status summary = {.phase = "Failed", .reason = "Duplicate"};
 
-	if (!duplicate || !td_status_writer_select(target->duplicate, duplicate->name, duplicate->uid)) {
+	if (!duplicate ||
+	    !td_status_writer_select(target->duplicate, duplicate->name, duplicate->uid)) {
 		td_status_writer_sync(target->duplicate, NULL);
 		return;
 	}
-	td_snprintf_utf8(summary.message, sizeof(summary.message), "%s already drains %s", target->active.name,
-		       target->context->pod_name);
+	td_snprintf_utf8(summary.message, sizeof(summary.message), "%s already drains %s",
+			 target->active.name, target->context->pod_name);
 	(void)sync_object(target, target->duplicate,
 			  (struct td_write_input){.access = TD_ACCESS_WORKS, .is_unchanged = true},
 			  (struct td_status_update){.status = &summary, .finality = TD_FINAL});
@@ -428,7 +451,8 @@ static void record_end(struct td_target *target)
 	if (target->context->is_remote && !td_status_writer_has_written(target->report))
 		return;
 	target->recorded_phase = summary->phase;
-	td_event_record(target->context, summary->is_fault ? "Warning" : "Normal", summary->phase, summary->message);
+	td_event_record(target->context, summary->is_fault ? "Warning" : "Normal", summary->phase,
+			summary->message);
 }
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
@@ -456,7 +480,8 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 
 enum td_flush td_target_flush(const struct td_target *target)
 {
-	const struct td_status_writer *const writers[] = {target->report, target->request, target->duplicate};
+	const struct td_status_writer *const writers[] = {target->report, target->request,
+							  target->duplicate};
 	enum td_flush worst = TD_FLUSH_DONE;
 
 	for (size_t i = 0; i < sizeof(writers) / sizeof(writers[0]); i++)
@@ -474,8 +499,10 @@ void td_target_take_over(struct td_target *target, const struct td_kube_object *
 
 	(void)td_status_writer_select(writer, object->name, is_report ? NULL : object->uid);
 	td_status_writer_observe(writer, object);
-	(void)td_strlcpy_utf8(target->takeover_version, sizeof(target->takeover_version), object->version);
-	if (td_drain_is_provisional(td_drainrequest_of(object)) && td_drainrequest_of(object)->is_drained)
+	(void)td_strlcpy_utf8(target->takeover_version, sizeof(target->takeover_version),
+			      object->version);
+	if (td_drain_is_provisional(td_drainrequest_of(object)) &&
+	    td_drainrequest_of(object)->is_drained)
 		target->recorded_phase = "Drained";
 }
 
@@ -528,7 +555,8 @@ const struct td_drain_status *td_target_status(const struct td_target *target)
 	return &target->outcome.status;
 }
 
-struct td_target *td_target_new(const struct td_context *context, const struct td_core_snapshot *memory,
+struct td_target *td_target_new(const struct td_context *context,
+				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata)
 {
 	struct td_target *target = td_alloc(sizeof(*target));

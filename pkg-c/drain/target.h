@@ -13,7 +13,8 @@ struct td_target;
 
 /* memory: see td_core_init(). changed is called from the loop when the target needs to be
  * reconciled. */
-struct td_target *td_target_new(const struct td_context *context, const struct td_core_snapshot *memory,
+struct td_target *td_target_new(const struct td_context *context,
+				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
 
 /* Cancels all requests; NULL is fine; returns NULL. */
@@ -21,7 +22,8 @@ struct td_target *td_target_free(struct td_target *target);
 
 /* Gives the core what the pod's termination and its open request want now. hook_waits: TiCDC's
  * preStop hook waits at the gate. */
-void td_target_reconcile(struct td_target *target, const struct td_termination *ending, bool hook_waits);
+void td_target_reconcile(struct td_target *target, const struct td_termination *ending,
+			 bool hook_waits);
 
 /* Brings the report and the requests up to the last reconcile. finality is that of the pod's stop.
  * The first final status stays, although the core goes on to see TiCDC shut down. */

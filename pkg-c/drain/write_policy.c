@@ -20,8 +20,9 @@ static enum writer named_writer(const struct td_write_input *input)
 	if (!object || !object->has_status)
 		return WRITER_NONE;
 	if (object->help == TD_HELP_GIVEN)
-		return input->helper && td_drainrequest_is_helped_by(object, input->helper) ? WRITER_THIS_HELPER
-										     : WRITER_OTHER_HELPER;
+		return input->helper && td_drainrequest_is_helped_by(object, input->helper)
+			       ? WRITER_THIS_HELPER
+			       : WRITER_OTHER_HELPER;
 	if (input->is_outdated)
 		return WRITER_NONE;
 	return object->help == TD_HELP_WANTED ? WRITER_WANTED : WRITER_SIDECAR;
@@ -63,7 +64,8 @@ static enum td_write answer_call_for_help(const struct td_write_input *input)
 
 static bool reports_empty_pod(const struct td_write_input *input)
 {
-	return input->object && input->object->is_finished && input->object->is_drained && !input->is_outdated;
+	return input->object && input->object->is_finished && input->object->is_drained &&
+	       !input->is_outdated;
 }
 
 static enum td_write decide_for_sidecar(const struct td_write_input *input, enum writer writer)
@@ -108,7 +110,8 @@ static enum td_access works_if(bool condition)
 	return condition ? TD_ACCESS_WORKS : TD_ACCESS_UNPROVEN;
 }
 
-enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *summary, int64_t now_ms)
+enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *summary,
+			    int64_t now_ms)
 {
 	const struct td_poll *drain_call = &core->polls[TD_REQUEST_DRAIN];
 	bool has_counts = core->polls[TD_REQUEST_COUNTS].fresh_ms != 0;
@@ -119,7 +122,8 @@ enum td_access td_access_of(const struct td_core *core, const struct td_drain_st
 	if (core->state == TD_STATE_IDLE)
 		return TD_ACCESS_UNKNOWN;
 	if (core->state == TD_STATE_IDENTIFYING && core->no_destination_ms == INT64_MAX)
-		return now_ms - core->entered_ms < FIRST_CONTACT_MS ? TD_ACCESS_UNKNOWN : TD_ACCESS_UNPROVEN;
+		return now_ms - core->entered_ms < FIRST_CONTACT_MS ? TD_ACCESS_UNKNOWN
+								    : TD_ACCESS_UNPROVEN;
 	if (core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED)
 		return TD_ACCESS_WORKS;
 	if (td_state_is_terminal(core->state))

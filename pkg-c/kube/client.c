@@ -1,8 +1,8 @@
 /* REST calls: one HTTP request each, JSON in, JSON out.
  *
- * A call knows in words what it is for ("get pods ns/name"), so that every error says it. It lives from td_kube_start until
- * its done returns, or until it is cancelled; done runs last, when the call is gone already, so that it may cancel others,
- * start new ones, and free the client.
+ * A call knows in words what it is for ("get pods ns/name"), so that every error says it. It lives
+ * from td_kube_start until its done returns, or until it is cancelled; done runs last, when the
+ * call is gone already, so that it may cancel others, start new ones, and free the client.
  *
  * What is not done here: retries, rate limits, redirects. */
 #include "kube/client.h"
@@ -45,15 +45,20 @@ static const struct {
 	int64_t total_ms, idle_ms;
 } verbs[] = {
 	[TD_KUBE_GET] = {"GET", "get", NULL, 10000, 10000},
-	[TD_KUBE_LIST] = {"GET", "list", NULL, 60000, 30000}, /* before the first byte of a large one there is silence */
-	[TD_KUBE_WATCH] = {"GET", "watch", NULL, 0, 90000},   /* bookmarks come every minute */
+	[TD_KUBE_LIST] = {"GET", "list", NULL, 60000,
+			  30000}, /* before the first byte of a large one there is silence */
+	[TD_KUBE_WATCH] = {"GET", "watch", NULL, 0, 90000}, /* bookmarks come every minute */
 	[TD_KUBE_CREATE] = {"POST", "create", "Content-Type: application/json", 10000, 10000},
-	[TD_KUBE_MERGE_PATCH] = {"PATCH", "patch", "Content-Type: application/merge-patch+json", 10000, 10000},
-	[TD_KUBE_STRATEGIC_MERGE_PATCH] = {"PATCH", "patch", "Content-Type: application/strategic-merge-patch+json", 10000, 10000},
+	[TD_KUBE_MERGE_PATCH] = {"PATCH", "patch", "Content-Type: application/merge-patch+json",
+				 10000, 10000},
+	[TD_KUBE_STRATEGIC_MERGE_PATCH] = {"PATCH", "patch",
+					   "Content-Type: application/strategic-merge-patch+json",
+					   10000, 10000},
 	[TD_KUBE_DELETE] = {"DELETE", "delete", "Content-Type: application/json", 10000, 10000},
 };
 
-struct td_kube_client *td_kube_client_new(struct td_http_client *http, const struct td_kube_config *config,
+struct td_kube_client *td_kube_client_new(struct td_http_client *http,
+					  const struct td_kube_config *config,
 					  const char *user_agent)
 {
 	struct td_kube_client *client = td_alloc(sizeof(*client));
@@ -96,7 +101,8 @@ static void refuse(const struct td_http_response *response, struct td_error *err
 }
 
 /* The object of the answer, or NULL with *err set; for a stream always NULL. */
-static json_t *take_answer(const struct td_kube_call *call, const struct td_http_response *response, struct td_error *err)
+static json_t *take_answer(const struct td_kube_call *call, const struct td_http_response *response,
+			   struct td_error *err)
 {
 	json_t *object;
 
@@ -117,7 +123,8 @@ static json_t *take_answer(const struct td_kube_call *call, const struct td_http
 	return object;
 }
 
-static void on_http_done(const struct td_http_response *response, const struct td_error *err, void *userdata)
+static void on_http_done(const struct td_http_response *response, const struct td_error *err,
+			 void *userdata)
 {
 	struct td_kube_call *call = userdata;
 	td_kube_done_fn done = call->done;
@@ -151,8 +158,8 @@ static void describe(char *into, size_t size, const struct td_kube_request *requ
 	const char *sub = request->subresource ? request->subresource : "";
 
 	if (request->name)
-		(void)snprintf(into, size, "%s %s%s%s %.64s/%.64s", word, plural, *sub ? "/" : "", sub, request->namespace_,
-			       request->name);
+		(void)snprintf(into, size, "%s %s%s%s %.64s/%.64s", word, plural, *sub ? "/" : "",
+			       sub, request->namespace_, request->name);
 	else
 		(void)snprintf(into, size, "%s %s in %.64s", word, plural, request->namespace_);
 }
@@ -162,14 +169,17 @@ static bool append(struct td_buf *url, const char *before, const char *text)
 	return td_buf_append_str(url, before) && td_http_append_escaped(url, text, strlen(text));
 }
 
-/* What a URL parser would treat as a step: a name out of an object must not lead a request elsewhere. */
+/* What a URL parser would treat as a step: a name out of an object must not lead a request
+ * elsewhere. */
 static bool is_step(const char *name)
 {
 	return name && (!*name || !strcmp(name, ".") || !strcmp(name, ".."));
 }
 
-/* /api/v1/... for the core group, /apis/<group>/<version>/... for the others. NULL with *err set; the caller frees. */
-static char *make_url(const char *server, const struct td_kube_request *request, struct td_error *err)
+/* /api/v1/... for the core group, /apis/<group>/<version>/... for the others. NULL with *err set;
+ * the caller frees. */
+static char *make_url(const char *server, const struct td_kube_request *request,
+		      struct td_error *err)
 {
 	const struct td_kube_resource *resource = request->resource;
 	struct td_buf url;
@@ -180,13 +190,15 @@ static char *make_url(const char *server, const struct td_kube_request *request,
 		return NULL;
 	}
 	td_buf_init(&url, URL_MAX);
-	ok = td_buf_append_format(&url, "%s/%s%s/%s", server, *resource->group ? "apis/" : "api", resource->group,
-				  resource->version) &&
-	     append(&url, "/namespaces/", request->namespace_) && append(&url, "/", resource->plural) &&
+	ok = td_buf_append_format(&url, "%s/%s%s/%s", server, *resource->group ? "apis/" : "api",
+				  resource->group, resource->version) &&
+	     append(&url, "/namespaces/", request->namespace_) &&
+	     append(&url, "/", resource->plural) &&
 	     (!request->name || append(&url, "/", request->name)) &&
 	     (!request->subresource || append(&url, "/", request->subresource));
 	for (const char *const *query = request->query; ok && query && *query; query += 2)
-		ok = append(&url, query == request->query ? "?" : "&", query[0]) && append(&url, "=", query[1]);
+		ok = append(&url, query == request->query ? "?" : "&", query[0]) &&
+		     append(&url, "=", query[1]);
 	if (ok)
 		return td_buf_take(&url);
 	td_buf_done(&url);
@@ -194,10 +206,12 @@ static char *make_url(const char *server, const struct td_kube_request *request,
 	return NULL;
 }
 
-static void send_request(struct td_kube_client *client, struct td_kube_call *call, const struct td_kube_request *request,
-			 const char *url, const char *token_header)
+static void send_request(struct td_kube_client *client, struct td_kube_call *call,
+			 const struct td_kube_request *request, const char *url,
+			 const char *token_header)
 {
-	int64_t total_ms = request->timeout_ms ? request->timeout_ms : verbs[request->verb].total_ms;
+	int64_t total_ms =
+		request->timeout_ms ? request->timeout_ms : verbs[request->verb].total_ms;
 	int64_t idle_ms = verbs[request->verb].idle_ms;
 	char *body = request->body ? json_dumps(request->body, JSON_COMPACT) : NULL;
 	const char *headers[5] = {"Accept: application/json", client->user_agent};
@@ -219,12 +233,14 @@ static void send_request(struct td_kube_client *client, struct td_kube_call *cal
 		headers[count++] = token_header;
 	if (body)
 		headers[count++] = verbs[request->verb].content_type;
-	call->http = td_http_start(client->http, &http, call->on_data ? on_http_data : NULL, on_http_done, call);
+	call->http = td_http_start(client->http, &http, call->on_data ? on_http_data : NULL,
+				   on_http_done, call);
 	free(body);
 }
 
-struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct td_kube_request *request,
-				   td_kube_done_fn done, void *userdata)
+struct td_kube_call *td_kube_start(struct td_kube_client *client,
+				   const struct td_kube_request *request, td_kube_done_fn done,
+				   void *userdata)
 {
 	struct td_kube_call *call = td_alloc(sizeof(*call));
 	struct td_kube_request whole = *request;
@@ -235,7 +251,8 @@ struct td_kube_call *td_kube_start(struct td_kube_client *client, const struct t
 		(request->verb == TD_KUBE_CREATE && !request->subresource)) == !request->name);
 	if (!whole.namespace_)
 		whole.namespace_ = client->config->namespace_;
-	*call = (struct td_kube_call){.on_data = request->on_data, .done = done, .userdata = userdata};
+	*call = (struct td_kube_call){
+		.on_data = request->on_data, .done = done, .userdata = userdata};
 	LIST_INSERT_HEAD(&client->calls, call, link);
 	describe(call->what, sizeof(call->what), &whole);
 	if (!token && client->config->token_file)

@@ -19,15 +19,18 @@ void td_kube_config_done(struct td_kube_config *config)
 	*config = (struct td_kube_config){0};
 }
 
-enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder, char namespace_[TD_NAMESPACE_MAX],
-				       struct td_error *err)
+enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder,
+				       char namespace_[TD_NAMESPACE_MAX], struct td_error *err)
 {
-	const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
+	const char *host = getenv("KUBERNETES_SERVICE_HOST"),
+		   *port = getenv("KUBERNETES_SERVICE_PORT");
 
 	*ret = (struct td_kube_config){.namespace_ = namespace_};
 	if (!host || !*host || !port || !*port)
-		return td_error_set(err, TD_ERR_INVALID, "KUBERNETES_SERVICE_HOST or _PORT is not set: this is no pod");
-	ret->server = td_asprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
+		return td_error_set(err, TD_ERR_INVALID,
+				    "KUBERNETES_SERVICE_HOST or _PORT is not set: this is no pod");
+	ret->server =
+		td_asprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
 	ret->ca_file = td_asprintf("%s/ca.crt", folder);
 	ret->token_file = td_asprintf("%s/token", folder);
 	ret->namespace_file = td_asprintf("%s/namespace", folder);
@@ -39,15 +42,16 @@ static enum td_error_code read_namespace(struct td_kube_config *config, struct t
 	char *text = td_file_read_trimmed(config->namespace_file, err);
 
 	if (text && (!*text || strlen(text) >= TD_NAMESPACE_MAX))
-		(void)td_error_set(err, TD_ERR_INVALID, "%s: not the name of a namespace: \"%s\"", config->namespace_file,
-				   text);
+		(void)td_error_set(err, TD_ERR_INVALID, "%s: not the name of a namespace: \"%s\"",
+				   config->namespace_file, text);
 	else if (text)
 		(void)td_strlcpy_utf8(config->namespace_, TD_NAMESPACE_MAX, text);
 	td_secret_free(text);
 	return err->code;
 }
 
-enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config, struct td_error *err)
+enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config,
+							struct td_error *err)
 {
 	char *token, *header;
 
@@ -70,7 +74,8 @@ char *td_kube_token_header(const char *token, struct td_error *err)
 {
 	for (const char *c = token; *c; c++)
 		if (*c <= ' ' || *c > '~') {
-			(void)td_error_set(err, TD_ERR_INVALID, "the token holds a character that no token has");
+			(void)td_error_set(err, TD_ERR_INVALID,
+					   "the token holds a character that no token has");
 			return NULL;
 		}
 	if (*token)

@@ -1,8 +1,10 @@
-/* The framer is what stands between the socket and the JSON parser of the informer. It knows strings and nesting, no
- * more: the parser judges what it cuts out, and the caller what is left of a list.
+/* The framer is what stands between the socket and the JSON parser of the informer. It knows
+ * strings and nesting, no more: the parser judges what it cuts out, and the caller what is left of
+ * a list.
  *
- * Each byte is looked at once and copied once, whatever the split. A newline within an event is the sign of a torn one:
- * the API server writes none there. Without that, half an event would swallow all that follow. */
+ * Each byte is looked at once and copied once, whatever the split. A newline within an event is the
+ * sign of a torn one: the API server writes none there. Without that, half an event would swallow
+ * all that follow. */
 #include "kube/framer.h"
 
 #include <ctype.h>
@@ -53,8 +55,8 @@ static enum td_error_code keep_rest(struct td_framer *framer, char byte)
 	return framer->depth < 0 ? TD_ERR_PROTOCOL : keep(&framer->rest, &byte, 1);
 }
 
-enum td_error_code td_framer_feed(struct td_framer *framer, const char *bytes, size_t len, td_framer_fn on_object,
-				  void *userdata)
+enum td_error_code td_framer_feed(struct td_framer *framer, const char *bytes, size_t len,
+				  td_framer_fn on_object, void *userdata)
 {
 	const int outside = framer->kind == TD_FRAMER_EVENTS ? 0 : 2;
 	const char *start = bytes, *end = bytes + len;
@@ -74,7 +76,8 @@ enum td_error_code td_framer_feed(struct td_framer *framer, const char *bytes, s
 				code = on_object(framer->object.data, framer->object.len, userdata);
 			td_buf_done(&framer->object);
 			framer->is_inside = false;
-		} else if (framer->depth > before && before == outside && (framer->is_array || !outside)) {
+		} else if (framer->depth > before && before == outside &&
+			   (framer->is_array || !outside)) {
 			framer->is_inside = true;
 			start = bytes;
 		} else {
@@ -83,5 +86,7 @@ enum td_error_code td_framer_feed(struct td_framer *framer, const char *bytes, s
 			code = keep_rest(framer, *bytes);
 		}
 	}
-	return code == TD_OK && framer->is_inside ? keep(&framer->object, start, (size_t)(end - start)) : code;
+	return code == TD_OK && framer->is_inside
+		       ? keep(&framer->object, start, (size_t)(end - start))
+		       : code;
 }

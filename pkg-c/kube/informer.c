@@ -1,9 +1,11 @@
-/* The informer joins the reflector (when to list and watch), the framer (where an object ends) and the store to the API
- * server and the clock. One call at a time, a list or a watch; after each answer pump() asks the reflector what is next.
+/* The informer joins the reflector (when to list and watch), the framer (where an object ends) and
+ * the store to the API server and the clock. One call at a time, a list or a watch; after each
+ * answer pump() asks the reflector what is next.
  *
- * A list is collected beside the store and takes its place when it is whole, so that the copy never mixes two states.
- * What a watch brings is applied at once. Either way the reflector hears of it only after the store has it: what could
- * not be kept (no room, no sense in it) ends the call with an error in why, and comes again. */
+ * A list is collected beside the store and takes its place when it is whole, so that the copy never
+ * mixes two states. What a watch brings is applied at once. Either way the reflector hears of it
+ * only after the store has it: what could not be kept (no room, no sense in it) ends the call with
+ * an error in why, and comes again. */
 #include "kube/informer.h"
 
 #include "base/json.h"
@@ -15,7 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WATCH_GRACE_MS 30000  /* after timeoutSeconds the server ends the watch itself; we only if it does not */
+#define WATCH_GRACE_MS                                                                             \
+	30000 /* after timeoutSeconds the server ends the watch itself; we only if it does not */
 #define OBJECT_MAX (4u << 20) /* etcd refuses objects of more than 1.5 MiB */
 #define STORE_MAX (18u << 20) /* there is room for two, as a new list needs */
 
@@ -48,9 +51,11 @@ struct td_informer *td_informer_free(struct td_informer *informer)
 
 /* ---- what comes ---- */
 
-static bool is_same(const struct td_kube_object *a, const struct td_kube_object *b, size_t value_size)
+static bool is_same(const struct td_kube_object *a, const struct td_kube_object *b,
+		    size_t value_size)
 {
-	return a && b ? strcmp(a->uid, b->uid) == 0 && memcmp(a->value, b->value, value_size) == 0 : a == b;
+	return a && b ? strcmp(a->uid, b->uid) == 0 && memcmp(a->value, b->value, value_size) == 0
+		      : a == b;
 }
 
 static enum td_error_code fail(struct td_informer *informer, const char *why)
@@ -59,10 +64,12 @@ static enum td_error_code fail(struct td_informer *informer, const char *why)
 }
 
 /* An item of a list (type NULL), or what an event is about. */
-static enum td_error_code take_object(struct td_informer *informer, const char *type, const json_t *json)
+static enum td_error_code take_object(struct td_informer *informer, const char *type,
+				      const json_t *json)
 {
 	const struct td_informer_options *o = &informer->options;
-	struct td_kube_object *after = td_kube_object_new(json, o->value_size, &informer->why), *before = NULL;
+	struct td_kube_object *after = td_kube_object_new(json, o->value_size, &informer->why),
+			      *before = NULL;
 	struct td_store *store = type ? &informer->store : &informer->fresh;
 
 	if (!after)
@@ -74,7 +81,8 @@ static enum td_error_code take_object(struct td_informer *informer, const char *
 		after = NULL;
 	} else if (store->bytes >= STORE_MAX) {
 		free(after);
-		return td_error_set(&informer->why, TD_ERR_TOO_LARGE, "more than %zu objects", store->count);
+		return td_error_set(&informer->why, TD_ERR_TOO_LARGE, "more than %zu objects",
+				    store->count);
 	} else {
 		before = td_store_put(store, after);
 	}
@@ -99,7 +107,8 @@ static enum td_error_code take_event(struct td_informer *informer, const json_t 
 		code = take_object(informer, type, object);
 	else if (strcmp(type, "BOOKMARK") != 0)
 		return fail(informer, "an event of unknown type");
-	if (code == TD_OK && td_reflector_event(&informer->reflector, version, td_loop_now_ms(informer->loop)) != TD_OK)
+	if (code == TD_OK && td_reflector_event(&informer->reflector, version,
+						td_loop_now_ms(informer->loop)) != TD_OK)
 		return fail(informer, "an event without a usable resourceVersion");
 	return code;
 }
@@ -126,7 +135,8 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	code = td_framer_feed(&informer->framer, bytes, len, on_object, informer);
 	if (code != TD_OK && informer->why.code == TD_OK)
 		(void)td_error_set(&informer->why, code, "%s",
-				   code == TD_ERR_TOO_LARGE ? "an object over 4 MiB" : "not the JSON that was expected");
+				   code == TD_ERR_TOO_LARGE ? "an object over 4 MiB"
+							    : "not the JSON that was expected");
 	return code == TD_OK;
 }
 
@@ -134,13 +144,15 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 static void finish_list(struct td_informer *informer)
 {
 	const struct td_informer_options *o = &informer->options;
-	json_t *list = td_kube_parse(td_buf_str(&informer->framer.rest), informer->framer.rest.len, &informer->why);
+	json_t *list = td_kube_parse(td_buf_str(&informer->framer.rest), informer->framer.rest.len,
+				     &informer->why);
 	const json_t *items = json_object_get(list, "items");
 	const char *version = td_json_get_string(list, "metadata.resourceVersion");
 
 	if (list && !json_is_null(items) && !(json_is_array(items) && !json_array_size(items))) {
 		(void)fail(informer, "items is no array of objects");
-	} else if (list && td_reflector_listed(&informer->reflector, version, td_loop_now_ms(informer->loop)) != TD_OK) {
+	} else if (list && td_reflector_listed(&informer->reflector, version,
+					       td_loop_now_ms(informer->loop)) != TD_OK) {
 		(void)fail(informer, "a list without a usable resourceVersion");
 	} else if (list) {
 		td_store_done(&informer->store);
@@ -161,10 +173,12 @@ static void end_call(struct td_informer *informer)
 	bool is_failure = true;
 
 	if (state == TD_REFLECTOR_LISTING || state == TD_REFLECTOR_WATCHING)
-		is_failure = td_reflector_ended(&informer->reflector, &informer->why, td_loop_now_ms(informer->loop));
+		is_failure = td_reflector_ended(&informer->reflector, &informer->why,
+						td_loop_now_ms(informer->loop));
 	if (!is_failure || informer->why.code == TD_OK)
 		return;
-	td_store_done(&informer->fresh); /* a list that has failed begins anew: its part would only take memory */
+	td_store_done(&informer->fresh); /* a list that has failed begins anew: its part would only
+					    take memory */
 	o->failed(&informer->why, o->userdata);
 }
 
@@ -180,8 +194,8 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 	if (informer->why.code == TD_OK)
 		informer->why = *err;
 	else
-		td_error_wrap(&informer->why, "%s %s in %s", is_list ? "list" : "watch", informer->options.resource->plural,
-			      informer->options.namespace_);
+		td_error_wrap(&informer->why, "%s %s in %s", is_list ? "list" : "watch",
+			      informer->options.resource->plural, informer->options.namespace_);
 	end_call(informer);
 	pump(informer);
 }
@@ -193,19 +207,29 @@ static void start(struct td_informer *informer, const struct td_reflector_action
 	const char *selector = o->label_selector ? o->label_selector : "",
 		   *watch = is_watch ? "watch" : NULL; /* NULL ends it */
 	char timeout_s[16];
-	const char *query[] = {
-		"labelSelector", selector,	   watch,     "1", "allowWatchBookmarks", "true", "resourceVersion",
-		action->version, "timeoutSeconds", timeout_s, NULL};
-	struct td_kube_request request = {.verb = is_watch ? TD_KUBE_WATCH : TD_KUBE_LIST,
-					  .resource = o->resource,
-					  .namespace_ = o->namespace_,
-					  .query = query,
-					  .timeout_ms = is_watch ? action->timeout_s * 1000 + WATCH_GRACE_MS : 0,
-					  .on_data = on_data};
+	const char *query[] = {"labelSelector",
+			       selector,
+			       watch,
+			       "1",
+			       "allowWatchBookmarks",
+			       "true",
+			       "resourceVersion",
+			       action->version,
+			       "timeoutSeconds",
+			       timeout_s,
+			       NULL};
+	struct td_kube_request request = {
+		.verb = is_watch ? TD_KUBE_WATCH : TD_KUBE_LIST,
+		.resource = o->resource,
+		.namespace_ = o->namespace_,
+		.query = query,
+		.timeout_ms = is_watch ? action->timeout_s * 1000 + WATCH_GRACE_MS : 0,
+		.on_data = on_data};
 
 	(void)snprintf(timeout_s, sizeof(timeout_s), "%d", action->timeout_s);
 	td_framer_done(&informer->framer);
-	td_framer_init(&informer->framer, is_watch ? TD_FRAMER_EVENTS : TD_FRAMER_ITEMS, OBJECT_MAX);
+	td_framer_init(&informer->framer, is_watch ? TD_FRAMER_EVENTS : TD_FRAMER_ITEMS,
+		       OBJECT_MAX);
 	td_store_done(&informer->fresh);
 	td_error_clear(&informer->why);
 	informer->call = td_kube_start(informer->client, &request, on_done, informer);
@@ -233,7 +257,8 @@ struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client 
 	informer->client = client;
 	informer->options = *options;
 	/* Only the jitter depends on the seed: two processes must differ, nothing more. */
-	td_reflector_init(&informer->reflector, (uint64_t)td_loop_wall_ms(loop) ^ (uint64_t)(uintptr_t)informer);
+	td_reflector_init(&informer->reflector,
+			  (uint64_t)td_loop_wall_ms(loop) ^ (uint64_t)(uintptr_t)informer);
 	informer->timer = td_timer_new(loop, pump, informer);
 	td_timer_arm(informer->timer, 0); /* not from here: no handler is called before we return */
 	return informer;

@@ -1,5 +1,6 @@
-/* A sorted array of pointers, searched by halves. For 10,000 objects that is 80 KB, and an insert moves at most that; a tree
- * would cost more memory than it saves time. A list comes from the API server in order of name: then nothing is moved.
+/* A sorted array of pointers, searched by halves. For 10,000 objects that is 80 KB, and an insert
+ * moves at most that; a tree would cost more memory than it saves time. A list comes from the API
+ * server in order of name: then nothing is moved.
  *
  * resourceVersions are opaque and never ordered: what is put last counts. */
 #include "kube/store.h"
@@ -13,13 +14,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-static_assert(sizeof(struct td_kube_object) % alignof(max_align_t) == 0, "a value behind it is aligned for everything");
+static_assert(sizeof(struct td_kube_object) % alignof(max_align_t) == 0,
+	      "a value behind it is aligned for everything");
 
-struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size, struct td_error *err)
+struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
+					  struct td_error *err)
 {
-	const char *name = td_json_get_string_or(json, "metadata.name", ""), *uid = td_json_get_string_or(json, "metadata.uid", "");
+	const char *name = td_json_get_string_or(json, "metadata.name", ""),
+		   *uid = td_json_get_string_or(json, "metadata.uid", "");
 	const char *version = td_json_get_string_or(json, "metadata.resourceVersion", "");
-	size_t name_size = strlen(name) + 1, uid_size = strlen(uid) + 1, version_size = strlen(version) + 1;
+	size_t name_size = strlen(name) + 1, uid_size = strlen(uid) + 1,
+	       version_size = strlen(version) + 1;
 	struct td_kube_object *object;
 	char *text;
 
@@ -29,10 +34,11 @@ struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
 	}
 	object = td_alloc(sizeof(*object) + value_size + name_size + uid_size + version_size);
 	text = (char *)(object + 1) + value_size;
-	*object = (struct td_kube_object){.name = memcpy(text, name, name_size),
-					  .uid = memcpy(text + name_size, uid, uid_size),
-					  .version = memcpy(text + name_size + uid_size, version, version_size),
-					  .value = object + 1};
+	*object = (struct td_kube_object){
+		.name = memcpy(text, name, name_size),
+		.uid = memcpy(text + name_size, uid, uid_size),
+		.version = memcpy(text + name_size + uid_size, version, version_size),
+		.value = object + 1};
 	return object;
 }
 
@@ -83,7 +89,8 @@ struct td_kube_object *td_store_put(struct td_store *store, struct td_kube_objec
 	}
 	old = found ? store->objects[at] : NULL;
 	if (!found)
-		memmove(&store->objects[at + 1], &store->objects[at], (store->count++ - at) * sizeof(store->objects[0]));
+		memmove(&store->objects[at + 1], &store->objects[at],
+			(store->count++ - at) * sizeof(store->objects[0]));
 	store->objects[at] = object;
 	store->bytes += malloc_usable_size(object) - (old ? malloc_usable_size(old) : 0);
 	return old;
@@ -99,6 +106,7 @@ struct td_kube_object *td_store_take(struct td_store *store, const char *name)
 		return NULL;
 	object = store->objects[at];
 	store->bytes -= malloc_usable_size(object);
-	memmove(&store->objects[at], &store->objects[at + 1], (--store->count - at) * sizeof(store->objects[0]));
+	memmove(&store->objects[at], &store->objects[at + 1],
+		(--store->count - at) * sizeof(store->objects[0]));
 	return object;
 }

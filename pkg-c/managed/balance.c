@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count, const char *mine,
-				 uint32_t ret_keep[TD_WORK_COUNT])
+const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count,
+					     const char *mine, uint32_t ret_keep[TD_WORK_COUNT])
 {
 	const struct td_node *poor = td_node_find(nodes, count, mine);
 

@@ -18,7 +18,8 @@ enum td_liveness td_drain_state_liveness(const struct td_drain_state *record, co
 	return capture[0] && strcmp(record->target, capture) == 0 ? TD_DRAINING : TD_ALIVE;
 }
 
-bool td_drain_state_begin(struct td_drain_state *record, const char *capture, int64_t wall_ms, const struct td_work_counts *holds)
+bool td_drain_state_begin(struct td_drain_state *record, const char *capture, int64_t wall_ms,
+			  const struct td_work_counts *holds)
 {
 	if (record->target[0] || td_drain_state_liveness(record, capture) != TD_ALIVE)
 		return false;
@@ -40,13 +41,15 @@ void td_drain_state_mark_stopping(struct td_drain_state *record, const char *cap
 	if (is_stopping(record, capture))
 		return;
 	if (record->stopping_count == TD_STOPPING_MAX) /* the oldest makes room */
-		memmove(record->stopping[0], record->stopping[1], --record->stopping_count * sizeof(record->stopping[0]));
+		memmove(record->stopping[0], record->stopping[1],
+			--record->stopping_count * sizeof(record->stopping[0]));
 	memcpy(record->stopping[record->stopping_count++], capture, strlen(capture) + 1);
 	if (strcmp(record->target, capture) == 0)
 		end_target(record);
 }
 
-void td_drain_state_prune(struct td_drain_state *record, const struct td_node *registered, size_t count)
+void td_drain_state_prune(struct td_drain_state *record, const struct td_node *registered,
+			  size_t count)
 {
 	size_t kept = 0;
 

@@ -1,5 +1,7 @@
-/* See idle_schedulers.h. One round after another, each with a list of the changefeeds that should run, and a look at all captures: they say which have no
- * maintainer, and which capture has how much. The first look that finds something to do takes the Lease; the one that finds nothing gives it back. */
+/* See idle_schedulers.h. One round after another, each with a list of the changefeeds that should
+ * run, and a look at all captures: they say which have no maintainer, and which capture has how
+ * much. The first look that finds something to do takes the Lease; the one that finds nothing gives
+ * it back. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
@@ -29,7 +31,7 @@ struct td_idle_schedulers {
 	struct td_ticdc_call *listing;
 	struct td_strv running; /* changefeeds that should have a maintainer, sorted */
 	struct td_strv missing; /* those that had none in the last look, sorted */
-	bool looks;		 /* all captures are to be looked at */
+	bool looks;		/* all captures are to be looked at */
 	struct td_executor *moves;
 	char source[TD_ADDRESS_MAX]; /* of work for my capture; "": from nowhere */
 	struct td_ticdc_endpoint peer;
@@ -60,16 +62,17 @@ static void on_seen(const struct td_capture_load *load, void *userdata)
 }
 
 /* from: NULL: nowhere; then td_executor_observe() tells what is there. */
-static void begin_moves(struct td_idle_schedulers *upkeep, const struct td_node *from, const uint32_t *keep)
+static void begin_moves(struct td_idle_schedulers *upkeep, const struct td_node *from,
+			const uint32_t *keep)
 {
 	const struct td_executor_options options = {.context = upkeep->options->context,
-						 .process = &upkeep->options->context->process,
-						 .source = from ? &upkeep->peer : NULL,
-						 .capture = from ? from->id : "",
-						 .keep = keep,
-						 .family = TD_FAMILY_MANAGED,
-						 .observed = on_seen,
-						 .userdata = upkeep};
+						    .process = &upkeep->options->context->process,
+						    .source = from ? &upkeep->peer : NULL,
+						    .capture = from ? from->id : "",
+						    .keep = keep,
+						    .family = TD_FAMILY_MANAGED,
+						    .observed = on_seen,
+						    .userdata = upkeep};
 
 	(void)td_strlcpy_utf8(upkeep->source, sizeof(upkeep->source), from ? from->address : "");
 	upkeep->peer = (struct td_ticdc_endpoint){.name = upkeep->source};
@@ -81,7 +84,8 @@ static bool has(const struct td_strv *sorted, const char *name)
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
-/* A maintainer that moves is nowhere for a moment: absent is what two looks have missed. True while one misses any. */
+/* A maintainer that moves is nowhere for a moment: absent is what two looks have missed. True while
+ * one misses any. */
 static bool place_absent(struct td_idle_schedulers *upkeep, const struct td_strv *maintained)
 {
 	const char **absent = td_alloc(upkeep->running.count * sizeof(*absent));
@@ -103,7 +107,8 @@ static bool place_absent(struct td_idle_schedulers *upkeep, const struct td_strv
 		begin_moves(upkeep, NULL, NULL);
 	if (missing.count && upkeep->moves) {
 		load.changefeed_counts[TD_WORK_MAINTAINERS] = load.counts.maintainers;
-		td_executor_set_destinations(upkeep->moves, upkeep->options->nodes->at, upkeep->options->nodes->count);
+		td_executor_set_destinations(upkeep->moves, upkeep->options->nodes->at,
+					     upkeep->options->nodes->count);
 		td_executor_observe(upkeep->moves, &load);
 	}
 	free(absent);
@@ -119,7 +124,9 @@ static bool take_share(struct td_idle_schedulers *upkeep)
 	if (!mine || mine->liveness != TD_ALIVE)
 		return false;
 	upkeep->is_share_due = upkeep->is_share_due || (!mine->load[0] && !mine->load[1]);
-	rich = upkeep->is_share_due ? td_balance_pick_source(nodes->at, nodes->count, upkeep->capture, keep) : NULL;
+	rich = upkeep->is_share_due
+		       ? td_balance_pick_source(nodes->at, nodes->count, upkeep->capture, keep)
+		       : NULL;
 	if (!rich || !td_lease_view(upkeep->lease)->is_held_locally)
 		return rich != NULL;
 	begin_moves(upkeep, rich, keep);
@@ -159,13 +166,15 @@ void td_idle_schedulers_observe(struct td_idle_schedulers *upkeep, const struct 
 		td_lease_write(upkeep->lease, true, &lease->state);
 }
 
-static void on_running(const struct td_changefeed *changefeeds, size_t count, const struct td_error *err, void *userdata)
+static void on_running(const struct td_changefeed *changefeeds, size_t count,
+		       const struct td_error *err, void *userdata)
 {
 	struct td_idle_schedulers *upkeep = userdata;
 
 	upkeep->listing = NULL;
 	if (err->http_status >= 400 && err->http_status < 500)
-		upkeep->is_due = false; /* this TiCDC does not list them, so they cannot be cared for */
+		upkeep->is_due =
+			false; /* this TiCDC does not list them, so they cannot be cared for */
 	if (err->code != TD_OK)
 		return;
 	td_strv_done(&upkeep->running);
@@ -189,7 +198,8 @@ static void give_up(struct td_idle_schedulers *upkeep)
 		td_lease_write(upkeep->lease, false, &td_lease_view(upkeep->lease)->state);
 }
 
-void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capture, bool somebody_leaves, bool lease_is_taken)
+void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capture,
+			     bool somebody_leaves, bool lease_is_taken)
 {
 	const struct td_lease_view *lease = td_lease_view(upkeep->lease);
 	int64_t now_ms = now(upkeep);
@@ -207,7 +217,8 @@ void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capt
 	td_lease_renew(upkeep->lease);
 	if (td_lease_is_busy(upkeep->lease)) {
 		return;
-	} else if (lease->read_ms < upkeep->quiet_ms + QUIET_MS || (lease_is_taken && now_ms - lease->read_ms >= ROUND_MS)) {
+	} else if (lease->read_ms < upkeep->quiet_ms + QUIET_MS ||
+		   (lease_is_taken && now_ms - lease->read_ms >= ROUND_MS)) {
 		td_lease_read(upkeep->lease);
 	} else if (!lease->exists) {
 		upkeep->is_due = false;
@@ -216,12 +227,14 @@ void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capt
 		upkeep->is_due = false;
 	} else if (!lease_is_taken && !is_busy(upkeep) && now_ms - upkeep->round_ms >= ROUND_MS) {
 		upkeep->round_ms = now_ms;
-		upkeep->listing = td_ticdc_list_normal_changefeeds(upkeep->options->context->ticdc, &upkeep->options->context->process,
-						       on_running, upkeep);
+		upkeep->listing = td_ticdc_list_normal_changefeeds(
+			upkeep->options->context->ticdc, &upkeep->options->context->process,
+			on_running, upkeep);
 	}
 }
 
-struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_options *options, struct td_lease *lease)
+struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_options *options,
+						  struct td_lease *lease)
 {
 	struct td_idle_schedulers *upkeep = td_alloc(sizeof(*upkeep));
 

@@ -23,7 +23,8 @@ struct td_lease {
 	struct td_lease_view view;
 	struct td_kube_call *call;
 	int64_t written_ms;	   /* or tried to be */
-	bool writes, write_failed; /* a read makes that not good, unless somebody has written meanwhile */
+	bool writes, write_failed; /* a read makes that not good, unless somebody has written
+				      meanwhile */
 	char name[TD_NAME_MAX], version[64];
 	char me[TD_HOLDER_MAX];
 };
@@ -42,8 +43,9 @@ static json_t *encode(const struct td_drain_state *record)
 	root = json_pack("{s:o}", "drained", drained);
 	if (record->target[0])
 		(void)json_object_set_new(root, "draining",
-					  json_pack("{s:s, s:s, s:i, s:i, s:i}", "capture", record->target, "since", start,
-						    "maintainers", (int)record->initial.maintainers, "dispatchers",
+					  json_pack("{s:s, s:s, s:i, s:i, s:i}", "capture",
+						    record->target, "since", start, "maintainers",
+						    (int)record->initial.maintainers, "dispatchers",
 						    (int)record->initial.dispatchers, "triggers",
 						    (int)record->initial.triggers));
 	text = json_dumps(root, JSON_COMPACT);
@@ -57,7 +59,9 @@ static uint32_t count_at(const json_t *root, const char *path)
 {
 	int64_t count = 0;
 
-	return td_json_get_int(root, path, &count) && count > 0 && count < UINT32_MAX ? (uint32_t)count : 0;
+	return td_json_get_int(root, path, &count) && count > 0 && count < UINT32_MAX
+		       ? (uint32_t)count
+		       : 0;
 }
 
 void td_lease_decode(const char *text, struct td_drain_state *ret)
@@ -68,14 +72,17 @@ void td_lease_decode(const char *text, struct td_drain_state *ret)
 	size_t i;
 
 	*ret = (struct td_drain_state){.target = ""};
-	(void)td_strlcpy_utf8(ret->target, sizeof(ret->target), td_json_get_string(root, "draining.capture"));
+	(void)td_strlcpy_utf8(ret->target, sizeof(ret->target),
+			      td_json_get_string(root, "draining.capture"));
 	(void)td_time_parse(td_json_get_string(root, "draining.since"), &ret->start_wall_ms);
-	ret->initial = (struct td_work_counts){.maintainers = count_at(root, "draining.maintainers"),
-					  .dispatchers = count_at(root, "draining.dispatchers"),
-					  .triggers = count_at(root, "draining.triggers")};
+	ret->initial =
+		(struct td_work_counts){.maintainers = count_at(root, "draining.maintainers"),
+					.dispatchers = count_at(root, "draining.dispatchers"),
+					.triggers = count_at(root, "draining.triggers")};
 	json_array_foreach (td_json_get_path(root, "drained"), i, id)
 		if (json_is_string(id) && ret->stopping_count < TD_STOPPING_MAX)
-			(void)td_strlcpy_utf8(ret->stopping[ret->stopping_count++], TD_ID_MAX, json_string_value(id));
+			(void)td_strlcpy_utf8(ret->stopping[ret->stopping_count++], TD_ID_MAX,
+					      json_string_value(id));
 	json_decref(root);
 }
 
@@ -92,8 +99,10 @@ static void take(struct td_lease *lease, const json_t *object)
 		lease->write_failed = false; /* somebody could */
 	}
 	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);
-	(void)td_strlcpy_utf8(view->holder, sizeof(view->holder), td_json_get_string(object, "spec.holderIdentity"));
-	td_lease_decode(td_json_get_map_value(object, "metadata.annotations", RECORD), &view->state);
+	(void)td_strlcpy_utf8(view->holder, sizeof(view->holder),
+			      td_json_get_string(object, "spec.holderIdentity"));
+	td_lease_decode(td_json_get_map_value(object, "metadata.annotations", RECORD),
+			&view->state);
 }
 
 static void on_answer(json_t *object, const struct td_error *err, void *userdata)
@@ -108,7 +117,8 @@ static void on_answer(json_t *object, const struct td_error *err, void *userdata
 	}
 	if (object) {
 		take(lease, object);
-	} else if (err->http_status == 404) { /* the record is remembered; who holds it will write it again */
+	} else if (err->http_status ==
+		   404) { /* the record is remembered; who holds it will write it again */
 		view->exists = false;
 		lease->version[0] = '\0';
 	}
@@ -154,24 +164,29 @@ void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_drain_
 	lease->written_ms = td_loop_now_ms(lease->context->loop);
 	td_time_format_micro(td_loop_wall_ms(lease->context->loop), now);
 	text = encode(record);
-	body = json_pack("{s:s, s:s, s:{s:s, s:{s:o}}, s:{s:s, s:s, s:s*}}", "apiVersion", "coordination.k8s.io/v1", "kind",
-			 "Lease", "metadata", "name", lease->name, "annotations", RECORD, text, "spec", "holderIdentity",
+	body = json_pack("{s:s, s:s, s:{s:s, s:{s:o}}, s:{s:s, s:s, s:s*}}", "apiVersion",
+			 "coordination.k8s.io/v1", "kind", "Lease", "metadata", "name", lease->name,
+			 "annotations", RECORD, text, "spec", "holderIdentity",
 			 is_mine ? lease->me : "", "renewTime", now, "acquireTime",
 			 is_mine && !lease->view.is_held_locally ? now : NULL);
-	if (lease->view.exists) /* a patch that names the version is refused when it is another one by now */
-		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion", json_string(lease->version));
+	if (lease->view.exists) /* a patch that names the version is refused when it is another one
+				   by now */
+		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion",
+					  json_string(lease->version));
 	start(lease, lease->view.exists ? TD_KUBE_MERGE_PATCH : TD_KUBE_CREATE, body);
 }
 
 void td_lease_renew(struct td_lease *lease)
 {
-	if (lease->view.is_held_locally && td_loop_now_ms(lease->context->loop) - lease->written_ms >= RENEW_MS)
+	if (lease->view.is_held_locally &&
+	    td_loop_now_ms(lease->context->loop) - lease->written_ms >= RENEW_MS)
 		td_lease_write(lease, true, &lease->view.state);
 }
 
 /* ---- the rest ---- */
 
-struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata), void *userdata)
+struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata),
+			      void *userdata)
 {
 	struct td_lease *lease = td_alloc(sizeof(*lease));
 
@@ -180,7 +195,8 @@ struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(
 	lease->userdata = userdata;
 	lease->view.read_ms = INT64_MIN;
 	lease->view.failing_ms = INT64_MAX;
-	(void)snprintf(lease->name, sizeof(lease->name), "ticdc-drain-%s", context->config->cluster);
+	(void)snprintf(lease->name, sizeof(lease->name), "ticdc-drain-%s",
+		       context->config->cluster);
 	(void)snprintf(lease->me, sizeof(lease->me), "%s_%s", context->pod_name, context->pod_uid);
 	return lease;
 }

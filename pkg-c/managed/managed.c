@@ -1,8 +1,10 @@
 /* See managed.h. A job goes through the steps below, by a look at everything every 100 ms:
  *
- *	REST -> WAIT: for the Lease -> MOVE: until the source holds no more than it shall -> END: the Lease is given back -> REST
+ *	REST -> WAIT: for the Lease -> MOVE: until the source holds no more than it shall -> END:
+ *the Lease is given back -> REST
  *
- * The write that takes the Lease says what is being done, before the first move; the one that gives it back says what came of it. */
+ * The write that takes the Lease says what is being done, before the first move; the one that gives
+ *it back says what came of it. */
 #include "managed/managed.h"
 
 #include "base/log.h"
@@ -20,12 +22,13 @@
 
 #define SECOND 1000
 #define TURN_MS 100
-#define POLL_MS 500		 /* the Lease, while it is waited for */
-#define SILENT_MS (10 * SECOND)	 /* the API server: then it goes without the Lease */
-#define QUEUE_MS (60 * SECOND)	 /* so long a pod that leaves waits for its holder */
-#define IDLE_MS (2 * SECOND)	 /* or so long, if that one drains nothing */
-#define STILL_MS (5 * SECOND)	 /* or if nothing leaves what it drains */
-#define OFFICE_MS (3 * POLL_MS)	 /* so long TiCDC's coordinator leaves a free Lease to others that leave */
+#define POLL_MS 500		/* the Lease, while it is waited for */
+#define SILENT_MS (10 * SECOND) /* the API server: then it goes without the Lease */
+#define QUEUE_MS (60 * SECOND)	/* so long a pod that leaves waits for its holder */
+#define IDLE_MS (2 * SECOND)	/* or so long, if that one drains nothing */
+#define STILL_MS (5 * SECOND)	/* or if nothing leaves what it drains */
+#define OFFICE_MS                                                                                  \
+	(3 * POLL_MS) /* so long TiCDC's coordinator leaves a free Lease to others that leave */
 #define LOOK_MS (10 * SECOND)	 /* at all captures */
 #define UNASKED_MS (30 * SECOND) /* then nobody wants this drain any more */
 
@@ -38,18 +41,20 @@ struct td_managed {
 	enum { REST, WAIT, MOVE, END } step;
 	int64_t entered_ms;
 
-	char capture[TD_ID_MAX];   /* that all this is about */
-	enum td_liveness liveness; /* its own, as the Lease has it, or would if it could be written */
+	char capture[TD_ID_MAX]; /* that all this is about */
+	enum td_liveness
+		liveness; /* its own, as the Lease has it, or would if it could be written */
 
 	struct td_ticdc_endpoint way; /* orders go through it */
-	int64_t asked_ms;	  /* when the drain was asked for last */
-	int64_t left;		  /* by the last look at what moves */
-	int64_t free_ms;	  /* since when nobody holds the Lease; INT64_MAX: somebody does */
+	int64_t asked_ms;	      /* when the drain was asked for last */
+	int64_t left;		      /* by the last look at what moves */
+	int64_t free_ms; /* since when nobody holds the Lease; INT64_MAX: somebody does */
 
-	int64_t looked_ms, seen_ms; /* when all captures were to be looked at last, and when they were */
-	unsigned others_leave;	    /* at the first */
-	uint32_t target_load;	    /* at the second: of the capture that the Lease's holder drains */
-	int64_t progress_ms;	    /* when that was something else */
+	int64_t looked_ms,
+		seen_ms;       /* when all captures were to be looked at last, and when they were */
+	unsigned others_leave; /* at the first */
+	uint32_t target_load;  /* at the second: of the capture that the Lease's holder drains */
+	int64_t progress_ms;   /* when that was something else */
 	struct td_executor *moves;
 };
 
@@ -86,20 +91,23 @@ static bool is_taken(const struct td_managed *managed, const struct td_lease_vie
 
 	if (now(managed) - lease->changed_ms >= TD_LEASE_DURATION_MS)
 		return false;
-	return uid && !lease->is_held_locally && td_pod_exists(managed->options.context->pods, uid + 1);
+	return uid && !lease->is_held_locally &&
+	       td_pod_exists(managed->options.context->pods, uid + 1);
 }
 
 static void tell_places(struct td_managed *managed)
 {
 	if (managed->moves)
-		td_executor_set_destinations(managed->moves, managed->options.nodes->at, managed->options.nodes->count);
+		td_executor_set_destinations(managed->moves, managed->options.nodes->at,
+					     managed->options.nodes->count);
 }
 
 static void look_around(struct td_managed *managed)
 {
 	int64_t pause_ms = managed->step == WAIT ? SECOND : LOOK_MS;
 
-	if (now(managed) - managed->looked_ms < pause_ms && managed->core->desired.peers_terminating == managed->others_leave)
+	if (now(managed) - managed->looked_ms < pause_ms &&
+	    managed->core->desired.peers_terminating == managed->others_leave)
 		return;
 	managed->looked_ms = now(managed);
 	managed->others_leave = managed->core->desired.peers_terminating;
@@ -130,15 +138,18 @@ static void name_the_slot(const struct td_managed *managed, struct td_peers *oth
 	others->slot_pod[0] = '\0';
 	others->has_draining = is_taken(managed, lease);
 	if (others->has_draining)
-		(void)snprintf(others->slot_pod, sizeof(others->slot_pod), "%.*s", (int)strcspn(lease->holder, "_"),
-			       lease->holder);
+		(void)snprintf(others->slot_pod, sizeof(others->slot_pod), "%.*s",
+			       (int)strcspn(lease->holder, "_"), lease->holder);
 }
 
-void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained, struct td_peers *others)
+void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
+			struct td_peers *others)
 {
 	const struct td_nodes *nodes = managed->options.nodes;
-	const struct td_node *target = td_node_find(nodes->at, nodes->count, td_lease_view(managed->lease)->state.target);
-	uint32_t load = target ? target->load[TD_WORK_MAINTAINERS] + target->load[TD_WORK_DISPATCHERS] : 0;
+	const struct td_node *target =
+		td_node_find(nodes->at, nodes->count, td_lease_view(managed->lease)->state.target);
+	uint32_t load =
+		target ? target->load[TD_WORK_MAINTAINERS] + target->load[TD_WORK_DISPATCHERS] : 0;
 
 	managed->seen_ms = now(managed);
 	if (target && load != managed->target_load) {
@@ -164,12 +175,12 @@ static void on_seen(const struct td_capture_load *load, void *userdata)
 static void begin_moves(struct td_managed *managed)
 {
 	const struct td_executor_options options = {.context = managed->options.context,
-						 .process = &managed->way,
-						 .source = &managed->options.context->process,
-						 .capture = managed->capture,
-						 .family = TD_FAMILY_MANAGED,
-						 .observed = on_seen,
-						 .userdata = managed};
+						    .process = &managed->way,
+						    .source = &managed->options.context->process,
+						    .capture = managed->capture,
+						    .family = TD_FAMILY_MANAGED,
+						    .observed = on_seen,
+						    .userdata = managed};
 
 	managed->moves = td_executor_new(&options);
 	tell_places(managed);
@@ -187,9 +198,11 @@ static void take_lease(struct td_managed *managed, const struct td_lease_view *l
 
 	td_drain_state_prune(&record, managed->options.nodes->at, managed->options.nodes->count);
 	if (record.target[0] && strcmp(record.target, managed->capture) != 0)
-		td_drain_state_mark_stopping(&record, record.target); /* it was given up, and runs */
-	(void)td_drain_state_begin(&record, managed->capture, td_loop_wall_ms(managed->options.context->loop),
-			      &managed->core->counts);
+		td_drain_state_mark_stopping(&record,
+					     record.target); /* it was given up, and runs */
+	(void)td_drain_state_begin(&record, managed->capture,
+				   td_loop_wall_ms(managed->options.context->loop),
+				   &managed->core->counts);
 	td_lease_write(managed->lease, true, &record);
 }
 
@@ -197,18 +210,22 @@ static void wait_for_lease(struct td_managed *managed)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 	int64_t now_ms = now(managed);
-	bool is_fresh = lease->read_ms >= managed->entered_ms && now_ms - lease->read_ms < POLL_MS + TURN_MS;
-	int64_t silent_ms = lease->failing_ms < managed->entered_ms ? managed->entered_ms : lease->failing_ms;
+	bool is_fresh = lease->read_ms >= managed->entered_ms &&
+			now_ms - lease->read_ms < POLL_MS + TURN_MS;
+	int64_t silent_ms =
+		lease->failing_ms < managed->entered_ms ? managed->entered_ms : lease->failing_ms;
 
 	if (!is_fresh)
 		td_lease_read(managed->lease);
 	if (is_fresh && td_core_looks_empty(managed->core) &&
 	    td_drain_state_liveness(&lease->state, managed->capture) == TD_STOPPING) {
-		managed->liveness = TD_STOPPING; /* it was drained, and this sidecar has started since */
+		managed->liveness =
+			TD_STOPPING; /* it was drained, and this sidecar has started since */
 		rest(managed);
 		return;
 	}
-	if (lease->read_ms >= managed->entered_ms || silent_ms < now_ms) /* what it says of them counts */
+	if (lease->read_ms >= managed->entered_ms ||
+	    silent_ms < now_ms) /* what it says of them counts */
 		look_around(managed);
 	if (managed->seen_ms < managed->entered_ms || !managed->core->peers.available ||
 	    !managed->core->polls[TD_REQUEST_COUNTS].fresh_ms)
@@ -219,18 +236,21 @@ static void wait_for_lease(struct td_managed *managed)
 		begin_moves(managed);
 	} else if (!is_fresh || td_lease_is_busy(managed->lease)) {
 		return;
-	} else if (lease->is_held_locally && td_drain_state_liveness(&lease->state, managed->capture) != TD_ALIVE) {
+	} else if (lease->is_held_locally &&
+		   td_drain_state_liveness(&lease->state, managed->capture) != TD_ALIVE) {
 		managed->liveness = td_drain_state_liveness(&lease->state, managed->capture);
 		begin_moves(managed);
 	} else if (is_taken(managed, lease)) {
 		managed->free_ms = INT64_MAX;
-		if (managed->core->desired.pod_terminating && managed->seen_ms >= lease->changed_ms &&
+		if (managed->core->desired.pod_terminating &&
+		    managed->seen_ms >= lease->changed_ms &&
 		    now_ms - managed->progress_ms >= (lease->state.target[0] ? STILL_MS : IDLE_MS))
 			begin_moves(managed);
 	} else {
 		if (managed->free_ms == INT64_MAX)
 			managed->free_ms = now_ms;
-		if (!managed->core->status.is_coordinator || !managed->core->desired.peers_terminating ||
+		if (!managed->core->status.is_coordinator ||
+		    !managed->core->desired.peers_terminating ||
 		    now_ms - managed->free_ms >= OFFICE_MS)
 			take_lease(managed, lease);
 	}
@@ -245,7 +265,8 @@ static void give_back_lease(struct td_managed *managed)
 
 	if (td_lease_is_busy(managed->lease)) {
 		return;
-	} else if (lease->is_held_locally && (lease->failing_ms == INT64_MAX || now(managed) - lease->failing_ms < SILENT_MS)) {
+	} else if (lease->is_held_locally && (lease->failing_ms == INT64_MAX ||
+					      now(managed) - lease->failing_ms < SILENT_MS)) {
 		td_drain_state_mark_stopping(&record, managed->capture);
 		td_lease_write(managed->lease, false, &record);
 	} else {
@@ -277,9 +298,11 @@ static void turn(void *userdata)
 	if (managed->step != REST)
 		td_lease_renew(managed->lease);
 	if (managed->step == REST) {
-		td_idle_schedulers_tick(managed->upkeep, managed->liveness == TD_ALIVE ? managed->capture : "",
-			       managed->core->desired.peers_terminating > 0 || managed->core->desired.pod_terminating,
-			       is_taken(managed, td_lease_view(managed->lease)));
+		td_idle_schedulers_tick(managed->upkeep,
+					managed->liveness == TD_ALIVE ? managed->capture : "",
+					managed->core->desired.peers_terminating > 0 ||
+						managed->core->desired.pod_terminating,
+					is_taken(managed, td_lease_view(managed->lease)));
 	} else if (managed->step == WAIT && is_asked) {
 		wait_for_lease(managed);
 	} else if (managed->step == WAIT) {
@@ -297,14 +320,18 @@ static void on_lease(void *userdata)
 {
 	struct td_managed *managed = userdata;
 
-	td_timer_arm(managed->timer, td_lease_view(managed->lease)->failing_ms == INT64_MAX ? 0 : POLL_MS);
+	td_timer_arm(managed->timer,
+		     td_lease_view(managed->lease)->failing_ms == INT64_MAX ? 0 : POLL_MS);
 }
 
 int td_managed_liveness(const struct td_managed *managed, const char *capture)
 {
-	enum td_liveness liveness = td_drain_state_liveness(&td_lease_view(managed->lease)->state, capture);
+	enum td_liveness liveness =
+		td_drain_state_liveness(&td_lease_view(managed->lease)->state, capture);
 
-	return (int)(strcmp(managed->capture, capture) == 0 && managed->liveness > liveness ? managed->liveness : liveness);
+	return (int)(strcmp(managed->capture, capture) == 0 && managed->liveness > liveness
+			     ? managed->liveness
+			     : liveness);
 }
 
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through)

@@ -1,4 +1,5 @@
-/* See executor.h. The end of a move shows in the source's own metrics, so a move is one request; and one read serves all that are open. */
+/* See executor.h. The end of a move shows in the source's own metrics, so a move is one request;
+ * and one read serves all that are open. */
 #include "moves/executor.h"
 
 #include "base/log.h"
@@ -37,16 +38,19 @@ static int64_t now(const struct td_executor *moves)
 
 static void carry_out(struct td_executor *moves);
 
-static void on_accepted(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_accepted(const struct td_response *answer, const struct td_error *err,
+			void *userdata)
 {
 	struct post *post = userdata;
 	struct td_executor *moves = post->moves;
-	bool accepted = err->code == TD_OK || err->code == TD_ERR_TIMEOUT; /* some builds answer when the move is over */
+	bool accepted = err->code == TD_OK ||
+			err->code == TD_ERR_TIMEOUT; /* some builds answer when the move is over */
 
 	(void)answer;
 	post->call = NULL;
 	if (!accepted)
-		td_log(TD_LOG_DEBUG, "move_refused", "changefeed", post->move.changefeed, "error", err->text, NULL);
+		td_log(TD_LOG_DEBUG, "move_refused", "changefeed", post->move.changefeed, "error",
+		       err->text, NULL);
 	if (!accepted && moves->refusal.code == TD_OK)
 		moves->refusal = *err;
 	if (accepted && moves->options.ledger)
@@ -73,11 +77,13 @@ static void post_move(struct td_executor *moves, const struct td_move *move)
 	}
 	*post = (struct post){.moves = moves, .move = *move};
 	if (move->work == TD_WORK_MAINTAINERS)
-		post->call = td_ticdc_post_move_maintainer(o->context->ticdc, o->process, move->changefeed, move->to,
-							   on_accepted, post);
+		post->call = td_ticdc_post_move_maintainer(o->context->ticdc, o->process,
+							   move->changefeed, move->to, on_accepted,
+							   post);
 	else
-		post->call = td_ticdc_post_move_table(o->context->ticdc, o->family, o->process, move->changefeed,
-						      move->table, move->to, on_accepted, post);
+		post->call = td_ticdc_post_move_table(o->context->ticdc, o->family, o->process,
+						      move->changefeed, move->table, move->to,
+						      on_accepted, post);
 }
 
 /* Gives the planner the listed tables that are not in the ledger. */
@@ -88,14 +94,15 @@ static void plan_tables(struct td_executor *moves, const struct td_table *tables
 	size_t kept_count = 0;
 
 	for (size_t i = 0; i < count; i++)
-		if (!ledger || !td_ledger_has(ledger, moves->planner.listing->changefeed, tables[i]))
+		if (!ledger ||
+		    !td_ledger_has(ledger, moves->planner.listing->changefeed, tables[i]))
 			kept[kept_count++] = tables[i];
 	td_planner_listed(&moves->planner, kept, kept_count);
 	free(kept);
 }
 
-static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer, const struct td_error *err,
-		      void *userdata)
+static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer,
+		      const struct td_error *err, void *userdata)
 {
 	struct td_executor *moves = userdata;
 
@@ -112,14 +119,16 @@ static void carry_out(struct td_executor *moves)
 {
 	struct td_planner_action order;
 
-	while (moves->entrusted < ENTRUSTED_MAX && td_planner_next(&moves->planner, now(moves), &order)) {
+	while (moves->entrusted < ENTRUSTED_MAX &&
+	       td_planner_next(&moves->planner, now(moves), &order)) {
 		if (!order.list) {
 			post_move(moves, &order.move);
 			continue;
 		}
 		moves->listing =
-			td_ticdc_get_tables(moves->options.context->ticdc, moves->options.family, moves->options.process,
-					    order.move.changefeed, moves->capture, on_tables, moves);
+			td_ticdc_get_tables(moves->options.context->ticdc, moves->options.family,
+					    moves->options.process, order.move.changefeed,
+					    moves->capture, on_tables, moves);
 	}
 }
 
@@ -131,7 +140,8 @@ void td_executor_observe(struct td_executor *moves, const struct td_capture_load
 	carry_out(moves);
 }
 
-/* Metrics may take a process many seconds: it gets a pause, but moves wait for their end to show. */
+/* Metrics may take a process many seconds: it gets a pause, but moves wait for their end to show.
+ */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_executor *moves = userdata;
@@ -148,9 +158,10 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 static void tell(struct td_executor *moves)
 {
 	struct td_response answer = {.kind = TD_REQUEST_MOVE,
-				   .moved = moves->entrusted > 0,
-				   .covers_all = moves->planner.is_over,
-				   .unmovable = moves->listed && moves->ownerless == moves->listed};
+				     .moved = moves->entrusted > 0,
+				     .covers_all = moves->planner.is_over,
+				     .unmovable =
+					     moves->listed && moves->ownerless == moves->listed};
 
 	if (moves->refusal.code != TD_OK && !answer.moved && !answer.unmovable)
 		answer.error = moves->refusal.text;
@@ -163,8 +174,9 @@ static void turn(void *userdata)
 
 	if (!moves->reading && moves->options.source) {
 		moves->read_ms = now(moves);
-		moves->reading = td_ticdc_get_load(moves->options.context->ticdc, moves->options.source, moves->capture,
-						   on_load, moves);
+		moves->reading =
+			td_ticdc_get_load(moves->options.context->ticdc, moves->options.source,
+					  moves->capture, on_load, moves);
 	}
 	if (!moves->reading)
 		td_timer_arm(moves->timer, READ_MS);
@@ -202,7 +214,8 @@ struct td_executor *td_executor_free(struct td_executor *moves)
 	return NULL;
 }
 
-void td_executor_set_destinations(struct td_executor *moves, const struct td_node *nodes, size_t count)
+void td_executor_set_destinations(struct td_executor *moves, const struct td_node *nodes,
+				  size_t count)
 {
 	td_planner_set_destinations(&moves->planner, nodes, count, moves->capture);
 }

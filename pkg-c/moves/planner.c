@@ -8,7 +8,8 @@
 #include <string.h>
 
 #define HANGS_MS 5000
-#define REFUSED_MS 1000 /* a refused move keeps its place in the batch for so long: that paces refusals */
+#define REFUSED_MS                                                                                 \
+	1000 /* a refused move keeps its place in the batch for so long: that paces refusals */
 #define PASS_MS 1000
 #define LIST_MAX 10000 /* tables: the rest is listed in the next pass */
 
@@ -25,7 +26,8 @@ const struct td_node *td_node_find(const struct td_node *nodes, size_t count, co
 /* Total: no two nodes share an id. */
 static bool is_before(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
 {
-	return a->load[work] != b->load[work] ? a->load[work] < b->load[work] : strcmp(a->id, b->id) < 0;
+	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
+					      : strcmp(a->id, b->id) < 0;
 }
 
 static struct td_node *least_loaded(struct td_planner *planner)
@@ -46,15 +48,17 @@ static void add_load(struct td_planner *planner, const struct td_move *move, int
 			planner->places[i].load[move->work] += (uint32_t)by;
 }
 
-static void add_places(struct td_planner *planner, const struct td_node *nodes, size_t count, const char *source,
-		       bool leaving)
+static void add_places(struct td_planner *planner, const struct td_node *nodes, size_t count,
+		       const char *source, bool leaving)
 {
 	for (size_t i = 0; i < count && planner->place_count < TD_DESTINATIONS_MAX; i++)
-		if (nodes[i].liveness == TD_ALIVE && nodes[i].terminating == leaving && strcmp(nodes[i].id, source) != 0)
+		if (nodes[i].liveness == TD_ALIVE && nodes[i].terminating == leaving &&
+		    strcmp(nodes[i].id, source) != 0)
 			planner->places[planner->place_count++] = nodes[i];
 }
 
-size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes, size_t count, const char *source)
+size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes,
+				   size_t count, const char *source)
 {
 	planner->place_count = 0;
 	add_places(planner, nodes, count, source, false);
@@ -118,7 +122,8 @@ void td_planner_done(struct td_planner *planner)
 static void end_move(struct td_planner *planner, size_t at)
 {
 	planner->move_count--;
-	memmove(&planner->moves[at], &planner->moves[at + 1], (planner->move_count - at) * sizeof(planner->moves[0]));
+	memmove(&planner->moves[at], &planner->moves[at + 1],
+		(planner->move_count - at) * sizeof(planner->moves[0]));
 }
 
 static void give_up_what_hangs(struct td_planner *planner, int64_t now_ms)
@@ -131,8 +136,8 @@ static void give_up_what_hangs(struct td_planner *planner, int64_t now_ms)
 	}
 }
 
-/* Moves have ended where the source has no such work of their changefeed any more. Of the others its count tells only how many have: then it
- * was the oldest. */
+/* Moves have ended where the source has no such work of their changefeed any more. Of the others
+ * its count tells only how many have: then it was the oldest. */
 static void end_what_has_left(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS], now = load->counts.dispatchers;
@@ -141,7 +146,8 @@ static void end_what_has_left(struct td_planner *planner, const struct td_captur
 	for (size_t i = planner->move_count; i-- > 0;) {
 		enum td_work_kind work = planner->moves[i].work;
 
-		if (td_strv_contains(load->changefeeds[work], load->changefeed_counts[work], planner->moves[i].changefeed))
+		if (td_strv_contains(load->changefeeds[work], load->changefeed_counts[work],
+				     planner->moves[i].changefeed))
 			continue;
 		end_move(planner, i);
 		left -= work == TD_WORK_DISPATCHERS && left;
@@ -156,7 +162,8 @@ static void end_what_has_left(struct td_planner *planner, const struct td_captur
 	}
 }
 
-void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load, int64_t now_ms)
+void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load,
+			int64_t now_ms)
 {
 	end_what_has_left(planner, load);
 	planner->counts[TD_WORK_MAINTAINERS] = load->counts.maintainers;
@@ -176,13 +183,14 @@ void td_planner_observe(struct td_planner *planner, const struct td_capture_load
 	}
 }
 
-static bool order_move(struct td_planner *planner, int64_t now_ms, const char *changefeed, struct td_table table,
-		       struct td_planner_action *ret)
+static bool order_move(struct td_planner *planner, int64_t now_ms, const char *changefeed,
+		       struct td_table table, struct td_planner_action *ret)
 {
 	struct td_move *move = &planner->moves[planner->move_count++];
 	struct td_node *place = least_loaded(planner);
 
-	*move = (struct td_move){.work = planner->phase, .table = table, .until_ms = now_ms + HANGS_MS};
+	*move = (struct td_move){
+		.work = planner->phase, .table = table, .until_ms = now_ms + HANGS_MS};
 	memcpy(move->changefeed, changefeed, sizeof(move->changefeed));
 	memcpy(move->to, place->id, sizeof(move->to));
 	place->load[planner->phase]++;
@@ -204,7 +212,8 @@ static bool keeps_all(const struct td_planner *planner, enum td_work_kind work, 
 	return planner->counts[work] <= planner->keep[work] + leaving;
 }
 
-static bool order_list(struct td_planner *planner, struct td_list *list, struct td_planner_action *ret)
+static bool order_list(struct td_planner *planner, struct td_list *list,
+		       struct td_planner_action *ret)
 {
 	planner->listing = list;
 	memcpy(list->changefeed, planner->last, sizeof(list->changefeed));
@@ -213,8 +222,8 @@ static bool order_list(struct td_planner *planner, struct td_list *list, struct 
 	return true;
 }
 
-/* A table whose changefeed has room for a move; else the next changefeed is listed. There is always a list for it: if all had tables left that
- * must wait, the batch would be full. */
+/* A table whose changefeed has room for a move; else the next changefeed is listed. There is always
+ * a list for it: if all had tables left that must wait, the batch would be full. */
 static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;
@@ -224,7 +233,8 @@ static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_pl
 		if (list->next == list->count)
 			unused = list;
 		else if (has_room(planner, list->changefeed))
-			return order_move(planner, now_ms, list->changefeed, list->tables[list->next++], ret);
+			return order_move(planner, now_ms, list->changefeed,
+					  list->tables[list->next++], ret);
 		else
 			waits = true;
 	}
@@ -244,7 +254,8 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
 	if (planner->phase == TD_WORK_MAINTAINERS) {
 		if (planner->move_count == TD_BATCH_PART)
 			return false;
-		if (!keeps_all(planner, planner->phase, planner->move_count) && (changefeed = next_changefeed(planner)))
+		if (!keeps_all(planner, planner->phase, planner->move_count) &&
+		    (changefeed = next_changefeed(planner)))
 			return order_move(planner, now_ms, changefeed, (struct td_table){0}, ret);
 		if (planner->move_count)
 			return false;

@@ -1,4 +1,5 @@
-/* See file_watch.h. It fires once, so what has changed is never read: whoever looks at the file again makes a new watch first, and misses nothing. */
+/* See file_watch.h. It fires once, so what has changed is never read: whoever looks at the file
+ * again makes a new watch first, and misses nothing. */
 #include "net/file_watch.h"
 
 #include "base/memory.h"
@@ -29,12 +30,15 @@ static void on_readable(evutil_socket_t fd, short what, void *userdata)
 	watch->changed(watch->userdata);
 }
 
-struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
+struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path,
+					void (*changed)(void *userdata), void *userdata)
 {
 	struct td_file_watch *watch = td_alloc(sizeof(*watch));
 	char folder[PATH_MAX];
 
-	*watch = (struct td_file_watch){.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC), .changed = changed, .userdata = userdata};
+	*watch = (struct td_file_watch){.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC),
+					.changed = changed,
+					.userdata = userdata};
 	(void)td_strlcpy_utf8(folder, sizeof(folder), path);
 	if (watch->fd < 0 || inotify_add_watch(watch->fd, dirname(folder), CHANGES) < 0)
 		return td_file_watch_free(watch);

@@ -1,9 +1,10 @@
 /* One HTTP call, see http_call.h.
  *
- * The line between "certainly not acted on" and "unknown" is on_before_send, which libcurl calls when a connection stands
- * (TLS included), before the first byte of a request: what fails earlier is TD_ERR_CONNECT. libcurl would also silently send
- * a request again when a kept connection turns out dead: that is refused for everything but GET, because the first
- * copy may have been acted on. */
+ * The line between "certainly not acted on" and "unknown" is on_before_send, which libcurl calls
+ * when a connection stands (TLS included), before the first byte of a request: what fails earlier
+ * is TD_ERR_CONNECT. libcurl would also silently send a request again when a kept connection turns
+ * out dead: that is refused for everything but GET, because the first copy may have been acted on.
+ */
 #include "net/http_call.h"
 
 #include "base/file.h"
@@ -17,8 +18,9 @@
 
 #define HEADER_BYTES_MAX 65536
 #define RETRY_AFTER_S_MAX 86400
-#define DNS_CACHE_S 5L	      /* a restarted pod keeps its name and changes its address */
-#define CONNECTION_S_MAX 300L /* then a new one is made: rotated certificates come into use also when never idle */
+#define DNS_CACHE_S 5L /* a restarted pod keeps its name and changes its address */
+#define CONNECTION_S_MAX                                                                           \
+	300L /* then a new one is made: rotated certificates come into use also when never idle */
 
 /* ---- what libcurl calls back ---- */
 
@@ -30,7 +32,8 @@ static int status_of(CURL *easy)
 	return (int)status;
 }
 
-static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int remote_port, int local_port)
+static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int remote_port,
+			  int local_port)
 {
 	struct td_http_call *call = userdata;
 
@@ -39,12 +42,15 @@ static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int r
 	if (call->state != TD_CALL_RUNNING)
 		return CURL_PREREQFUNC_ABORT;
 	/* To an address of its own the kernel speaks from that same address. */
-	if (call->require_local_ip && strcmp(remote_ip, local_ip) != 0 && strcmp(remote_ip, call->require_local_ip) != 0) {
-		(void)td_error_set(&call->stop, TD_ERR_CONNECT, "%s is not an address of this pod", remote_ip);
+	if (call->require_local_ip && strcmp(remote_ip, local_ip) != 0 &&
+	    strcmp(remote_ip, call->require_local_ip) != 0) {
+		(void)td_error_set(&call->stop, TD_ERR_CONNECT, "%s is not an address of this pod",
+				   remote_ip);
 		return CURL_PREREQFUNC_ABORT;
 	}
 	if (call->sent && !call->may_resend) {
-		(void)td_error_set(&call->stop, TD_ERR_TRANSPORT, "the connection closed before an answer");
+		(void)td_error_set(&call->stop, TD_ERR_TRANSPORT,
+				   "the connection closed before an answer");
 		return CURL_PREREQFUNC_ABORT;
 	}
 	call->sent = true;
@@ -67,7 +73,8 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *userdata)
 	td_timer_arm(call->timer, call->idle_timeout_ms);
 	call->header_bytes += len;
 	if (call->header_bytes > HEADER_BYTES_MAX) {
-		(void)td_error_set(&call->stop, TD_ERR_TOO_LARGE, "headers of over %d bytes", HEADER_BYTES_MAX);
+		(void)td_error_set(&call->stop, TD_ERR_TOO_LARGE, "headers of over %d bytes",
+				   HEADER_BYTES_MAX);
 		return 0;
 	}
 	return len;
@@ -87,7 +94,8 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 		return call->state == TD_CALL_RUNNING && call->stop.code == TD_OK ? len : 0;
 	}
 	if (len > call->body.max - call->body.len)
-		(void)td_error_set(&call->stop, TD_ERR_TOO_LARGE, "an answer of over %zu bytes", call->body.max);
+		(void)td_error_set(&call->stop, TD_ERR_TOO_LARGE, "an answer of over %zu bytes",
+				   call->body.max);
 	else
 		(void)td_buf_append(&call->body, bytes, len);
 	return call->stop.code == TD_OK ? len : 0;
@@ -97,8 +105,10 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 
 void td_http_call_error(const struct td_http_call *call, CURLcode code, struct td_error *err)
 {
-	bool is_plain = !call->reason[0] || code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT;
-	const char *reason = is_plain ? curl_easy_strerror(code) : call->reason; /* those two count milliseconds */
+	bool is_plain = !call->reason[0] || code == CURLE_COULDNT_CONNECT ||
+			code == CURLE_OPERATION_TIMEDOUT;
+	const char *reason = is_plain ? curl_easy_strerror(code)
+				      : call->reason; /* those two count milliseconds */
 	long sys_errno = 0;
 
 	if (call->stop.code != TD_OK) {
@@ -109,7 +119,8 @@ void td_http_call_error(const struct td_http_call *call, CURLcode code, struct t
 	if (code == CURLE_OK) {
 		/* To libcurl, a connection closed between two header lines ends the headers. */
 		if (!call->headers_whole)
-			(void)td_error_set(err, TD_ERR_TRANSPORT, "the connection closed within the headers");
+			(void)td_error_set(err, TD_ERR_TRANSPORT,
+					   "the connection closed within the headers");
 		return;
 	}
 	if (!call->sent)
@@ -118,11 +129,14 @@ void td_http_call_error(const struct td_http_call *call, CURLcode code, struct t
 		(void)td_error_set(err, TD_ERR_TIMEOUT, "%s", reason);
 	else
 		(void)td_error_set(err, TD_ERR_TRANSPORT, "%s", reason);
-	if (!call->sent && curl_easy_getinfo(call->easy, CURLINFO_OS_ERRNO, &sys_errno) == CURLE_OK && sys_errno != 0) {
+	if (!call->sent &&
+	    curl_easy_getinfo(call->easy, CURLINFO_OS_ERRNO, &sys_errno) == CURLE_OK &&
+	    sys_errno != 0) {
 		size_t used = strlen(err->text);
 
 		err->sys_errno = (int)sys_errno;
-		(void)snprintf(err->text + used, sizeof(err->text) - used, ": %s", strerror(err->sys_errno));
+		(void)snprintf(err->text + used, sizeof(err->text) - used, ": %s",
+			       strerror(err->sys_errno));
 	}
 }
 
@@ -150,7 +164,8 @@ struct td_http_response td_http_call_response(const struct td_http_call *call)
 
 /* ---- what is asked for ---- */
 
-/* libcurl writes method and headers as they are: a line break inside would start a header, or a request, of its own. */
+/* libcurl writes method and headers as they are: a line break inside would start a header, or a
+ * request, of its own. */
 static bool is_one_line(const char *text)
 {
 	return text[strcspn(text, "\r\n")] == '\0';
@@ -158,9 +173,12 @@ static bool is_one_line(const char *text)
 
 static enum td_error_code check(const struct td_http_request *request, struct td_error *err)
 {
-	assert(request->connect_timeout_ms > 0 && request->total_timeout_ms >= 0 && request->idle_timeout_ms > 0);
-	if (strncasecmp(request->url, "http://", 7) != 0 && strncasecmp(request->url, "https://", 8) != 0)
-		return td_error_set(err, TD_ERR_INVALID, "not an http or https URL: %s", request->url);
+	assert(request->connect_timeout_ms > 0 && request->total_timeout_ms >= 0 &&
+	       request->idle_timeout_ms > 0);
+	if (strncasecmp(request->url, "http://", 7) != 0 &&
+	    strncasecmp(request->url, "https://", 8) != 0)
+		return td_error_set(err, TD_ERR_INVALID, "not an http or https URL: %s",
+				    request->url);
 	if (!is_one_line(request->method))
 		return td_error_set(err, TD_ERR_INVALID, "a line break in the method");
 	for (const char *const *header = request->headers; header && *header; header++) {
@@ -175,7 +193,8 @@ static void set_headers(struct td_http_call *call, const struct td_http_request 
 {
 	bool typed = false;
 
-	/* "Name:" without a value keeps libcurl from sending its own: no wait for 100-continue, no form type. */
+	/* "Name:" without a value keeps libcurl from sending its own: no wait for 100-continue, no
+	 * form type. */
 	call->headers = curl_slist_append(NULL, "Expect:");
 	for (const char *const *header = request->headers; header && *header; header++) {
 		typed = typed || strncasecmp(*header, "Content-Type:", 13) == 0;
@@ -185,8 +204,9 @@ static void set_headers(struct td_http_call *call, const struct td_http_request 
 		(void)curl_slist_append(call->headers, "Content-Type:");
 }
 
-#define SET(option, value)                                                                                                  \
-	(call->lacks_option = curl_easy_setopt(call->easy, (option), (value)) != CURLE_OK || call->lacks_option)
+#define SET(option, value)                                                                         \
+	(call->lacks_option = curl_easy_setopt(call->easy, (option), (value)) != CURLE_OK ||       \
+			      call->lacks_option)
 
 static void set_request(struct td_http_call *call, const struct td_http_request *request)
 {
@@ -220,17 +240,21 @@ static void set_connection(struct td_http_call *call, const struct td_http_reque
 	SET(CURLOPT_TIMEOUT_MS, (long)request->total_timeout_ms);
 	SET(CURLOPT_DNS_CACHE_TIMEOUT, DNS_CACHE_S);
 	SET(CURLOPT_MAXLIFETIME_CONN, CONNECTION_S_MAX);
-	/* Else giving up a request whose name is being resolved blocks the loop until the resolver answers. */
+	/* Else giving up a request whose name is being resolved blocks the loop until the resolver
+	 * answers. */
 	SET(CURLOPT_QUICK_EXIT, 1L);
 }
 
-/* libcurl reads files as they are. One that begins with a byte order mark makes no sense to it, so it gets the text. */
-static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by_text, const char *path)
+/* libcurl reads files as they are. One that begins with a byte order mark makes no sense to it, so
+ * it gets the text. */
+static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by_text,
+		    const char *path)
 {
 	char *text = td_file_has_bom(path) ? td_file_read(path, TD_PEM_MAX, NULL) : NULL;
 
 	if (text)
-		SET(by_text, (&(struct curl_blob){.data = text, .len = strlen(text), .flags = CURL_BLOB_COPY}));
+		SET(by_text, (&(struct curl_blob){
+				     .data = text, .len = strlen(text), .flags = CURL_BLOB_COPY}));
 	else
 		SET(by_path, path);
 	td_secret_free(text);
@@ -238,11 +262,13 @@ static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by
 
 static void set_tls(struct td_http_call *call, const struct td_http_tls *tls)
 {
-	/* No stored sessions and no cached store: a resumed or cached one would outlive the files it was checked with. */
+	/* No stored sessions and no cached store: a resumed or cached one would outlive the files
+	 * it was checked with. */
 	SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
 	SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
-	/* With a CA of its own the request must trust nothing else. To some versions of libcurl no directory means their own. */
+	/* With a CA of its own the request must trust nothing else. To some versions of libcurl no
+	 * directory means their own. */
 	if (tls->ca_file) {
 		set_pem(call, CURLOPT_CAINFO, CURLOPT_CAINFO_BLOB, tls->ca_file);
 		SET(CURLOPT_CAPATH, "/dev/null");
@@ -279,7 +305,8 @@ void td_http_call_prepare(struct td_http_call *call, const struct td_http_reques
 	set_connection(call, request);
 	set_tls(call, &request->tls);
 	if (call->lacks_option)
-		(void)td_error_set(&call->stop, TD_ERR_INVALID, "this libcurl lacks an option that the request needs");
+		(void)td_error_set(&call->stop, TD_ERR_INVALID,
+				   "this libcurl lacks an option that the request needs");
 }
 
 void td_http_call_free(struct td_http_call *call)

@@ -1,5 +1,5 @@
-/* One HTTP call, as libcurl sees it: its options, its callbacks, and what came of it. For net/http_client.c alone, which
- * decides when a call enters and leaves libcurl. */
+/* One HTTP call, as libcurl sees it: its options, its callbacks, and what came of it. For
+ * net/http_client.c alone, which decides when a call enters and leaves libcurl. */
 #ifndef TD_NET_HTTP_CALL_H
 #define TD_NET_HTTP_CALL_H
 
@@ -11,7 +11,8 @@
 
 enum td_call_state {
 	TD_CALL_QUEUED,	 /* libcurl does not know it yet */
-	TD_CALL_RUNNING, /* in libcurl: the only state in which the callbacks of libcurl do anything */
+	TD_CALL_RUNNING, /* in libcurl: the only state in which the callbacks of libcurl do anything
+			  */
 	TD_CALL_ENDED,	 /* done is being called */
 	TD_CALL_CANCELLED /* cancelled, to be freed; no callback any more */
 };
@@ -32,7 +33,8 @@ struct td_http_call {
 	size_t header_bytes;
 	bool headers_whole; /* the empty line after the last headers came */
 	struct td_buf body;
-	struct td_error stop; /* why it was never sent, or a callback of ours made libcurl fail; code TD_OK: neither */
+	struct td_error stop; /* why it was never sent, or a callback of ours made libcurl fail;
+				 code TD_OK: neither */
 	td_http_data_fn on_data;
 	td_http_done_fn done;
 	void *userdata;

@@ -1,13 +1,17 @@
-/* The HTTP client, see http_client.h. How libcurl, the loop and the callers' callbacks fit together:
+/* The HTTP client, see http_client.h. How libcurl, the loop and the callers' callbacks fit
+ *together:
  *
- * libcurl tells which sockets and which single timer it waits for (on_want_socket, on_want_timer); the loop waits; drive()
- * hands what happened to libcurl. libcurl may not be re-entered, and on_data runs inside of it. So a call is a small state
- * machine, and start and cancel only write its state; settle() lets libcurl know once libcurl is left:
+ * libcurl tells which sockets and which single timer it waits for (on_want_socket, on_want_timer);
+ *the loop waits; drive() hands what happened to libcurl. libcurl may not be re-entered, and on_data
+ *runs inside of it. So a call is a small state machine, and start and cancel only write its state;
+ *settle() lets libcurl know once libcurl is left:
  *
  *	QUEUED -> RUNNING -> ENDED (taken out of libcurl, done is being called, freed)
- *	              \---> GIVEN_UP (cancelled, from any state but ENDED: no callback any more, freed at the next settle)
+ *	              \---> GIVEN_UP (cancelled, from any state but ENDED: no callback any more,
+ *freed at the next settle)
  *
- * done is called from finish() alone, after the call has left libcurl and the list: it may start and cancel anything else.
+ * done is called from finish() alone, after the call has left libcurl and the list: it may start
+ *and cancel anything else.
  *
  * Not here: retries, redirects, proxies, cookies, HTTP/2, compression. */
 #include "net/http_client.h"
@@ -35,12 +39,14 @@ static void call_detach(struct td_http_call *call)
 	struct td_http_client *client = call->client;
 
 	client->inside = true;
-	(void)curl_multi_remove_handle(client->multi, call->easy); /* harmless when it never was added */
+	(void)curl_multi_remove_handle(client->multi,
+				       call->easy); /* harmless when it never was added */
 	client->inside = false;
 	LIST_REMOVE(call, link);
 }
 
-/* Does what start and cancel had to leave undone while libcurl was on the stack. Calls no callback. */
+/* Does what start and cancel had to leave undone while libcurl was on the stack. Calls no callback.
+ */
 static void settle(struct td_http_client *client)
 {
 	struct td_http_call *next;
@@ -80,7 +86,8 @@ static void on_call_timer(void *userdata)
 	struct td_http_call *call = userdata;
 
 	if (call->stop.code == TD_OK)
-		(void)td_error_set(&call->stop, TD_ERR_TIMEOUT, "no data for %lld ms", (long long)call->idle_timeout_ms);
+		(void)td_error_set(&call->stop, TD_ERR_TIMEOUT, "no data for %lld ms",
+				   (long long)call->idle_timeout_ms);
 	finish(call, &call->stop);
 }
 
@@ -120,7 +127,8 @@ static void on_timer(void *userdata)
 
 static void on_socket(evutil_socket_t fd, short what, void *userdata)
 {
-	drive(userdata, fd, (what & EV_READ ? CURL_CSELECT_IN : 0) | (what & EV_WRITE ? CURL_CSELECT_OUT : 0));
+	drive(userdata, fd,
+	      (what & EV_READ ? CURL_CSELECT_IN : 0) | (what & EV_WRITE ? CURL_CSELECT_OUT : 0));
 }
 
 static int on_want_timer(CURLM *multi, long timeout_ms, void *userdata)
@@ -146,7 +154,8 @@ static int on_want_socket(CURL *easy, curl_socket_t fd, int what, void *userdata
 		event_free(event);
 	event = NULL;
 	if (what != CURL_POLL_REMOVE && wanted) {
-		event = event_new(td_loop_event_base(client->loop), fd, (short)(wanted | EV_PERSIST), on_socket, client);
+		event = event_new(td_loop_event_base(client->loop), fd,
+				  (short)(wanted | EV_PERSIST), on_socket, client);
 		(void)event_add(event, NULL);
 	}
 	(void)curl_multi_assign(client->multi, fd, event);
@@ -171,7 +180,8 @@ struct td_http_client *td_http_client_new(struct td_loop *loop)
 	(void)curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
 	(void)curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, on_want_timer);
 	(void)curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
-#if LIBCURL_VERSION_NUM >= 0x081400 /* resolvers are the client's from then on: ending must not wait for them */
+#if LIBCURL_VERSION_NUM >=                                                                         \
+	0x081400 /* resolvers are the client's from then on: ending must not wait for them */
 	(void)curl_multi_setopt(client->multi, CURLMOPT_QUICK_EXIT, 1L);
 #endif
 	return client;
@@ -182,7 +192,8 @@ struct td_http_client *td_http_client_free(struct td_http_client *client)
 	if (!client)
 		return NULL;
 	assert(!client->inside);
-	for (struct td_http_call *call = LIST_FIRST(&client->calls); call; call = LIST_NEXT(call, link))
+	for (struct td_http_call *call = LIST_FIRST(&client->calls); call;
+	     call = LIST_NEXT(call, link))
 		call->state = TD_CALL_CANCELLED;
 	settle(client);
 	(void)curl_multi_cleanup(client->multi);
@@ -191,19 +202,21 @@ struct td_http_client *td_http_client_free(struct td_http_client *client)
 	return NULL;
 }
 
-static struct td_http_call *queue(struct td_http_client *client, td_http_data_fn on_data, td_http_done_fn done,
-				  void *userdata)
+static struct td_http_call *queue(struct td_http_client *client, td_http_data_fn on_data,
+				  td_http_done_fn done, void *userdata)
 {
 	struct td_http_call *call = td_alloc(sizeof(*call));
 
-	*call = (struct td_http_call){.client = client, .on_data = on_data, .done = done, .userdata = userdata};
+	*call = (struct td_http_call){
+		.client = client, .on_data = on_data, .done = done, .userdata = userdata};
 	call->timer = td_timer_new(client->loop, on_call_timer, call);
 	LIST_INSERT_HEAD(&client->calls, call, link);
 	return call;
 }
 
-struct td_http_call *td_http_start(struct td_http_client *client, const struct td_http_request *request,
-				   td_http_data_fn on_data, td_http_done_fn done, void *userdata)
+struct td_http_call *td_http_start(struct td_http_client *client,
+				   const struct td_http_request *request, td_http_data_fn on_data,
+				   td_http_done_fn done, void *userdata)
 {
 	struct td_http_call *call = queue(client, on_data, done, userdata);
 
@@ -212,8 +225,8 @@ struct td_http_call *td_http_start(struct td_http_client *client, const struct t
 	return call;
 }
 
-struct td_http_call *td_http_fail(struct td_http_client *client, const struct td_error *why, td_http_done_fn done,
-				  void *userdata)
+struct td_http_call *td_http_fail(struct td_http_client *client, const struct td_error *why,
+				  td_http_done_fn done, void *userdata)
 {
 	struct td_http_call *call = queue(client, NULL, done, userdata);
 

@@ -1,5 +1,6 @@
-/* See http_head.h. Two things of HTTP are refused that nobody needs here and that would make an answer or its end ambiguous:
- * HTTP/1.0, to whose clients an answer that breaks off looks whole, and bodies in chunks. */
+/* See http_head.h. Two things of HTTP are refused that nobody needs here and that would make an
+ * answer or its end ambiguous: HTTP/1.0, to whose clients an answer that breaks off looks whole,
+ * and bodies in chunks. */
 #include "net/http_head.h"
 
 #include "base/text.h"
@@ -34,7 +35,9 @@ static const char *value_of(const char *line, const char *name)
 {
 	size_t len = strlen(name);
 
-	return strncasecmp(line, name, len) == 0 && line[len] == ':' ? line + len + 1 + strspn(line + len + 1, " \t") : NULL;
+	return strncasecmp(line, name, len) == 0 && line[len] == ':'
+		       ? line + len + 1 + strspn(line + len + 1, " \t")
+		       : NULL;
 }
 
 static int parse_header(char *line, struct td_http_request_head *head)
@@ -47,7 +50,9 @@ static int parse_header(char *line, struct td_http_request_head *head)
 	while (line[len - 1] == ' ' || line[len - 1] == '\t')
 		line[--len] = '\0';
 	if ((value = value_of(line, "Content-Length")) != NULL)
-		return head->body_len < 0 && td_parse_int64(value, 0, INT64_MAX, &head->body_len) ? 0 : 400;
+		return head->body_len < 0 && td_parse_int64(value, 0, INT64_MAX, &head->body_len)
+			       ? 0
+			       : 400;
 	if (value_of(line, "Transfer-Encoding"))
 		return 411;
 	if ((value = value_of(line, "Connection")) != NULL && strcasestr(value, "close"))

@@ -1,4 +1,5 @@
-/* What stands before the body of a request, taken apart. Strict: what is not exactly as RFC 9112 wants it is refused, not guessed. */
+/* What stands before the body of a request, taken apart. Strict: what is not exactly as RFC 9112
+ * wants it is refused, not guessed. */
 #ifndef TD_NET_HTTP_HEAD_H
 #define TD_NET_HTTP_HEAD_H
 
@@ -14,8 +15,8 @@ struct td_http_request_head {
 	bool last; /* the client wants no other request on this connection */
 };
 
-/* text: all up to the empty line and with it, and a 0. It is cut up in place and must outlive *ret. Returns 0, or the status to refuse the
- * request with. */
+/* text: all up to the empty line and with it, and a 0. It is cut up in place and must outlive *ret.
+ * Returns 0, or the status to refuse the request with. */
 int td_http_request_head_parse(char *text, size_t len, struct td_http_request_head *ret);
 
 /* The value of the first header of that name; NULL: none. */

@@ -1,11 +1,13 @@
 /* The event loop, over libevent.
  *
- * A turn is one wait followed by the callbacks of everything that became ready. The clock is read once per turn, when it is first asked for,
- * and then stays: two callbacks of a turn never disagree about the time, and a deadline computed by one is not in the past for the next.
+ * A turn is one wait followed by the callbacks of everything that became ready. The clock is read
+ * once per turn, when it is first asked for, and then stays: two callbacks of a turn never disagree
+ * about the time, and a deadline computed by one is not in the past for the next.
  *
- * libevent measures its timers by its own coarse clock, which can be some milliseconds behind ours. A timer therefore
- * remembers when it is due by our clock and waits on when libevent comes early: fn never runs before
- * td_loop_now_ms() >= (now when armed) + delay. Whoever compares deadlines with td_loop_now_ms may rely on it. */
+ * libevent measures its timers by its own coarse clock, which can be some milliseconds behind ours.
+ * A timer therefore remembers when it is due by our clock and waits on when libevent comes early:
+ * fn never runs before td_loop_now_ms() >= (now when armed) + delay. Whoever compares deadlines
+ * with td_loop_now_ms may rely on it. */
 #include "net/loop.h"
 
 #include "base/memory.h"
@@ -16,7 +18,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* The longest single wait asked of libevent; longer timers go in steps. Keeps every timeval conversion in range. */
+/* The longest single wait asked of libevent; longer timers go in steps. Keeps every timeval
+ * conversion in range. */
 #define STEP_MS_MAX 86400000
 
 struct signal_watch {
@@ -30,8 +33,8 @@ struct td_loop {
 	struct event_base *base;
 	struct signal_watch *signals;
 	bool stop;
-	/* When now_ms and wall_ms were read, by libevent: that stands still within a turn. One call of libevent makes several turns while
-	 * callbacks lead to others. */
+	/* When now_ms and wall_ms were read, by libevent: that stands still within a turn. One call
+	 * of libevent makes several turns while callbacks lead to others. */
 	struct timeval turn;
 	int64_t now_ms;
 	int64_t wall_ms;
@@ -82,8 +85,9 @@ struct td_loop *td_loop_new(void)
 	struct td_loop *loop = td_alloc(sizeof(*loop));
 
 	loop->base = event_base_new();
-	/* Writing to a connection that the other side has reset must be an error of that connection, not the end of the
-	 * process. Neither OpenSSL nor libevent can ask for that per write. */
+	/* Writing to a connection that the other side has reset must be an error of that
+	 * connection, not the end of the process. Neither OpenSSL nor libevent can ask for that per
+	 * write. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	return loop;
 }
@@ -107,7 +111,8 @@ void td_loop_run(struct td_loop *loop)
 	while (!loop->stop) {
 		loop->turn = (struct timeval){0};
 		if (event_base_loop(loop->base, EVLOOP_ONCE | EVLOOP_NO_EXIT_ON_EMPTY) < 0)
-			break; /* the kernel's poll itself fails: nothing can be waited for any more */
+			break; /* the kernel's poll itself fails: nothing can be waited for any more
+				*/
 	}
 	loop->stop = false;
 }
@@ -126,7 +131,8 @@ static int64_t clock_ms(clockid_t id)
 	return (int64_t)ts.tv_sec * 1000 + (int64_t)ts.tv_nsec / 1000000;
 }
 
-/* Outside of a turn, while the program is being put together, that goes on: the time is always fresh. */
+/* Outside of a turn, while the program is being put together, that goes on: the time is always
+ * fresh. */
 static void read_time(struct td_loop *loop)
 {
 	struct timeval turn;

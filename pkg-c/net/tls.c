@@ -1,5 +1,6 @@
-/* See tls.h. Certificates are rotated by replacing files (cert-manager, the kubelet's secret volumes, which swap a symbolic
- * link). Nobody tells us, so each new connection reads them: that takes a small part of a handshake. */
+/* See tls.h. Certificates are rotated by replacing files (cert-manager, the kubelet's secret
+ * volumes, which swap a symbolic link). Nobody tells us, so each new connection reads them: that
+ * takes a small part of a handshake. */
 #include "net/tls.h"
 
 #include "base/file.h"
@@ -15,7 +16,8 @@ struct td_tls_server {
 	SSL_CTX *ctx; /* the last good one */
 };
 
-/* Empties OpenSSL's queue as well: what stays there is taken for the failure of the next connection. */
+/* Empties OpenSSL's queue as well: what stays there is taken for the failure of the next
+ * connection. */
 static void explain(struct td_error *err, const char *path)
 {
 	const char *reason = ERR_reason_error_string(ERR_peek_error());
@@ -46,13 +48,15 @@ static bool use_key(SSL_CTX *ctx, BIO *text)
 {
 	static char no_password[] = ""; /* else a terminal would be asked */
 	EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, NULL, no_password);
-	bool is_good = key && SSL_CTX_use_PrivateKey(ctx, key) == 1 && SSL_CTX_check_private_key(ctx) == 1;
+	bool is_good =
+		key && SSL_CTX_use_PrivateKey(ctx, key) == 1 && SSL_CTX_check_private_key(ctx) == 1;
 
 	EVP_PKEY_free(key);
 	return is_good;
 }
 
-static bool use_file(SSL_CTX *ctx, const char *path, bool (*use)(SSL_CTX *ctx, BIO *text), struct td_error *err)
+static bool use_file(SSL_CTX *ctx, const char *path, bool (*use)(SSL_CTX *ctx, BIO *text),
+		     struct td_error *err)
 {
 	char *text = td_file_read(path, TD_PEM_MAX, err);
 	BIO *bio = text ? BIO_new_mem_buf(text, -1) : NULL;
@@ -71,7 +75,8 @@ static SSL_CTX *make_context(const struct td_tls_server *tls, struct td_error *e
 
 	if (!ctx || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1)
 		explain(err, "TLS");
-	else if (use_file(ctx, tls->certificate_file, use_chain, err) && use_file(ctx, tls->key_file, use_key, err))
+	else if (use_file(ctx, tls->certificate_file, use_chain, err) &&
+		 use_file(ctx, tls->key_file, use_key, err))
 		return ctx;
 	SSL_CTX_free(ctx);
 	return NULL;
@@ -87,7 +92,8 @@ static void refresh(struct td_tls_server *tls, struct td_error *err)
 	tls->ctx = ctx;
 }
 
-struct td_tls_server *td_tls_server_new(const char *certificate_file, const char *key_file, struct td_error *err)
+struct td_tls_server *td_tls_server_new(const char *certificate_file, const char *key_file,
+					struct td_error *err)
 {
 	struct td_tls_server *tls = td_alloc(sizeof(*tls));
 

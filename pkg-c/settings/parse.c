@@ -1,4 +1,5 @@
-/* See parse.h. libyaml knows all line ends. Every value is text to it, so 10 and "10" are the same. */
+/* See parse.h. libyaml knows all line ends. Every value is text to it, so 10 and "10" are the same.
+ */
 #include "settings/parse.h"
 
 #include "base/memory.h"
@@ -6,21 +7,26 @@
 #include <string.h>
 #include <yaml.h>
 
-#define MUST_READ "every line must read NAME: VALUE, with a space after the colon and no tab before the name"
+#define MUST_READ                                                                                  \
+	"every line must read NAME: VALUE, with a space after the colon and no tab before the "    \
+	"name"
 
 /* Why it is no YAML. */
-static enum td_error_code explain(const yaml_parser_t *parser, const char *text, struct td_error *err)
+static enum td_error_code explain(const yaml_parser_t *parser, const char *text,
+				  struct td_error *err)
 {
 	/* What was never ended is reported where the next thing begins. */
 	bool is_earlier = parser->context && !strstr(parser->problem, "tab character");
 	size_t line = is_earlier ? parser->context_mark.line : parser->problem_mark.line;
 
 	if (parser->error != YAML_READER_ERROR)
-		return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: " MUST_READ, line + 1, parser->problem);
+		return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: " MUST_READ, line + 1,
+				    parser->problem);
 	line = 1; /* nothing has been read yet that could be counted */
 	for (size_t i = 0; i < parser->problem_offset; i++)
 		line += text[i] == '\n';
-	return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: save the file as UTF-8", line, parser->problem);
+	return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: save the file as UTF-8", line,
+			    parser->problem);
 }
 
 /* NULL: no text, but a list, a mapping, or something with a 0 inside. */
@@ -28,7 +34,8 @@ static const char *text_of(const yaml_node_t *node)
 {
 	const char *text = (const char *)node->data.scalar.value;
 
-	return node->type == YAML_SCALAR_NODE && strlen(text) == node->data.scalar.length ? text : NULL;
+	return node->type == YAML_SCALAR_NODE && strlen(text) == node->data.scalar.length ? text
+											  : NULL;
 }
 
 static bool is_null(const yaml_node_t *node)
@@ -41,8 +48,9 @@ static bool is_null(const yaml_node_t *node)
 	return found && node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 }
 
-static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *document, const yaml_node_pair_t *first,
-				     const yaml_node_pair_t *pair, struct td_error *err)
+static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *document,
+				     const yaml_node_pair_t *first, const yaml_node_pair_t *pair,
+				     struct td_error *err)
 {
 	const yaml_node_t *key = yaml_document_get_node(document, pair->key);
 	const yaml_node_t *value = yaml_document_get_node(document, pair->value);
@@ -55,22 +63,28 @@ static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *
 		const yaml_node_t *earlier = yaml_document_get_node(document, first->key);
 
 		if (strcmp(text_of(earlier), name) == 0)
-			return td_error_set(err, TD_ERR_INVALID, "line %zu: %s is already in line %zu: keep one of them",
+			return td_error_set(err, TD_ERR_INVALID,
+					    "line %zu: %s is already in line %zu: keep one of them",
 					    line, name, earlier->start_mark.line + 1);
 	}
 	code = text ? td_config_set(config, name, is_null(value) ? NULL : text, &why)
-		    : td_error_set(&why, TD_ERR_INVALID, "must be one text or number, no list and no mapping: %s", name);
-	return code == TD_OK ? TD_OK : td_error_set(err, code, "line %zu: %s", line, why.text + strspn(why.text, "-"));
+		    : td_error_set(&why, TD_ERR_INVALID,
+				   "must be one text or number, no list and no mapping: %s", name);
+	return code == TD_OK ? TD_OK
+			     : td_error_set(err, code, "line %zu: %s", line,
+					    why.text + strspn(why.text, "-"));
 }
 
-static enum td_error_code apply_document(struct td_config *config, yaml_document_t *document, struct td_error *err)
+static enum td_error_code apply_document(struct td_config *config, yaml_document_t *document,
+					 struct td_error *err)
 {
 	const yaml_node_t *root = yaml_document_get_root_node(document);
 
 	if (root->type == YAML_SCALAR_NODE && is_null(root))
 		return TD_OK;
 	if (root->type != YAML_MAPPING_NODE)
-		return td_error_set(err, TD_ERR_INVALID, "line %zu: " MUST_READ, root->start_mark.line + 1);
+		return td_error_set(err, TD_ERR_INVALID, "line %zu: " MUST_READ,
+				    root->start_mark.line + 1);
 	for (const yaml_node_pair_t *first = root->data.mapping.pairs.start, *pair = first;
 	     pair < root->data.mapping.pairs.top; pair++)
 		if (apply_pair(config, document, first, pair, err) != TD_OK)
@@ -79,8 +93,8 @@ static enum td_error_code apply_document(struct td_config *config, yaml_document
 }
 
 /* The one document of a stream. */
-static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *parser, const char *text,
-				       struct td_error *err)
+static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *parser,
+				       const char *text, struct td_error *err)
 {
 	bool is_over = false;
 
@@ -97,8 +111,10 @@ static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *
 		root = yaml_document_get_root_node(&document);
 		is_over = !root;
 		if (root && count > 0)
-			(void)td_error_set(err, TD_ERR_INVALID, "line %zu: a second document begins: remove the line ---",
-					   root->start_mark.line + 1);
+			(void)td_error_set(
+				err, TD_ERR_INVALID,
+				"line %zu: a second document begins: remove the line ---",
+				root->start_mark.line + 1);
 		else if (root)
 			(void)apply_document(config, &document, err);
 		yaml_document_delete(&document);
@@ -106,8 +122,8 @@ static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *
 	return err->code;
 }
 
-enum td_error_code td_settings_parse(struct td_config *ret, const struct td_config *options, const char *text, size_t len,
-				     struct td_error *err)
+enum td_error_code td_settings_parse(struct td_config *ret, const struct td_config *options,
+				     const char *text, size_t len, struct td_error *err)
 {
 	yaml_parser_t parser;
 

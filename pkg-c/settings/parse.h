@@ -6,9 +6,9 @@
 
 #include <stddef.h>
 
-/* The options with the settings of a text over them. Else an error that names the line, what stands there, and the cure; then *ret holds
- * nothing. */
-enum td_error_code td_settings_parse(struct td_config *ret, const struct td_config *options, const char *text, size_t len,
-				     struct td_error *err);
+/* The options with the settings of a text over them. Else an error that names the line, what stands
+ * there, and the cure; then *ret holds nothing. */
+enum td_error_code td_settings_parse(struct td_config *ret, const struct td_config *options,
+				     const char *text, size_t len, struct td_error *err);
 
 #endif

@@ -1,4 +1,5 @@
-/* See reload.h. A daemon never changes its settings: another one is started with them, as after a crash, so there is one way for both. */
+/* See reload.h. A daemon never changes its settings: another one is started with them, as after a
+ * crash, so there is one way for both. */
 #include "settings/reload.h"
 
 #include "base/memory.h"
@@ -23,7 +24,8 @@ struct td_settings_file {
 };
 
 /* A file that is not there says nothing. */
-static enum td_error_code read_text(struct td_settings_text *ret, const char *path, struct td_error *err)
+static enum td_error_code read_text(struct td_settings_text *ret, const char *path,
+				    struct td_error *err)
 {
 	char *text;
 
@@ -32,7 +34,8 @@ static enum td_error_code read_text(struct td_settings_text *ret, const char *pa
 	if (err->sys_errno == ENOENT)
 		td_error_clear(err);
 	if (!td_strlcpy_utf8(ret->text, sizeof(ret->text), text))
-		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %d bytes", path, TD_FILE_MAX); /* in UTF-8 */
+		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %d bytes", path,
+				   TD_FILE_MAX); /* in UTF-8 */
 	ret->len = strlen(ret->text);
 	td_secret_free(text);
 	return err->code;
@@ -43,7 +46,8 @@ static bool is_same(const struct td_settings_text *a, const struct td_settings_t
 	return a->len == b->len && memcmp(a->text, b->text, a->len) == 0;
 }
 
-void td_settings_restore(struct td_config *ret, const struct td_config *options, const struct td_settings_text *text)
+void td_settings_restore(struct td_config *ret, const struct td_config *options,
+			 const struct td_settings_text *text)
 {
 	struct td_error err;
 
@@ -51,7 +55,8 @@ void td_settings_restore(struct td_config *ret, const struct td_config *options,
 		td_config_copy(ret, options);
 }
 
-void td_settings_load(struct td_config *ret, const struct td_config *options, struct td_settings_text *in_use)
+void td_settings_load(struct td_config *ret, const struct td_config *options,
+		      struct td_settings_text *in_use)
 {
 	struct td_settings_text now;
 	struct td_error err;
@@ -88,7 +93,8 @@ static void look(void *userdata)
 	if (is_same(&now, &file->seen))
 		return;
 	file->seen = now;
-	if (err.code == TD_OK && td_settings_parse(&config, o->config, now.text, now.len, &err) == TD_OK)
+	if (err.code == TD_OK &&
+	    td_settings_parse(&config, o->config, now.text, now.len, &err) == TD_OK)
 		td_config_done(&config);
 	else if (err.code == TD_ERR_INVALID)
 		td_error_wrap(&err, "%s", o->config->settings);
@@ -103,7 +109,8 @@ struct td_settings_file *td_settings_file_new(const struct td_settings_file_opti
 {
 	struct td_settings_file *file = td_alloc(sizeof(*file));
 
-	*file = (struct td_settings_file){.options = *options, .seen = *options->in_use, .is_right = true};
+	*file = (struct td_settings_file){
+		.options = *options, .seen = *options->in_use, .is_right = true};
 	file->timer = td_timer_new(options->loop, look, file);
 	if (options->config->settings[0])
 		td_timer_arm(file->timer, 0);

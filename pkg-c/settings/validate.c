@@ -1,4 +1,5 @@
-/* See validate.h. What is refused here would otherwise show as a sidecar that starts, guards nothing, and complains for ever. */
+/* See validate.h. What is refused here would otherwise show as a sidecar that starts, guards
+ * nothing, and complains for ever. */
 #include "settings/validate.h"
 
 #include "base/file.h"
@@ -27,14 +28,17 @@ static enum td_error_code check_address(const char *flag, const char *value, str
 	const char *colon = strrchr(value, ':');
 	int64_t port;
 
-	if (!value[0] || (colon && is_host(value, (size_t)(colon - value)) && td_parse_int64(colon + 1, 1, 65535, &port)))
+	if (!value[0] || (colon && is_host(value, (size_t)(colon - value)) &&
+			  td_parse_int64(colon + 1, 1, 65535, &port)))
 		return TD_OK;
-	return td_error_set(err, TD_ERR_INVALID, "--%s: not host:port (127.0.0.1:8300, [::1]:8300; no http://): \"%s\"",
+	return td_error_set(err, TD_ERR_INVALID,
+			    "--%s: not host:port (127.0.0.1:8300, [::1]:8300; no http://): \"%s\"",
 			    flag, value);
 }
 
 /* text: what is in it, or NULL with *err set. Frees it. */
-static enum td_error_code check_file(const char *flag, const char *path, char *text, struct td_error *err)
+static enum td_error_code check_file(const char *flag, const char *path, char *text,
+				     struct td_error *err)
 {
 	if (text && !text[0])
 		(void)td_error_set(err, TD_ERR_INVALID, "%s: is empty", path);
@@ -55,11 +59,12 @@ static enum td_error_code check_word(const char *flag, const char *path, struct 
 	return path[0] ? check_file(flag, path, td_file_read_trimmed(path, err), err) : TD_OK;
 }
 
-static enum td_error_code check_pair(const char *a_name, const char *a, const char *b_name, const char *b,
-				     struct td_error *err)
+static enum td_error_code check_pair(const char *a_name, const char *a, const char *b_name,
+				     const char *b, struct td_error *err)
 {
 	if ((a[0] != '\0') != (b[0] != '\0'))
-		return td_error_set(err, TD_ERR_INVALID, "--%s and --%s go together: only one is given", a_name, b_name);
+		return td_error_set(err, TD_ERR_INVALID,
+				    "--%s and --%s go together: only one is given", a_name, b_name);
 	return TD_OK;
 }
 
@@ -76,17 +81,19 @@ static enum td_error_code check_words(const struct td_config *config, struct td_
 {
 	if (config->on_timeout[0] && strcasecmp(config->on_timeout, "Release") != 0 &&
 	    strcasecmp(config->on_timeout, "Hold") != 0)
-		return td_error_set(err, TD_ERR_INVALID, "--on-timeout: neither Release nor Hold: \"%s\"",
+		return td_error_set(err, TD_ERR_INVALID,
+				    "--on-timeout: neither Release nor Hold: \"%s\"",
 				    config->on_timeout);
 	if (config->log_level[0] && td_log_level_from_text(config->log_level) < 0)
-		return td_error_set(err, TD_ERR_INVALID, "--log-level: not debug, info, warn or error: \"%s\"",
+		return td_error_set(err, TD_ERR_INVALID,
+				    "--log-level: not debug, info, warn or error: \"%s\"",
 				    config->log_level);
 	if (!is_dns_label(config->cluster))
-		return td_error_set(
-			err, TD_ERR_INVALID,
-			"--cluster: must be part of a Lease's name (lower case letters, digits and '-' inside, 63 "
-			"at most): \"%s\"",
-			config->cluster);
+		return td_error_set(err, TD_ERR_INVALID,
+				    "--cluster: must be part of a Lease's name (lower case "
+				    "letters, digits and '-' inside, 63 "
+				    "at most): \"%s\"",
+				    config->cluster);
 	return TD_OK;
 }
 
@@ -97,10 +104,12 @@ static bool is_loopback(const char *address)
 
 	for (size_t i = 0; i < len; i++)
 		dots += address[i] == '.';
-	return strncmp(address, "[::1]:", 6) == 0 || (strncmp(address, "127.", 4) == 0 && dots == 3 && address[len] == ':');
+	return strncmp(address, "[::1]:", 6) == 0 ||
+	       (strncmp(address, "127.", 4) == 0 && dots == 3 && address[len] == ':');
 }
 
-/* What listens there can be reached from this pod alone. Anything else, a name too, is not taken for that. */
+/* What listens there can be reached from this pod alone. Anything else, a name too, is not taken
+ * for that. */
 static bool is_all_loopback(const char *listen)
 {
 	for (size_t len; *listen; listen += len + (listen[len] == ',')) {
@@ -115,21 +124,24 @@ static enum td_error_code check_api(const struct td_config *config, struct td_er
 {
 	if (!config->drain_api || config->tls_cert[0] || is_all_loopback(config->listen))
 		return TD_OK;
-	return td_error_set(
-		err, TD_ERR_INVALID,
-		"--drain-api: --tls-cert and --tls-key are missing: bearer tokens would cross the network in the "
-		"clear to --listen %s (only a loopback address needs no TLS)",
-		config->listen);
+	return td_error_set(err, TD_ERR_INVALID,
+			    "--drain-api: --tls-cert and --tls-key are missing: bearer tokens "
+			    "would cross the network in the "
+			    "clear to --listen %s (only a loopback address needs no TLS)",
+			    config->listen);
 }
 
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)
 {
-	if (check_words(config, err) != TD_OK || check_address("ticdc-address", config->ticdc_address, err) != TD_OK ||
+	if (check_words(config, err) != TD_OK ||
+	    check_address("ticdc-address", config->ticdc_address, err) != TD_OK ||
 	    check_address("ticdc-server-name", config->ticdc_server_name, err) != TD_OK)
 		return err->code;
 	if (check_pair("tls-cert", config->tls_cert, "tls-key", config->tls_key, err) != TD_OK ||
-	    check_pair("ticdc-cert", config->ticdc_cert, "ticdc-key", config->ticdc_key, err) != TD_OK ||
-	    check_pair("ticdc-user", config->ticdc_user_file[0] ? config->ticdc_user_file : config->ticdc_user,
+	    check_pair("ticdc-cert", config->ticdc_cert, "ticdc-key", config->ticdc_key, err) !=
+		    TD_OK ||
+	    check_pair("ticdc-user",
+		       config->ticdc_user_file[0] ? config->ticdc_user_file : config->ticdc_user,
 		       "ticdc-password-file", config->ticdc_password_file, err) != TD_OK ||
 	    check_api(config, err) != TD_OK)
 		return err->code;

@@ -1,5 +1,6 @@
-/* See drain_api.h. A PUT goes in three steps: would the API server take the request (a dry run: 401 and 403 come before 404), does TiCDC know the
- * capture, and then the request itself. One that is there already is the answer: a capture is drained once.
+/* See drain_api.h. A PUT goes in three steps: would the API server take the request (a dry run: 401
+ * and 403 come before 404), does TiCDC know the capture, and then the request itself. One that is
+ * there already is the answer: a capture is drained once.
  *
  * Errors have TiCDC's own form: {"error_msg": ..., "error_code": ...}. */
 #include "sidecar/drain_api.h"
@@ -44,12 +45,15 @@ static void reply(struct td_http_exchange *exchange, int status, json_t *body)
 	json_decref(body);
 }
 
-static void refuse(struct td_http_exchange *exchange, int status, const char *code, const char *message)
+static void refuse(struct td_http_exchange *exchange, int status, const char *code,
+		   const char *message)
 {
-	reply(exchange, status, json_pack("{s:o, s:s}", "error_msg", td_json_string(message), "error_code", code));
+	reply(exchange, status,
+	      json_pack("{s:o, s:s}", "error_msg", td_json_string(message), "error_code", code));
 }
 
-static void end_with_error(struct request *request, int status, const char *code, const char *message)
+static void end_with_error(struct request *request, int status, const char *code,
+			   const char *message)
 {
 	refuse(request->exchange, status, code, message);
 	request_free(request);
@@ -59,10 +63,12 @@ static void end_with_error(struct request *request, int status, const char *code
 static void end_with_object(struct request *request, int status, const json_t *object)
 {
 	reply(request->exchange, status,
-	      json_pack("{s:s, s:s, s:s, s:s, s:O*, s:O*}", "capture_id", request->capture, "drain_request", request->name,
-			"phase", td_json_get_string_or(object, "status.phase", "Pending"), "message",
+	      json_pack("{s:s, s:s, s:s, s:s, s:O*, s:O*}", "capture_id", request->capture,
+			"drain_request", request->name, "phase",
+			td_json_get_string_or(object, "status.phase", "Pending"), "message",
 			td_json_get_string_or(object, "status.message", ""), "changefeeds",
-			td_json_get_path(object, "status.changefeeds"), "tables", td_json_get_path(object, "status.tables")));
+			td_json_get_path(object, "status.changefeeds"), "tables",
+			td_json_get_path(object, "status.tables")));
 	request_free(request);
 }
 
@@ -71,14 +77,16 @@ static void end_with_kube_error(struct request *request, const struct td_error *
 	int status = err->http_status;
 
 	if (status == 404)
-		end_with_error(request, 404, "CDC:ErrCaptureNotExist", "no drain of this capture was asked for");
+		end_with_error(request, 404, "CDC:ErrCaptureNotExist",
+			       "no drain of this capture was asked for");
 	else if (status == 401 || status == 403)
 		end_with_error(request, status, "", err->text);
 	else
 		end_with_error(request, err->code == TD_ERR_INVALID ? 500 : 502, "", err->text);
 }
 
-static void ask_kube(struct request *request, struct td_kube_request *question, td_kube_done_fn done)
+static void ask_kube(struct request *request, struct td_kube_request *question,
+		     td_kube_done_fn done)
 {
 	question->resource = &td_drainrequests;
 	question->token = request->token;
@@ -98,10 +106,12 @@ static void on_read(json_t *object, const struct td_error *err, void *userdata)
 
 static void read_object(struct request *request)
 {
-	ask_kube(request, &(struct td_kube_request){.verb = TD_KUBE_GET, .name = request->name}, on_read);
+	ask_kube(request, &(struct td_kube_request){.verb = TD_KUBE_GET, .name = request->name},
+		 on_read);
 }
 
-static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata);
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
+			void *userdata);
 
 static void on_made(json_t *object, const struct td_error *err, void *userdata)
 {
@@ -118,7 +128,8 @@ static void on_made(json_t *object, const struct td_error *err, void *userdata)
 		end_with_object(request, 202, object);
 	} else {
 		request->rehearsed = true;
-		request->ticdc_call = td_ticdc_get_captures(context->ticdc, &context->process, on_captures, request);
+		request->ticdc_call = td_ticdc_get_captures(context->ticdc, &context->process,
+							    on_captures, request);
 	}
 }
 
@@ -127,12 +138,14 @@ static void make_object(struct request *request)
 	json_t *body = td_drainrequest_new(request->name, request->capture);
 
 	ask_kube(request,
-		 &(struct td_kube_request){
-			 .verb = TD_KUBE_CREATE, .query = request->rehearsed ? NULL : td_kube_dry_run, .body = body},
+		 &(struct td_kube_request){.verb = TD_KUBE_CREATE,
+					   .query = request->rehearsed ? NULL : td_kube_dry_run,
+					   .body = body},
 		 on_made);
 }
 
-static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
+			void *userdata)
 {
 	struct request *request = userdata;
 
@@ -142,7 +155,8 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	else if (td_capture_find(captures, count, request->capture))
 		make_object(request);
 	else
-		end_with_error(request, 404, "CDC:ErrCaptureNotExist", "TiCDC knows no capture of this id");
+		end_with_error(request, 404, "CDC:ErrCaptureNotExist",
+			       "TiCDC knows no capture of this id");
 }
 
 static void on_gone(void *userdata)
@@ -165,11 +179,14 @@ static struct request *begin(struct td_http_exchange *exchange, const struct td_
 	}
 	id = td_http_parameter(exchange, &len);
 	/* It becomes part of an object's name. */
-	request = len && len < TD_ID_MAX && strspn(id, "0123456789abcdef-") >= len && id[len - 1] != '-'
+	request = len && len < TD_ID_MAX && strspn(id, "0123456789abcdef-") >= len &&
+				  id[len - 1] != '-'
 			  ? td_alloc(sizeof(*request))
 			  : NULL;
-	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token), authorization + strlen(BEARER))) {
-		refuse(exchange, 400, "CDC:ErrAPIInvalidParam", "no capture id, or a token that is too long");
+	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token),
+					 authorization + strlen(BEARER))) {
+		refuse(exchange, 400, "CDC:ErrAPIInvalidParam",
+		       "no capture id, or a token that is too long");
 		free(request);
 		return NULL;
 	}

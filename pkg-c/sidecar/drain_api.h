@@ -1,5 +1,6 @@
-/* The drain API, for those who speak to TiCDC and not to Kubernetes: PUT and GET /api/v2/captures/{capture_id}/drain make and read a
- * DrainRequest, with the caller's own bearer token. So the API server decides who may, and the sidecar needs no right for it. */
+/* The drain API, for those who speak to TiCDC and not to Kubernetes: PUT and GET
+ * /api/v2/captures/{capture_id}/drain make and read a DrainRequest, with the caller's own bearer
+ * token. So the API server decides who may, and the sidecar needs no right for it. */
 #ifndef TD_SIDECAR_DRAIN_API_H
 #define TD_SIDECAR_DRAIN_API_H
 

@@ -47,21 +47,23 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 }
 
 /* Reads TiCDC once while its hook waits alone. Returns when to call again. */
-static int64_t read_before_restart(struct td_local_drain *drain, const struct td_prestop_input *input)
+static int64_t read_before_restart(struct td_local_drain *drain,
+				   const struct td_prestop_input *input)
 {
 	const struct td_context *context = drain->options.context;
 	struct restart *restart = &drain->restart;
 	int64_t hook_ms = input->waiting_since_ms[TD_HOOK_TICDC];
 
-	if (input->termination->is_terminating || hook_ms == INT64_MAX || hook_ms == restart->hook_ms)
+	if (input->termination->is_terminating || hook_ms == INT64_MAX ||
+	    hook_ms == restart->hook_ms)
 		return INT64_MAX;
 	if (input->now_ms < hook_ms + PROBABLY_ALONE_MS)
 		return hook_ms + PROBABLY_ALONE_MS;
 	td_ticdc_cancel(restart->call);
 	*restart = (struct restart){.hook_ms = hook_ms};
 	if (input->core->status.id[0])
-		restart->call =
-			td_ticdc_get_load(context->ticdc, &context->process, input->core->status.id, on_load, restart);
+		restart->call = td_ticdc_get_load(context->ticdc, &context->process,
+						  input->core->status.id, on_load, restart);
 	return INT64_MAX;
 }
 
@@ -73,9 +75,10 @@ static void record_restart(const struct td_local_drain *drain)
 
 	if (restart->has_counts && !td_work_counts_nonzero(&restart->counts))
 		return;
-	td_drain_status_describe_restart(context->pod_name, *drain->options.family, restart->has_counts ? &restart->counts : NULL,
-				    message);
-	td_log(TD_LOG_WARN, "restarts_undrained", "pod", context->pod_name, "message", message, NULL);
+	td_drain_status_describe_restart(context->pod_name, *drain->options.family,
+					 restart->has_counts ? &restart->counts : NULL, message);
+	td_log(TD_LOG_WARN, "restarts_undrained", "pod", context->pod_name, "message", message,
+	       NULL);
 	td_event_record(context, "Warning", "RestartedUndrained", message);
 }
 
@@ -90,14 +93,16 @@ static void release_ticdc_hook(struct td_local_drain *drain)
 		td_gate_release(drain->options.gate, TD_HOOK_TICDC, RESTARTS);
 		return;
 	}
-	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod", drain->options.context->pod_name,
-	       "phase", summary->phase, "reason", summary->reason, "message", summary->message, NULL);
+	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod",
+	       drain->options.context->pod_name, "phase", summary->phase, "reason", summary->reason,
+	       "message", summary->message, NULL);
 	td_gate_release(drain->options.gate, TD_HOOK_TICDC, summary->message);
 }
 
 /* Releases the hooks that are due, and writes the status between them. Returns when to call
  * again. */
-static int64_t release_hooks_and_report(struct td_local_drain *drain, const struct td_prestop_input *input)
+static int64_t release_hooks_and_report(struct td_local_drain *drain,
+					const struct td_prestop_input *input)
 {
 	struct td_prestop_decision ticdc = td_prestop_decide_ticdc(&drain->prestop, input);
 	struct td_prestop_decision sidecar;
@@ -106,10 +111,15 @@ static int64_t release_hooks_and_report(struct td_local_drain *drain, const stru
 		td_gate_set_progress(drain->options.gate, td_target_status(drain->target)->message);
 	if (ticdc.release)
 		release_ticdc_hook(drain);
-	td_target_sync_status(drain->target, td_prestop_is_final(&drain->prestop, input) ? TD_FINAL : TD_IN_PROGRESS);
-	sidecar = td_prestop_decide_sidecar(&drain->prestop, input, td_target_flush(drain->target) != TD_FLUSH_PENDING);
+	td_target_sync_status(drain->target, td_prestop_is_final(&drain->prestop, input)
+						     ? TD_FINAL
+						     : TD_IN_PROGRESS);
+	sidecar = td_prestop_decide_sidecar(&drain->prestop, input,
+					    td_target_flush(drain->target) != TD_FLUSH_PENDING);
 	if (sidecar.release)
-		td_gate_release(drain->options.gate, TD_HOOK_SIDECAR, input->termination->is_terminating ? "the drain is over" : RESTARTS);
+		td_gate_release(drain->options.gate, TD_HOOK_SIDECAR,
+				input->termination->is_terminating ? "the drain is over"
+								   : RESTARTS);
 	return earlier(ticdc.wake_ms, sidecar.wake_ms);
 }
 
@@ -118,20 +128,24 @@ static void reconcile(void *userdata)
 	struct td_local_drain *drain = userdata;
 	const struct td_local_drain_options *options = &drain->options;
 	const struct td_context *context = options->context;
-	const struct td_kube_object *pod = td_pod_find(context->pods, context->pod_name, context->pod_uid);
+	const struct td_kube_object *pod =
+		td_pod_find(context->pods, context->pod_name, context->pod_uid);
 	int64_t ticdc_hook_ms = td_gate_waiting_since_ms(options->gate, TD_HOOK_TICDC);
 	int64_t sidecar_hook_ms = td_gate_waiting_since_ms(options->gate, TD_HOOK_SIDECAR);
 	const struct td_prestop_input input = {
 		.core = td_target_core(drain->target),
 		.termination = options->termination,
-		.waiting_since_ms = {[TD_HOOK_TICDC] = ticdc_hook_ms, [TD_HOOK_SIDECAR] = sidecar_hook_ms},
+		.waiting_since_ms =
+			{[TD_HOOK_TICDC] = ticdc_hook_ms, [TD_HOOK_SIDECAR] = sidecar_hook_ms},
 		.probe_grace_ms = pod ? td_pod_of(pod)->probe_grace_ms : 0,
 		.now_ms = td_loop_now_ms(context->loop)};
 	int64_t wake_ms;
 
 	if (pod)
-		*options->network = td_pod_of(pod)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
-	td_termination_update(options->termination, pod, ticdc_hook_ms, sidecar_hook_ms, context->config, input.now_ms);
+		*options->network =
+			td_pod_of(pod)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
+	td_termination_update(options->termination, pod, ticdc_hook_ms, sidecar_hook_ms,
+			      context->config, input.now_ms);
 	if (*options->family == TD_FAMILY_MANAGED)
 		td_target_enable_managed(drain->target);
 	td_target_reconcile(drain->target, options->termination, ticdc_hook_ms != INT64_MAX);

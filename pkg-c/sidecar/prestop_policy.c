@@ -25,9 +25,11 @@ static bool waits(const struct td_prestop_input *input, enum td_hook hook)
 	return input->waiting_since_ms[hook] != INT64_MAX;
 }
 
-static struct td_prestop_decision release_after(const struct td_prestop_input *input, enum td_hook hook, int64_t span_ms)
+static struct td_prestop_decision release_after(const struct td_prestop_input *input,
+						enum td_hook hook, int64_t span_ms)
 {
-	return waits(input, hook) ? release_at(input, input->waiting_since_ms[hook] + span_ms) : hold;
+	return waits(input, hook) ? release_at(input, input->waiting_since_ms[hook] + span_ms)
+				  : hold;
 }
 
 /* How long TiCDC's hook waits for the sidecar's. The kubelet counts that time into the grace period
@@ -44,19 +46,23 @@ static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 /* True if the time is up, and --on-timeout=Hold keeps TiCDC's hook. */
 static bool is_held(const struct td_prestop_input *input)
 {
-	return input->core->state == TD_STATE_TIMED_OUT && input->core->desired.hook_waits && input->termination->holds_gate;
+	return input->core->state == TD_STATE_TIMED_OUT && input->core->desired.hook_waits &&
+	       input->termination->holds_gate;
 }
 
 static bool may_stop(const struct td_prestop_input *input)
 {
 	if (!input->core->desired.hook_waits || is_held(input))
 		return false;
-	return td_core_has_valid_proof(input->core, input->now_ms) || td_state_is_terminal(input->core->state);
+	return td_core_has_valid_proof(input->core, input->now_ms) ||
+	       td_state_is_terminal(input->core->state);
 }
 
-static void finish(struct td_prestop *prestop, const struct td_prestop_input *input, bool was_released)
+static void finish(struct td_prestop *prestop, const struct td_prestop_input *input,
+		   bool was_released)
 {
-	*prestop = (struct td_prestop){.is_finished = true, .finished_ms = input->now_ms, .was_released = was_released};
+	*prestop = (struct td_prestop){
+		.is_finished = true, .finished_ms = input->now_ms, .was_released = was_released};
 	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
@@ -66,7 +72,8 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 {
 	const char *running = input->core->status.id;
 
-	return waits(input, TD_HOOK_TICDC) || (running[0] && strcmp(running, prestop->capture) != 0);
+	return waits(input, TD_HOOK_TICDC) ||
+	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
 /* Finishes a drain without TiCDC's hook, once that can no longer be expected: its container has
@@ -76,7 +83,8 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 	const struct td_core *core = input->core;
 	struct td_prestop_decision alone = release_after(input, TD_HOOK_SIDECAR, TD_HOOK_ALONE_MS);
 
-	if (prestop->is_finished || (core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state)))
+	if (prestop->is_finished ||
+	    (core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state)))
 		return INT64_MAX;
 	if (!core->desired.is_down && !alone.release)
 		return alone.wake_ms;
@@ -84,7 +92,8 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 	return INT64_MAX;
 }
 
-struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, const struct td_prestop_input *input)
+struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop,
+						   const struct td_prestop_input *input)
 {
 	if (!input->termination->is_terminating || begins_again(prestop, input))
 		*prestop = (struct td_prestop){0};
@@ -98,7 +107,8 @@ struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, c
 	return release;
 }
 
-struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop, const struct td_prestop_input *input,
+struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop,
+						     const struct td_prestop_input *input,
 						     bool is_reported)
 {
 	struct td_prestop_decision stayed = release_after(input, TD_HOOK_SIDECAR, RESTART_MS);

@@ -34,10 +34,12 @@ struct td_prestop_decision {
 	int64_t wake_ms; /* when to decide again; INT64_MAX: only after a change */
 };
 
-struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop, const struct td_prestop_input *input);
+struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop,
+						   const struct td_prestop_input *input);
 
 /* Call it after td_prestop_decide_ticdc(). is_reported: the final status needs no more waiting. */
-struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop, const struct td_prestop_input *input,
+struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop,
+						     const struct td_prestop_input *input,
 						     bool is_reported);
 
 /* True if the status is final: the drain is over, or TiCDC's hook is held until the kubelet kills

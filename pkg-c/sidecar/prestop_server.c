@@ -72,9 +72,11 @@ static void admit(struct td_http_exchange *exchange, struct td_gate *gate, enum 
 {
 	struct visitor *visitor = td_alloc(sizeof(*visitor));
 
-	if (!gate->visitors) /* else the others' time runs: a hook that comes again and again must not silence them */
+	if (!gate->visitors) /* else the others' time runs: a hook that comes again and again must
+				not silence them */
 		td_timer_arm(gate->timer, TELL_MS);
-	*visitor = (struct visitor){.next = gate->visitors, .gate = gate, .hook = hook, .exchange = exchange};
+	*visitor = (struct visitor){
+		.next = gate->visitors, .gate = gate, .hook = hook, .exchange = exchange};
 	gate->visitors = visitor;
 	td_http_stream_begin(exchange, 200, "text/plain; charset=utf-8", on_gone, visitor);
 	tell(visitor, gate->text);
@@ -93,7 +95,8 @@ static bool names_me(const struct td_http_exchange *exchange, const struct td_ga
 			(pod[len + 1] == '\0' || strcmp(pod + len + 1, gate->pod_name) == 0));
 }
 
-/* While the API server has not told it: the kubelet calls a pod's machine as the pod, and leaves the node its own name. */
+/* While the API server has not told it: the kubelet calls a pod's machine as the pod, and leaves
+ * the node its own name. */
 static enum td_network find_network(const struct td_gate *gate)
 {
 	char host[HOST_NAME_MAX + 1] = "";
@@ -106,10 +109,12 @@ static enum td_network find_network(const struct td_gate *gate)
 
 static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 {
-	static const char taken[] = "another pod's sidecar has this port: see the chart's value ports.hook\n";
-	static const char unknown[] =
-		"this hook names another pod, and the sidecar cannot check that until the API server answers\n";
-	enum td_network network = names_me(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
+	static const char taken[] =
+		"another pod's sidecar has this port: see the chart's value ports.hook\n";
+	static const char unknown[] = "this hook names another pod, and the sidecar cannot check "
+				      "that until the API server answers\n";
+	enum td_network network =
+		names_me(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 
 	if (network == TD_NETWORK_POD)
 		admit(exchange, userdata, TD_HOOK_TICDC);
@@ -137,7 +142,8 @@ static void tell_all(void *userdata)
 }
 
 struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
-			    const enum td_network *network, void (*changed)(void *userdata), void *userdata)
+			    const enum td_network *network, void (*changed)(void *userdata),
+			    void *userdata)
 {
 	struct td_gate *gate = td_alloc(sizeof(*gate));
 
@@ -158,8 +164,9 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
 	char listen[64];
 
 	(void)snprintf(listen, sizeof(listen), "127.0.0.1:%d,[::1]:%d", port, port);
-	gate->server = td_http_server_new(gate->loop,
-					  &(struct td_http_server_options){.listen = listen, .idle_timeout_s = 10}, err);
+	gate->server = td_http_server_new(
+		gate->loop,
+		&(struct td_http_server_options){.listen = listen, .idle_timeout_s = 10}, err);
 	if (!gate->server) {
 		td_error_wrap(err, "gate");
 		return false;

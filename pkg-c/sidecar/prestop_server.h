@@ -1,14 +1,17 @@
-/* The gate: what the preStop hooks wait at. Plain HTTP, on loopback alone, so that only this pod's containers reach it.
+/* The gate: what the preStop hooks wait at. Plain HTTP, on loopback alone, so that only this pod's
+ *containers reach it.
  *
- *	GET /stop		TiCDC's container: curl, with the options of manifests/statefulset.yaml
- *	GET /stop/sidecar	the sidecar's own container: ticdc-drain-sidecar wait
+ *	GET /stop		TiCDC's container: curl, with the options of
+ *manifests/statefulset.yaml GET /stop/sidecar	the sidecar's own container: ticdc-drain-sidecar
+ *wait
  *
- * The answer is held back, with a line of progress every 2 s. Its regular end is the permission to stop; on any other end the connection
- * is cut, so that the hook asks again. A hook that comes again, or a second one, is told the same. Nothing is remembered: who comes later
- * waits anew.
+ * The answer is held back, with a line of progress every 2 s. Its regular end is the permission to
+ *stop; on any other end the connection is cut, so that the hook asks again. A hook that comes
+ *again, or a second one, is told the same. Nothing is remembered: who comes later waits anew.
  *
- * A hook belongs to the pod that it runs in. On the node's own network the port may be another pod's: there, and only there, a hook with a header
- * "Pod: NAMESPACE/NAME" of another pod is refused. Elsewhere that name is one from before the pod was copied or restored. */
+ * A hook belongs to the pod that it runs in. On the node's own network the port may be another
+ *pod's: there, and only there, a hook with a header "Pod: NAMESPACE/NAME" of another pod is
+ *refused. Elsewhere that name is one from before the pod was copied or restored. */
 #ifndef TD_SIDECAR_PRESTOP_SERVER_H
 #define TD_SIDECAR_PRESTOP_SERVER_H
 
@@ -22,11 +25,14 @@ enum td_network { TD_NETWORK_UNKNOWN, TD_NETWORK_POD, TD_NETWORK_HOST };
 
 struct td_gate;
 
-/* The names and network are borrowed, and may change. changed: a hook has begun to wait, or has gone. */
+/* The names and network are borrowed, and may change. changed: a hook has begun to wait, or has
+ * gone. */
 struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
-			    const enum td_network *network, void (*changed)(void *userdata), void *userdata);
+			    const enum td_network *network, void (*changed)(void *userdata),
+			    void *userdata);
 
-/* From then on hooks can come. False with *err set: the port is taken, for example; may be tried again. */
+/* From then on hooks can come. False with *err set: the port is taken, for example; may be tried
+ * again. */
 bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
 
 struct td_gate *td_gate_free(struct td_gate *gate); /* cuts who waits; NULL is fine; returns NULL */

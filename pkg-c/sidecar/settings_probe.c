@@ -61,8 +61,9 @@ static void on_family(const struct td_response *answer, const struct td_error *e
 	if (err->code != TD_OK && !err->http_status)
 		end(trial, err);
 	else /* what it is may stay unclear, as in a cluster of one */
-		(void)td_ticdc_post_move_table(o->ticdc, answer->family, &o->process, "default/" NOBODY,
-					       (struct td_table){1, 0}, NOBODY, on_moved, trial);
+		(void)td_ticdc_post_move_table(o->ticdc, answer->family, &o->process,
+					       "default/" NOBODY, (struct td_table){1, 0}, NOBODY,
+					       on_moved, trial);
 }
 
 /* ---- TiCDC ---- */
@@ -75,7 +76,8 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 
 	(void)answer;
 	if (err->code != TD_OK) {
-		td_error_wrap(&why, "no TiCDC of this pod answers at ticdc-address %s", o->config->ticdc_address);
+		td_error_wrap(&why, "no TiCDC of this pod answers at ticdc-address %s",
+			      o->config->ticdc_address);
 		end(trial, &why);
 	} else if (strcmp(o->config->ticdc_user, trial->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(o->ticdc, &o->process, on_family, trial);
@@ -113,8 +115,10 @@ static void begin(void *userdata)
 	struct td_settings_probe *trial = userdata;
 	const struct td_context *o = trial->context;
 	char *name = td_asprintf("metadata.name=%s", o->pod_name);
-	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector", name, NULL};
-	const struct td_kube_request pods = {.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
+	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector",
+				     name, NULL};
+	const struct td_kube_request pods = {
+		.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
 
 	if (strcmp(o->config->pod_selector, trial->in_use->pod_selector) == 0)
 		ask_ticdc(trial);
@@ -123,12 +127,14 @@ static void begin(void *userdata)
 	free(name);
 }
 
-struct td_settings_probe *td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
-			      void (*done)(const struct td_error *err, void *userdata), void *userdata)
+struct td_settings_probe *
+td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
+		      void (*done)(const struct td_error *err, void *userdata), void *userdata)
 {
 	struct td_settings_probe *trial = td_alloc(sizeof(*trial));
 
-	*trial = (struct td_settings_probe){.context = context, .in_use = in_use, .done = done, .userdata = userdata};
+	*trial = (struct td_settings_probe){
+		.context = context, .in_use = in_use, .done = done, .userdata = userdata};
 	trial->timer = td_timer_new(context->loop, begin, trial);
 	td_timer_arm(trial->timer, 0);
 	return trial;

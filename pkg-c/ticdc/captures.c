@@ -1,4 +1,5 @@
-/* See captures.h. All are asked side by side: a capture that nobody reaches must not hold up everybody's drain. */
+/* See captures.h. All are asked side by side: a capture that nobody reaches must not hold up
+ * everybody's drain. */
 #include "ticdc/captures.h"
 
 #include "base/memory.h"
@@ -46,7 +47,8 @@ static void tell(struct td_captures_probe *survey, const struct td_error *err)
 	for (size_t i = 0; i < survey->count; i++)
 		is_whole = is_whole && survey->seen[i].reachability == TD_PROBED_ALIVE;
 	td_strv_sort(survey->maintained.at, survey->maintained.count);
-	survey->done(survey->seen, survey->count, is_whole ? &survey->maintained : NULL, err, survey->userdata);
+	survey->done(survey->seen, survey->count, is_whole ? &survey->maintained : NULL, err,
+		     survey->userdata);
 	td_captures_probe_cancel(survey);
 }
 
@@ -57,7 +59,8 @@ static void tell_whole(void *userdata)
 	tell(userdata, &none);
 }
 
-static void take_status(struct asked *asked, const struct td_capture_status *status, const struct td_error *err)
+static void take_status(struct asked *asked, const struct td_capture_status *status,
+			const struct td_error *err)
 {
 	struct td_captures_probe *survey = asked->survey;
 	struct td_probed_capture *seen = &survey->seen[asked - survey->asked];
@@ -66,7 +69,9 @@ static void take_status(struct asked *asked, const struct td_capture_status *sta
 	if (status && strcmp(status->id, seen->capture.id) == 0) {
 		seen->reachability = TD_PROBED_ALIVE;
 		seen->status = *status;
-	} else if (status || err->sys_errno == ECONNREFUSED) { /* another process may have its address by now */
+	} else if (status ||
+		   err->sys_errno ==
+			   ECONNREFUSED) { /* another process may have its address by now */
 		seen->reachability = TD_PROBED_DOWN;
 	}
 	if (--survey->waiting == 0)
@@ -81,7 +86,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	if (load) {
 		survey->seen[asked - survey->asked].counts = load->counts;
 		td_strv_add(&survey->maintained, load->changefeeds[TD_WORK_MAINTAINERS],
-			     load->changefeed_counts[TD_WORK_MAINTAINERS]);
+			    load->changefeed_counts[TD_WORK_MAINTAINERS]);
 	}
 	take_status(asked, load ? &load->status : NULL, err);
 }
@@ -91,7 +96,8 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 	take_status(userdata, answer->error ? NULL : &answer->status, err);
 }
 
-static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err, void *userdata)
+static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
+			void *userdata)
 {
 	struct td_captures_probe *survey = userdata;
 	const struct td_captures_probe_options *o = &survey->options;
@@ -112,19 +118,23 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		asked->survey = survey;
 		if (i >= CAPTURES_MAX || strcmp(captures[i].id, o->except) == 0)
 			continue;
-		asked->call = o->loads ? td_ticdc_get_load(o->ticdc, &peer, captures[i].id, on_load, asked)
+		asked->call = o->loads ? td_ticdc_get_load(o->ticdc, &peer, captures[i].id, on_load,
+							   asked)
 				       : td_ticdc_get_status(o->ticdc, &peer, on_status, asked);
 		survey->waiting++;
 	}
 	td_timer_arm(survey->patience, survey->waiting ? o->timeout_ms : 0);
 }
 
-struct td_captures_probe *td_captures_probe_start(const struct td_captures_probe_options *options, td_captures_probe_fn done, void *userdata)
+struct td_captures_probe *td_captures_probe_start(const struct td_captures_probe_options *options,
+						  td_captures_probe_fn done, void *userdata)
 {
 	struct td_captures_probe *survey = td_alloc(sizeof(*survey));
 
-	*survey = (struct td_captures_probe){.options = *options, .done = done, .userdata = userdata};
+	*survey =
+		(struct td_captures_probe){.options = *options, .done = done, .userdata = userdata};
 	survey->patience = td_timer_new(options->loop, tell_whole, survey);
-	survey->listing = td_ticdc_get_captures(options->ticdc, options->through, on_captures, survey);
+	survey->listing =
+		td_ticdc_get_captures(options->ticdc, options->through, on_captures, survey);
 	return survey;
 }

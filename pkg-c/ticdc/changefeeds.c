@@ -1,6 +1,7 @@
-/* See client.h: which changefeeds should run, and how far they are, by the books of TiCDC's coordinator. The default list hides only what is
- * over; "normal" are those that have a maintainer, or should have. There is no list across keyspaces: this is the one that every
- * classic kernel has. */
+/* See client.h: which changefeeds should run, and how far they are, by the books of TiCDC's
+ * coordinator. The default list hides only what is over; "normal" are those that have a maintainer,
+ * or should have. There is no list across keyspaces: this is the one that every classic kernel has.
+ */
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -26,7 +27,8 @@ static void tell(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct running_call *op = (struct running_call *)call;
 
-	op->done(err->code == TD_OK ? op->changefeeds : NULL, err->code == TD_OK ? op->count : 0, err, call->userdata);
+	op->done(err->code == TD_OK ? op->changefeeds : NULL, err->code == TD_OK ? op->count : 0,
+		 err, call->userdata);
 }
 
 static void release(struct td_ticdc_call *call)
@@ -39,7 +41,8 @@ static void release(struct td_ticdc_call *call)
 
 static int by_name(const void *a, const void *b)
 {
-	return strcmp(((const struct td_changefeed *)a)->name, ((const struct td_changefeed *)b)->name);
+	return strcmp(((const struct td_changefeed *)a)->name,
+		      ((const struct td_changefeed *)b)->name);
 }
 
 static bool is_wanted(const struct running_call *op, const char *state)
@@ -48,7 +51,8 @@ static bool is_wanted(const struct running_call *op, const char *state)
 
 	if (strcmp(state, "normal") == 0)
 		return true;
-	return op->with_failing && td_strv_contains(failing, sizeof(failing) / sizeof(failing[0]), state);
+	return op->with_failing &&
+	       td_strv_contains(failing, sizeof(failing) / sizeof(failing[0]), state);
 }
 
 /* Why it is no list of changefeeds; NULL: it is. */
@@ -82,20 +86,25 @@ static const char *fill(struct running_call *op, const json_t *items)
 	return NULL;
 }
 
-static void read_list(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_list(struct td_ticdc_call *call, const struct td_http_response *response,
+		      struct td_error *err)
 {
-	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err); /* upstream_id is beyond int64 */
-	const char *flaw = root ? fill((struct running_call *)call, json_object_get(root, "items")) : NULL;
+	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL,
+					      err); /* upstream_id is beyond int64 */
+	const char *flaw =
+		root ? fill((struct running_call *)call, json_object_get(root, "items")) : NULL;
 
 	if (flaw)
 		td_error_set(err, TD_ERR_PROTOCOL, "%s", flaw);
 	json_decref(root);
 }
 
-static struct td_ticdc_call *list(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, bool with_failing,
+static struct td_ticdc_call *list(struct td_ticdc_client *client,
+				  const struct td_ticdc_endpoint *peer, bool with_failing,
 				  td_ticdc_running_fn done, void *userdata)
 {
-	struct running_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
+	struct running_call *op =
+		td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
 
 	op->done = done;
 	op->with_failing = with_failing;
@@ -103,17 +112,20 @@ static struct td_ticdc_call *list(struct td_ticdc_client *client, const struct t
 	return td_ticdc_send(
 		&op->call,
 		&(struct td_ticdc_request){.method = "GET",
-					    .path = "/api/v2/changefeeds?keyspace=" KEYSPACE "&namespace=" KEYSPACE},
+					   .path = "/api/v2/changefeeds?keyspace=" KEYSPACE
+						   "&namespace=" KEYSPACE},
 		read_list);
 }
 
-struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					   td_ticdc_running_fn done, void *userdata)
+struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client,
+						       const struct td_ticdc_endpoint *peer,
+						       td_ticdc_running_fn done, void *userdata)
 {
 	return list(client, peer, false, done, userdata);
 }
 
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
+						const struct td_ticdc_endpoint *peer,
 						td_ticdc_running_fn done, void *userdata)
 {
 	return list(client, peer, true, done, userdata);

@@ -1,9 +1,10 @@
-/* See client.h: what a process really holds. Ids are made anew at every start, so the same id before and after means that the metrics in
- * between are of the same process. The status after them is that of /status, which tells the architectures apart: their metrics are
- * not read alike. The classic one says its liveness elsewhere.
+/* See client.h: what a process really holds. Ids are made anew at every start, so the same id
+ * before and after means that the metrics in between are of the same process. The status after them
+ * is that of /status, which tells the architectures apart: their metrics are not read alike. The
+ * classic one says its liveness elsewhere.
  *
- * The metrics are read as they stream in. A busy process may need minutes for them: only silence ends them early, and the ten minutes
- * after which TiCDC itself closes a connection. */
+ * The metrics are read as they stream in. A busy process may need minutes for them: only silence
+ * ends them early, and the ten minutes after which TiCDC itself closes a connection. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "ticdc/response.h"
@@ -58,18 +59,21 @@ static const char **list(const struct td_buf *texts, size_t text_count, size_t *
 
 static void finish(struct load_call *op, bool classic, struct td_error *err)
 {
-	const char *flaw = strcmp(op->id, op->load.status.id) != 0
-				   ? "another process answers than before the metrics"
-				   : td_ticdc_metrics_finish(&op->metrics, classic, &op->load.counts);
+	const char *flaw =
+		strcmp(op->id, op->load.status.id) != 0
+			? "another process answers than before the metrics"
+			: td_ticdc_metrics_finish(&op->metrics, classic, &op->load.counts);
 
 	if (flaw)
 		td_error_set(err, TD_ERR_PROTOCOL, "%s", flaw);
 	for (int work = 0; !flaw && work < TD_WORK_COUNT; work++)
 		op->load.changefeeds[work] = op->names[work] =
-			list(&op->metrics.names[work], op->metrics.name_counts[work], &op->load.changefeed_counts[work]);
+			list(&op->metrics.names[work], op->metrics.name_counts[work],
+			     &op->load.changefeed_counts[work]);
 }
 
-static void read_liveness(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_liveness(struct td_ticdc_call *call, const struct td_http_response *response,
+			  struct td_error *err)
 {
 	struct load_call *op = (struct load_call *)call;
 
@@ -77,7 +81,8 @@ static void read_liveness(struct td_ticdc_call *call, const struct td_http_respo
 		finish(op, true, err);
 }
 
-static void read_status(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_status(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
 {
 	static const struct td_ticdc_request liveness = {.method = "GET", .path = "/api/v1/status"};
 	struct load_call *op = (struct load_call *)call;
@@ -91,10 +96,12 @@ static void read_status(struct td_ticdc_call *call, const struct td_http_respons
 		finish(op, false, err);
 }
 
-static void read_metrics(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_metrics(struct td_ticdc_call *call, const struct td_http_response *response,
+			 struct td_error *err)
 {
 	if (td_ticdc_response_check(response, 200, "text/plain", err))
-		td_ticdc_send(call, &(struct td_ticdc_request){.method = "GET", .path = "/status"}, read_status);
+		td_ticdc_send(call, &(struct td_ticdc_request){.method = "GET", .path = "/status"},
+			      read_status);
 }
 
 static bool feed_metrics(const char *bytes, size_t len, void *userdata)
@@ -103,12 +110,16 @@ static bool feed_metrics(const char *bytes, size_t len, void *userdata)
 	return true;
 }
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer, const char *id,
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
+					const struct td_ticdc_endpoint *peer, const char *id,
 					td_ticdc_load_fn done, void *userdata)
 {
-	static const struct td_ticdc_request metrics = {
-		.method = "GET", .path = "/metrics", .total_ms = METRICS_MS, .on_data = feed_metrics};
-	struct load_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
+	static const struct td_ticdc_request metrics = {.method = "GET",
+							.path = "/metrics",
+							.total_ms = METRICS_MS,
+							.on_data = feed_metrics};
+	struct load_call *op =
+		td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
 
 	(void)td_strlcpy_utf8(op->id, sizeof(op->id), id);
 	op->done = done;

@@ -1,22 +1,27 @@
 /* See metrics.h.
  *
- * When an absent series is a zero. Vector metrics export nothing until they are first used, and some vanish when a changefeed closes, so
- * absence is the normal zero of a capture that never had, or no longer has, that kind of work. It is believed only in a scrape that is
- * proven good: it ended at the end of a line, and both sentinels are there, which every new-architecture process exports from its start.
- * (Exporters write families in the order of their names; ticdc_owner_ownership_counter sorts behind every series read here, so a scrape
- * cut anywhere before it lacks the sentinel.)
+ * When an absent series is a zero. Vector metrics export nothing until they are first used, and
+ * some vanish when a changefeed closes, so absence is the normal zero of a capture that never had,
+ * or no longer has, that kind of work. It is believed only in a scrape that is proven good: it
+ * ended at the end of a line, and both sentinels are there, which every new-architecture process
+ * exports from its start. (Exporters write families in the order of their names;
+ * ticdc_owner_ownership_counter sorts behind every series read here, so a scrape cut anywhere
+ * before it lacks the sentinel.)
  *
- * The broker total is stricter. It is absent until the event service had its first dispatcher, and refreshed every 5 s only. The second
- * sentinel counts the dispatchers that this process has ever registered and never goes down: when it is 0, an absent total is a zero;
- * when it is not, the total has existed or is about to, and its absence is "unknown", not zero.
+ * The broker total is stricter. It is absent until the event service had its first dispatcher, and
+ * refreshed every 5 s only. The second sentinel counts the dispatchers that this process has ever
+ * registered and never goes down: when it is 0, an absent total is a zero; when it is not, the
+ * total has existed or is about to, and its absence is "unknown", not zero.
  *
- * The classic family has one series, ticdc_processor_num_of_tables, and of the sentinels the first. Nothing of the new architecture may
- * be in the scrape then. The series sorts behind the sentinel: that the scrape is whole is known there by HTTP's own framing alone.
+ * The classic family has one series, ticdc_processor_num_of_tables, and of the sentinels the first.
+ * Nothing of the new architecture may be in the scrape then. The series sorts behind the sentinel:
+ * that the scrape is whole is known there by HTTP's own framing alone.
  *
  * Not read, on purpose: ticdc_event_service_dispatcher_count, which drifts below zero.
  *
- * A value that matters must be a whole number that is not negative; NaN, fractions, infinities and garbage spoil the reading, because a
- * sum with them proves nothing. Lines longer than the limit are skipped unless they belong to a series that matters. */
+ * A value that matters must be a whole number that is not negative; NaN, fractions, infinities and
+ * garbage spoil the reading, because a sum with them proves nothing. Lines longer than the limit
+ * are skipped unless they belong to a series that matters. */
 #include "ticdc/metrics.h"
 
 #include <math.h>
@@ -122,7 +127,8 @@ static size_t read_labels(const char *line, size_t len, size_t at, struct labels
 	return at < len ? at + 1 : 0;
 }
 
-/* " 42", or " 42 1763881230120" with a timestamp. Plain decimals only: no NaN, no Inf, no hexadecimal. */
+/* " 42", or " 42 1763881230120" with a timestamp. Plain decimals only: no NaN, no Inf, no
+ * hexadecimal. */
 static bool read_value(const char *text, size_t len, double *ret)
 {
 	char number[64], *end;
@@ -132,7 +138,8 @@ static bool read_value(const char *text, size_t len, double *ret)
 	memcpy(number, text, len);
 	number[len] = '\0';
 	*ret = strtod(number, &end);
-	return strspn(number, "0123456789+-.eE ") == len && end != number && (*end == '\0' || *end == ' ');
+	return strspn(number, "0123456789+-.eE ") == len && end != number &&
+	       (*end == '\0' || *end == ' ');
 }
 
 static void add_sample(struct td_ticdc_metrics *metrics, int index, double value)
@@ -141,7 +148,8 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 	double sum = value + (double)metrics->sum[series];
 
 	metrics->seen[series] = true;
-	if (series == TD_SERIES_OWNERSHIP) /* its presence is all that counts; it may grow by fractions */
+	if (series ==
+	    TD_SERIES_OWNERSHIP) /* its presence is all that counts; it may grow by fractions */
 		return;
 	if (value < 0 || value != floor(value))
 		spoil(metrics, known[index].name, "is not a count");
@@ -151,14 +159,18 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 		metrics->sum[series] = (int64_t)sum;
 }
 
-static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series series, const struct labels *labels)
+static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series series,
+		     const struct labels *labels)
 {
-	enum td_work_kind work = series == TD_SERIES_MAINTAINERS ? TD_WORK_MAINTAINERS : TD_WORK_DISPATCHERS;
+	enum td_work_kind work =
+		series == TD_SERIES_MAINTAINERS ? TD_WORK_MAINTAINERS : TD_WORK_DISPATCHERS;
 
-	if ((series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS || series == TD_SERIES_TABLES) &&
+	if ((series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS ||
+	     series == TD_SERIES_TABLES) &&
 	    labels->changefeed.len && labels->keyspace.len &&
-	    td_buf_append_format(&metrics->names[work], "%.*s/%.*s%c", (int)labels->keyspace.len, labels->keyspace.text,
-				 (int)labels->changefeed.len, labels->changefeed.text, '\0'))
+	    td_buf_append_format(&metrics->names[work], "%.*s/%.*s%c", (int)labels->keyspace.len,
+				 labels->keyspace.text, (int)labels->changefeed.len,
+				 labels->changefeed.text, '\0'))
 		metrics->name_counts[work]++;
 }
 
@@ -186,7 +198,8 @@ static void read_line(struct td_ticdc_metrics *metrics, const char *line, size_t
 		add_name(metrics, known[index].series, &labels);
 }
 
-/* A piece of a line that came in several. When the line gets too long, its beginning tells whether it may be skipped. */
+/* A piece of a line that came in several. When the line gets too long, its beginning tells whether
+ * it may be skipped. */
 static void keep(struct td_ticdc_metrics *metrics, const char *bytes, size_t len)
 {
 	size_t room = metrics->line.max - metrics->line.len;
@@ -232,8 +245,9 @@ static const char *find_flaw(const struct td_ticdc_metrics *metrics, bool classi
 	if (!seen[TD_SERIES_OWNERSHIP])
 		return "ticdc_owner_ownership_counter is missing";
 	if (classic)
-		return seen[TD_SERIES_REGISTERED] || seen[TD_SERIES_MAINTAINERS] || seen[TD_SERIES_DISPATCHERS] ||
-				       seen[TD_SERIES_TRIGGERS] || seen[TD_SERIES_BROKERS]
+		return seen[TD_SERIES_REGISTERED] || seen[TD_SERIES_MAINTAINERS] ||
+				       seen[TD_SERIES_DISPATCHERS] || seen[TD_SERIES_TRIGGERS] ||
+				       seen[TD_SERIES_BROKERS]
 			       ? "a status of the classic family, metrics of the new architecture"
 			       : NULL;
 	if (!seen[TD_SERIES_REGISTERED])
@@ -241,17 +255,20 @@ static const char *find_flaw(const struct td_ticdc_metrics *metrics, bool classi
 	return NULL;
 }
 
-const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic, struct td_work_counts *ret)
+const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic,
+				    struct td_work_counts *ret)
 {
 	const char *flaw = find_flaw(metrics, classic);
-	/* TiCDC tells the broker's total for the first time up to 5 s after its first dispatcher: until then whoever has ever been
-	 * registered may still be there. */
-	enum td_ticdc_series brokers = metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
+	/* TiCDC tells the broker's total for the first time up to 5 s after its first dispatcher:
+	 * until then whoever has ever been registered may still be there. */
+	enum td_ticdc_series brokers =
+		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
 
 	if (!flaw)
 		*ret = (struct td_work_counts){
 			.maintainers = (uint32_t)metrics->sum[TD_SERIES_MAINTAINERS],
-			.dispatchers = (uint32_t)metrics->sum[classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS],
+			.dispatchers = (uint32_t)metrics->sum[classic ? TD_SERIES_TABLES
+								      : TD_SERIES_DISPATCHERS],
 			.triggers = (uint32_t)metrics->sum[TD_SERIES_TRIGGERS],
 			.brokers = (uint32_t)metrics->sum[brokers],
 		};

@@ -1,8 +1,9 @@
 /* See client.h: the tables of one changefeed on one capture.
  *
- * New architecture: first the changefeed's detail, which surely says two things that the lists do not. Has it a maintainer? Without one
- * TiCDC refuses the lists in words that also mean other troubles. Has it redo? Without it a list in mode 1 is a panic. Then
- * its list in each mode. Classic: what the capture's processor last reported. */
+ * New architecture: first the changefeed's detail, which surely says two things that the lists do
+ * not. Has it a maintainer? Without one TiCDC refuses the lists in words that also mean other
+ * troubles. Has it redo? Without it a list in mode 1 is a panic. Then its list in each mode.
+ * Classic: what the capture's processor last reported. */
 #include "base/buf.h"
 #include "base/text.h"
 #include "ticdc/response.h"
@@ -30,7 +31,8 @@ static void tell(struct td_ticdc_call *call, const struct td_error *err)
 	struct tables_call *op = (struct tables_call *)call;
 	const void *tables = err->code == TD_OK ? op->tables.data : NULL;
 
-	op->done(tables, tables ? op->tables.len / sizeof(struct td_table) : 0, op->no_maintainer, err, call->userdata);
+	op->done(tables, tables ? op->tables.len / sizeof(struct td_table) : 0, op->no_maintainer,
+		 err, call->userdata);
 }
 
 static void release(struct td_ticdc_call *call)
@@ -74,7 +76,8 @@ static bool read_nodes(struct tables_call *op, const json_t *root)
 }
 
 static bool read_answer(struct tables_call *op, const struct td_http_response *response,
-			bool (*read_root)(struct tables_call *op, const json_t *root), struct td_error *err)
+			bool (*read_root)(struct tables_call *op, const json_t *root),
+			struct td_error *err)
 {
 	json_t *root = td_ticdc_response_json(response, 200, 0, err);
 	bool whole = root && read_root(op, root);
@@ -87,20 +90,25 @@ static bool read_answer(struct tables_call *op, const struct td_http_response *r
 
 /* ---- the questions ---- */
 
-static void read_list(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err);
+static void read_list(struct td_ticdc_call *call, const struct td_http_response *response,
+		      struct td_error *err);
 
 static void ask_for_list(struct tables_call *op)
 {
 	char path[96];
 
-	(void)snprintf(path, sizeof(path), "/api/v2/changefeeds/$N/tables?keyspace=$K&namespace=$K&mode=%d", op->mode);
+	(void)snprintf(path, sizeof(path),
+		       "/api/v2/changefeeds/$N/tables?keyspace=$K&namespace=$K&mode=%d", op->mode);
 	td_ticdc_send(&op->call,
-		     &(struct td_ticdc_request){
-			     .method = "GET", .path = path, .changefeed = op->changefeed, .total_ms = LIST_MS},
-		     read_list);
+		      &(struct td_ticdc_request){.method = "GET",
+						 .path = path,
+						 .changefeed = op->changefeed,
+						 .total_ms = LIST_MS},
+		      read_list);
 }
 
-static void read_list(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_list(struct td_ticdc_call *call, const struct td_http_response *response,
+		      struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
 
@@ -111,19 +119,23 @@ static void read_list(struct td_ticdc_call *call, const struct td_http_response 
 }
 
 /* Members that are empty are left out. */
-static void read_detail(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_detail(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
-	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err); /* its gid is beyond int64 */
+	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL,
+					      err); /* its gid is beyond int64 */
 	const char *id, *maintainer, *level;
 	size_t id_len, maintainer_len = 0, level_len = 0;
 
 	if (!root) {
-		op->no_maintainer = td_ticdc_response_has_error_code(response, 400, "CDC:ErrChangeFeedNotExists");
+		op->no_maintainer = td_ticdc_response_has_error_code(response, 400,
+								     "CDC:ErrChangeFeedNotExists");
 		return;
 	}
-	if (json_unpack(root, "{s:s%, s?s%, s?{s?{s?s%}}}", "id", &id, &id_len, "maintainer_addr", &maintainer,
-			&maintainer_len, "config", "consistent", "level", &level, &level_len) != 0 ||
+	if (json_unpack(root, "{s:s%, s?s%, s?{s?{s?s%}}}", "id", &id, &id_len, "maintainer_addr",
+			&maintainer, &maintainer_len, "config", "consistent", "level", &level,
+			&level_len) != 0 ||
 	    strlen(id) != id_len || strcmp(id, strchr(op->changefeed, '/') + 1) != 0) {
 		td_error_set(err, TD_ERR_PROTOCOL, "not the detail of this changefeed");
 	} else if (maintainer_len == 0) {
@@ -137,27 +149,33 @@ static void read_detail(struct td_ticdc_call *call, const struct td_http_respons
 }
 
 /* A changefeed that does not run has no processor on any capture. */
-static void read_processor(struct td_ticdc_call *call, const struct td_http_response *response, struct td_error *err)
+static void read_processor(struct td_ticdc_call *call, const struct td_http_response *response,
+			   struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
 
 	if (!read_answer(op, response, read_ids, err))
-		op->no_maintainer = td_ticdc_response_has_error_code(response, 400, "CDC:ErrAPIInvalidParam");
+		op->no_maintainer =
+			td_ticdc_response_has_error_code(response, 400, "CDC:ErrAPIInvalidParam");
 }
 
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
-					  const struct td_ticdc_endpoint *peer, const char *changefeed, const char *capture,
+					  const struct td_ticdc_endpoint *peer,
+					  const char *changefeed, const char *capture,
 					  td_ticdc_tables_fn done, void *userdata)
 {
-	struct tables_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
-	struct td_ticdc_request question = {.method = "GET", .changefeed = changefeed, .total_ms = LIST_MS};
+	struct tables_call *op =
+		td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
+	struct td_ticdc_request question = {
+		.method = "GET", .changefeed = changefeed, .total_ms = LIST_MS};
 	bool classic = family == TD_FAMILY_CLASSIC;
 	char path[TD_ID_MAX + 64];
 
 	op->done = done;
 	td_buf_init(&op->tables, TABLES_MAX);
 	(void)snprintf(path, sizeof(path),
-		       classic ? "/api/v2/processors/$N/%s?namespace=$K" : "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
+		       classic ? "/api/v2/processors/$N/%s?namespace=$K"
+			       : "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
 		       capture);
 	if (td_ticdc_is_id(capture) && td_strlcpy_utf8(op->capture, sizeof(op->capture), capture) &&
 	    td_strlcpy_utf8(op->changefeed, sizeof(op->changefeed), changefeed))

@@ -41,7 +41,8 @@ static const char *annotation(const json_t *pod, const char *key)
 
 static void annotate(json_t *pod, const char *key, const char *value)
 {
-	json_t *annotations = ensure_member(td_json_get_path(pod, "metadata"), "annotations", json_object);
+	json_t *annotations =
+		ensure_member(td_json_get_path(pod, "metadata"), "annotations", json_object);
 
 	(void)json_object_set_new(annotations, key, json_string(value));
 }
@@ -50,7 +51,8 @@ static void set_hook(json_t *container, json_t *command)
 {
 	json_t *lifecycle = ensure_member(container, "lifecycle", json_object);
 
-	(void)json_object_set_new(lifecycle, "preStop", json_pack("{s:{s:O}}", "exec", "command", command));
+	(void)json_object_set_new(lifecycle, "preStop",
+				  json_pack("{s:{s:O}}", "exec", "command", command));
 }
 
 /* ---- which new pods get the sidecar ---- */
@@ -61,7 +63,8 @@ static bool is_eligible(const json_t *pod)
 {
 	const char *inject = annotation(pod, INJECT);
 	bool opts_out = inject && strcmp(inject, "false") == 0;
-	bool is_meant_to_end = strcmp(td_json_get_string_or(pod, "spec.restartPolicy", "Always"), "Always") != 0;
+	bool is_meant_to_end =
+		strcmp(td_json_get_string_or(pod, "spec.restartPolicy", "Always"), "Always") != 0;
 
 	return !opts_out && !is_meant_to_end && !annotation(pod, MIRROR);
 }
@@ -107,7 +110,8 @@ static bool has_the_labels(const json_t *pod, const json_t *template)
 
 static json_t *ticdc_container(const json_t *pod, const json_t *template)
 {
-	return td_json_find_by_name(td_json_get_path(pod, "spec.containers"), td_json_get_string(template, "spec.containerName"));
+	return td_json_find_by_name(td_json_get_path(pod, "spec.containers"),
+				    td_json_get_string(template, "spec.containerName"));
 }
 
 /* True if the controller has found that the API server refuses this generation's sidecar. */
@@ -144,7 +148,8 @@ static void add_hook(json_t *pod, const json_t *template, const struct td_mutate
 
 	json_array_foreach (td_json_get_path(template, "spec.hook"), i, word)
 		if (json_is_string(word))
-			(void)json_array_append_new(command, expand(json_string_value(word), request));
+			(void)json_array_append_new(command,
+						    expand(json_string_value(word), request));
 	set_hook(ticdc_container(pod, template), command);
 	json_decref(command);
 }
@@ -188,7 +193,8 @@ static void add_missing(json_t *pod, const json_t *template, const char *list)
 	size_t i;
 
 	json_array_foreach (td_json_get_path(td_json_get_path(template, "spec"), list), i, item)
-		if (!td_json_find_by_name(td_json_get_path(spec, list), td_json_get_string(item, "name")))
+		if (!td_json_find_by_name(td_json_get_path(spec, list),
+					  td_json_get_string(item, "name")))
 			(void)json_array_append(ensure_member(spec, list, json_array), item);
 }
 
@@ -205,7 +211,8 @@ static void inject(json_t *pod, const json_t *template, const struct td_mutate_r
 	add_missing(pod, template, "imagePullSecrets");
 }
 
-static enum td_mutation apply_templates(json_t *pod, const json_t *templates, const struct td_mutate_request *request)
+static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
+					const struct td_mutate_request *request)
 {
 	bool is_left_out = false;
 	const json_t *template;
@@ -267,13 +274,16 @@ static bool keep_probes_fast(json_t *pod)
 			if (td_json_string_equals(container, "name", SIDECAR))
 				continue;
 			for (size_t probe = 0; probe < COUNT(restarting_probes); probe++)
-				changed |= default_probe_grace(td_json_get_path(container, restarting_probes[probe]), grace_s);
+				changed |= default_probe_grace(
+					td_json_get_path(container, restarting_probes[probe]),
+					grace_s);
 		}
 	}
 	return changed;
 }
 
-enum td_mutation td_mutate_create(json_t *pod, const json_t *templates, const struct td_mutate_request *request)
+enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
+				  const struct td_mutate_request *request)
 {
 	enum td_mutation mutation;
 
@@ -298,7 +308,8 @@ static void keep_container(json_t *container, const json_t *old)
 		set_hook(container, command);
 	for (size_t i = 0; i < COUNT(restarting_probes); i++)
 		if (td_json_get_int(td_json_get_path(old, restarting_probes[i]), GRACE, &grace_s))
-			(void)default_probe_grace(td_json_get_path(container, restarting_probes[i]), grace_s);
+			(void)default_probe_grace(td_json_get_path(container, restarting_probes[i]),
+						  grace_s);
 }
 
 /* Containers are paired by position: the API server refuses an update that adds, removes or

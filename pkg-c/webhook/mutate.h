@@ -27,7 +27,8 @@ struct td_mutate_request {
 bool td_mutate_needs_templates(const json_t *pod);
 
 /* Changes a new pod in place. templates: the SidecarTemplates of its namespace; may be NULL. */
-enum td_mutation td_mutate_create(json_t *pod, const json_t *templates, const struct td_mutate_request *request);
+enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
+				  const struct td_mutate_request *request);
 
 /* Restores the immutable fields that injection has changed, if an update would revert them. */
 enum td_mutation td_mutate_update(json_t *pod, const json_t *old);

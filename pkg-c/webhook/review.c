@@ -72,7 +72,8 @@ bool td_review_needs_templates(const struct td_review *review)
 static void add_operation(json_t *patch, const char *path, json_t *value)
 {
 	if (value)
-		(void)json_array_append_new(patch, json_pack("{s:s, s:s, s:O}", "op", "add", "path", path, "value", value));
+		(void)json_array_append_new(patch, json_pack("{s:s, s:s, s:O}", "op", "add", "path",
+							     path, "value", value));
 }
 
 /* Returns a JSON patch in base64. It replaces whole parts of the pod, which is safe because the API
@@ -84,7 +85,8 @@ static json_t *encode_patch(const json_t *pod)
 	unsigned char *base64;
 	char *text;
 
-	add_operation(patch, "/metadata/annotations", td_json_get_path(pod, "metadata.annotations"));
+	add_operation(patch, "/metadata/annotations",
+		      td_json_get_path(pod, "metadata.annotations"));
 	add_operation(patch, "/spec", td_json_get_path(pod, "spec"));
 	text = json_dumps(patch, JSON_COMPACT);
 	base64 = td_alloc(strlen(text) / 3 * 4 + 5);
@@ -106,7 +108,8 @@ static const char *warning_for(const struct td_review *review, enum td_mutation 
 	return NULL;
 }
 
-char *td_review_respond(struct td_review *review, const json_t *templates, enum td_mutation *ret_mutation)
+char *td_review_respond(struct td_review *review, const json_t *templates,
+			enum td_mutation *ret_mutation)
 {
 	const char *uid = td_json_get_string_or(review->root, "request.uid", "");
 	json_t *response = json_pack("{s:s, s:b}", "uid", uid, "allowed", true);
@@ -118,7 +121,8 @@ char *td_review_respond(struct td_review *review, const json_t *templates, enum 
 	if (review->is_create)
 		mutation = td_mutate_create(review->pod, templates, &review->request);
 	else
-		mutation = td_mutate_update(review->pod, td_json_get_path(review->root, "request.oldObject"));
+		mutation = td_mutate_update(review->pod,
+					    td_json_get_path(review->root, "request.oldObject"));
 	if (mutation != TD_MUTATION_NONE) {
 		(void)json_object_set_new(response, "patchType", json_string("JSONPatch"));
 		(void)json_object_set_new(response, "patch", encode_patch(review->pod));
@@ -126,8 +130,8 @@ char *td_review_respond(struct td_review *review, const json_t *templates, enum 
 	warning = warning_for(review, mutation);
 	if (warning)
 		(void)json_object_set_new(response, "warnings", json_pack("[s]", warning));
-	root = json_pack("{s:s, s:s, s:o}", "apiVersion", "admission.k8s.io/v1", "kind", "AdmissionReview", "response",
-			 response);
+	root = json_pack("{s:s, s:s, s:o}", "apiVersion", "admission.k8s.io/v1", "kind",
+			 "AdmissionReview", "response", response);
 	text = json_dumps(root, JSON_COMPACT);
 	json_decref(root);
 	*ret_mutation = mutation;

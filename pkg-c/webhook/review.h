@@ -27,6 +27,7 @@ bool td_review_needs_templates(const struct td_review *review);
 
 /* Mutates the pod and returns the body of the response, which the caller frees. The response always
  * allows the request. templates may be NULL if the review does not need them. */
-char *td_review_respond(struct td_review *review, const json_t *templates, enum td_mutation *ret_mutation);
+char *td_review_respond(struct td_review *review, const json_t *templates,
+			enum td_mutation *ret_mutation);
 
 #endif

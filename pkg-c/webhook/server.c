@@ -23,7 +23,8 @@
 #define LIST_TIMEOUT_MS 2000 /* the API server waits for 3 s */
 #define SHUTDOWN_DELAY_S 10  /* until every API server has seen that this endpoint is gone */
 
-static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1alpha1", "sidecartemplates"};
+static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1alpha1",
+							 "sidecartemplates"};
 
 /* An API server whose cache is still empty, after a restart or a changed CRD, refuses a list
  * without a limit with 429. It serves a list with a limit from etcd. */
@@ -86,11 +87,11 @@ static void fail(struct pending *pending, int status, const char *why)
 static void log_mutation(const struct td_mutate_request *request, enum td_mutation mutation)
 {
 	if (mutation == TD_MUTATION_INJECTED)
-		td_log(request->is_dry_run ? TD_LOG_DEBUG : TD_LOG_INFO, "sidecar_added", "namespace", request->namespace_,
-		       "pod", request->name, NULL);
+		td_log(request->is_dry_run ? TD_LOG_DEBUG : TD_LOG_INFO, "sidecar_added",
+		       "namespace", request->namespace_, "pod", request->name, NULL);
 	if (mutation == TD_MUTATION_LEFT_OUT)
-		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod", request->name, "why",
-		       "refused with it", NULL);
+		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
+		       request->name, "why", "refused with it", NULL);
 }
 
 static void respond(struct pending *pending, struct td_review *review)
@@ -230,7 +231,8 @@ int td_webhook_run(const struct td_config *config, uint64_t *beats)
 		td_log(TD_LOG_ERROR, "start_failed", "error", err.text, NULL);
 		return 1;
 	}
-	webhook.kube = td_kube_client_new(td_http_client_new(webhook.loop), &kube, "User-Agent: ticdc-drain-webhook");
+	webhook.kube = td_kube_client_new(td_http_client_new(webhook.loop), &kube,
+					  "User-Agent: ticdc-drain-webhook");
 	TAILQ_INIT(&webhook.queue);
 	webhook.worker = td_timer_new(webhook.loop, process_queue, &webhook);
 	webhook.beat = td_timer_new(webhook.loop, beat, &webhook);

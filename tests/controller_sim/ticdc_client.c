@@ -172,7 +172,7 @@ static void deliver(struct td_ticdc_call *pending)
 	bool is_ok = call.err.code == TD_OK;
 	const struct td_response answer = {
 		.kind = TD_REQUEST_STATUS,
-		.why = is_ok ? NULL : call.err.text,
+		.error = is_ok ? NULL : call.err.text,
 		.refused = call.err.sys_errno == ECONNREFUSED,
 		.status = call.load.status,
 	};

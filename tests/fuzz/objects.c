@@ -11,12 +11,12 @@ static void answer(const struct td_drainrequest *drain)
 	static const struct td_core core;
 	struct td_drain_status summary = {.phase = "Failed", .reason = "InvalidRequest"};
 	const struct td_drainrequest_status_input facts = {.namespace_ = "db",
-					     .pod = drain->pod,
-					     .pod_uid = drain->taken_by,
-					     .selector = "a=b",
-					     .core = &core,
-					     .status = &summary,
-					     .is_finished = true};
+							   .pod = drain->pod,
+							   .pod_uid = drain->taken_by,
+							   .selector = "a=b",
+							   .core = &core,
+							   .status = &summary,
+							   .is_finished = true};
 	json_t *status;
 	char *text;
 

@@ -126,7 +126,7 @@ struct td_http_server *td_http_server_new(struct td_loop *loop, const struct td_
 }
 
 void td_http_server_route(struct td_http_server *server, const char *method, const char *path, td_http_handler_fn fn,
-		       void *userdata)
+			  void *userdata)
 {
 	(void)method;
 	assert(server->route_count < ROUTES_MAX);

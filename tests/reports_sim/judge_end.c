@@ -97,7 +97,8 @@ static void judge_report(const struct pod *pod)
 		sim_count("report: none, for lack of a witness");
 		return;
 	}
-	if (!td_json_get_path(status, "completionTime") || !(says_drained || td_json_string_equals(status, "phase", "Undrained")))
+	if (!td_json_get_path(status, "completionTime") ||
+	    !(says_drained || td_json_string_equals(status, "phase", "Undrained")))
 		sim_fail("the report of %s is not closed: %s", pod->name, message);
 	/* A pod whose TiCDC had ended before the deletion held nothing while it stopped. */
 	if (ending->at_ms < pod->deleted_ms)

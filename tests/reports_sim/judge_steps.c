@@ -186,8 +186,8 @@ static void judge_name(const struct record *record, const struct pod *writer)
  * with a result, but if it wrote its progress, it and request_gc.c would write by turns. */
 static void judge_reopening(const struct record *record, const struct pod *writer, const json_t *before)
 {
-	bool is_reopened =
-		td_json_get_path(before, "status.completionTime") && !td_json_get_path(record->object, "status.completionTime");
+	bool is_reopened = td_json_get_path(before, "status.completionTime") &&
+			   !td_json_get_path(record->object, "status.completionTime");
 	bool knows_of_removal = !is_recent(record->subject->removed_ms, SECOND) && has_been_sound(writer, CAUSE_MS);
 
 	if (is_reopened && record->subject->is_removed && knows_of_removal)
@@ -200,9 +200,9 @@ static void trace_status(const struct pod *writer, const json_t *object)
 
 	sim_trace(writer->name, "writes %s: %s/%s%s%s, %s, tables %s: %s", td_json_get_string(object, "metadata.name"),
 		  td_json_get_string_or(status, "phase", "-"), td_json_get_string_or(status, "reason", "-"),
-		  td_json_get_path(status, "completionTime") ? " (closed)" : "", asks_for_help(object) ? " (asks for help)" : "",
-		  td_json_get_string_or(status, "captureID", "no capture"), td_json_get_string_or(status, "tables", "-"),
-		  td_json_get_string_or(status, "message", ""));
+		  td_json_get_path(status, "completionTime") ? " (closed)" : "",
+		  asks_for_help(object) ? " (asks for help)" : "", td_json_get_string_or(status, "captureID", "no capture"),
+		  td_json_get_string_or(status, "tables", "-"), td_json_get_string_or(status, "message", ""));
 }
 
 static void judge_status(struct record *record, const json_t *before, const struct api_request *cause)

@@ -187,7 +187,7 @@ struct pod *pod_create(int ordinal, bool has_sidecar, enum flaw flaw)
 		(void)snprintf(pod->name, sizeof(pod->name), "ticdc-%c", '0' + ordinal);
 	(void)snprintf(pod->ip, sizeof(pod->ip), "10.0.0.%d", (unsigned char)world.pod_count);
 	(void)td_strlcpy_utf8(pod->uid, sizeof(pod->uid),
-			   td_json_get_string(api_create("pods", pod_object_new(pod)), "metadata.uid"));
+			      td_json_get_string(api_create("pods", pod_object_new(pod)), "metadata.uid"));
 	sim_trace(pod->name, "* is created: uid %s, IP %s%s", pod->uid, pod->ip, has_sidecar ? "" : ", no sidecar");
 	post_status(pod);
 	truth_note_new_pod();

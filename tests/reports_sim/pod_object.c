@@ -84,7 +84,8 @@ json_t *pod_status_patch(const struct pod *pod)
 json_t *pod_not_ready_patch(const struct pod *pod)
 {
 	const json_t *posted = td_json_get_path(api_get("pods", pod->name), "status.conditions");
-	bool were_containers_ready = td_json_string_equals(td_json_find(posted, "type", "ContainersReady"), "status", "True");
+	bool were_containers_ready =
+		td_json_string_equals(td_json_find(posted, "type", "ContainersReady"), "status", "True");
 
 	return json_pack("{s:{s:o}}", "status", "conditions", conditions(false, were_containers_ready));
 }

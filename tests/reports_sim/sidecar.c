@@ -143,7 +143,8 @@ enum td_error_code td_kube_config_check_service_account(struct td_kube_config *c
 }
 
 /* No daemon has a settings file, so none watches a file. */
-struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata), void *userdata)
+struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path, void (*changed)(void *userdata),
+					void *userdata)
 {
 	(void)loop;
 	(void)path;

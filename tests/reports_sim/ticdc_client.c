@@ -256,21 +256,21 @@ struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http, const s
 
 static void deliver_answer(struct td_ticdc_call *call)
 {
-	call->answer.why = call->err.code == TD_OK ? NULL : call->err.text;
+	call->answer.error = call->err.code == TD_OK ? NULL : call->err.text;
 	call->answer.refused = call->err.sys_errno == ECONNREFUSED;
-	if (call->answer.why)
+	if (call->answer.error)
 		call->answer.family = TD_FAMILY_UNKNOWN;
 	call->answer.unknown_capture = strstr(call->err.text, "CDC:ErrCaptureNotExist") != NULL;
 	call->done.answer(&call->answer, &call->err, call->userdata);
 }
 
 static struct td_ticdc_call *send_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					 const struct endpoint *endpoint, enum td_request_kind kind,
-					 td_ticdc_answer_fn done, void *userdata)
+					 const struct endpoint *endpoint, enum td_request_kind kind, td_ticdc_answer_fn done,
+					 void *userdata)
 {
 	struct td_ticdc_call *call = send_request(client, peer, endpoint, TIMEOUT_MS, userdata);
 
-	call->answer = (struct td_response){.kind = kind, .left = -1};
+	call->answer = (struct td_response){.kind = kind, .remaining = -1};
 	call->done.answer = done;
 	return call;
 }
@@ -301,7 +301,7 @@ static void serve_sharing(struct td_ticdc_call *call, int capture)
 }
 
 struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					   td_ticdc_answer_fn done, void *userdata)
+						td_ticdc_answer_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_PROCESS, serve_sharing, deliver_answer};
 
@@ -335,7 +335,7 @@ static void serve_drain(struct td_ticdc_call *call, int capture)
 	(void)capture;
 	switch (call->capture == NOBODY ? UNKNOWN_CAPTURE : ticdc_drain(&world.ticdc, call->capture, &left)) {
 	case ACCEPTED:
-		call->answer.left = left;
+		call->answer.remaining = left;
 		break;
 	case UNKNOWN_CAPTURE:
 		refuse(call, 400, "CDC:ErrCaptureNotExist");
@@ -516,9 +516,9 @@ static void serve_load(struct td_ticdc_call *call, int capture)
 	serve_status(call, capture);
 	call->load.status = call->answer.status;
 	call->load.counts = (struct td_work_counts){.maintainers = (uint32_t)holding.maintainers,
-					       .dispatchers = (uint32_t)holding.tables,
-					       .triggers = (uint32_t)holding.triggers,
-					       .brokers = (uint32_t)world.ticdc.captures[capture].gauge};
+						    .dispatchers = (uint32_t)holding.tables,
+						    .triggers = (uint32_t)holding.triggers,
+						    .brokers = (uint32_t)world.ticdc.captures[capture].gauge};
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		call->load.changefeeds[work] = call->items.changefeeds[work];
 	for (int feed = 0; feed < FEEDS; feed++) {
@@ -595,7 +595,7 @@ static void deliver_running(struct td_ticdc_call *call)
 }
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					   td_ticdc_running_fn done, void *userdata)
+						       td_ticdc_running_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_running, deliver_running};
 	struct td_ticdc_call *call = send_request(client, peer, &endpoint, TIMEOUT_MS, userdata);

@@ -53,7 +53,8 @@ bool is_report(const json_t *object)
 
 bool asks_for_help(const json_t *object)
 {
-	return td_json_string_equals(td_json_find(td_json_get_path(object, "status.conditions"), "type", "Helped"), "status", "False");
+	return td_json_string_equals(td_json_find(td_json_get_path(object, "status.conditions"), "type", "Helped"), "status",
+				     "False");
 }
 
 struct record *record_at(int index)

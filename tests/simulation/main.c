@@ -122,8 +122,8 @@ static bool is_over(const struct world *w)
 {
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
 		if (pod->exists &&
-		    (pod->leave_ms != NEVER ||
-		     (pod->core.desired.requested && pod->core.state != TD_STATE_DRAINED && !td_state_is_terminal(pod->core.state))))
+		    (pod->leave_ms != NEVER || (pod->core.desired.requested && pod->core.state != TD_STATE_DRAINED &&
+						!td_state_is_terminal(pod->core.state))))
 			return false;
 	return w->now_ms > w->healed_ms;
 }
@@ -138,8 +138,8 @@ static bool live(struct world *w, draw_fn *draw, uint64_t number, bool verbose)
 			w->complaint = "a drain does not end";
 	}
 	for (const struct pod *pod = w->pods; w->complaint && verbose && pod < w->pods + w->pod_count; pod++)
-		trace(w, pod, "= %s%s%s", td_state_name(pod->core.state), pod->core.desired.pod_terminating ? ", leaves" : "",
-		      pod->core.desired.requested ? ", requested" : "");
+		trace(w, pod, "= %s%s%s", td_state_name(pod->core.state),
+		      pod->core.desired.pod_terminating ? ", leaves" : "", pod->core.desired.requested ? ", requested" : "");
 	if (w->complaint)
 		(void)printf("%s %llu: after %.2f s: %s\n", draw == draw_case ? "--case" : "--seed",
 			     (unsigned long long)number, (double)w->now_ms / 1000, w->complaint);

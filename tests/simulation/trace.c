@@ -7,7 +7,7 @@
 #include <string.h>
 
 static const char *const names[TD_REQUEST_COUNT] = {"status", "counts", "sharing", "captures", "family",
-						"resign", "drain",  "move",    "peers",	   "network"};
+						    "resign", "drain",	"move",	   "peers",    "network"};
 
 void trace(const struct world *w, const struct pod *pod, const char *format, ...)
 {
@@ -63,8 +63,8 @@ static void say(const struct td_response *a, char *into, size_t size)
 	else
 		(void)snprintf(into, size, "%s",
 			       a->kind == TD_REQUEST_FAMILY ? td_family_name(a->family)
-			       : a->unmovable		? "nothing can be"
-							: "yes");
+			       : a->unmovable		    ? "nothing can be"
+							    : "yes");
 }
 
 void trace_answer(const struct world *w, struct pod *pod, const struct td_response *answer)

@@ -60,15 +60,15 @@ static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 	bool leaves = is_leaving(w, mine), requested = mine->request_ms <= w->now_ms && w->now_ms < mine->withdraw_ms;
 	bool has_ended = mine->died_ms <= w->now_ms - STATUS_MS;
 	struct td_desired goal = {.pod_terminating = leaves,
-			       .requested = requested,
-			       .hook_waits = mine->hook_ms <= w->now_ms && mine->released == TD_STATE_COUNT &&
-					     mine->capture != NOBODY,
-			       .is_down = has_ended,
-			       .has_ended = has_ended,
-			       .since_ms = leaves      ? mine->leave_ms
-					   : requested ? mine->request_ms
-						       : 0,
-			       .deadline_ms = leaves ? mine->deadline_ms : 0};
+				  .requested = requested,
+				  .hook_waits = mine->hook_ms <= w->now_ms && mine->released == TD_STATE_COUNT &&
+						mine->capture != NOBODY,
+				  .is_down = has_ended,
+				  .has_ended = has_ended,
+				  .since_ms = leaves	  ? mine->leave_ms
+					      : requested ? mine->request_ms
+							  : 0,
+				  .deadline_ms = leaves ? mine->deadline_ms : 0};
 
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
 		goal.peers_terminating += pod != mine && is_leaving(w, pod);
@@ -213,7 +213,8 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 	if (!pod || through == NOBODY)
 		return "connection refused";
 	*ret_hangs = is_on(w, FAULT_HANG, index_of(w, pod));
-	if (question->kind == TD_REQUEST_STATUS || question->kind == TD_REQUEST_COUNTS || question->kind == TD_REQUEST_SHARING)
+	if (question->kind == TD_REQUEST_STATUS || question->kind == TD_REQUEST_COUNTS ||
+	    question->kind == TD_REQUEST_SHARING)
 		return NULL;
 	if (is_on(w, FAULT_CUT_OFF, index_of(w, pod)))
 		return "dial: i/o timeout";
@@ -231,9 +232,9 @@ static void answer_counts(struct world *w, int capture, struct td_work_counts *r
 	struct holding holding = ticdc_holding(&w->ticdc, capture);
 
 	*ret = (struct td_work_counts){.maintainers = (uint32_t)(holding.maintainers + w->ticdc.captures[capture].miscount),
-				  .dispatchers = (uint32_t)holding.tables,
-				  .triggers = (uint32_t)holding.triggers,
-				  .brokers = (uint32_t)w->ticdc.captures[capture].gauge};
+				       .dispatchers = (uint32_t)holding.tables,
+				       .triggers = (uint32_t)holding.triggers,
+				       .brokers = (uint32_t)w->ticdc.captures[capture].gauge};
 }
 
 static enum td_family family_of(const struct ticdc *t)
@@ -275,7 +276,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 			call->due_ms = call->asked_ms + TD_PROBE_MS;
 		return;
 	}
-	*answer = (struct td_response){.kind = call->question.kind, .why = reach(w, pod, &call->question, &hangs)};
+	*answer = (struct td_response){.kind = call->question.kind, .error = reach(w, pod, &call->question, &hangs)};
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
 		if (f->kind == FAULT_ERRORS && f->question == answer->kind && is_on(w, FAULT_ERRORS, f->pod) &&
 		    f->pod == index_of(w, pod))
@@ -284,7 +285,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		answer->error = "timeout";
 		call->due_ms = call->asked_ms + TIMEOUT_MS;
 	} else if (answer->kind == TD_REQUEST_CAPTURES && answer->error && strstr(answer->error, "no leader")) {
-		*answer = (struct td_response){.kind = TD_REQUEST_CAPTURES, .others = {.registered = true}};
+		*answer = (struct td_response){.kind = TD_REQUEST_CAPTURES, .peers = {.registered = true}};
 	}
 	answer->no_leader = answer->error && strstr(answer->error, "no leader");
 	answer->refused = answer->kind == TD_REQUEST_STATUS && pod->capture == NOBODY;
@@ -359,7 +360,7 @@ static bool take_answers(struct world *w, struct pod *pod)
 		if (!call->under_way || !call->served || call->due_ms > w->now_ms || pod->awake_ms > w->now_ms)
 			continue;
 		call->under_way = false;
-		if (call->question.kind == TD_REQUEST_STATUS && !call->answer.why)
+		if (call->question.kind == TD_REQUEST_STATUS && !call->answer.error)
 			pod->answered_ms = w->now_ms;
 		trace_answer(w, pod, &call->answer);
 		td_core_handle_response(&pod->core, &call->answer, w->now_ms);

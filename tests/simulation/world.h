@@ -81,7 +81,7 @@ struct pod {
 	uint64_t shown_event[TD_REQUEST_COUNT];
 
 	enum td_core_state released; /* how its gate opened; TD_STATE_COUNT: it has not */
-	enum td_core_state state;	/* as last seen */
+	enum td_core_state state;    /* as last seen */
 };
 
 /* What happened, in one life or in many. All of one type, to be added up; but for the last, of which the highest counts. */

@@ -30,11 +30,11 @@ struct script {
 	int64_t left;
 	bool shares_data;
 	bool moved, unmovable, unknown_capture, no_leader;
-	bool has_more_tables;		 /* than one pass moves */
-	bool refuses;			 /* nobody listens at my process' port: an error */
+	bool has_more_tables;		     /* than one pass moves */
+	bool refuses;			     /* nobody listens at my process' port: an error */
 	const char *fails[TD_REQUEST_COUNT]; /* with this error */
-	bool silent[TD_REQUEST_COUNT];	 /* never answers: the owner gives up */
-	bool detour_helps;		 /* through another capture nothing fails and nobody is silent */
+	bool silent[TD_REQUEST_COUNT];	     /* never answers: the owner gives up */
+	bool detour_helps;		     /* through another capture nothing fails and nobody is silent */
 	int64_t takes_ms[TD_REQUEST_COUNT];
 
 	/* What happened. */
@@ -55,27 +55,27 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 	s->asked_ms[kind] = s->now_ms;
 	s->last[kind] = *question;
 	s->due_ms[kind] = s->now_ms + (s->silent[kind] && !helped ? SCRIPT_TIMEOUT_MS : s->takes_ms[kind]);
-	s->answers[kind] = (struct td_response){.kind = kind,
-					      .why = helped	       ? NULL
-						     : s->silent[kind] ? "timeout"
-						     : is_another      ? "another process answers"
-						     : s->refuses && (kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS)
-							     ? "connection refused"
-							     : s->fails[kind],
-					      .refused = s->refuses && kind == TD_REQUEST_STATUS,
-					      .unknown_capture = s->unknown_capture,
-					      .no_leader = s->no_leader,
-					      .probe = s->peers,
-					      .connected = !s->is_cut_off,
-					      .covers_all = !s->has_more_tables,
-					      .status = s->status,
-					      .counts = s->counts,
-					      .others = s->others,
-					      .family = s->family,
-					      .left = s->left,
-					      .shares_data = s->shares_data,
-					      .moved = s->moved,
-					      .unmovable = s->unmovable};
+	s->answers[kind] = (struct td_response){
+		.kind = kind,
+		.error = helped									  ? NULL
+			 : s->silent[kind]							  ? "timeout"
+			 : is_another								  ? "another process answers"
+			 : s->refuses && (kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS) ? "connection refused"
+												  : s->fails[kind],
+		.refused = s->refuses && kind == TD_REQUEST_STATUS,
+		.unknown_capture = s->unknown_capture,
+		.no_leader = s->no_leader,
+		.probe = s->peers,
+		.connected = !s->is_cut_off,
+		.covers_all = !s->has_more_tables,
+		.status = s->status,
+		.counts = s->counts,
+		.peers = s->others,
+		.family = s->family,
+		.remaining = s->left,
+		.shares_data = s->shares_data,
+		.moved = s->moved,
+		.unmovable = s->unmovable};
 }
 
 /* One turn of the driver's loop. */
@@ -97,7 +97,7 @@ static inline void script_begin(struct script *s, enum td_family family)
 	*s = (struct script){.now_ms = 1000000,
 			     .status = {.id = "mine"},
 			     .counts = {.maintainers = 1, .dispatchers = 10, .triggers = 1, .brokers = 11},
-			     .others = {.registered = true, .coordinator = "other", .able = 2},
+			     .others = {.registered = true, .coordinator = "other", .available = 2},
 			     .peers = {.alive = true},
 			     .family = family,
 			     .left = 10,

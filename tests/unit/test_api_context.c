@@ -84,8 +84,8 @@ static void event_of_another_object(void **state)
 	(void)state;
 	record(&test, "cdc-0", "x");
 	td_event_record_for(&test.context,
-			     &(struct td_object_reference){"drain.ticdc.dev/v1alpha1", "SidecarTemplate", "a", "b"}, "Normal",
-			     "Complete", "done");
+			    &(struct td_object_reference){"drain.ticdc.dev/v1alpha1", "SidecarTemplate", "a", "b"}, "Normal",
+			    "Complete", "done");
 	peer_run_for(&test.peer, 100);
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		assert_string_equal(td_json_get_string(test.last, fields[i][0]), fields[i][1]);

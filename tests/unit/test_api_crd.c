@@ -113,12 +113,12 @@ static void every_status_fits_and_fills_the_schema(void **state)
 		struct td_core core = {.initial_known = true, .status = {.id = "c"}, .state = (enum td_core_state)i};
 		struct td_drain_status summary;
 		const struct td_drainrequest_status_input facts = {.namespace_ = "db",
-						     .pod = "ticdc-1",
-						     .pod_uid = "0123",
-						     .selector = "app=ticdc",
-						     .core = &core,
-						     .status = &summary,
-						     .is_finished = true};
+								   .pod = "ticdc-1",
+								   .pod_uid = "0123",
+								   .selector = "app=ticdc",
+								   .core = &core,
+								   .status = &summary,
+								   .is_finished = true};
 		json_t *patch;
 
 		td_drain_status_compute(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);

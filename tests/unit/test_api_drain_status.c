@@ -354,7 +354,7 @@ static void who_cannot_ask_ticdc_for_5_s_wants_help(void **state)
 	} cases[] = {
 		{TD_REQUEST_STATUS, false, 14999, false}, {TD_REQUEST_STATUS, false, 15000, true},
 		{TD_REQUEST_STATUS, true, 90000, false}, /* others can be asked for it */
-		{TD_REQUEST_DRAIN, true, 15000, true},    {TD_REQUEST_FAMILY, true, 15000, true},
+		{TD_REQUEST_DRAIN, true, 15000, true},	  {TD_REQUEST_FAMILY, true, 15000, true},
 		{TD_REQUEST_COUNTS, true, 15000, false},
 	};
 
@@ -368,7 +368,8 @@ static void who_cannot_ask_ticdc_for_5_s_wants_help(void **state)
 		(void)strcpy(core.peers.coordinator, "other");
 		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help);
 		core.peers.coordinator[0] = '\0'; /* no other sidecar gets more out of TiCDC then */
-		assert_int_equal(words_for(&core, POD).wants_help, cases[i].wants_help && cases[i].kind == TD_REQUEST_STATUS);
+		assert_int_equal(words_for(&core, POD).wants_help,
+				 cases[i].wants_help && cases[i].kind == TD_REQUEST_STATUS);
 		core.state = TD_STATE_TIMED_OUT; /* there is nothing left to help with */
 		assert_false(words_for(&core, POD).wants_help);
 	}

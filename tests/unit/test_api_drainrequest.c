@@ -110,8 +110,9 @@ static void a_complaint_about_a_long_text_is_still_text(void **state)
 
 static void a_status_that_makes_no_sense_is_none(void **state)
 {
-	struct td_drainrequest drain = read_drain("{\"spec\": {\"podName\": \"p\"}, \"status\": {\"phase\": 1, \"podUID\": [],"
-					   " \"completionTime\": \"yesterday\"}}");
+	struct td_drainrequest drain =
+		read_drain("{\"spec\": {\"podName\": \"p\"}, \"status\": {\"phase\": 1, \"podUID\": [],"
+			   " \"completionTime\": \"yesterday\"}}");
 
 	(void)state;
 	assert_string_equal(drain.invalid, "");
@@ -173,20 +174,21 @@ static void a_status_turns_our_times_into_dates_and_counts_what_has_moved(void *
 	const struct td_drain_status summary = {
 		.phase = "Draining", .reason = "MovingTables", .message = "kubectl logs a, then kubectl -n other get b"};
 	const struct td_drainrequest_status_input facts = {.namespace_ = "db",
-					     .pod = "ticdc-1",
-					     .pod_uid = "u-1",
-					     .selector = "app=ticdc",
-					     .core = &core,
-					     .status = &summary,
-					     .now_ms = 6000,
-					     .wall_ms = 61000};
+							   .pod = "ticdc-1",
+							   .pod_uid = "u-1",
+							   .selector = "app=ticdc",
+							   .core = &core,
+							   .status = &summary,
+							   .now_ms = 6000,
+							   .wall_ms = 61000};
 	json_t *patch = td_drainrequest_status_patch(&facts);
 
 	(void)state;
 	assert_non_null(strstr(td_json_get_string(patch, "status.startTime"), "1970-01-01T00:01:00"));
 	assert_non_null(strstr(td_json_get_string(patch, "status.deadline"), "1970-01-01T00:02:00"));
 	assert_true(json_is_null(json_object_get(json_object_get(patch, "status"), "completionTime")));
-	assert_string_equal(td_json_get_string(patch, "status.message"), "kubectl -n db logs a, then kubectl -n other get b");
+	assert_string_equal(td_json_get_string(patch, "status.message"),
+			    "kubectl -n db logs a, then kubectl -n other get b");
 	assert_string_equal(td_json_get_string(patch, "status.tables"), "24/40");
 	assert_string_equal(td_json_get_string(patch, "status.changefeeds"), "0/2"); /* one has come since */
 	json_decref(patch);
@@ -225,10 +227,10 @@ static void who_wants_help_and_who_gives_it_can_be_read(void **state)
 		const struct td_drain_status summary = {
 			.phase = "Pending", .reason = "R", .message = "m", .wants_help = cases[i].wants_help};
 		const struct td_drainrequest_status_input facts = {.pod = "ticdc-1",
-						     .pod_uid = "u-1",
-						     .selector = "s",
-						     .status = &summary,
-						     .helper = cases[i].helps ? "ticdc-0" : NULL};
+								   .pod_uid = "u-1",
+								   .selector = "s",
+								   .status = &summary,
+								   .helper = cases[i].helps ? "ticdc-0" : NULL};
 		json_t *object = td_drainrequest_new("r", "c-1"), *status = td_drainrequest_status_patch(&facts);
 		struct td_drainrequest drain = {0};
 
@@ -319,9 +321,9 @@ static void a_capture_without_a_name_yet_has_no_request(void **state)
 static void the_oldest_goes_first_and_drains_before_dry_runs(void **state)
 {
 	struct td_drainrequest drains[] = {{.pod = "ticdc-1", .created_wall_ms = 1, .dry_run = true},
-				    {.pod = "ticdc-1", .created_wall_ms = 3},
-				    {.capture = "c-1", .created_wall_ms = 2},
-				    {.pod = "ticdc-1", .created_wall_ms = 2}};
+					   {.pod = "ticdc-1", .created_wall_ms = 3},
+					   {.capture = "c-1", .created_wall_ms = 2},
+					   {.pod = "ticdc-1", .created_wall_ms = 2}};
 
 	(void)state;
 	assert_string_equal(choose(drains, 4, "c-1"), "c d"); /* of the same second: by name */
@@ -334,9 +336,9 @@ static void the_oldest_goes_first_and_drains_before_dry_runs(void **state)
 static void a_predecessor_left_when_the_last_report_of_my_pods_name_says(void **state)
 {
 	struct td_drainrequest drains[] = {{.pod = "ticdc-1", .report_of = "u-a", .began_wall_ms = 10},
-				    {.pod = "ticdc-1", .report_of = "u-b", .began_wall_ms = 20},
-				    {.pod = "ticdc-1", .report_of = "u-1", .began_wall_ms = 30}, /* my own */
-				    {.pod = "ticdc-2", .report_of = "u-2", .began_wall_ms = 40}};
+					   {.pod = "ticdc-1", .report_of = "u-b", .began_wall_ms = 20},
+					   {.pod = "ticdc-1", .report_of = "u-1", .began_wall_ms = 30}, /* my own */
+					   {.pod = "ticdc-2", .report_of = "u-2", .began_wall_ms = 40}};
 	struct td_drainrequest request = {.pod = "ticdc-1", .began_wall_ms = 50};
 	struct td_informer informer = {.count = COUNT(drains)};
 
@@ -355,8 +357,8 @@ static void an_unknown_capture_id_leaves_the_one_that_was_told(void **state)
 {
 	const struct td_core core = {.state = TD_STATE_IDENTIFYING};
 	const struct td_drain_status summary = {.phase = "Pending", .reason = "Identifying"};
-	json_t *patch = td_drainrequest_status_patch(
-		&(struct td_drainrequest_status_input){.pod = "p", .pod_uid = "u", .selector = "s", .core = &core, .status = &summary});
+	json_t *patch = td_drainrequest_status_patch(&(struct td_drainrequest_status_input){
+		.pod = "p", .pod_uid = "u", .selector = "s", .core = &core, .status = &summary});
 
 	(void)state;
 	assert_null(json_object_get(json_object_get(patch, "status"), "captureID"));

@@ -21,8 +21,9 @@ static void a_pod_stays_until_it_has_a_deletion_timestamp(void **state)
 	(void)state;
 	assert_int_equal(read_pod("{}").deletion_deadline_wall_ms, 0);
 	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": null}}").deletion_deadline_wall_ms, 0);
-	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": \"1970-01-01T00:01:00Z\"}}").deletion_deadline_wall_ms,
-			 60000);
+	assert_int_equal(
+		read_pod("{\"metadata\": {\"deletionTimestamp\": \"1970-01-01T00:01:00Z\"}}").deletion_deadline_wall_ms,
+		60000);
 	/* One that nobody can read is one all the same. */
 	assert_int_equal(read_pod("{\"metadata\": {\"deletionTimestamp\": \"soon\"}}").deletion_deadline_wall_ms, INT64_MAX);
 }

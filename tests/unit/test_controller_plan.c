@@ -214,7 +214,7 @@ static void assert_examples(const struct example *examples, size_t count)
 		plan = td_plan_next_action(&world.snapshot);
 		td_plan_message(&world.snapshot, &plan, message);
 		td_snprintf_utf8(state, sizeof(state), "%s%s", td_situation_reason(plan.situation),
-			       marks[td_situation_health(plan.situation)]);
+				 marks[td_situation_health(plan.situation)]);
 		if (strcmp(state, example->state) != 0 || plan.action != example->action || !strstr(message, example->says))
 			fail_msg("%s: %s, action %d: %s", example->claim, state, plan.action, message);
 	}

@@ -418,7 +418,7 @@ static void metrics_that_take_eleven_seconds_are_read_all_the_same(void **state)
 static void any_kind_of_work_keeps_a_capture_from_being_empty(void **state)
 {
 	static const struct td_work_counts none, brokers = {.brokers = 1},
-					    works[] = {{.maintainers = 1}, {.dispatchers = 1}, {.triggers = 1}};
+						 works[] = {{.maintainers = 1}, {.dispatchers = 1}, {.triggers = 1}};
 
 	(void)state;
 	assert_false(td_work_counts_nonzero(&none) || td_work_counts_nonzero(&brokers));

@@ -141,8 +141,8 @@ static void somewhere_to_go_is_waited_for_as_long_as_it_may_come(void **state)
 	assert_in_range(time_until_nowhere((struct td_peers){.registered = true}, 0, false), 20000, 23000);
 	/* Everything is being deleted. */
 	assert_in_range(
-		time_until_nowhere((struct td_peers){.registered = true, .coordinator = "other", .available = 2}, 2, true), 0,
-		500);
+		time_until_nowhere((struct td_peers){.registered = true, .coordinator = "other", .available = 2}, 2, true),
+		0, 500);
 }
 
 /* Somebody is waited for, and in the middle of it TiCDC's coordinator changes. */
@@ -215,7 +215,8 @@ static void waiting_for_ones_place_is_not_waiting_for_somewhere_to_go(void **sta
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_earlier_deadline = true, .has_draining = true};
+	s.others = (struct td_peers){
+		.registered = true, .coordinator = "other", .has_earlier_deadline = true, .has_draining = true};
 	s.goal.peers_terminating = 1;
 	script_delete(&s);
 	script_pass(&s, 100000);
@@ -246,7 +247,8 @@ static void a_marked_capture_waits_for_no_place(void **state)
 	script_begin(&s, TD_FAMILY_NATIVE);
 	s.goal.peers_terminating = s.others.has_terminating = s.others.has_earlier_deadline = 1;
 	script_drain(&s);
-	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_earlier_deadline = true, .has_draining = true};
+	s.others = (struct td_peers){
+		.registered = true, .coordinator = "other", .has_earlier_deadline = true, .has_draining = true};
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 90000);
 }
 

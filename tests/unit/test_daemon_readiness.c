@@ -244,7 +244,8 @@ static void a_ticdc_that_does_not_run_is_told_from_a_wrong_port(void **state)
 	(void)state;
 	start(&test);
 	peer_run_for(&test.peer, 30000);
-	assert_non_null(strstr(td_readiness_not_ready_reason(test.ready), "container capture does not run (ErrImageNeverPull)"));
+	assert_non_null(
+		strstr(td_readiness_not_ready_reason(test.ready), "container capture does not run (ErrImageNeverPull)"));
 	assert_int_equal(test.events, 1);
 	test.said_of_ticdc = "{\"name\":\"capture\",\"state\":{\"waiting\":{\"reason\":\"ContainerCreating\"}}}";
 	peer_run_for(&test.peer, 5000);
@@ -263,11 +264,13 @@ static void a_refused_user_is_told_from_a_missing_one(void **state)
 	(void)state;
 	start(&missing);
 	peer_run_for(&missing.peer, 5000);
-	assert_non_null(strstr(td_readiness_not_ready_reason(missing.ready), "TiCDC requires a user, and this sidecar has none"));
+	assert_non_null(
+		strstr(td_readiness_not_ready_reason(missing.ready), "TiCDC requires a user, and this sidecar has none"));
 	stop(&missing);
 	start(&refused);
 	peer_run_for(&refused.peer, 5000);
-	assert_non_null(strstr(td_readiness_not_ready_reason(refused.ready), "TiCDC refuses the sidecar's user or password"));
+	assert_non_null(
+		strstr(td_readiness_not_ready_reason(refused.ready), "TiCDC refuses the sidecar's user or password"));
 	stop(&refused);
 }
 
@@ -363,7 +366,8 @@ static void it_waits_for_changefeeds_that_replicated_when_its_predecessor_left(v
 	test.drains_json = drains;
 	start(&test);
 	peer_run_for(&test.peer, 20000);
-	assert_non_null(strstr(td_readiness_not_ready_reason(test.ready), "The slowest is default/orders, with a lag of 100 s"));
+	assert_non_null(
+		strstr(td_readiness_not_ready_reason(test.ready), "The slowest is default/orders, with a lag of 100 s"));
 	assert_true(has_event(&test, "Normal", "CatchingUp"));
 	assert_int_equal(test.events, 1);
 	test.lag_ms = 1000;

@@ -27,7 +27,7 @@ static bool is_over(struct test *test, int64_t now_s, int64_t orders_s, int64_t 
 						    {"default/search", (WALL_S + search_s) * 1000}};
 
 	return td_replication_lag_wait_is_over(&test->catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
-				   (WALL_S + now_s) * 1000, test->text);
+					       (WALL_S + now_s) * 1000, test->text);
 }
 
 static void nobody_waits_while_all_replicate(void **state)
@@ -120,8 +120,8 @@ static void an_error_is_no_news_unless_it_is_for_ever(void **state)
 	assert_non_null(strstr(test.text, "wait a moment"));
 	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &never, 5000, 0, test.text));
 	assert_non_null(strstr(test.text, "no such route"));
-	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &(struct td_error){.code = TD_ERR_TOO_LARGE}, 5000, 0,
-					test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &(struct td_error){.code = TD_ERR_TOO_LARGE},
+						    5000, 0, test.text));
 }
 
 int main(void)

@@ -57,7 +57,8 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 		assert_string_equal(td_json_get_string(body, "metadata.resourceVersion"), "7");
 		assert_non_null(td_json_get_string(body, "status.completionTime"));
 		(void)td_buf_append_format(&test->story, "close %.*s %s %s; ", (int)strcspn(name, "/"), name,
-					   td_json_get_string(body, "status.reason"), td_json_get_string(body, "status.message"));
+					   td_json_get_string(body, "status.reason"),
+					   td_json_get_string(body, "status.message"));
 	}
 	if (test->status)
 		peer_refuse(request, test->status, "Reason", "m");

@@ -34,8 +34,10 @@ static void start(struct test *test, const char *pod, const char *drains, const 
 	(void)cluster_run(&test->cluster, 100);
 	now_ms = td_loop_now_ms(test->cluster.peer.loop);
 	if (is_terminating)
-		test->ending = (struct td_termination){
-			.is_terminating = true, .since_ms = now_ms, .deadline_ms = now_ms + 600000, .until_ms = now_ms + 600000};
+		test->ending = (struct td_termination){.is_terminating = true,
+						       .since_ms = now_ms,
+						       .deadline_ms = now_ms + 600000,
+						       .until_ms = now_ms + 600000};
 	reconcile(test);
 }
 
@@ -172,7 +174,8 @@ static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **sta
 		struct test test;
 
 		start(&test, cases[i].pod, "", NULL, true);
-		test.ending.sidecar_hook_alone_ms = cases[i].is_alone ? td_loop_now_ms(test.cluster.peer.loop) - TD_HOOK_ALONE_MS : 0;
+		test.ending.sidecar_hook_alone_ms =
+			cases[i].is_alone ? td_loop_now_ms(test.cluster.peer.loop) - TD_HOOK_ALONE_MS : 0;
 		reconcile(&test);
 		goal = &td_target_core(test.target)->desired;
 		if (goal->is_down != cases[i].is_down || goal->has_ended != cases[i].has_ended)

@@ -60,8 +60,8 @@ static void a_pod_ends_when_it_is_deleted_or_both_hooks_wait(void **state)
 		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
 		struct td_termination ending = {0};
 
-		td_termination_update(&ending, cases[i].seen ? &mine : NULL, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms,
-			       config_with(RESERVE), 1000);
+		td_termination_update(&ending, cases[i].seen ? &mine : NULL, cases[i].ticdc_hook_ms,
+				      cases[i].sidecar_hook_ms, config_with(RESERVE), 1000);
 		assert_int_equal(ending.is_terminating, cases[i].ends);
 		assert_int_equal(ending.since_ms, cases[i].ends ? 1000 : 0);
 	}
@@ -235,11 +235,17 @@ static void a_hook_that_comes_late_has_time_for_a_proof(void **state)
 static void a_goal_with_any_difference_is_another_one(void **state)
 {
 	static const struct td_desired none = {0}, others[] = {
-							{.pod_terminating = true}, {.hook_waits = true},	 {.requested = true},
-							{.dry_run = true},    {.namespace_terminating = true}, {.since_ms = 1},
-							{.deadline_ms = 1},   {.peers_terminating = 1},	 {.is_down = true},
-							{.drained_remotely = true},
-						};
+							   {.pod_terminating = true},
+							   {.hook_waits = true},
+							   {.requested = true},
+							   {.dry_run = true},
+							   {.namespace_terminating = true},
+							   {.since_ms = 1},
+							   {.deadline_ms = 1},
+							   {.peers_terminating = 1},
+							   {.is_down = true},
+							   {.drained_remotely = true},
+						   };
 
 	(void)state;
 	assert_true(td_desired_equal(&none, &none));

@@ -58,11 +58,11 @@ static enum td_write decide(const char *helper, enum object kind, enum td_access
 		[BY_OTHER_FINAL] = {TD_HELP_GIVEN, OTHER, true, true},
 	};
 	struct td_drainrequest object = {.has_status = kind != NO_STATUS,
-				  .is_drained = flags & DRAINED,
-				  .help = objects[kind].help,
-				  .helper = objects[kind].helper ? td_hash_string(objects[kind].helper) : 0,
-				  .is_finished = objects[kind].is_over,
-				  .has_finished_annotation = objects[kind].has_end_mark};
+					 .is_drained = flags & DRAINED,
+					 .help = objects[kind].help,
+					 .helper = objects[kind].helper ? td_hash_string(objects[kind].helper) : 0,
+					 .is_finished = objects[kind].is_over,
+					 .has_finished_annotation = objects[kind].has_end_mark};
 	struct td_write_input input = {.object = kind == MISSING ? NULL : &object,
 				       .helper = helper,
 				       .access = access,

@@ -218,8 +218,11 @@ static void client_tells_what_the_server_said(void **state)
 		{200, NULL, "[1]", "patch drainrequests/status ns/name: the answer is no object", -1, TD_ERR_PROTOCOL},
 		{200, NULL, "", "patch drainrequests/status ns/name: bad JSON at byte ", -1, TD_ERR_PROTOCOL},
 	};
-	const struct td_kube_request request = {
-		.verb = TD_KUBE_MERGE_PATCH, .resource = &requests, .namespace_ = "ns", .name = "name", .subresource = "status"};
+	const struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH,
+						.resource = &requests,
+						.namespace_ = "ns",
+						.name = "name",
+						.subresource = "status"};
 	struct peer peer;
 
 	(void)state;

@@ -35,7 +35,8 @@ static const char *released_at(struct test *test, int64_t at_ms)
 	struct td_prestop_decision ticdc, sidecar;
 
 	test->input.now_ms = START_MS + at_ms;
-	test->core.desired.hook_waits = test->ending.is_terminating && test->input.waiting_since_ms[TD_HOOK_TICDC] != INT64_MAX;
+	test->core.desired.hook_waits =
+		test->ending.is_terminating && test->input.waiting_since_ms[TD_HOOK_TICDC] != INT64_MAX;
 	ticdc = td_prestop_decide_ticdc(&test->prestop, &test->input);
 	sidecar = td_prestop_decide_sidecar(&test->prestop, &test->input, test->is_reported);
 	if (ticdc.release)

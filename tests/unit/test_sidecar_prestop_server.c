@@ -114,7 +114,7 @@ static void hook_hears_progress_until_a_whole_answer_lets_it_go(void **state)
 	rig_run(&test.rig);
 	assert_let_go(&hook);
 	assert_string_equal(td_buf_str(&hook.outcome.streamed), "asking TiCDC\nasking TiCDC\nasking TiCDC\n"
-								 "2 tables left\n2 tables left\ndrained\n");
+								"2 tables left\n2 tables left\ndrained\n");
 	outcome_done(&hook.outcome);
 	close_gate(&test);
 }

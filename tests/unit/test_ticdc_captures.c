@@ -11,8 +11,8 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{changefeed='orders',namespace='default'} 2\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 
-static void on_seen(struct td_probed_capture *seen, size_t count, const struct td_strv *maintained, const struct td_error *err,
-		    void *userdata)
+static void on_seen(struct td_probed_capture *seen, size_t count, const struct td_strv *maintained,
+		    const struct td_error *err, void *userdata)
 {
 	static const char *const how[] = {"silent", "down", "alive"};
 	struct peer *peer = userdata;
@@ -36,12 +36,12 @@ static const char *look_at(struct peer *peer, const char *captures, const char *
 	peer->rules = rules;
 	peer->got[0] = '\0';
 	assert_non_null(td_captures_probe_start(&(struct td_captures_probe_options){.ticdc = peer->client,
-								    .loop = peer->loop,
-								    .through = &through,
-								    .except = but,
-								    .loads = loads,
-								    .timeout_ms = 200},
-					on_seen, peer));
+										    .loop = peer->loop,
+										    .through = &through,
+										    .except = but,
+										    .loads = loads,
+										    .timeout_ms = 200},
+						on_seen, peer));
 	peer_run(peer);
 	assert_int_equal(peer->err.code, TD_OK);
 	return peer->got;
@@ -90,7 +90,8 @@ static void without_a_list_nobody_is_asked(void **state)
 
 	peer->rules = rules;
 	(void)td_captures_probe_start(
-		&(struct td_captures_probe_options){.ticdc = peer->client, .loop = peer->loop, .through = &through, .except = ""},
+		&(struct td_captures_probe_options){
+			.ticdc = peer->client, .loop = peer->loop, .through = &through, .except = ""},
 		on_seen, peer);
 	peer_run(peer);
 	assert_int_equal(peer->err.code, TD_ERR_HTTP);

@@ -75,7 +75,7 @@ static void a_maintainer_is_ordered_to_another_capture(void **state)
 	peer_run(peer);
 	assert_string_equal(peer->got, "accepted");
 	assert_string_equal(td_buf_str(&peer->log), "POST /api/v2/changefeeds/orders/move_maintainer?keyspace=shop%26co"
-						     "&namespace=shop%26co&targetNodeID=" ID "&wait=false\n");
+						    "&namespace=shop%26co&targetNodeID=" ID "&wait=false\n");
 	assert_non_null(td_ticdc_post_move_maintainer(peer->client, &to, "default/orders", "a&b", on_accepted, peer));
 	peer_run(peer);
 	assert_int_equal(peer->err.code, TD_ERR_INVALID);

@@ -84,7 +84,7 @@ static void a_process_may_hold_10000_changefeeds(void **state)
 			&text, "ticdc_dispatchermanager_table_dispatcher_count{changefeed='cf-%d',namespace='default'} 1\n",
 			i % 10000));
 	assert_true(td_buf_append_str(&text, "ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"
-					      "ticdc_owner_ownership_counter 0\n"));
+					     "ticdc_owner_ownership_counter 0\n"));
 	{
 		const struct rule rules[] = {METRICS_OF(text.data), AFTER(ID, ",'liveness':0"), {0}};
 

@@ -38,17 +38,18 @@ static const char *pass(struct peer *peer, const struct rule *rules)
 	const struct td_ticdc_endpoint process = {.name = peer->address};
 	const struct td_node place = {.id = OTHER};
 	struct td_executor *moves = td_executor_new(&(struct td_executor_options){.context = &context,
-									 .process = &process,
-									 .capture = ID,
-									 .family = TD_FAMILY_NATIVE,
-									 .pass_finished = on_passed,
-									 .userdata = peer});
+										  .process = &process,
+										  .capture = ID,
+										  .family = TD_FAMILY_NATIVE,
+										  .pass_finished = on_passed,
+										  .userdata = peer});
 
 	peer->rules = rules;
 	td_buf_clear(&peer->log);
 	td_executor_set_destinations(moves, &place, 1);
-	td_executor_observe(moves,
-		     &(struct td_capture_load){.changefeeds = {NULL, changefeeds}, .changefeed_counts = {0, 2}, .counts = {0, 200}});
+	td_executor_observe(moves, &(struct td_capture_load){.changefeeds = {NULL, changefeeds},
+							     .changefeed_counts = {0, 2},
+							     .counts = {0, 200}});
 	peer_run(peer);
 	td_executor_free(moves);
 	return peer->got;

@@ -155,11 +155,13 @@ static void mode_and_mark_say_which_pods_get_it(void **state)
 
 		assert_int_equal(create(pod, cases[i].template, &real), cases[i].real);
 		assert_int_equal(container(pod, "ticdc-drain") != NULL, cases[i].real == TD_MUTATION_INJECTED);
-		assert_int_equal(td_json_get_map_value(pod, ANNOTATIONS, LEFT_OUT) != NULL, cases[i].real == TD_MUTATION_LEFT_OUT);
+		assert_int_equal(td_json_get_map_value(pod, ANNOTATIONS, LEFT_OUT) != NULL,
+				 cases[i].real == TD_MUTATION_LEFT_OUT);
 		assert_null(td_json_get_map_value(pod, ANNOTATIONS, "drain.ticdc.dev/rollout"));
 		assert_int_equal(create(tried, cases[i].template, &dry_run) == TD_MUTATION_INJECTED, cases[i].mode != NULL);
 		if (cases[i].mode)
-			assert_string_equal(td_json_get_map_value(tried, ANNOTATIONS, "drain.ticdc.dev/rollout"), cases[i].mode);
+			assert_string_equal(td_json_get_map_value(tried, ANNOTATIONS, "drain.ticdc.dev/rollout"),
+					    cases[i].mode);
 		json_decref(tried);
 		json_decref(pod);
 	}
@@ -201,7 +203,8 @@ static void probes_keep_the_former_grace_period(void **state)
 		assert_json(td_json_get_path(container(pod, "ticdc"), "startupProbe"), cases[i].probe);
 		assert_json(td_json_get_path(container(pod, "native"), "startupProbe"), cases[i].probe);
 		assert_json(td_json_get_path(container(pod, "ticdc"), "readinessProbe"), "{}");
-		assert_json(td_json_get_path(container(pod, "log"), "livenessProbe"), "{'terminationGracePeriodSeconds': 90}");
+		assert_json(td_json_get_path(container(pod, "log"), "livenessProbe"),
+			    "{'terminationGracePeriodSeconds': 90}");
 		json_decref(pod);
 	}
 }

@@ -77,7 +77,8 @@ static void changed_pod_comes_as_a_patch(void **state)
 	assert_true(EVP_DecodeBlock(text, (const unsigned char *)base64, (int)strlen(base64)) > 0);
 	patch = json_loads((const char *)text, 0, NULL);
 	assert_non_null(td_json_find(patch, "path", "/metadata/annotations"));
-	assert_non_null(td_json_find_by_name(td_json_get_path(td_json_find(patch, "path", "/spec"), "value.containers"), "s"));
+	assert_non_null(
+		td_json_find_by_name(td_json_get_path(td_json_find(patch, "path", "/spec"), "value.containers"), "s"));
 	json_decref(patch);
 	json_decref(response);
 }

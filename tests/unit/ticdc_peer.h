@@ -212,7 +212,10 @@ static inline void on_sharing(const struct td_response *answer, const struct td_
 {
 	struct peer *peer = userdata;
 
-	(void)snprintf(peer->got, sizeof(peer->got), "%s", answer->error ? "" : answer->shares_data ? "shared" : "not shared");
+	(void)snprintf(peer->got, sizeof(peer->got), "%s",
+		       answer->error	     ? ""
+		       : answer->shares_data ? "shared"
+					     : "not shared");
 	ended(peer, err);
 }
 

@@ -64,8 +64,9 @@ static LIST_HEAD(, td_kube_call) calls;
 static json_t *streamed; /* what PLACEHOLDER stands for */
 
 static const char *const verb_names[] = {
-	[TD_KUBE_GET] = "get",	   [TD_KUBE_LIST] = "list",   [TD_KUBE_WATCH] = "watch",   [TD_KUBE_CREATE] = "create",
-	[TD_KUBE_MERGE_PATCH] = "patch", [TD_KUBE_STRATEGIC_MERGE_PATCH] = "patch", [TD_KUBE_DELETE] = "delete",
+	[TD_KUBE_GET] = "get",	     [TD_KUBE_LIST] = "list",	      [TD_KUBE_WATCH] = "watch",
+	[TD_KUBE_CREATE] = "create", [TD_KUBE_MERGE_PATCH] = "patch", [TD_KUBE_STRATEGIC_MERGE_PATCH] = "patch",
+	[TD_KUBE_DELETE] = "delete",
 };
 
 /* ---- lifetimes ---- */
@@ -206,7 +207,8 @@ static void finish_with(struct td_kube_call *call, enum td_error_code code, cons
 
 static int status_code(const json_t *response)
 {
-	return td_json_string_equals(response, "kind", "Status") ? (int)json_integer_value(json_object_get(response, "code")) : 200;
+	return td_json_string_equals(response, "kind", "Status") ? (int)json_integer_value(json_object_get(response, "code"))
+								 : 200;
 }
 
 static void deliver_response(struct td_kube_call *call)
