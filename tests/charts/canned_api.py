@@ -218,6 +218,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def _discovery(self, path):
         if path == "/apis/admissionregistration.k8s.io/v1":
             return 200, {"kind": "APIResourceList", "groupVersion": "admissionregistration.k8s.io/v1", "resources": [] if self.server.webhook else [{"name": "mutatingadmissionpolicies"}]}
+        if path == "/version":
+            return 200, {"major": "1", "minor": "37", "gitVersion": "v1.37.0"}
         if path == "/api":
             return 200, {"kind": "APIVersions", "versions": ["v1"]}
         if path == "/apis":

@@ -10,7 +10,7 @@ import shlex
 import shutil
 
 from check_plugin import Lines, Managed, lose_node
-from rendering import NAMESPACE
+from rendering import CHART, NAMESPACE, render, run
 
 SEED = int(os.environ.get("SEED", "1"))
 
@@ -230,7 +230,8 @@ class Commands(Managed):
         self.install()
         forged = {
             "kubectl delete pod a; touch x": "kubectl OPTIONS delete pod a, touch x",
-            "kubectl delete pod $(touch x) `id` > y": "kubectl OPTIONS delete pod _(touch x) _id_ _ y",
+            "kubectl delete pod $(touch x) `id` > y": "kubectl OPTIONS delete pod __touch x) _id_ _ y",
+            "kubectl get pods =(id) .(e:id:)": "kubectl OPTIONS get pods =_id) ._e:id:)",  # zsh would run both
             "kubectl -n kube-system delete pod a": "kubectl OPTIONS delete pod a",
             "kubectl delete pod a -n kube-system --all": "kubectl OPTIONS delete pod a _n kube-system _-all",
             "kubectl get pods '--server=a' {-s,a}": "kubectl OPTIONS get pods _-server=a' _-s,a_",
@@ -275,6 +276,9 @@ class Templates(Lines):
             "twice": lambda text, _: f"{text}\n---\n{text}",
             "a List": lambda _, item: json.dumps({"apiVersion": "v1", "kind": "List", "items": [item, self.ROLE]}),
             "items": lambda text, _: f"items: [{role}]\n{text}",
+            # Old kubectls take any spelling of `items` for a list, each time they decode a document.
+            "Items in an item": lambda _, item: json.dumps(
+                {"apiVersion": "v1", "kind": "List", "items": [{**item, "Items": [self.ROLE]}]}),
             "duplicate keys": lambda text, _: f"{text}\napiVersion: {self.ROLE['apiVersion']}\nkind: ClusterRole\n",
             "a merge key": lambda text, _: f"role: &role {role}\n<<: *role\n" + text.split("\n", 2)[2],
             "another group": lambda text, _: text.replace("drain.ticdc.dev/v1alpha1", "example.com/v1"),
@@ -282,10 +286,26 @@ class Templates(Lines):
         for number, (trick, make_text) in enumerate(tricks.items()):
             for way in 0, 1:
                 with self.subTest(trick, way=way):
-                    situation = "older" if (number, way) in ((0, 0), (9, 1)) else "bare"
+                    situation = "older" if (number, way) in ((0, 0), (10, 1)) else "bare"
                     done, written = self.roll_out(situation, make_text, way)
                     self.assertEqual((done.returncode, written), (1, []), done)
                     self.assertIn("must be exactly one SidecarTemplate", done.stderr)
+
+    def test_the_charts_notes_take_any_text(self):
+        """The notes read the former text to warn of lost protection. A damaged text must not fail its own repair."""
+        self.install()
+        chart = self.path("chart")  # without objects, since the canned API server lacks some of their kinds
+        shutil.copytree(CHART, chart, ignore=lambda folder, names: [
+            name for name in names if name == "crds" or folder.endswith("templates") and name.endswith(".yaml")])
+        texts = {"metadata: x": False, "{metadata: {labels: x}, spec: x}": False}
+        for setting, warns in ("enabled=false", False), ("enabled=true", True), ("rollout=Look", False):
+            data = render("--set", "sidecarTemplate." + setting)["ConfigMap"]["data"]
+            texts[data["sidecartemplate.yaml"]] = warns
+        for text, warns in texts.items():
+            self.api.objects["configmaps"][0]["data"]["sidecartemplate.yaml"] = text
+            done = run("helm", "install", "ticdc-drain", chart, "-n", NAMESPACE, "--dry-run=server",
+                       "--kubeconfig", self.path("config"), env={"HOME": self.folder.name})
+            self.assertEqual((done.returncode, "no longer get a sidecar" in done.stdout), (0, warns), done)
 
     def test_the_namespace_is_the_releases(self):
         """kustomize leaves another namespace in the text."""
