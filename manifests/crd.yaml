@@ -86,7 +86,7 @@ spec:
                   description: How long this object is kept after the drain has finished. By default it is kept until you delete it.
             status:
               type: object
-              description: Written only by the sidecars and the preflight pod.
+              description: Written only by the sidecars and the controller.
               properties:
                 phase: {type: string, enum: [Pending, Draining, Drained, Undrained, DryRun, Failed]}
                 reason: {type: string, description: The reason for the phase in one word.}

@@ -27,7 +27,7 @@ replication-lag-seconds: {{ int .Values.replicationLagSeconds }}
 log-level: {{ .Values.logLevel }}
 {{- end }}
 
-{{/* What the sidecar and the preflight pod's container have in common. With isRollout this is the container of the preflight pod, and does the rollout: it
+{{/* What the sidecar and the controller's container have in common. With isRollout this is the container of the controller, and does the rollout: it
      knows the text of its release, and tries the sidecars' own token. That is said by the environment, since an image of an older release refuses options that
      it does not know. */}}
 {{- define "ticdc-drain.program" -}}

@@ -34,7 +34,7 @@ spec:
 {{- if or (.Values.sidecarTemplate).enabled (.Values.sidecarTemplate).rollout }}yes{{ end -}}
 {{- end }}
 
-{{/* Does the preflight pod run? By default it runs if the API server can add sidecars. It does the rollout that
+{{/* Does the controller run? By default it runs if the API server can add sidecars. It does the rollout that
      sidecarTemplate.rollout asks for, so false does not count then: `helm upgrade --reuse-values` brings it along from 0.2.0, where it was the default. */}}
 {{- define "ticdc-drain.hasPreflight" -}}
 {{- $isOpen := kindIs "invalid" .Values.preflight.enabled -}}
@@ -42,7 +42,7 @@ spec:
 {{- if or .Values.preflight.enabled (.Values.sidecarTemplate).rollout (and $isOpen (or $known (include "ticdc-drain.bringsTemplate" .))) }}yes{{ end -}}
 {{- end }}
 
-{{/* The account of a preflight pod that can do a rollout. Empty: it cannot, since the cluster does not know SidecarTemplates, and so may lack the
+{{/* The account of a controller that can do a rollout. Empty: it cannot, since the cluster does not know SidecarTemplates, and so may lack the
      ClusterRole, too. Before Kubernetes 1.30 the policy that limits that role cannot exist. The version counts only if the cluster's resources are
      known: `helm template` invents one. */}}
 {{- define "ticdc-drain.rolloutAccount" -}}

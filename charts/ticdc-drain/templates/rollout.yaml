@@ -1,6 +1,6 @@
 {{- $account := include "ticdc-drain.rolloutAccount" . }}
 {{- if and $account (include "ticdc-drain.hasPreflight" .) }}
-# The preflight pod's own account. It may do what the sidecars may, and what a rollout needs: the ClusterRole ticdc-drain-rollout, which the administrator
+# The controller's own account. It may do what the sidecars may, and what a rollout needs: the ClusterRole ticdc-drain-rollout, which the administrator
 # has installed, with the policy that limits it. That policy knows the account by the end of its name.
 apiVersion: v1
 kind: ServiceAccount
