@@ -233,7 +233,9 @@ def scenario_rollout_while_pods_become_fewer():
         wait_for("the last pod has its sidecar", lambda: cluster.pod("ticdc-2") and cluster.with_sidecar() == ["ticdc-2"] and cluster.is_ready("ticdc-2"), 60)
         cluster.kube("PATCH", f"{STATEFULSETS}/ticdc", {"spec": {"replicas": 2}})
         wait_for("the next one is drained", lambda: len(own_drains(cluster)) == 2, 60)
-        assert not cluster.pod("ticdc-2") and cluster.template()["status"]["pods"] == 2
+        surplus = cluster.pod("ticdc-2")  # the object stays for a moment after its containers have ended
+        assert not surplus or surplus["status"]["phase"] in ("Succeeded", "Failed"), surplus["status"]
+        assert cluster.template()["status"]["pods"] == 2
 
 
 def scenario_rollout_of_two_templates():
