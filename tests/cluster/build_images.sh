@@ -66,7 +66,8 @@ build docker.io/library/ticdc-drain:latest . Dockerfile --build-arg VERSION="$(g
 build docker.io/library/ticdc-sim:latest . tests/cluster/ticdc-sim.Dockerfile
 # What people upgrade from, and roll back to: the newest tag below HEAD, and until there is one, what was given out last.
 tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
-build_old released "${tag:-63f47e8}"
+build_old last "${tag:-0816bc0}"
+build_old released 63f47e8 # 0.2.0: its plugin brought the sidecars into the pods
 build_old first 63cea1d # given out first: its sidecars came by text that was merged into StatefulSets
 if [ ! -e "$cache/images/pause.tar" ] || [ tests/cluster/pause.c -nt "$cache/images/pause.tar" ]; then
   ${CC:-cc} -Os -static -s -o "$cache/images/pause" tests/cluster/pause.c

@@ -8,6 +8,7 @@ import json
 import subprocess
 import time
 
+import node
 from machine import CACHE, ENVIRONMENT, FOLDER
 from scenarios_plugin import lose_sidecar, plugin
 from scenarios_requests import apply, wait_phase
@@ -25,16 +26,19 @@ def cluster_part(chart, *action):
 
 
 class OldWorld(World):
-    """A release of the last version with three pods whose sidecars the API server has added, and a fourth pod beside them in the same TiCDC cluster: its
+    """A release of an older version (tag: its image and its tree) with three pods whose sidecars the API server has added, and a fourth pod beside them in the same TiCDC cluster: its
     sidecar is of the first version that there was, and came by text that was merged into its StatefulSet."""
 
-    def __init__(self, name, **values):
-        assert (FIRST_TREE / "commit").exists() and (OLD_TREE / "commit").exists(), "older versions are not in this history: git fetch --unshallow --tags"
+    def __init__(self, name, tag="released", **values):
+        self.tag = tag
+        assert (FIRST_TREE / "commit").exists() and (CACHE / tag / "commit").exists(), "older versions are not in this history: git fetch --unshallow --tags"
         super().__init__(name, install_with=None, start=False, pods=4)
         self.options = [f"--set={key}={value}" for key, value in {**self.values, "image.repository": IMAGE, "image.pullPolicy": "Never"}.items()]
-        self.kubectl("install", "ticdc-drain", str(OLD), *self.options, "--set=image.tag=released,preflight.enabled=true",
+        self.kubectl("install", "ticdc-drain", str(CACHE / tag / "charts" / "ticdc-drain"), "--skip-crds", *self.options, f"--set=image.tag={tag},preflight.enabled=true",
                      *(f"--set={key.replace('_', '.')}={value}" for key, value in values.items()), program="helm")
         kubectl("api-resources")
+        if values:
+            wait_for(f"{name}: pods get a sidecar", lambda: "ticdc-drain" in self.would_be(), 60)
         self.apply(self.bare_statefulset(3))
         self.add_merged()
         wait_for(f"{name}: all pods ready", self.ready, 180)
@@ -75,20 +79,24 @@ def old_ways(name):
     with_plugin = OldWorld(name + "-plugin")
     old_plugin(with_plugin, "rollout", "ticdc")
     yield with_plugin, lambda: (with_plugin.upgrade(), plugin(with_plugin, "upgrade"))
-    for goal, settings in (("value", ()), ("all-pods", ("sidecarTemplate.rollout=AllPods",))):
-        world = OldWorld(f"{name}-{goal}", sidecarTemplate_enabled="true")
-        yield world, lambda world=world, settings=settings: (world.upgrade(*settings), wait_for_template(world))
+    with_value = OldWorld(name + "-value", sidecarTemplate_enabled="true")
+    yield with_value, lambda: (with_value.upgrade(), wait_for_template(with_value))
+    cluster_part(CACHE / "last" / "charts" / "ticdc-drain", "apply")
+    all_pods = OldWorld(name + "-all-pods", "last", sidecarTemplate_rollout="AllPods")
+    yield all_pods, lambda: (all_pods.upgrade(), wait_for_template(all_pods))
 
 
 def scenario_released_rollout(name):
-    """Three releases of the last version are upgraded: running sidecars get the new image, and no TiCDC restarts."""
+    """Three releases of the last two versions are upgraded: running sidecars get the new image, and no TiCDC restarts."""
     cluster_part(NEW, "delete", "--ignore-not-found")
     cluster_part(OLD, "apply")
     rows, ways = [], list(old_ways(name))
     try:
         had = [(ticdc(world.pods()), world.sidecars()) for world, _ in ways]
-        assert all([image for image, _ in sidecars.values()].count("released") == 3 for _, sidecars in had), had
+        assert all([image for image, _ in sidecars.values()].count(world.tag) == 3 for (world, _), (_, sidecars) in zip(ways, had)), had
         cluster_part(NEW, "apply")
+        wait_for("the name ticdc is left to TiDB Operator", lambda: not any(
+            "ticdc" in kind.get("categories", []) for kind in node.read("/apis/drain.ticdc.dev/v1alpha1")["resources"]), 30)
         with concurrent.futures.ThreadPoolExecutor(len(ways)) as pool:
             list(pool.map(lambda way: way[1](), ways))
         for (world, _), (runs, sidecars) in zip(ways, had):

@@ -51,11 +51,13 @@ class Rollout(World):
         if deploy:
             self.deploy_bare()
         self.settings = {**self.values, "image.tag": "latest", "image.pullPolicy": "Never"}
+        self.json_settings = {}
         if rollout:
             self.set_values(rollout=rollout)
 
     def text(self, release="ticdc-drain"):
         options = [f"--set={name}={value}" for name, value in self.settings.items()]
+        options += [f"--set-json={name}={json.dumps(value)}" for name, value in self.json_settings.items()]
         return self.kubectl("template", release, str(CHART), "--skip-crds", "--kube-version=1.37.0", *options, program="helm")
 
     def set_values(self, rollout=None, **values):
@@ -133,6 +135,12 @@ def scenario_rollout_by_apply(name):
         assert world.sidecars() == ["latest"] * 3
         world.replaced("kubectl apply: AllPods", before, began)
         world.wait_settled()
+
+        runs = ticdc(world.pods())
+        world.kubectl("set", "image", "pod/ticdc-0", "ticdc-drain=docker.io/library/ticdc-drain:last")  # as a rollback does
+        wait_for("the image is set back", lambda: world.sidecars() == ["latest"] * 3, 120)
+        world.wait_reason("Complete")
+        assert ticdc(world.pods()) == runs
 
         before, began = world.pods(), time.time()
         world.set_values("Remove")

@@ -9,13 +9,17 @@ import urllib.error
 
 import guide
 import node
+from machine import CACHE
 from scenarios_plugin import plugin
 from scenarios_pods import scenario_pods_of_a_controller, sidecars
+from scenarios_rollout import Rollout
 from scenarios_stops import delete, evict, expect_drained
 from world import World, kubectl, wait_for
 
 WEBHOOK, ITS = "ticdc-drain", "app.kubernetes.io/name=ticdc-drain-webhook"
 NAMESPACES = ["webhook", "webhook-more", "webhook-operator"]
+INSTALL = guide.plain("helm upgrade --install ticdc-drain-webhook")
+INSTALL_LAST_RELEASE = f"CHART={CACHE}/last/charts/ticdc-drain TAG=last\n{INSTALL[INSTALL.index('helm '):]}"  # today's CRDs stay
 
 
 def leave_alone(namespaces):
@@ -26,11 +30,12 @@ def leave_alone(namespaces):
 
 
 @contextlib.contextmanager
-def webhook():
-    """Installed by the documented command."""
-    leave_alone(NAMESPACES)
+def webhook(*namespaces, commands=INSTALL):
+    """In place of the policies, for these namespaces."""
+    leave_alone(namespaces)
     try:
-        guide.run(guide.plain("helm upgrade --install ticdc-drain-webhook"), WEBHOOK)
+        wait_for("an earlier webhook is gone", lambda: not node.read(f"/api/v1/namespaces/{WEBHOOK}"), 120)
+        guide.run(commands, WEBHOOK)
         yield
     finally:
         kubectl("uninstall", "ticdc-drain-webhook", "-n", WEBHOOK, program="helm", check=False)
@@ -45,6 +50,7 @@ class Making(threading.Thread):
         super().__init__(daemon=True)
         self.path, self.ended, self.made, self.bare = "/api/v1/namespaces/webhook-more/pods", threading.Event(), 0, []
         self.spec = {**world.bare_pod(), "nodeSelector": {"no": "node"}}
+        wait_for("the last pods are gone", lambda: not node.read("/api/v1/namespaces/webhook-more"), 120)
         kubectl("create", "namespace", "webhook-more")
         kubectl("apply", "-f", "-", stdin=world.text("sidecartemplate.yaml").replace("namespace: webhook", "namespace: webhook-more"))
 
@@ -112,10 +118,14 @@ def says(world, words):
 
 
 def scenario_webhook(name):
-    """A rollout, deletions, an operator that writes its pods again and again; the webhook's pods evicted and its certificate renewed, without a pod that
+    """An upgrade, a rollout, deletions, an operator that writes its pods again and again; the webhook's pods evicted and its certificate renewed, without a pod that
     lacks its sidecar. TiCDC starts while no webhook is there, and where its sidecar is refused; the next rollout mends both."""
-    with webhook():
+    with webhook(*NAMESPACES, commands=INSTALL_LAST_RELEASE):
         with World(name, values={"preflight.enabled": "true"}, start=False) as world:
+            with Making(world) as making:
+                guide.run(INSTALL, WEBHOOK)
+                kubectl("rollout", "status", "deployment/ticdc-drain-webhook", "-n", WEBHOOK, "--timeout=100s")
+            assert making.made > 20 and not making.bare, (making.made, making.bare)
             world.deploy_bare()
             plugin(world, "rollout")
             assert sidecars(world) == world.count
@@ -149,7 +159,25 @@ def lose_two_sidecars(world):
     wait_for("it is back", lambda: "ticdc-drain" in world.would_be(), 60)
     plugin(world, "rollout")
     assert sidecars(world) == world.count
+    lose_refused_sidecar(world)
+
+
+def lose_refused_sidecar(world):
     refuse_sidecars(world)
-    expect_bare(world, "ticdc-2", "its sidecar is refused")
+    expect_bare(world, "ticdc-1", "its sidecar is refused")
+    assert "drain.ticdc.dev/left-out" in world.pod("ticdc-1")["metadata"]["annotations"]
     kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", world.namespace)
     wait_for("a pod with a sidecar is taken", lambda: "ticdc-drain" in world.would_be(), 60)
+
+
+def scenario_sidecar_is_refused(name):
+    """With the policies, too, TiCDC starts without a sidecar that the API server refuses. When the refusal is over, the rollout brings it back."""
+    with Rollout(name, "AllPods", deploy=False, pods=2) as world:
+        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.deploy_bare()
+        world.wait_reason("Complete")
+        lose_refused_sidecar(world)
+        assert world.items("events", fieldSelector="reason=ProtectionLost")
+        world.wait_reason("Complete", timeout=200)
+        assert len(world.sidecars()) == world.count
+        return world.finish()
