@@ -10,6 +10,8 @@
 
 /* With more peers than this, some are not asked, and those count as alive. */
 #define PEERS_MAX 100
+/* A container that has run for this long without listening is not starting a TiCDC. */
+#define START_MS (2 * 60 * 1000)
 
 struct td_prober {
 	const struct td_context *context;
@@ -18,8 +20,12 @@ struct td_prober {
 	struct peer {
 		struct td_prober *prober;
 		struct td_ticdc_call *call; /* NULL once it has ended */
-		bool is_new;		    /* its TiCDC has not come up yet */
-		bool is_terminating;	    /* its pod will have a successor */
+		/* The peer's TiCDC has not come up yet. */
+		bool is_new;
+		/* The peer's pod is terminating, so it will have a successor. */
+		bool is_terminating;
+		/* The peer's pod no longer exists, so its DNS name may not resolve. */
+		bool is_orphan;
 	} peers[PEERS_MAX];
 	size_t count, pending;
 	bool has_lost_peer, has_drained_peer;
@@ -66,6 +72,7 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 	bool is_local = err->code == TD_OK && strcmp(answer->status.id, prober->capture) == 0;
 	bool is_absent = is_local || err->sys_errno == ECONNREFUSED;
 	bool is_drained = !is_local && err->code == TD_OK && answer->status.liveness > TD_ALIVE;
+	bool has_no_response = err->code != TD_OK && !err->http_status;
 
 	peer->call = NULL;
 	prober->pending--;
@@ -73,7 +80,7 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 		result->starting = true;
 	else if (is_drained)
 		prober->has_drained_peer = true;
-	else if (is_absent || is_unreachable(err))
+	else if (is_absent || is_unreachable(err) || (peer->is_orphan && has_no_response))
 		prober->has_lost_peer = true;
 	else
 		result->alive = true;
@@ -99,13 +106,18 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_endpoin
 
 /* True if the pod's TiCDC has not come up yet. A process that has run and crashed is lost: the
  * kubelet may restart it, but with a backoff of up to five minutes. */
-static bool is_in_first_start(const struct td_kube_object *object, const struct td_strv *started)
+static bool is_in_first_start(const struct td_prober_options *options,
+			      const struct td_kube_object *object)
 {
 	const struct td_pod *pod = td_pod_of(object);
+	const struct td_strv *started = options->started;
+	int64_t now_wall_ms = td_loop_wall_ms(options->context->loop);
 	/* A sidecar is Ready only after its TiCDC has responded. */
 	bool has_responded = pod->ready && pod->sidecar == TD_SIDECAR_RUNS;
 
 	if (has_responded || pod->restarts > 0 || pod->ended_wall_ms)
+		return false;
+	if (pod->started_wall_ms && now_wall_ms - pod->started_wall_ms >= START_MS)
 		return false;
 	return !td_strv_contains((const char *const *)started->at, started->count, object->uid);
 }
@@ -114,7 +126,7 @@ static bool is_in_first_start(const struct td_kube_object *object, const struct 
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options,
 		      const struct td_kube_object *pod, const char *own)
 {
-	const struct peer facts = {.is_new = is_in_first_start(pod, options->started),
+	const struct peer facts = {.is_new = is_in_first_start(options, pod),
 				   .is_terminating = td_pod_is_terminating(pod)};
 	const char *advertised = NULL;
 	char address[TD_ADDRESS_MAX];
@@ -132,6 +144,15 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 		     &(struct td_ticdc_endpoint){.name = advertised ? advertised : address,
 						 .connect_to = address},
 		     facts);
+}
+
+/* True if both addresses name pods of the same headless Service. */
+static bool is_same_service(const char *a, const char *b)
+{
+	const char *a_service = strchr(a, '.');
+	const char *b_service = strchr(b, '.');
+
+	return a_service && b_service && strcmp(a_service, b_service) == 0;
 }
 
 struct td_prober *td_prober_start(const struct td_prober_options *options,
@@ -158,8 +179,9 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 			td_pod_for_address(context->pods, node->address, own);
 
 		if (node != local && (!host || strcmp(host->name, context->pod_name) == 0))
-			send_request(prober, &(struct td_ticdc_endpoint){.name = node->address},
-				     (struct peer){0});
+			send_request(
+				prober, &(struct td_ticdc_endpoint){.name = node->address},
+				(struct peer){.is_orphan = is_same_service(node->address, own)});
 	}
 	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
 	if (!prober->count && !prober->result.starting)

@@ -21,28 +21,33 @@ enum verdict { LOST, STARTING, ALIVE };
 
 static const struct row {
 	const char *name, *pods;
-	const char *status; /* the response at LISTENS; NULL: none comes */
+	const char *status; /* the response at LISTENS; NULL: none comes; "": the connection breaks */
 	enum verdict verdict;
-	bool lists_foreign_capture;
+	const char *listed_host; /* of a capture that TiCDC lists, and that has no pod here */
 } rows[] = {
-	{"responds", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "0"), ALIVE, false},
-	{"responds with garbage", POD("a", "", LISTENS), "<html>", ALIVE, false},
-	{"is silent", POD("a", "", LISTENS), NULL, LOST, false},
-	{"is silent and terminating", POD("a", DELETED, LISTENS), NULL, LOST, false},
-	{"is the local process", POD("a", "", LISTENS TICDC("'restartCount':1")), STATUS("mine", "0"), LOST, false},
-	{"was drained", POD("a", "", LISTENS), STATUS("x", "2"), STARTING, false},
-	{"was drained, and the third pod is lost", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "2"), LOST, false},
-	{"was drained and is being replaced", POD("a", DELETED, LISTENS) "," CRASHED, STATUS("x", "2"), STARTING, false},
-	{"has no IP yet", POD("a", "", "") "," CRASHED, NULL, STARTING, false},
-	{"does not listen yet", POD("a", "", REFUSES TICDC("'restartCount':0")), NULL, STARTING, false},
-	{"has stopped and is terminating", POD("a", DELETED, REFUSES TICDC("'restartCount':1")), NULL, STARTING, false},
-	{"crashes", CRASHED, NULL, LOST, false},
+	{"responds", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "0"), ALIVE, NULL},
+	{"responds with garbage", POD("a", "", LISTENS), "<html>", ALIVE, NULL},
+	{"is silent", POD("a", "", LISTENS), NULL, LOST, NULL},
+	{"is silent and terminating", POD("a", DELETED, LISTENS), NULL, LOST, NULL},
+	{"is the local process", POD("a", "", LISTENS TICDC("'restartCount':1")), STATUS("mine", "0"), LOST, NULL},
+	{"was drained", POD("a", "", LISTENS), STATUS("x", "2"), STARTING, NULL},
+	{"was drained, and the third pod is lost", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "2"), LOST, NULL},
+	{"was drained and is being replaced", POD("a", DELETED, LISTENS) "," CRASHED, STATUS("x", "2"), STARTING, NULL},
+	{"has no IP yet", POD("a", "", "") "," CRASHED, NULL, STARTING, NULL},
+	{"does not listen yet", POD("a", "", REFUSES TICDC("'restartCount':0")), NULL, STARTING, NULL},
+	{"has stopped and is terminating", POD("a", DELETED, REFUSES TICDC("'restartCount':1")), NULL, STARTING, NULL},
+	{"has refused since its start long ago",
+	 POD("a", "", REFUSES TICDC("'state':{'running':{'startedAt':'2001-01-01T00:00:00Z'}}")), NULL, LOST, NULL},
+	{"crashes", CRASHED, NULL, LOST, NULL},
 	{"has ended", POD("a", "", REFUSES TICDC("'state':{'terminated':{'finishedAt':'2026-01-01T00:00:00Z'}}")), NULL,
-	 LOST, false},
-	{"refuses and is still Ready", POD("a", "", REFUSES READY TICDC("'restartCount':0")), NULL, LOST, false},
-	{"refuses and has responded before", POD("started", "", REFUSES), NULL, LOST, false},
-	{"runs in another namespace", CRASHED, STATUS("x", "0"), ALIVE, true},
-	{"does not exist", POD("local", "", REFUSES), NULL, ALIVE, false},
+	 LOST, NULL},
+	{"refuses and is still Ready", POD("a", "", REFUSES READY TICDC("'restartCount':0")), NULL, LOST, NULL},
+	{"refuses and has responded before", POD("started", "", REFUSES), NULL, LOST, NULL},
+	{"runs in another namespace", CRASHED, STATUS("x", "0"), ALIVE, "x.other.localhost"},
+	{"fails in another namespace", CRASHED, "", ALIVE, "x.other.localhost"},
+	{"fails, and its pod is gone", CRASHED, "", LOST, "x.peer.localhost"},
+	{"responds, and its pod is not known yet", CRASHED, STATUS("x", "0"), ALIVE, "x.peer.localhost"},
+	{"does not exist", POD("local", "", REFUSES), NULL, ALIVE, NULL},
 };
 
 struct test {
@@ -69,6 +74,8 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	peer_set_header(request, "Content-Type", "application/json");
 	if (!strstr(request->uri, "/api/v1/status"))
 		peer_reply_list(peer, request, strstr(request->uri, "/pods?") ? pods : "");
+	else if (status && !status[0])
+		peer_hang_up(peer, request->http);
 	else if (status)
 		peer_reply(request, 200, status);
 	else
@@ -100,8 +107,8 @@ static enum verdict probe(const struct row *row)
 {
 	struct test test = {.row = row};
 	char uid[] = "started", *uids[] = {uid, NULL};
-	struct td_node foreign = {.id = "x"};
-	const struct td_nodes nodes = {.at = &foreign, .count = row->lists_foreign_capture};
+	struct td_node listed[] = {{.id = "mine"}, {.id = "x"}};
+	const struct td_nodes nodes = {.at = listed, .count = row->listed_host ? 2 : 0};
 	const struct td_strv started = {.at = uids, .count = 1};
 	struct td_context context = {.namespace_ = "ns", .pod_name = "local", .pod_uid = "local"};
 	const struct td_prober_options options = {
@@ -114,7 +121,8 @@ static enum verdict probe(const struct row *row)
 	context.kube = test.peer.client;
 	context.process.name = context.process.connect_to = test.peer.server + strlen("http://");
 	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
-	(void)td_strlcpy_utf8(foreign.address, sizeof(foreign.address), context.process.name);
+	td_pod_address("local.peer.localhost", context.process.name, listed[0].address);
+	td_pod_address(row->listed_host ? row->listed_host : "", context.process.name, listed[1].address);
 	follow(&context, (struct td_informer_options){.changed = on_changed, .failed = on_failed}, &pods, &drains);
 	peer_run_for(&test.peer, 1000);
 
