@@ -6,7 +6,7 @@
 
 #define VERB(name) (1u << TD_KUBE_##name)
 #define READ (VERB(GET) | VERB(LIST) | VERB(WATCH))
-#define PATCHES (VERB(PATCH) | VERB(MERGE))
+#define PATCHES (VERB(MERGE_PATCH) | VERB(STRATEGIC_MERGE_PATCH))
 
 /* ---- RBAC ---- */
 
@@ -17,10 +17,10 @@ static const struct {
 } rights[] = {
 	{"pods", "", READ | VERB(CREATE) | PATCHES},
 	{"pods", "eviction", VERB(CREATE)},
-	{"drainrequests", "", READ | VERB(CREATE) | VERB(PATCH) | VERB(DELETE)},
-	{"drainrequests", "status", VERB(PATCH)},
+	{"drainrequests", "", READ | VERB(CREATE) | VERB(MERGE_PATCH) | VERB(DELETE)},
+	{"drainrequests", "status", VERB(MERGE_PATCH)},
 	{"sidecartemplates", "", READ},
-	{"sidecartemplates", "status", VERB(PATCH)},
+	{"sidecartemplates", "status", VERB(MERGE_PATCH)},
 	{"events", "", VERB(CREATE) | PATCHES},
 	{"statefulsets", "", VERB(LIST)},
 	{"deployments", "", VERB(LIST)},
