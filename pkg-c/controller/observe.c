@@ -366,6 +366,8 @@ static void observe_subject(struct td_observer *observer, uint64_t membership, i
 		.pod = pod, .pod_is_missing = (int64_t)snapshot->count < snapshot->expected};
 	enum td_destination destination;
 
+	for (size_t i = 0; i < snapshot->count; i++)
+		subject.ready_pods += td_pod_of(observer->objects[i])->ready;
 	set_probe_scope(observer, pod, membership);
 	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms,
 					    &snapshot->ticdc);

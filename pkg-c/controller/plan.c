@@ -318,8 +318,7 @@ static bool is_outdated(const struct td_pod_snapshot *pod)
 
 static bool keeps_sidecar(const struct td_pod_snapshot *pod)
 {
-	return is_outdated(pod) || pod->is_merged ||
-	       (pod->opted_out && pod->sidecar != TD_SIDECAR_NONE);
+	return is_outdated(pod) || pod->is_merged;
 }
 
 static bool awaits_dry_drain(const struct td_pod_snapshot *pod)

@@ -203,21 +203,23 @@ static void describe_replacement(const struct td_snapshot *snapshot,
 		       snapshot->replaced_pod);
 }
 
-static void describe_futile(const struct td_snapshot *snapshot, const char *pod, char *message)
+static void describe_futile(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+			    char *message)
 {
-	append(message,
-	       "%s is new, but does not match the SidecarTemplate, although a dry run does. ", pod);
+	append(message, "%s is new, but ", pod->is_target ? pod->name : "a replaced pod");
+	append(message, "does not match the SidecarTemplate, although a dry run does. ");
 	append(message,
 	       "Was the webhook away, or does a policy or another release change new pods? ");
-	append(message, "kubectl get pod %s -o yaml. ", pod);
-	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX)
+	if (pod->is_target)
+		append(message, "kubectl get pod %s -o yaml. ", pod->name);
+	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX) {
 		append(message, "It is replaced again after %s",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
-	else
-		append(message,
-		       "It was replaced %d times. When the cause is fixed, set rollout to Look, "
-		       "and back to %s",
-		       TD_REPLACEMENTS_MAX, td_rollout_mode_name(snapshot->mode));
+		return;
+	}
+	append(message, "It was replaced %d times. ", TD_REPLACEMENTS_MAX);
+	append(message, "When the cause is fixed, set rollout to Look, and back to %s",
+	       td_rollout_mode_name(snapshot->mode));
 }
 
 static void describe_failed_drain(const struct td_pod_snapshot *pod, char *message)
@@ -292,9 +294,6 @@ static void describe_kept_sidecar(const struct td_pod_snapshot *pod, char *messa
 	if (pod->is_merged)
 		append(message, "it is a part of the owner's pod template. Take it out there "
 				"(docs/merge.md)");
-	else if (pod->opted_out)
-		append(message,
-		       "it opts out, so it is left alone. Remove its annotation " TD_INJECT);
 	else
 		append(message, "rolloutOnly names another owner. Clear that value");
 }
@@ -396,7 +395,7 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		describe_replacement(snapshot, plan->pod, into);
 		break;
 	case TD_SITUATION_FUTILE:
-		describe_futile(snapshot, pod->name, into);
+		describe_futile(snapshot, pod, into);
 		break;
 	case TD_SITUATION_AWAITING_PROGRESS:
 		append(into,

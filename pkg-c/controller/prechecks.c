@@ -36,7 +36,7 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 	case TD_CHECK_NAMESPACE:
 		return pods;
 	case TD_CHECK_EVICTION:
-		return td_key_add(pods, subject);
+		return td_key_add(td_key_add(pods, subject), prechecks->ready_pods);
 	case TD_CHECK_CLUSTER:
 	case TD_CHECK_ADMISSION:
 		return replacement;
@@ -197,6 +197,7 @@ static void set_subject(struct td_prechecks *prechecks, const struct td_precheck
 	prechecks->pod_is_terminating = pod && pod->terminating;
 	prechecks->pod_is_drained = pod && td_replacement_started(pod);
 	prechecks->pod_is_missing = subject->pod_is_missing;
+	prechecks->ready_pods = subject->ready_pods;
 }
 
 static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,

@@ -34,6 +34,8 @@ struct td_prechecks_subject {
 	const struct td_pod_snapshot *pod;
 	/* True if the owner would create a pod without any being deleted first. */
 	bool pod_is_missing;
+	/* A budget's response depends on the number of Ready pods. */
+	size_t ready_pods;
 	/* The input of PodsFound. Its members cache, filter and pod are filled in here. */
 	struct td_pods_found_input pods_found;
 };

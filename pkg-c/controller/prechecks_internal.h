@@ -55,6 +55,7 @@ struct td_prechecks {
 	bool pod_is_terminating;
 	bool pod_is_drained;
 	bool pod_is_missing;
+	size_t ready_pods;
 
 	/* The last subject pod that was listed. It stays when all pods are gone. */
 	json_t *pod;

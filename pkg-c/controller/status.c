@@ -198,6 +198,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	if (err->code != TD_OK) {
 		writer->rejection = *err;
 		writer->rejected_ms = now_ms;
+		if (td_error_is_transient(err) && !is_conflict)
+			writer->may_have_written = true;
 		writer->failures++;
 		writer->retry_ms =
 			now_ms + td_backoff_ms(writer->failures, is_conflict ? 250 : RETRY_FIRST_MS,
@@ -209,6 +211,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	announce(writer);
 	writer->written = writer->sent;
 	writer->failures = 0;
+	writer->may_have_written = false;
 	memset(&writer->response, 0, sizeof(writer->response));
 	td_stored_status_from_json(object, &writer->response);
 	(void)td_strlcpy_utf8(writer->response_version, sizeof(writer->response_version),
@@ -251,7 +254,7 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 	td_streak_update(&writer->foreign, is_foreign, clock->now_ms);
 	if (!is_foreign)
 		return false;
-	if (is_superseded && !writer->failures)
+	if (is_superseded && !writer->may_have_written)
 		return !td_streak_lasts_or_wake(&writer->foreign, FOREIGN_MAX_MS, clock);
 	if (has_news)
 		return false;

@@ -71,6 +71,8 @@ struct td_status_writer {
 	uint64_t foreign_key;
 	unsigned foreign_writes;
 
+	/* True if a write has got no definite response, and so may have been stored. */
+	bool may_have_written;
 	unsigned failures;
 	int64_t retry_ms;
 	/* The API server has rejected all writes since then, the last time with this error. */
