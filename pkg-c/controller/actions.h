@@ -5,10 +5,10 @@
 
 #include "controller/observe.h"
 
-/* Starts with its first two members. */
+/* To initialize it, set its first two members and zero the others. */
 struct td_actions {
 	struct td_queue *queue;
-	/* It is told what each action was, and how it ended. */
+	/* Each action and its result are entered into the observer's ledger and history. */
 	struct td_observer *observer;
 
 	/* The last action, and how often it was sent in a row. */

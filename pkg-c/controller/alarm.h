@@ -6,7 +6,7 @@
 #include "controller/events.h"
 #include "controller/snapshot.h"
 
-/* Starts with its first four members. */
+/* To initialize it, set its first four members and zero the others. */
 struct td_alarm {
 	struct td_queue *queue;
 	struct td_event_recorder *events;

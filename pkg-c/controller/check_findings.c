@@ -47,7 +47,7 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 	};
 }
 
-/* Has the checks from first to last repeated soon, for as long as their condition is False. */
+/* Records whether these checks are refused. A refused check is repeated sooner. */
 static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, enum td_check last,
 			   bool is_refused, int64_t now_ms)
 {
@@ -55,8 +55,9 @@ static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, 
 		td_streak_update(&prechecks->checks[id].result.refusals, is_refused, now_ms);
 }
 
-/* A wrong pod just after a new spec is no refusal. Nor is a rejected sidecar, until a dry run after
- * the control was rejected, too: another refusal may have ended between the first two requests. */
+/* True if this refusal counts only when a later dry run repeats it. Just after a new spec,
+ * admission may still use the old spec. And if a general refusal ends between a dry run and its
+ * control, the sidecar looks like the cause although it is not. */
 static bool needs_confirmation(const struct td_prechecks *prechecks,
 			       const struct td_condition *admitted)
 {

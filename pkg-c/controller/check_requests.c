@@ -9,8 +9,7 @@
 
 #include <string.h>
 
-/* Longer than the API server waits for a webhook, so that its error arrives and names the webhook.
- */
+/* Longer than any webhook's timeout, so that the API server's error names the webhook. */
 #define DRY_RUN_TIMEOUT_MS 35000
 
 static const struct td_kube_resource services = {"", "v1", "services"};
@@ -30,10 +29,10 @@ static void on_pod(json_t *pod, void *userdata)
 	struct check *check = userdata;
 	const char *uid = td_json_get_string_or(pod, "metadata.uid", "");
 
-	check->harvest.versions +=
+	check->incoming.versions +=
 		version_key(uid, td_json_get_string_or(pod, "metadata.resourceVersion", ""));
 	if (strcmp(uid, check->prechecks->pod_uid) == 0)
-		replace_json(&check->harvest.kept, pod);
+		replace_json(&check->incoming.kept, pod);
 }
 
 static void on_any_pod(json_t *pod, void *userdata)
@@ -46,7 +45,7 @@ static void on_any_pod(json_t *pod, void *userdata)
 						  prechecks->template.container);
 
 	if (!td_pod_is_terminal(pod) && !td_pod_is_meant_to_end(pod))
-		check->harvest.stray_pods += has_sidecar || has_container;
+		check->incoming.stray_pods += has_sidecar || has_container;
 }
 
 static void on_workload(json_t *workload, void *userdata)
@@ -54,7 +53,8 @@ static void on_workload(json_t *workload, void *userdata)
 	struct check *check = userdata;
 	json_t *page = json_pack("{s:[O]}", "items", workload);
 
-	td_workloads_keep(check->harvest.kept, kind_of(check->id), page, &check->prechecks->filter);
+	td_workloads_keep(check->incoming.kept, kind_of(check->id), page,
+			  &check->prechecks->filter);
 	json_decref(page);
 }
 
@@ -65,22 +65,23 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* Without these answers the rollout would miss that an owner is paused or scaled. */
+	/* Without the Cluster or the owners, the rollout would miss a pause or a scale change. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
-/* True if the error is a "no" that needs no confirmation. */
+/* True if the error counts as the check's answer the first time that it occurs. */
 static bool is_definite(const struct check *check, const struct td_error *err)
 {
 	bool needs_optional_right = lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER ||
 				    check->id == TD_CHECK_SERVICE || check->id == TD_CHECK_QUOTAS;
+	bool was_never_allowed = err->http_status == 403 && !check->answer.kept;
 
+	/* The pod is gone, which the watch will report. That is no refusal of its eviction. */
 	if (check->id == TD_CHECK_EVICTION && err->http_status == 404)
-		return false; /* The pod is gone, which the watch will report. */
-	if (needs_optional_right && err->http_status == 403 && !check->answer.kept &&
-	    check->has_witness)
+		return false;
+	if (needs_optional_right && was_never_allowed && check->api_server_works)
 		return true;
 	return td_error_patience_ms(err, false) == 0;
 }
@@ -90,19 +91,20 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	struct td_prechecks *prechecks = check->prechecks;
 
 	json_decref(check->answer.kept);
-	check->answer = check->harvest;
-	check->harvest = (struct harvest){0};
+	check->answer = check->incoming;
+	check->incoming = (struct payload){0};
 	check->answer_err = *err;
 	check->result.kind = TD_RESULT_ANSWERED;
 	check->result.key = check->sent_key;
 	td_query_answered(&check->result.time, check->sent_ms, now_ms);
-	/* td_check_schedule() extends this, as far as the pace allows. */
+	/* A provisional expiry. td_check_schedule() sets the real expiry, which depends on the
+	 * pace. */
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
+	/* The watch counts as lagging until the next reconcile has compared it with this list. */
 	if (check->id == TD_CHECK_PODS)
-		td_streak_update(&prechecks->watch_lag, true,
-				 now_ms); /* until the watch has matched */
+		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)
 		replace_json(&prechecks->answered_pod, prechecks->sent_pod);
 	if (lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER)
@@ -116,8 +118,8 @@ static void handle_error(struct check *check, const struct td_error *err, int64_
 	int64_t patience_ms = td_error_patience_ms(err, check->prechecks->pod_is_drained);
 	bool is_answer = is_definite(check, err);
 
-	json_decref(check->harvest.kept);
-	check->harvest = (struct harvest){0};
+	json_decref(check->incoming.kept);
+	check->incoming = (struct payload){0};
 	if (is_answer && td_check_is_dispensable(check, err)) {
 		td_streak_update(&result->errors, false, now_ms);
 		store_answer(check, err, now_ms);
@@ -127,21 +129,26 @@ static void handle_error(struct check *check, const struct td_error *err, int64_
 	result->error_ms = now_ms;
 	check->err = *err;
 	check->err_lasts =
-		check->has_witness && check->sent_ms - result->errors.since_ms >= patience_ms;
+		check->api_server_works && check->sent_ms - result->errors.since_ms >= patience_ms;
 	if (check->err_lasts && td_check_is_dispensable(check, err) && err->http_status != 404)
 		store_answer(check, err, now_ms);
+}
+
+static bool has_watched_generation(const struct check *check, const json_t *template)
+{
+	int64_t generation = 0;
+
+	(void)td_json_get_int(template, "metadata.generation", &generation);
+	return generation == check->prechecks->template.generation;
 }
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct check *check = userdata;
 	int64_t now_ms = td_loop_now_ms(check->prechecks->queue->context->loop);
-	int64_t generation = 0;
 	struct td_error result = *err;
 
-	(void)td_json_get_int(object, "metadata.generation", &generation);
-	if (object && check->id == TD_CHECK_TEMPLATE &&
-	    generation != check->prechecks->template.generation)
+	if (object && check->id == TD_CHECK_TEMPLATE && !has_watched_generation(check, object))
 		(void)td_error_set(&result, TD_ERR_PROTOCOL,
 				   "the watch of the SidecarTemplate lags behind");
 	if (result.code != TD_OK) {
@@ -149,7 +156,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		return;
 	}
 	if (object)
-		replace_json(&check->harvest.kept, object);
+		replace_json(&check->incoming.kept, object);
 	td_streak_update(&check->result.errors, false, now_ms);
 	store_answer(check, err, now_ms);
 }
@@ -176,7 +183,7 @@ static void get(struct check *check, const struct td_kube_resource *resource, co
 		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
 }
 
-/* Takes the pod, which may be NULL. */
+/* Takes the reference to the pod. Sends nothing if the pod is NULL. */
 static void dry_run_pod(struct check *check, json_t *pod)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
@@ -203,7 +210,7 @@ static void dry_run_eviction(struct check *check)
 	td_queue_send(prechecks->queue, &check->call, &request, on_response, check);
 }
 
-/* Without a token the answer is there at once, as the error TD_ERR_INVALID. */
+/* Lists with the sidecars' token. A missing token is stored as the answer TD_ERR_INVALID. */
 static void try_token(struct check *check)
 {
 	static const char *const query[] = {"limit", "1", NULL};
@@ -223,7 +230,7 @@ static void try_token(struct check *check)
 	td_secret_free(token);
 }
 
-/* Sends nothing if there is nothing to ask. */
+/* Sends the check's request, unless the check does not apply to these pods. */
 static void send_request(struct check *check)
 {
 	struct td_prechecks *prechecks = check->prechecks;
@@ -239,7 +246,7 @@ static void send_request(struct check *check)
 	case TD_CHECK_STATEFULSETS:
 	case TD_CHECK_DEPLOYMENTS:
 	case TD_CHECK_GROUPS:
-		check->harvest.kept = json_array();
+		check->incoming.kept = json_array();
 		list(check, &td_workload_resources[kind_of(check->id)], NULL, on_workload);
 		break;
 	case TD_CHECK_NAMESPACE:
@@ -286,16 +293,17 @@ void td_check_start(struct check *check, struct td_clock *clock)
 {
 	struct td_prechecks *prechecks = check->prechecks;
 	const struct td_streak *errors = &check->result.errors;
-	int64_t doubt_since_ms =
+	bool answers_locally = check->id == TD_CHECK_TOKEN && prechecks->token_file[0];
+	int64_t recent_ms =
 		errors->is_running ? errors->since_ms : clock->now_ms - TD_FRESH_CHECK_MS;
 
 	check->sent_key = td_check_key(prechecks, check->id);
 	check->sent_ms = clock->now_ms;
-	check->has_witness = prechecks->queue->success_ms > doubt_since_ms;
+	check->api_server_works = prechecks->queue->success_ms > recent_ms;
 	send_request(check);
 	if (td_queue_is_busy(&check->call))
 		return;
-	if (check->id != TD_CHECK_TOKEN || !prechecks->token_file[0]) {
+	if (!answers_locally) {
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =
 			(struct td_check_result){.kind = TD_RESULT_SKIPPED, .key = check->sent_key};

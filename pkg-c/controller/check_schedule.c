@@ -1,5 +1,5 @@
-/* The controller's load on the API server is set by this table. In Complete it adds up to at most
- * 30 requests in 10 minutes: 8 dry runs of a pod, 8 lists of the owners, and the rest. */
+/* The periods of the checks, which set the controller's load on the API server. In Complete they
+ * add up to at most 30 requests in 10 minutes, 16 of them for the dry run and the owners. */
 #include "controller/check_schedule.h"
 
 #include "controller/conditions.h"
@@ -9,10 +9,9 @@
 #define RARELY_S 900
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 10000
-/* Less than TD_FRESH_CHECK_MS, so that a result does not go stale while another is on its way. */
+/* Before an action, checks are repeated a little before they stop being fresh. */
 #define ACTING_PERIOD_MS 4000
-/* A result stays valid for this long after it is due, which is the time that its successor may
- * take. */
+/* A result stays valid for this long after its check is due, while the next request runs. */
 #define GRACE_MS 15000
 #define DRY_RUN_GRACE_MS 40000
 
@@ -40,7 +39,7 @@ static const struct row rows[TD_CHECK_COUNT] = {
 	[TD_CHECK_EVICTION] = {360, 30, 5, true},
 	[TD_CHECK_CLUSTER] = {360, 20, 10, true},
 	[TD_CHECK_SERVICE] = {360, 60, 60, false},
-	/* Rule 4 allows 2 minutes, and this request can take 30 s. */
+	/* Lost protection must be reported within 2 minutes, and a dry run can take 30 s. */
 	[TD_CHECK_ADMISSION] = {80, 30, 10, true},
 	[TD_CHECK_QUOTAS] = {360, 30, 10, true},
 	[TD_CHECK_CONTROL] = {RARELY_S, 30, 10, true},

@@ -7,11 +7,11 @@
 #include "controller/clock.h"
 #include "controller/snapshot.h"
 
-/* One request each. A check depends only on checks that stand above it. */
+/* Each check is one request. A check needs only the results of checks that are listed before it. */
 enum td_check {
 	TD_CHECK_TEMPLATE,
 	TD_CHECK_PODS,
-	/* These three are in the order of enum td_workload_kind. */
+	/* The three lists of workloads are in the order of enum td_workload_kind. */
 	TD_CHECK_STATEFULSETS,
 	TD_CHECK_DEPLOYMENTS,
 	TD_CHECK_GROUPS,
@@ -28,7 +28,8 @@ enum td_check {
 
 enum td_result_kind {
 	TD_RESULT_NONE,
-	/* There was nothing to ask. That holds until the key changes. */
+	/* The check does not apply, for example without a Service. That holds until its key
+	   changes. */
 	TD_RESULT_SKIPPED,
 	TD_RESULT_ANSWERED,
 };
@@ -40,9 +41,10 @@ struct td_check_result {
 	struct td_query_time time;
 	/* After this time the answer is too old to be reported. */
 	int64_t expires_ms;
-	/* The answers have been a "no". */
+	/* Since when the check's condition has been False. */
 	struct td_streak refusals;
-	/* The requests have ended in errors that may pass, the last at error_ms. */
+	/* Since when the requests have ended in transient errors. error_ms is the time of the last
+	 * error. */
 	struct td_streak errors;
 	int64_t error_ms;
 };
@@ -56,7 +58,7 @@ struct td_check_demand {
 	unsigned owner_kinds;
 };
 
-/* When a fault that was last seen at last_ms is looked at again: the longer it lasts, the later. */
+/* When to retry a request that failed at last_ms. The wait grows with the streak. */
 int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms);
 
 bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms);
@@ -68,9 +70,9 @@ bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
 int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand);
 
-/* For how long errors like this must last before they count. 0: the error is an answer at once.
- * An API server that is starting responds 401 or 403 to everything. is_urgent: a drained pod waits.
- */
+/* For how long such errors must last before they count as an answer. 0: at once. A 401 or 403
+ * must last, too, because a starting API server sends them for every request.
+ * is_urgent: a drained pod waits for this check. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

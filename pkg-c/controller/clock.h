@@ -8,15 +8,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A time before all others. Any duration can be added to it, and it from any time. */
+/* A time before all real times, with enough room for additions and subtractions. */
 #define TD_NEVER_MS (INT64_MIN / 4)
 
 struct td_clock {
-	/* Monotonic. All times of the controller are on this clock, unless their name has "wall".
-	 */
+	/* Monotonic, like every time in the controller without "wall" in its name. */
 	int64_t now_ms;
 	int64_t wall_ms;
-	/* The earliest time that was asked about and has not come. INT64_MAX: none. */
+	/* The earliest future deadline that was tested. INT64_MAX: none. */
 	int64_t wake_ms;
 };
 
@@ -38,17 +37,16 @@ void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms);
 bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 			     struct td_clock *clock);
 
-/* When a repeated query has last seen the truth. Starts zeroed. */
+/* The timing of a repeated request's last response. Starts zeroed. */
 struct td_query_time {
 	int64_t sent_ms;
-	/* The time that the last response counts as describing. */
+	/* The age of the response is counted from this time. */
 	int64_t observed_ms;
 	int64_t latency_ms;
 };
 
-/* Records a response to the query that was sent at sent_ms. A response counts as new when it
- * arrives, unless it is unusually late: it may have been on its way, or this process frozen, all
- * that time. */
+/* Records the response to a request that was sent at sent_ms. Its age counts from its arrival.
+ * An unusually late response counts as older, because this process may have been frozen. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
 /* Combines the values that a result depends on into one key. Start with any key. */

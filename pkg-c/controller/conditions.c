@@ -1,4 +1,5 @@
-/* See conditions.h. */
+/* One section for each condition. A message that is False ends with its cure, which cure.h
+ * keeps free of text from objects. */
 #include "controller/conditions.h"
 
 #include "base/buf.h"
@@ -180,7 +181,7 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	return pod;
 }
 
-/* The quota in the error has room after the eviction, so the other quotas decide. */
+/* Judges a dry run that has hit a quota with room after the eviction. The other quotas decide. */
 static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	json_t *pod = injected_pod_new(dry_run);
@@ -196,10 +197,10 @@ static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *
 		if (!find_exceeded_quota(dry_run, dry_run->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
-				 "a quota has room for a new pod only when the old one is gone. "
-				 "Until then the API server "
-				 "does not show whether a new pod gets the sidecar");
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "QuotaFull",
+			"a quota has room for a new pod only when the old one is gone. Until then "
+			"the API server does not show whether a new pod gets the sidecar");
 	}
 	json_decref(pod);
 }
@@ -264,10 +265,9 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 {
 	static const char add_to_pods[] =
 		"Add an entry to the value pods of the webhook's chart, and keep the entries that "
-		"it has: "
-		"for the label app=cdc, --set "
-		"'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. "
-		"The current entries: helm get values ticdc-drain-webhook -n ticdc-drain --all";
+		"it has: for the label app=cdc, --set "
+		"'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. The current "
+		"entries: helm get values ticdc-drain-webhook -n ticdc-drain --all";
 	bool default_label_works = td_pod_find_sidecar(dry_run->control_response) != NULL;
 	bool default_label_was_tried =
 		has_default_label(dry_run->request) || dry_run->control_response;
@@ -284,23 +284,22 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 				 "the API server adds no sidecar to a new pod: the webhook is not "
 				 "installed or does not answer.");
-		td_cure(ret, "Kubernetes 1.36 and later need the policies of the chart's folder "
-			     "cluster instead. "
-			     "If the webhook's pods are Ready, check its certificate and its value "
-			     "pods. "
-			     "To see its pods: kubectl -n ticdc-drain get pods");
+		td_cure(ret,
+			"Kubernetes 1.36 and later need the policies of the chart's folder cluster "
+			"instead. If the webhook's pods are Ready, check its certificate and its "
+			"value pods. To see its pods: kubectl -n ticdc-drain get pods");
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the API server adds no sidecar to a new pod. If the webhook is "
-				 "installed and its pods are Ready, "
-				 "it does not cover pods with the labels %s.",
-				 dry_run->selector);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecar",
+			"the API server adds no sidecar to a new pod. If the webhook is installed "
+			"and its pods are Ready, it does not cover pods with the labels %s.",
+			dry_run->selector);
 		td_cure(ret, add_to_pods);
 	}
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }
 
-/* It is False if the old pod has not opted out, because replacing that pod would be in vain. */
+/* PodAdmitted is False if the old pod has not opted out, because replacing it would be in vain. */
 static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
@@ -341,10 +340,8 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 	if (!mode) {
 		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
 				 "the cluster-wide part is of an older version and does not know "
-				 "spec.rollout. In the "
-				 "chart's folder, "
-				 "run kubectl apply -f cluster. Before Kubernetes 1.36, upgrade "
-				 "the webhook's release");
+				 "spec.rollout. In the chart's folder, run kubectl apply -f "
+				 "cluster. Before Kubernetes 1.36, upgrade the webhook's release");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(dry_run)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
@@ -353,9 +350,8 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 		   strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
 				 "the API server adds a sidecar to new pods that does not match "
-				 "the SidecarTemplate. Does "
-				 "another one "
-				 "select the same pods? kubectl get sidecartemplates");
+				 "the SidecarTemplate. Does another one select the same pods? "
+				 "kubectl get sidecartemplates");
 	} else {
 		describe_admitted(ret, dry_run);
 	}
@@ -390,10 +386,12 @@ enum td_control td_dry_run_control(const struct td_dry_run *dry_run)
 
 	if (!wants_sidecar(dry_run) || declines_sidecar(request) || td_pod_find_sidecar(request))
 		return TD_CONTROL_NONE;
-	if (dry_run->response)
-		return lacks_wanted_sidecar(dry_run) && can_try_default_label(dry_run)
-			       ? TD_CONTROL_DEFAULT_LABEL
-			       : TD_CONTROL_NONE;
+	if (dry_run->response) {
+		bool suspects_labels =
+			lacks_wanted_sidecar(dry_run) && can_try_default_label(dry_run);
+
+		return suspects_labels ? TD_CONTROL_DEFAULT_LABEL : TD_CONTROL_NONE;
+	}
 	if (td_quota_fits_after_delete(dry_run->err->text, dry_run->old_pod))
 		return TD_CONTROL_NONE;
 	return is_rejection(dry_run->err) ? TD_CONTROL_OPTED_OUT : TD_CONTROL_NONE;
@@ -456,13 +454,12 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dr
 		td_condition_set(ret, TD_STATUS_TRUE, "Kept",
 				 "a new pod has a grace period of %lld s", (long long)granted_s);
 	else
-		td_condition_set(ret, TD_STATUS_FALSE, "Shortened",
-				 "a policy or a webhook cuts the grace period of a new pod from "
-				 "%lld s to %lld s, and a drain "
-				 "that takes longer is cut short. Exempt TiCDC's pods from it, or "
-				 "lower the value "
-				 "terminationGracePeriodSeconds",
-				 wanted_s, (long long)granted_s);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Shortened",
+			"a policy or a webhook cuts the grace period of a new pod from %lld s to "
+			"%lld s, and a drain that takes longer is cut short. Exempt TiCDC's pods "
+			"from it, or lower the value terminationGracePeriodSeconds",
+			wanted_s, (long long)granted_s);
 }
 
 /* ---- EvictionAllowed, PeersFound, SidecarsAuthorized ---- */
@@ -593,7 +590,7 @@ static void suggest_port(struct td_condition *condition, const struct td_pods_fo
 		td_cure_values(condition, "ticdc.port=%lld", (long long)port);
 }
 
-/* The error has come through a DrainRequest's message, so only libcurl's words tell its kind. */
+/* Only the text of libcurl's error tells a wrong name from a wrong CA. It selects the advice. */
 static void describe_no_answer(struct td_condition *ret, const struct td_pods_found_input *input)
 {
 	const char *error = input->no_answer;
@@ -605,8 +602,7 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
 	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
 		td_cure(ret, "The Secret ticdc.tls.secretName needs the ca.crt that signed TiCDC's "
-			     "certificate, and a "
-			     "tls.crt and tls.key that TiCDC accepts");
+			     "certificate, and a tls.crt and tls.key that TiCDC accepts");
 	} else {
 		td_cure(ret, "Does it use another port (ticdc.port), or require TLS "
 			     "(ticdc.tls.secretName)?");
@@ -659,14 +655,12 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 	} else if (input->has_one_capture) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
 				 "TiCDC has no other capture that takes work. A drained pod takes "
-				 "none until it restarts: "
-				 "kubectl get drains");
+				 "none until it restarts: kubectl get drains");
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* A running sidecar keeps a port that works, so only a new pod would fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "TiCDC's container does not name port %s. If TiCDC does not "
-				 "listen there, new pods do not "
-				 "become Ready",
+				 "listen there, new pods do not become Ready",
 				 configured_port(input));
 		suggest_port(ret, input);
 	} else {

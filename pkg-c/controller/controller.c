@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* An API server that is starting denies everything for less time than this. */
+/* A starting API server denies all requests, but for less time than this. */
 #define DENIED_MS 20000
 
 struct td_controller {
@@ -72,8 +72,8 @@ static void on_templates_failed(const struct td_error *err, void *userdata)
 	td_controller_enqueue(controller);
 }
 
-/* The error with which the API server has long kept the controller from its template. NULL: none.
- */
+/* The error with which the API server has denied access to the SidecarTemplate for DENIED_MS.
+ * NULL: there is no such error. */
 static const struct td_error *find_lasting_denial(const struct td_controller *controller,
 						  int64_t now_ms)
 {
@@ -98,9 +98,8 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	if (denial && !controller->denial_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
 				 "no pod is replaced: the controller cannot read or write the "
-				 "SidecarTemplate. Apply the "
-				 "cluster-wide part (the chart's folder cluster), then the release "
-				 "again: %s",
+				 "SidecarTemplate. Apply the cluster-wide part (the chart's folder "
+				 "cluster), then the release again: %s",
 				 denial->text);
 		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, NULL);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
@@ -109,7 +108,7 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	controller->denial_is_reported = denial != NULL;
 }
 
-/* Without a SidecarTemplate there is no status, and so no eviction. */
+/* Warns of a drained pod that the controller cannot evict, because its SidecarTemplate is gone. */
 static void report_abandoned_drain(struct td_controller *controller, bool template_is_absent)
 {
 	const struct td_kube_object *pod =
@@ -119,9 +118,8 @@ static void report_abandoned_drain(struct td_controller *controller, bool templa
 	if (pod && !controller->abandoned_drain_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
 				 "the SidecarTemplate was deleted during the drain of %s, which "
-				 "gets no work until it "
-				 "restarts. When kubectl get drains shows it as Drained: kubectl "
-				 "delete pod %s",
+				 "gets no work until it restarts. When kubectl get drains shows it "
+				 "as Drained: kubectl delete pod %s",
 				 pod->name, pod->name);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
 				 message);
@@ -160,7 +158,7 @@ static void reconcile_template(struct td_controller *controller,
 		td_actions_start(&controller->actions, td_sidecartemplate_of(template), &plan);
 		return;
 	}
-	td_prechecks_run(controller->prechecks, plan.pace, sync == TD_STATUS_NEEDS_VIEW, clock);
+	td_prechecks_run(controller->prechecks, plan.pace, sync == TD_STATUS_NEEDS_POD_LIST, clock);
 	td_ticdc_probe_run(controller->probe, &observer->probe_scope, plan.pace, clock);
 }
 

@@ -1,4 +1,4 @@
-/* See cure.h. */
+/* Composes the message of a condition from an explanation, which may be cut, and a cure. */
 #include "controller/cure.h"
 
 #include "base/text.h"

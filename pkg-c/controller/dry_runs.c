@@ -55,7 +55,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		td_log(TD_LOG_WARN, "preflight", "error", err->text, NULL);
 }
 
-/* True if the request of this key may be sent now, which is then recorded. */
+/* True if the request with this key may be sent now. Records it as sent, for the backoff. */
 static bool take_turn_or_wake(struct td_dry_runs *dry_runs, uint64_t key, struct td_clock *clock)
 {
 	bool is_repeat = key == dry_runs->request_key;
@@ -94,8 +94,7 @@ static void warn_of_missing_sidecar(struct td_dry_runs *dry_runs, const struct t
 		(void)td_strlcpy_utf8(dry_runs->warned_uid, sizeof(dry_runs->warned_uid), pod->uid);
 		td_events_record(dry_runs->events, &subject, "Warning", "NoSidecar",
 				 "Other TiCDC pods have a drain sidecar and this one has none, so "
-				 "it would stop undrained: "
-				 "kubectl ticdc-drain rollout");
+				 "it would stop undrained: kubectl ticdc-drain rollout");
 		return;
 	}
 }
@@ -116,8 +115,7 @@ static void create_request(struct td_dry_runs *dry_runs, const char *name,
 
 /* ---- what is outdated ---- */
 
-/* A finished request of this release whose pod is gone or has a sidecar now. NULL: there is none.
- */
+/* A finished dry run of this release that its pod no longer needs. NULL: there is none. */
 static const struct td_kube_object *find_orphan(const struct td_context *context)
 {
 	const struct td_kube_object *object;

@@ -10,7 +10,7 @@
 #include "api/drainrequest.h"
 #include "controller/events.h"
 
-/* Starts with its first two members. */
+/* To initialize it, set its first two members and zero the others. */
 struct td_dry_runs {
 	struct td_queue *queue;
 	struct td_event_recorder *events;
@@ -20,14 +20,14 @@ struct td_dry_runs {
 	uint64_t request_key;
 	unsigned repeats;
 	int64_t repeat_ms;
-	/* The pods up to this name have no request from before this process any more. */
+	/* The dry runs of the pods up to this name were created by this process. */
 	char renewed_through[TD_NAME_MAX];
 	/* The last pod that has got the Event NoSidecar. */
 	char warned_uid[TD_UID_MAX];
 };
 
-/* Sends one request at most. injection_enabled: new pods should have a sidecar, so a pod without a
- * sidecar beside pods with one gets the Event NoSidecar. */
+/* Sends one request at most. If injection_enabled, a pod that lacks a sidecar while other pods
+ * have sidecars gets the Event NoSidecar. */
 void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
 			   struct td_clock *clock);
 

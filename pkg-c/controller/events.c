@@ -1,4 +1,4 @@
-/* An Event keeps its name when it is sent again, so it is never stored twice. */
+/* A short queue of Events. A repeated Event keeps its name, so it is never stored twice. */
 #include "controller/events.h"
 
 #include "base/log.h"

@@ -7,7 +7,7 @@
 
 #define TD_EVENTS_PENDING_MAX 8
 
-/* Starts with its queue. */
+/* To initialize it, set its queue and zero the other members. */
 struct td_event_recorder {
 	struct td_queue *queue;
 	/* The oldest first. */

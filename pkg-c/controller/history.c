@@ -1,4 +1,5 @@
-/* All durations by which the controller judges a pod. */
+/* Turns the times in a pod's history into the flags of its snapshot. All durations by which the
+ * controller judges a pod are defined here. */
 #include "controller/history.h"
 
 #include "base/memory.h"
@@ -9,14 +10,14 @@
 #include <string.h>
 
 #define STABLE_MS 10000
-/* Three times Ready, each time for less than STABLE_MS. */
+/* A pod is flapping after it has been Ready three times, each for less than STABLE_MS. */
 #define FLAPPING_CHANGES 6
 /* A new pod waits a minute for TiCDC to join, and five for replication. */
 #define STUCK_MS 420000
-/* Beyond a pod's grace period, or a DrainRequest's timeout. */
+/* A pod or a DrainRequest is overdue this long after its grace period or its timeout. */
 #define OVERTIME_MS 60000
 
-/* A kubelet that has not restarted a sidecar by then had no reason to: that image runs already. */
+/* If the sidecar has not restarted this long after an update, it already ran that image. */
 #define IMAGE_RESTART_MS 60000
 /* For this long after an update, the kubelet may still report the trouble of the previous image. */
 #define IMAGE_REPORT_MS 15000
@@ -26,7 +27,7 @@
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
 
-/* With the backoff between actions these are some 3 s and 25 s. */
+/* After this many failures in a row an action is reported as refused: after some 3 s or 25 s. */
 #define REFUSALS_THAT_COUNT 3
 #define ERRORS_THAT_COUNT 6
 
@@ -47,10 +48,12 @@ struct td_pod_history *td_history_find(const struct td_history *history, const c
 static bool is_aligned(const struct td_history *history, const struct td_kube_object *const *pods,
 		       size_t count)
 {
-	for (size_t i = 0; i < count && count == history->count; i++)
+	if (count != history->count)
+		return false;
+	for (size_t i = 0; i < count; i++)
 		if (strcmp(history->pods[i].uid, pods[i]->uid) != 0)
 			return false;
-	return count == history->count;
+	return true;
 }
 
 void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
@@ -98,7 +101,8 @@ static void follow_readiness(struct td_pod_history *history, const struct td_pod
 {
 	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
 		history->ready_changes = 0;
-	/* After an absence, only the date shows that the pod was not Ready in between. */
+	/* If the watch has skipped a change, only lastTransitionTime shows that the pod was not
+	 * Ready. */
 	if (history->ready == pod->pod.ready &&
 	    history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
 		return;
@@ -108,8 +112,8 @@ static void follow_readiness(struct td_pod_history *history, const struct td_pod
 	history->ready_changes++;
 }
 
-static const char *find_trouble(const struct td_pod_history *history, const struct td_pod_info *pod,
-				struct td_clock *clock)
+static const char *find_stuck_reason(const struct td_pod_history *history,
+				     const struct td_pod_info *pod, struct td_clock *clock)
 {
 	if (pod->pod.is_node_lost)
 		return pod->not_ready_reason;
@@ -163,7 +167,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 		td_clock_reached_or_wake(clock, history->ready_since_ms + STABLE_MS) || is_flapping;
 	ret->min_ready = ret->ready &&
 			 td_clock_reached_or_wake(clock, history->ready_since_ms + min_ready_ms);
-	ret->trouble = find_trouble(history, pod, clock);
+	ret->stuck_reason = find_stuck_reason(history, pod, clock);
 	ret->action_error = history->action_error;
 	follow_image(history, pod, clock, ret);
 }
@@ -174,7 +178,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 			     struct td_clock *clock, struct td_drain_snapshot *ret)
 {
 	uint64_t key = td_key_add_text(td_key_add_text(ret->phase, ret->uid), ret->capture);
-	bool is_own = !ret->is_external;
+	bool is_own_running_drain = ret->phase == TD_DRAIN_RUNNING && !ret->is_external;
+	int64_t overdue_ms;
 
 	if (key != history->drain_key) {
 		/* A failure from before this process is retried at once: new settings may have
@@ -194,14 +199,11 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		ret->retry_due = !history->drain_failures ||
 				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
 	}
-	/* The sidecar that serves a request ends it at its timeout. This request has no such
-	 * sidecar. */
-	if (ret->phase == TD_DRAIN_RUNNING && is_own &&
-	    td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms + OVERTIME_MS)) {
+	/* A sidecar ends a request at its timeout, so no sidecar serves an overdue request. */
+	overdue_ms = history->drain_since_ms + timeout_ms + OVERTIME_MS;
+	if (is_own_running_drain && td_clock_reached_or_wake(clock, overdue_ms)) {
 		ret->phase = TD_DRAIN_FAILED;
-		ret->retry_due =
-			td_clock_reached_or_wake(clock, history->drain_since_ms + timeout_ms +
-								OVERTIME_MS + DRAIN_RETRY_FIRST_MS);
+		ret->retry_due = td_clock_reached_or_wake(clock, overdue_ms + DRAIN_RETRY_FIRST_MS);
 	}
 }
 
@@ -216,13 +218,13 @@ void td_history_follow_dry_drain(struct td_pod_history *history,
 	/* While a dry run is repeated, its last result holds. */
 	if (has_ended)
 		history->dry_drain =
-			request->is_unresponsive ? TD_DRY_DRAIN_NO_ANSWER : TD_DRY_DRAIN_ENDED;
+			request->is_unresponsive ? TD_DRY_DRAIN_UNRESPONSIVE : TD_DRY_DRAIN_ENDED;
 	if (!is_needed)
 		ret->dry_drain = TD_DRY_DRAIN_NOT_NEEDED;
+	else if (history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED)
+		ret->dry_drain = TD_DRY_DRAIN_PENDING;
 	else
-		ret->dry_drain = history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED
-					 ? TD_DRY_DRAIN_PENDING
-					 : history->dry_drain;
+		ret->dry_drain = history->dry_drain;
 	td_streak_update(&history->dry_drain_pending, ret->dry_drain == TD_DRY_DRAIN_PENDING,
 			 now_ms);
 }

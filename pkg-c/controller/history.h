@@ -1,6 +1,5 @@
-/* What only time tells about each pod: for how long it has been as it is, and what the controller
- * has tried with it. A new controller starts without it, and is then only slower, never bolder.
- * Pure. */
+/* The history of each pod: how long it has been in its state, and what the controller has tried
+ * with it. A new controller starts without a history, which only makes it wait longer. Pure. */
 #ifndef TD_CONTROLLER_HISTORY_H
 #define TD_CONTROLLER_HISTORY_H
 
@@ -13,12 +12,12 @@ struct td_pod_history {
 
 	bool ready;
 	int64_t ready_since_ms;
+	/* The lastTransitionTime of Ready, as last seen. */
 	int64_t ready_changed_wall_ms;
 	/* How often ready has changed since the pod was last Ready for 10 s. */
 	unsigned ready_changes;
 	struct td_streak terminating;
-	/* True if the API server has accepted the pod's eviction, which the watch may not show yet.
-	 */
+	/* True if the pod's eviction has succeeded. The watch may not show that yet. */
 	bool evicted;
 
 	struct td_streak image_update;
@@ -37,6 +36,7 @@ struct td_pod_history {
 	unsigned drain_failures;
 	struct td_streak drain_unconfirmed;
 
+	/* How the last dry run has ended. TD_DRY_DRAIN_NOT_NEEDED: none has yet. */
 	enum td_dry_drain dry_drain;
 	struct td_streak dry_drain_pending;
 
@@ -60,14 +60,15 @@ void td_history_align(struct td_history *history, const struct td_kube_object *c
 /* NULL: the pod is gone. */
 struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
 
-/* What has failed with the last spec may work with a new spec. */
+/* Forgets failed attempts, because they may succeed with a new spec. */
 void td_history_forget_attempts(struct td_history *history);
 
-/* Each of these adds the present to the history, and completes *ret with what follows from it. */
+/* The td_history_follow_* functions record the present state, and fill in the members of *ret
+ * that depend on the history. */
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
 			   int64_t min_ready_ms, struct td_clock *clock,
 			   struct td_pod_snapshot *ret);
-/* timeout_ms: that of the request. restarts: of TiCDC's container. */
+/* timeout_ms: the DrainRequest's timeout. restarts: the restart count of TiCDC's container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
 /* request: the pod's dry-run DrainRequest. NULL: there is none. */

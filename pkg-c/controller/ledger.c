@@ -1,5 +1,5 @@
-/* A target is committed, leaves, and is settled when its replacement has come. A replacement that
- * does not match becomes the next target, which is how one pod's replacements are counted. */
+/* Follows the target pod from its drain until its replacement exists. A replacement that does
+ * not match becomes the next target, which is how the replacements of one pod are counted. */
 #include "controller/ledger.h"
 
 #include "base/text.h"
@@ -82,7 +82,8 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 		target->evicted = true;
 }
 
-/* A StatefulSet's pod has the target's name. Other owners' pods are only known to be newer. */
+/* Finds the target's replacement. In a StatefulSet it has the target's name. With other owners it
+ * is the newest pod, once all pods exist. NULL: it does not exist yet. */
 static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger,
 						      const struct td_snapshot *snapshot,
 						      bool all_are_there)
@@ -92,9 +93,9 @@ static const struct td_pod_snapshot *find_replacement(const struct td_ledger *le
 	for (size_t i = 0; i < snapshot->count; i++)
 		if (strcmp(snapshot->pods[i].name, ledger->target.name) == 0)
 			return &snapshot->pods[i];
-	return all_are_there && newest && newest->created_wall_ms > ledger->target.after_wall_ms
-		       ? newest
-		       : NULL;
+	if (!all_are_there || !newest)
+		return NULL;
+	return newest->created_wall_ms > ledger->target.after_wall_ms ? newest : NULL;
 }
 
 static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
@@ -116,15 +117,15 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			  bool all_are_there, struct td_clock *clock)
 {
 	struct td_ledger_target *target = &ledger->target;
-	const struct td_pod_snapshot *pod = NULL, *replacement;
+	const struct td_pod_snapshot *pod = NULL;
+	const struct td_pod_snapshot *replacement;
 
 	for (size_t i = 0; i < snapshot->count; i++)
 		if (strcmp(snapshot->pods[i].uid, target->uid) == 0)
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* The drain has not begun, or its process has ended. A later mark is not the controller's.
-	 */
+	/* This process is not being drained, so any later drain of it is not the controller's. */
 	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
 		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
@@ -137,8 +138,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 		settle(ledger, snapshot, replacement, clock->now_ms);
 }
 
-/* Without an owner to ask, a pod that others have removed for good counts as scaled in. A pod that
- * the controller has evicted never does. */
+/* The expected number of pods if no owner is known. A pod that another client has removed counts
+ * as scaled in after MISSING_MS. A pod that the controller has evicted never does. */
 static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td_clock *clock)
 {
 	bool owes_pod = ledger->target.evicted && ledger->target.has_left;
@@ -157,8 +158,10 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 
 	for (size_t i = 0; i < snapshot->count; i++)
 		staying += !pods[i].terminating;
-	if (staying > ledger->most_pods || (replicas >= 0 && replicas_are_current))
-		ledger->most_pods = replicas >= 0 ? replicas : staying;
+	if (replicas >= 0)
+		ledger->most_pods = replicas;
+	else if (staying > ledger->most_pods)
+		ledger->most_pods = staying;
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->target.uid[0])
 		follow_target(ledger, snapshot,

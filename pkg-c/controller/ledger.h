@@ -1,7 +1,6 @@
-/* The account of one generation's replacements: which pod is being replaced, whether its
- * replacement has come and matches, and how many pods there should be. It is written into the
- * status before each action, and a new controller reads it from there. So a restart resets no
- * limit. Pure. */
+/* The ledger of one generation: which pod is being replaced, whether its replacement matches,
+ * and how many pods there should be. It is written into the status before each action, and a new
+ * controller reads it from there, so a restart resets no limit. Pure. */
 #ifndef TD_CONTROLLER_LEDGER_H
 #define TD_CONTROLLER_LEDGER_H
 
@@ -13,14 +12,15 @@ struct td_ledger_target {
 	/* Both "": there is none. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* Its replacement is created after this time, by the API server's clock. */
+	/* The target's replacement is created after this time, by the API server's clock. */
 	int64_t after_wall_ms;
-	/* When its DrainRequest was created. 0: it has none. */
+	/* When the target's DrainRequest was created. 0: it has none. */
 	int64_t drain_wall_ms;
-	/* The counts before it. Two controllers that both count this pod get the same sums. */
+	/* The ledger's counts before this target. With them, two controllers count the target only
+	 * once. */
 	int64_t replaced_before;
 	unsigned futile_before;
-	/* True if the controller has asked for its drain, and for its eviction. */
+	/* True if the controller has requested the target's drain, and its eviction. */
 	bool drain_asked;
 	bool evicted;
 	bool has_left;
@@ -54,7 +54,7 @@ struct td_ledger_record {
 	int64_t drain_wall_ms;
 };
 
-/* Begins the account of a generation. A target that is still there stays the target. */
+/* Starts the ledger of a generation. A target pod that still runs stays the target. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
 		    int64_t now_ms);
 

@@ -1,4 +1,5 @@
-/* First the pods, then the pod that the checks are about, then what is known about that pod. */
+/* Builds the snapshot in three steps: every pod, the ledger, and then the results about the
+ * subject, which is the pod that the checks are about. */
 #include "controller/observe.h"
 
 #include "base/memory.h"
@@ -10,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A healthy informer is confirmed more often than this. */
-#define BLIND_MS 180000
+/* A working watch gets an event, a bookmark or a new list more often than this. */
+#define WATCH_SILENCE_MS 180000
+/* TiCDC has this long to confirm that a drained pod is empty, before the rollout stalls. */
 #define CONFIRMATION_MS 12000
+/* A dry-run DrainRequest that has not ended after this time is overdue. */
 #define DRY_DRAIN_MS 180000
 /* Changefeeds have this long to move after the last pod became Ready. */
 #define PROGRESS_MS 30000
@@ -37,8 +40,8 @@ static void reserve(struct td_observer *observer, size_t count)
 	observer->pods = td_realloc(observer->pods, count * sizeof(*observer->pods));
 }
 
-/* Other pods may have the labels, too. But if no pod has TiCDC's container, its name is wrong, and
- * all pods count, so that a check can say so. */
+/* Selects the TiCDC pods, and returns their number. A pod without TiCDC's container is left out.
+ * But if no pod has that container, its name is wrong: then all count, so that a check says so. */
 static size_t select_pods(struct td_observer *observer, const struct td_sidecartemplate *template)
 {
 	const struct td_informer *pods = observer->context->pods;
@@ -64,7 +67,7 @@ static size_t select_pods(struct td_observer *observer, const struct td_sidecart
 	return count;
 }
 
-static uint64_t membership_key(const struct td_observer *observer)
+static uint64_t compute_pod_set_key(const struct td_observer *observer)
 {
 	uint64_t key = 0;
 
@@ -76,7 +79,7 @@ static uint64_t membership_key(const struct td_observer *observer)
 
 /* ---- one pod ---- */
 
-/* The name has the pod's uid, so a request about an earlier pod of the same name is not found. */
+/* A request's name contains the pod's uid, because a later pod may have the same name. */
 static void name_request(char into[TD_NAME_MAX], const char *pod, const char *uid)
 {
 	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
@@ -94,7 +97,8 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 static void read_request(const struct td_informer *drains, const struct td_kube_object *pod,
 			 struct td_drain_snapshot *ret)
 {
-	const struct td_kube_object *request, *second;
+	const struct td_kube_object *request;
+	const struct td_kube_object *second;
 	const struct td_drainrequest *drain;
 
 	*ret = (struct td_drain_snapshot){.uid = "", .capture = ""};
@@ -132,7 +136,7 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
 	return NULL;
 }
 
-/* A proof is new each time that the request becomes Drained. */
+/* A key, never 0, that changes each time that the request becomes Drained. */
 static uint64_t proof_key(const struct td_pod_history *history)
 {
 	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
@@ -209,7 +213,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 
 /* ---- a new generation, or a new process ---- */
 
-/* When the newest of the controller's requests was created whose pod is gone. 0: there is none. */
+/* When the controller created its newest DrainRequest for a pod that is gone. 0: there is none. */
 static int64_t find_last_drain_wall_ms(const struct td_context *context)
 {
 	const struct td_kube_object *request;
@@ -246,19 +250,30 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	if (request || stored->names_target) {
 		record.target_name = status->pod;
 		record.target_uid = status->pod_uid;
-		record.target_drain_asked =
-			request ||
-			strcmp(status->reason, td_situation_reason(TD_SITUATION_DRAINING)) == 0;
+		record.target_drain_asked = request || stored->is_draining;
 		record.target_drain_wall_ms =
 			request ? td_drainrequest_of(request)->created_wall_ms : 0;
 	}
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
+/* Enters into the ledger the drain and the replacements of another controller. */
+static void adopt_foreign_work(struct td_observer *observer, const struct td_stored_status *stored)
+{
+	const struct td_snapshot *snapshot = &observer->snapshot;
+	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
+	bool is_being_replaced = pod && !pod->terminating && td_replacement_started(pod);
+
+	if (is_being_replaced && !snapshot->replaced_pod[0])
+		td_ledger_commit(&observer->ledger, snapshot, pod, TD_ACTION_DRAIN);
+	if (stored->template.replaced > observer->ledger.replaced)
+		observer->ledger.replaced = stored->template.replaced;
+}
+
 /* ---- the SidecarTemplates ---- */
 
-/* madeWith does not cover the labels, and helm does not update a template that the plugin created.
- */
+/* True if the template is of this controller's version. helm does not update a template that the
+ * plugin has created, and madeWith does not cover the labels, so these are compared, too. */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
@@ -281,24 +296,24 @@ static const char *find_conflicting_template(const struct td_observer *observer,
 	return "";
 }
 
-static bool is_blind(const struct td_observer *observer)
+static bool has_silent_watch(const struct td_observer *observer)
 {
-	return td_informer_staleness_ms(observer->context->pods) > BLIND_MS ||
-	       td_informer_staleness_ms(observer->context->drains) > BLIND_MS ||
-	       td_informer_staleness_ms(observer->templates) > BLIND_MS;
+	return td_informer_staleness_ms(observer->context->pods) > WATCH_SILENCE_MS ||
+	       td_informer_staleness_ms(observer->context->drains) > WATCH_SILENCE_MS ||
+	       td_informer_staleness_ms(observer->templates) > WATCH_SILENCE_MS;
 }
 
 /* ---- the subject ---- */
 
 static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject,
-			    uint64_t membership)
+			    uint64_t pod_set_key)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
 	struct td_probe_scope *scope = &observer->probe_scope;
 	bool replaces_pods = snapshot->mode == TD_ROLLOUT_ALL_PODS;
 
 	*scope = (struct td_probe_scope){
-		.snapshot = snapshot, .subject = subject, .survey_key = membership};
+		.snapshot = snapshot, .subject = subject, .survey_key = pod_set_key};
 	if (!subject)
 		return;
 	for (size_t i = 0; i < snapshot->count; i++) {
@@ -340,13 +355,13 @@ static void observe_progress(struct td_observer *observer)
 static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
 {
 	for (size_t i = 0; i < snapshot->count; i++)
-		if (snapshot->pods[i].dry_drain == TD_DRY_DRAIN_NO_ANSWER)
+		if (snapshot->pods[i].dry_drain == TD_DRY_DRAIN_UNRESPONSIVE)
 			return true;
 	return false;
 }
 
-/* TiCDC says it. Only if TiCDC cannot be asked, or pods are on their way, the number of pods does.
- */
+/* True if no other capture can take the subject's work. TiCDC's "no" counts only while no pod
+ * is starting. Without TiCDC's response the number of pods decides. */
 static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
 {
 	bool pods_are_settled =
@@ -358,7 +373,7 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }
 
-static void observe_subject(struct td_observer *observer, uint64_t membership, int64_t now_ms)
+static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, int64_t now_ms)
 {
 	struct td_snapshot *snapshot = &observer->snapshot;
 	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
@@ -368,7 +383,7 @@ static void observe_subject(struct td_observer *observer, uint64_t membership, i
 
 	for (size_t i = 0; i < snapshot->count; i++)
 		subject.ready_pods += td_pod_of(observer->objects[i])->ready;
-	set_probe_scope(observer, pod, membership);
+	set_probe_scope(observer, pod, pod_set_key);
 	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms,
 					    &snapshot->ticdc);
 	observe_progress(observer);
@@ -389,9 +404,8 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 	const struct td_sidecartemplate *template = td_sidecartemplate_of(template_object);
 	uint64_t spec_key = td_key_add_text((uint64_t) template->generation, template_object->uid);
 	struct td_snapshot *snapshot = &observer->snapshot;
-	const struct td_pod_snapshot *subject;
 	struct td_owners owners;
-	uint64_t membership;
+	uint64_t pod_set_key;
 
 	*snapshot = (struct td_snapshot){
 		.mode = template->mode,
@@ -411,23 +425,17 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 		open_ledger(observer, stored, clock->now_ms);
 	}
 
-	membership = membership_key(observer);
-	owners = td_prechecks_set_template(observer->prechecks, template_object, membership,
+	pod_set_key = compute_pod_set_key(observer);
+	owners = td_prechecks_set_template(observer->prechecks, template_object, pod_set_key,
 					   clock->now_ms);
 	for (size_t i = 0; i < snapshot->count; i++)
 		observe_pod(observer, template_object, i, owners.summary.min_ready_s * 1000, clock);
 	td_ledger_update(&observer->ledger, snapshot, observer->pods, owners.summary.replicas,
 			 owners.is_current, clock);
-	/* Another controller may have started this replacement, and may have counted others. */
-	subject = td_plan_subject(snapshot);
-	if (subject && !subject->terminating && td_replacement_started(subject) &&
-	    !snapshot->replaced_pod[0])
-		td_ledger_commit(&observer->ledger, snapshot, subject, TD_ACTION_DRAIN);
-	if (stored->template.replaced > observer->ledger.replaced)
-		observer->ledger.replaced = stored->template.replaced;
+	adopt_foreign_work(observer, stored);
 
-	observe_subject(observer, membership, clock->now_ms);
-	snapshot->blind = is_blind(observer) || snapshot->checks.watch_lags;
+	observe_subject(observer, pod_set_key, clock->now_ms);
+	snapshot->watch_is_stale = has_silent_watch(observer) || snapshot->checks.watch_lags;
 }
 
 void td_observer_done(struct td_observer *observer)

@@ -10,7 +10,7 @@
 #include "controller/status.h"
 #include "controller/ticdc_probe.h"
 
-/* Starts with its first six members. */
+/* To initialize it, set its first six members and zero the others. */
 struct td_observer {
 	const struct td_context *context;
 	const struct td_informer *templates;

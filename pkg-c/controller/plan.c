@@ -11,16 +11,17 @@
 enum priority {
 	PRIORITY_NONE,
 	PRIORITY_OUTDATED,
-	/* Its drain has failed, or it is a replacement that does not match. Going on to other pods
-	 * would repeat that fault with each of them. */
+	/* The pod's drain has failed, or the pod is a replacement that does not match. Going on to
+	 * other pods would repeat that fault with each of them. */
 	PRIORITY_TARGET,
-	/* A user has drained it, so it gets no work anyway. */
+	/* A user has drained the pod, so it gets no work anyway. */
 	PRIORITY_DRAINED_BY_USER,
-	/* It would hold back all other pods, and a corrected spec would never reach it. */
+	/* A broken pod holds back all others, so a corrected spec must reach it first. */
 	PRIORITY_BROKEN,
-	/* Rule 2: it holds TiCDC's only drain slot. */
+	/* Rule 2: the controller's drain of the pod has begun. */
 	PRIORITY_STARTED,
-	/* Two controllers have each started a drain. The other drain waits for this pod's slot. */
+	/* The pod also holds TiCDC's only drain slot. If two drains were started, the other waits
+	   for it. */
 	PRIORITY_STARTED_FIRST,
 };
 
@@ -30,8 +31,8 @@ static enum priority priority_of(const struct td_snapshot *snapshot,
 	if (pod->terminating || td_pod_need(snapshot->mode, pod) == TD_NEED_NOTHING)
 		return PRIORITY_NONE;
 	if (td_replacement_started(pod))
-		return pod->process == TD_PROCESS_MARKED ? PRIORITY_STARTED_FIRST
-							 : PRIORITY_STARTED;
+		return pod->process == TD_PROCESS_DRAINED ? PRIORITY_STARTED_FIRST
+							  : PRIORITY_STARTED;
 	if (td_pod_is_broken(pod))
 		return PRIORITY_BROKEN;
 	if (pod->drain.is_external)
@@ -127,7 +128,8 @@ static struct td_plan report_failed_check(const struct td_condition *check,
 	return plan;
 }
 
-/* The only way to an action. Until the evidence is fresh, the plan asks for fresh evidence. */
+/* Every action is planned here. It is withheld, and fresh results are requested, until the checks
+ * and the caller's evidence are fresh. */
 static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
 			  const struct td_pod_snapshot *pod, enum td_action action,
 			  bool evidence_is_fresh)
@@ -147,7 +149,7 @@ static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation 
 
 static bool is_stuck(const struct td_pod_snapshot *pod)
 {
-	if (!pod->trouble[0])
+	if (!pod->stuck_reason[0])
 		return false;
 	return pod->terminating || (!pod->ready && pod->stable && !pod->image_update_pending);
 }
@@ -201,7 +203,7 @@ static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_
 	switch (pod->drain.phase) {
 	case TD_DRAIN_NONE:
 		return act(snapshot, TD_SITUATION_DRAINING, pod, TD_ACTION_DRAIN,
-			   td_view_is_fresh(snapshot) && ticdc_was_asked);
+			   td_watch_is_confirmed(snapshot) && ticdc_was_asked);
 	case TD_DRAIN_FAILED:
 		if (pod->drain.retry_due)
 			return act(snapshot, TD_SITUATION_DRAIN_RETRY, pod,
@@ -221,11 +223,12 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 				      const struct td_pod_snapshot *pod)
 {
 	if (td_pod_looks_empty(pod)) {
-		/* Without its own drain under way, the eviction is a new disruption. */
-		bool view_suffices = td_replacement_started(pod) || td_view_is_fresh(snapshot);
+		/* Unless the controller has drained the pod, evicting it is a new disruption. */
+		bool watch_suffices =
+			td_replacement_started(pod) || td_watch_is_confirmed(snapshot);
 
 		return act(snapshot, TD_SITUATION_EVICTING, pod, TD_ACTION_EVICT,
-			   td_pod_is_empty_now(snapshot, pod) && view_suffices);
+			   td_pod_is_empty_now(snapshot, pod) && watch_suffices);
 	}
 	if (td_only_restart_helps(snapshot, pod))
 		return act(snapshot, TD_SITUATION_EVICTING_FOR_COORDINATOR, pod, TD_ACTION_EVICT,
@@ -233,8 +236,7 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 	return drain(snapshot, pod);
 }
 
-/* Rule 2: no other pod is waited for, and a refusal is reported without waiting for other checks.
- */
+/* Rule 2: waits for no other pod, and reports a refusal before the other checks have ended. */
 static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
 					 const struct td_pod_snapshot *pod)
 {
@@ -252,7 +254,8 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 					const struct td_pod_snapshot *pod)
 {
 	const struct td_condition *failed = td_blocking_check(snapshot, pod);
-	bool ticdc_responds = pod->process == TD_PROCESS_ALIVE || pod->process == TD_PROCESS_MARKED;
+	bool ticdc_responds =
+		pod->process == TD_PROCESS_ALIVE || pod->process == TD_PROCESS_DRAINED;
 
 	if (!snapshot->ticdc.surveyed)
 		return report(TD_SITUATION_CHECKING, pod);
@@ -287,7 +290,7 @@ static struct td_plan update_pod(const struct td_snapshot *snapshot,
 	if (pod->drain.phase == TD_DRAIN_RUNNING)
 		return report(TD_SITUATION_EXTERNAL_DRAIN, pod);
 	return act(snapshot, TD_SITUATION_UPDATING_IMAGE, pod, TD_ACTION_UPDATE_IMAGE,
-		   td_view_is_fresh(snapshot));
+		   td_watch_is_confirmed(snapshot));
 }
 
 /* ---- no pod is to be touched ---- */
@@ -371,7 +374,7 @@ static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot
 	return stuck ? stuck : find_pod(snapshot, is_terminating);
 }
 
-/* Rule 3: Complete is what remains when everything else was looked for and not found. */
+/* Rule 3: the state is Complete only after every reason against it was checked. */
 static struct td_plan conclude(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *unsettled = find_unsettled_pod(snapshot);
@@ -412,7 +415,7 @@ struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 
 	if (next && td_replacement_started(next))
 		return finish_replacement(snapshot, next);
-	if (snapshot->blind)
+	if (snapshot->watch_is_stale)
 		return report(TD_SITUATION_CHECKING, NULL);
 	if (!snapshot->is_current)
 		return report(snapshot->is_from_release ? TD_SITUATION_RELEASE_STARTS

@@ -80,14 +80,14 @@ struct td_plan {
 	const struct td_pod_snapshot *pod;
 	/* The failed check that causes the situation. NULL: none. */
 	const struct td_condition *check;
-	/* What all rules allow now. */
+	/* The action to take now. All rules allow it. */
 	enum td_action action;
 	enum td_pace pace;
 };
 
-/* The pod that the checks are about: the next pod to touch, else the pod that tells most about new
- * pods. NULL: there is no pod. The choice does not depend on any check, so checks cannot chase it.
- */
+/* The subject, which is the pod that the checks are about: the next pod to touch, or else the pod
+ * whose dry run says most about new pods. NULL: there is no pod. The choice depends on no check,
+ * so a result cannot change the subject and thereby discard itself. */
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);

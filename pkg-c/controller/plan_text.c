@@ -106,7 +106,7 @@ static void describe_release(const struct td_snapshot *snapshot, char *message)
 static void describe_checking(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
 			      char *message)
 {
-	if (snapshot->blind)
+	if (snapshot->watch_is_stale)
 		append(message, "the controller's watches lag behind, so the state of the pods is "
 				"not known");
 	else if (pod)
@@ -156,7 +156,7 @@ static void describe_failed_check(const struct td_snapshot *snapshot, const stru
 static void describe_stuck_pod(const struct td_pod_snapshot *pod, char *message)
 {
 	append(message, "%s does not %s: %s. kubectl describe pod %s says more", pod->name,
-	       pod->terminating ? "stop" : "become Ready", pod->trouble, pod->name);
+	       pod->terminating ? "stop" : "become Ready", pod->stuck_reason, pod->name);
 }
 
 static void describe_settling_pod(const struct td_pod_snapshot *pod, char *message)
@@ -275,8 +275,8 @@ static void describe_only_new_pods(const struct td_snapshot *snapshot, char *mes
 		       "next created",
 		       snapshot->only);
 	else
-		append(message, "pods get the current sidecar when they are next created. "
-				"To replace the running pods, set rollout to AllPods");
+		append(message, "pods get the current sidecar when they are next created. To "
+				"replace the running pods, set rollout to AllPods");
 	append_opted_out(snapshot, message);
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
@@ -312,14 +312,14 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		     char into[TD_PLAN_MESSAGE_MAX])
 {
 	static const struct td_pod_snapshot no_pod = {
-		.name = "", .trouble = "", .action_error = ""};
+		.name = "", .stuck_reason = "", .action_error = ""};
 	const struct td_pod_snapshot *pod = plan->pod ? plan->pod : &no_pod;
 
 	into[0] = '\0';
 	switch (plan->situation) {
 	case TD_SITUATION_RELEASE_STARTS:
-		append(into, "the rollout begins when the controller runs the new version: "
-			     "kubectl get pods -l app.kubernetes.io/component=preflight");
+		append(into, "the rollout begins when the controller runs the new version: kubectl "
+			     "get pods -l app.kubernetes.io/component=preflight");
 		break;
 	case TD_SITUATION_TEMPLATE_OUTDATED:
 		describe_release(snapshot, into);

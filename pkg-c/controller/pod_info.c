@@ -1,4 +1,4 @@
-/* See pod_info.h. */
+/* Reads what the controller needs from a pod. A missing or malformed field counts as absent. */
 #include "controller/pod_info.h"
 
 #include "base/date.h"
@@ -36,7 +36,8 @@ static bool contains_all(const uint64_t *hashes, const uint64_t *wanted, size_t 
 
 static uint64_t hash_label(const char *key, const char *value)
 {
-	char text[512]; /* a key has at most 317 characters, and a value 63 */
+	/* A label's key has at most 317 characters, and its value 63. */
+	char text[512];
 
 	td_snprintf_utf8(text, sizeof(text), "%s=%s", key, value);
 	return td_hash_string(text);
@@ -212,11 +213,10 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 		stuck = find_stuck_container(
 			td_json_get_path(object, "status.initContainerStatuses"));
 	if (pod->is_node_lost)
-		td_snprintf_utf8(
-			into, TD_TEXT_MAX,
-			"its node %.128s does not respond. If the node is shut down, the taint "
-			"node.kubernetes.io/out-of-service releases its pods",
-			td_json_get_string_or(object, "spec.nodeName", ""));
+		td_snprintf_utf8(into, TD_TEXT_MAX,
+				 "its node %.128s does not respond. If the node is shut down, the "
+				 "taint node.kubernetes.io/out-of-service releases its pods",
+				 td_json_get_string_or(object, "spec.nodeName", ""));
 	else if (stuck)
 		td_snprintf_utf8(into, TD_TEXT_MAX, "container %s: %s",
 				 td_json_get_string_or(stuck, "name", ""),
@@ -260,7 +260,7 @@ void td_pod_info_from_json(const json_t *object, void *value)
 	(void)td_time_parse(td_json_get_string(ready, "lastTransitionTime"),
 			    &ret->ready_changed_wall_ms);
 	ret->opted_out = td_pod_opts_out(object);
-	ret->sidecar_left_out = annotation(object, TD_LEFT_OUT) != NULL;
+
 	read_sidecar(object, ret);
 }
 

@@ -49,7 +49,6 @@ struct td_pod_info {
 	int64_t ready_changed_wall_ms;
 
 	bool opted_out;
-	bool sidecar_left_out;
 
 	int64_t sidecar_restarts;
 	/* True if the sidecar is a restartable init container. */

@@ -1,4 +1,5 @@
-/* See pod_requests.h. */
+/* Builds request bodies. The pod of a dry run imitates what the owner would send, because
+ * admission may depend on any of its fields. */
 #include "controller/pod_requests.h"
 
 #include "base/json.h"

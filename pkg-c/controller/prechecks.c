@@ -1,4 +1,5 @@
-/* Which results are valid, which checks are due, and what the snapshot gets of them. */
+/* Decides which results of the checks are valid and which checks are due, and reports the
+ * results to the snapshot. */
 #include "controller/prechecks_internal.h"
 
 #include "base/memory.h"
@@ -8,16 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A refusal that needs confirmation is repeated after this time. */
 #define CONFIRMATION_PERIOD_MS 2000
+/* A watch that has differed from the lists for this long is not trusted. */
 #define WATCH_LAG_MS 10000
 /* While a check fails, the pods are listed this often to show that the API server itself works. */
-#define WITNESS_PERIOD_MS 10000
+#define LIVENESS_PERIOD_MS 10000
 
 /* ---- validity ---- */
 
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 {
-	uint64_t pods = td_key_add(prechecks->spec_key, prechecks->membership);
+	uint64_t pods = td_key_add(prechecks->spec_key, prechecks->pod_set_key);
 	uint64_t subject = td_key_add(prechecks->spec_key, prechecks->pod_key);
 	uint64_t replacement = td_key_add(td_key_add(pods, subject),
 					  prechecks->owners_key + prechecks->pod_is_missing);
@@ -81,7 +84,7 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* As in struct td_check_demand. */
+/* The owner_kinds of the check's struct td_check_demand. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;
@@ -95,8 +98,10 @@ static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check 
 
 /* ---- what is due ---- */
 
-/* When the pods must be listed for other reasons than their own schedule. INT64_MAX: no reason. */
-static int64_t view_due_ms(const struct td_prechecks *prechecks, bool needs_view, bool view_matches)
+/* When the pods must be listed ahead of their period: to compare them with the watch, or to show
+ * that the API server works. INT64_MAX: there is no such need. */
+static int64_t pod_list_due_ms(const struct td_prechecks *prechecks, bool needs_pod_list,
+			       bool list_matches)
 {
 	const struct td_check_result *result = &prechecks->checks[TD_CHECK_PODS].result;
 
@@ -104,12 +109,12 @@ static int64_t view_due_ms(const struct td_prechecks *prechecks, bool needs_view
 		return td_streak_retry_ms(&result->errors, result->error_ms);
 	if (prechecks->watch_lag.is_running)
 		return td_streak_retry_ms(&prechecks->watch_lag, result->time.observed_ms);
-	if (needs_view)
-		return view_matches ? result->time.observed_ms + TD_FRESH_CHECK_MS : TD_NEVER_MS;
+	if (needs_pod_list)
+		return list_matches ? result->time.observed_ms + TD_FRESH_CHECK_MS : TD_NEVER_MS;
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
 		if (prechecks->checks[id].result.errors.is_running &&
 		    !prechecks->checks[id].err_lasts)
-			return result->time.observed_ms + WITNESS_PERIOD_MS;
+			return result->time.observed_ms + LIVENESS_PERIOD_MS;
 	return INT64_MAX;
 }
 
@@ -131,28 +136,38 @@ static bool awaits_confirmation(const struct check *check)
 	       !check->result.errors.is_running;
 }
 
-void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view,
+static int64_t check_due_ms(struct check *check, enum td_pace pace, int64_t pod_list_ms)
+{
+	const struct td_prechecks *prechecks = check->prechecks;
+	const struct td_check_demand demand = {
+		.pace = pace,
+		.action_ms = prechecks->action_ms,
+		.owner_kinds = owner_kinds(prechecks, check->id),
+	};
+	uint64_t key = td_check_key(prechecks, check->id);
+	int64_t due_ms = td_check_schedule(check->id, &check->result, key, &demand);
+	int64_t early_ms = INT64_MAX;
+
+	if (check->id == TD_CHECK_PODS)
+		early_ms = pod_list_ms;
+	if (awaits_confirmation(check))
+		early_ms = check->result.time.observed_ms + CONFIRMATION_PERIOD_MS;
+	return early_ms < due_ms ? early_ms : due_ms;
+}
+
+void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_pod_list,
 		      struct td_clock *clock)
 {
-	int64_t view_ms = view_due_ms(prechecks, needs_view || pace == TD_PACE_ACTING,
-				      watch_matches(prechecks));
+	bool wants_list = needs_pod_list || pace == TD_PACE_ACTING;
+	int64_t pod_list_ms = pod_list_due_ms(prechecks, wants_list, watch_matches(prechecks));
 
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		struct check *check = &prechecks->checks[id];
-		const struct td_check_demand demand = {pace, prechecks->action_ms,
-						       owner_kinds(prechecks, id)};
-		int64_t due_ms =
-			td_check_schedule(id, &check->result, td_check_key(prechecks, id), &demand);
+		int64_t due_ms = check_due_ms(check, pace, pod_list_ms);
+		bool can_start = !td_queue_is_busy(&check->call) &&
+				 inputs_are_valid(prechecks, id, clock->now_ms);
 
-		if (id == TD_CHECK_PODS && view_ms < due_ms)
-			due_ms = view_ms;
-		if (awaits_confirmation(check) &&
-		    check->result.time.observed_ms + CONFIRMATION_PERIOD_MS < due_ms)
-			due_ms = check->result.time.observed_ms + CONFIRMATION_PERIOD_MS;
-		if (td_queue_is_busy(&check->call) ||
-		    !inputs_are_valid(prechecks, id, clock->now_ms))
-			continue;
-		if (td_clock_reached_or_wake(clock, due_ms))
+		if (can_start && td_clock_reached_or_wake(clock, due_ms))
 			td_check_start(check, clock);
 	}
 }
@@ -166,7 +181,7 @@ void td_prechecks_action_ended(struct td_prechecks *prechecks, int64_t now_ms)
 
 struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
-					   uint64_t membership, int64_t now_ms)
+					   uint64_t pod_set_key, int64_t now_ms)
 {
 	uint64_t spec_key = td_key_add_text((uint64_t)td_sidecartemplate_of(template)->generation,
 					    template->uid);
@@ -180,7 +195,7 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 		prechecks->sidecar_refusals = (struct td_streak){0};
 		memset(prechecks->conditions, 0, sizeof(prechecks->conditions));
 	}
-	prechecks->membership = membership;
+	prechecks->pod_set_key = pod_set_key;
 	return (struct td_owners){
 		td_checks_are_valid(prechecks, TD_CHECK_STATEFULSETS, TD_CHECK_GROUPS, now_ms),
 		prechecks->workloads};
@@ -206,9 +221,8 @@ static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		const struct check *check = &prechecks->checks[id];
 		const struct td_check_result *result = &check->result;
-		int64_t observed_ms = result->time.sent_ms < prechecks->action_ms
-					      ? TD_NEVER_MS
-					      : result->time.observed_ms;
+		bool predates_action = result->time.sent_ms < prechecks->action_ms;
+		int64_t observed_ms = predates_action ? TD_NEVER_MS : result->time.observed_ms;
 		bool counts_for_age = result->kind == TD_RESULT_ANSWERED &&
 				      td_check_guards_action(id, owner_kinds(prechecks, id));
 		bool error_lasts = result->errors.is_running && check->err_lasts &&
@@ -267,11 +281,10 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 	*ret = (struct td_check_snapshot){
 		.complete = true,
 		.watch_matches = watch_matches(prechecks),
-		.stray_pods = td_check_is_answered(prechecks, TD_CHECK_NAMESPACE)
-				      ? prechecks->checks[TD_CHECK_NAMESPACE].answer.stray_pods
-				      : 0,
 		.error = "",
 	};
+	if (td_check_is_answered(prechecks, TD_CHECK_NAMESPACE))
+		ret->stray_pods = prechecks->checks[TD_CHECK_NAMESPACE].answer.stray_pods;
 	if (ret->watch_matches)
 		td_streak_update(&prechecks->watch_lag, false, now_ms);
 	ret->watch_lags = prechecks->watch_lag.is_running &&
@@ -307,7 +320,7 @@ struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks)
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		td_queue_cancel(&prechecks->checks[id].call);
 		json_decref(prechecks->checks[id].answer.kept);
-		json_decref(prechecks->checks[id].harvest.kept);
+		json_decref(prechecks->checks[id].incoming.kept);
 	}
 	json_decref(prechecks->pod);
 	json_decref(prechecks->sent_pod);

@@ -16,7 +16,8 @@ struct td_prechecks;
 struct td_prechecks *td_prechecks_new(struct td_queue *queue, const char *token_file);
 struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks);
 
-/* A reconcile calls the next four functions in this order. */
+/* A reconcile calls td_prechecks_set_template(), td_prechecks_report() and td_prechecks_run(), in
+ * this order. */
 
 struct td_owners {
 	/* True if the workloads were listed since the last pod came or went. */
@@ -24,10 +25,10 @@ struct td_owners {
 	struct td_workloads summary;
 };
 
-/* membership: a key of the pods that exist, and of which are terminating. */
+/* pod_set_key: a key of the pods that exist, and of which are terminating. */
 struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
-					   uint64_t membership, int64_t now_ms);
+					   uint64_t pod_set_key, int64_t now_ms);
 
 struct td_prechecks_subject {
 	/* NULL: there is no pod. */
@@ -47,9 +48,9 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 /* The latest conditions of this generation, also those that are being checked again. */
 const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
 
-/* Sends the requests that are due. needs_view: the pods must be compared with the watch now,
- * whatever the pace. */
-void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_view,
+/* Sends the requests that are due. needs_pod_list: the pods must be listed and compared with the
+ * watch now, whatever the pace. */
+void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_pod_list,
 		      struct td_clock *clock);
 
 /* An action has ended. No result from before counts as fresh. */

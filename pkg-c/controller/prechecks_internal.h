@@ -6,9 +6,10 @@
 #include "controller/check_schedule.h"
 #include "controller/prechecks.h"
 
-/* What a streamed list has yielded. */
-struct harvest {
-	/* The subject pod, or the array of the kept workloads. */
+/* What is kept of a response. */
+struct payload {
+	/* The response itself. For a streamed list: the subject pod, or an array of the kept
+	 * workloads. */
 	json_t *kept;
 	/* A key of all pods and their versions. */
 	uint64_t versions;
@@ -20,7 +21,7 @@ struct check {
 	enum td_check id;
 	struct td_check_result result;
 	/* The last answer: the response, or the error that counts as an answer. */
-	struct harvest answer;
+	struct payload answer;
 	struct td_error answer_err;
 	/* The last error that did not count as an answer, and whether such errors have lasted. */
 	struct td_error err;
@@ -31,8 +32,8 @@ struct check {
 	uint64_t sent_key;
 	int64_t sent_ms;
 	/* True if another request succeeded between this check's first error and this request. */
-	bool has_witness;
-	struct harvest harvest;
+	bool api_server_works;
+	struct payload incoming;
 };
 
 struct td_prechecks {
@@ -47,7 +48,7 @@ struct td_prechecks {
 	struct td_workload_filter filter;
 	uint64_t spec_key;
 	int64_t spec_since_ms;
-	uint64_t membership;
+	uint64_t pod_set_key;
 	/* Both "": there is no pod. */
 	char pod_name[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
@@ -62,13 +63,13 @@ struct td_prechecks {
 	/* The pod of the last dry run that was sent, and of the last that was answered. */
 	json_t *sent_pod;
 	json_t *answered_pod;
-	/* The lists of the pods have differed from the watch. */
+	/* Since when the lists of the pods have differed from the watch. */
 	struct td_streak watch_lag;
 
-	/* Derived from the answers. */
+	/* The remaining members are derived from the answers. */
 	bool is_evaluated;
 	uint64_t evaluated_key;
-	/* Its members are borrowed from the answers. */
+	/* The cache's members are borrowed from the answers. */
 	struct td_workload_cache cache;
 	struct td_workloads workloads;
 	uint64_t owners_key;
@@ -107,17 +108,15 @@ bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id
 
 /* ---- check_requests.c ---- */
 
-/* Sends the check's request. If none is needed, stores the result and asks for another reconcile.
- */
+/* Sends the check's request. Without a request, stores the result and wakes the next reconcile. */
 void td_check_start(struct check *check, struct td_clock *clock);
 
-/* True if the rollout can do without what the check would have said, had it not failed with err. */
+/* True if the rollout can go on although the check has failed with this error. */
 bool td_check_is_dispensable(const struct check *check, const struct td_error *err);
 
 /* ---- check_findings.c ---- */
 
-/* Updates cache, workloads and owners_key. Call it whenever an answer that they borrow is replaced.
- */
+/* Updates cache, workloads and owners_key. It must follow each new answer that cache borrows. */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
 /* Recomputes each condition whose checks are valid. The others keep their last value. */

@@ -72,7 +72,8 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
 }
 
-/* The checkpoint alone is the evidence that a new controller has. */
+/* True if the changefeed replicated at that time. A new controller has only its checkpoint to go
+ * by. */
 static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
 {
 	if (entry->absent_wall_ms > wall_ms)

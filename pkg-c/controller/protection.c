@@ -1,4 +1,4 @@
-/* Each way to lose the protection has one message, with its cause and its cure. */
+/* Words the condition NewPodsProtected: a cause and a cure for each way to lose the protection. */
 #include "controller/protection.h"
 
 #include "controller/cure.h"
@@ -22,8 +22,7 @@ static void assess_without_injection(const struct td_protection_input *input,
 	else
 		td_condition_set(ret, TD_STATUS_FALSE, "Look",
 				 "%zu %s next created, because rollout is Look. Set it to NewPods "
-				 "or AllPods, "
-				 "or to Remove to take the sidecars out",
+				 "or AllPods, or to Remove to take the sidecars out",
 				 pods, lose);
 	if (pods && input->snapshot && input->snapshot->is_from_release)
 		td_cure_values(ret, "sidecarTemplate.rollout=AllPods");
@@ -50,7 +49,9 @@ static void assess_admission(const struct td_condition *admitted, struct td_cond
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret)
 {
 	const struct td_snapshot *snapshot = input->snapshot;
-	const struct td_condition *admitted, *found;
+	const struct td_condition *admitted;
+	const struct td_condition *found;
+	bool selector_misses_pods;
 
 	if (!snapshot || snapshot->mode == TD_ROLLOUT_LOOK) {
 		assess_without_injection(input, ret);
@@ -64,8 +65,9 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	found = snapshot->checks.conditions[TD_CONDITION_PODS_FOUND];
 	if (!admitted || (snapshot->count == 0 && !snapshot->checks.complete))
 		return false;
-	if (found && snapshot->expected == 0 && snapshot->checks.stray_pods)
-		*ret = *found; /* The selector misses the TiCDC pods. */
+	selector_misses_pods = snapshot->expected == 0 && snapshot->checks.stray_pods;
+	if (found && selector_misses_pods)
+		*ret = *found;
 	else
 		assess_admission(admitted, ret);
 	return true;

@@ -8,8 +8,7 @@
 struct td_protection_input {
 	/* NULL: the release's SidecarTemplate does not exist. */
 	const struct td_snapshot *snapshot;
-	/* Pods with an injected sidecar whose replacement no other SidecarTemplate would give one.
-	 */
+	/* How many pods have an injected sidecar that no other SidecarTemplate would add again. */
 	size_t exposed_pods;
 };
 

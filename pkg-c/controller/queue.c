@@ -1,4 +1,4 @@
-/* The reconcile timer, and the token bucket that holds it back. */
+/* The reconcile timer, the token bucket that postpones it, and the requests that take tokens. */
 #include "controller/queue.h"
 
 #include "base/json.h"
@@ -8,8 +8,8 @@
 
 #define TOKEN_MS INT64_C(500)
 #define BUCKET_TOKENS 60
-/* An empty bucket must refill by this much. The checks before an eviction have to be fresh at the
- * same time, which they would never be if they got one token each. */
+/* Reconciles resume when an empty bucket has this many tokens. The checks before an eviction must
+ * all be fresh at once, so they must not be spread out. */
 #define RESUME_TOKENS 20
 #define ITEM_MAX (4u << 20)
 

@@ -1,5 +1,6 @@
-/* See quota.h. The error text is that of Kubernetes's plugin/pkg/admission/resourcequota. A pod's
- * usage and scopes follow its pkg/quota/v1/evaluator/core/pods.go. */
+/* Repeats the API server's quota arithmetic. The error text is that of Kubernetes's
+ * plugin/pkg/admission/resourcequota. A pod's usage and scopes follow its
+ * pkg/quota/v1/evaluator/core/pods.go. */
 #include "controller/quota.h"
 
 #include "base/error.h"

@@ -1,8 +1,8 @@
 /* The rollout's safety rules. docs/ARCHITECTURE.md has them in words, with the same numbers. */
 #include "controller/rules.h"
 
-/* Another capture that lives has become coordinator, or answers, within this time. */
-#define HEADLESS_MS 10000
+/* Within this time, any other live capture responds or becomes coordinator. */
+#define LEADERLESS_MS 10000
 
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
 {
@@ -28,8 +28,8 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
-	/* A user's request may be deleted at any moment. Only a sidecar's hook would make up for
-	 * that. */
+	/* A user may withdraw their request at any time. Then only a sidecar's hook would protect
+	 * the pod. */
 	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
@@ -81,8 +81,9 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
-	/* The other evidence is partly the kubelet's, which comes through the watch. */
-	return survey_is_fresh(snapshot) && td_view_is_fresh(snapshot);
+	/* The other kinds of evidence rely on the pod's status, so the watch must be confirmed,
+	 * too. */
+	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
 }
 
 bool td_checks_are_fresh(const struct td_snapshot *snapshot)
@@ -102,7 +103,8 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
 		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
-	if (type == TD_CONDITION_PODS_FOUND) /* It says whether a drain can begin. */
+	/* PodsFound says whether a drain can begin. */
+	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	return true;
 }
@@ -135,15 +137,15 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* TiCDC keeps its mark when the request fails or is deleted. */
-	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_MARKED;
+	/* A capture stays drained when its request fails or is deleted. */
+	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }
 
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	bool is_half_drained = td_replacement_started(pod) && pod->process == TD_PROCESS_MARKED;
+	bool is_half_drained = td_replacement_started(pod) && pod->process == TD_PROCESS_DRAINED;
 
-	return is_half_drained && snapshot->ticdc.headless_ms >= HEADLESS_MS;
+	return is_half_drained && snapshot->ticdc.leaderless_ms >= LEADERLESS_MS;
 }
 
 /* ---- one disruption at a time ---- */
@@ -164,7 +166,7 @@ static bool holds_back(const struct td_snapshot *snapshot, const struct td_pod_s
 {
 	if (!next)
 		return !is_available(pod);
-	/* Of several broken pods that all need the rollout, one has to go first. */
+	/* If several broken pods all need the rollout, they must not wait for each other. */
 	if (awaits_repair(snapshot, next) && awaits_repair(snapshot, pod))
 		return false;
 	return !is_available(pod) || (pod != next && !pod->min_ready);
@@ -179,7 +181,7 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
 		/* A pod with a known cause makes the better message. */
-		if (holds_back(snapshot, pod, next) && (!found || pod->trouble[0]))
+		if (holds_back(snapshot, pod, next) && (!found || pod->stuck_reason[0]))
 			found = pod;
 	}
 	return found;
@@ -196,7 +198,7 @@ bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_p
 	       (pod->ticdc_down || td_pod_need(snapshot->mode, pod) == TD_NEED_IMAGE);
 }
 
-bool td_view_is_fresh(const struct td_snapshot *snapshot)
+bool td_watch_is_confirmed(const struct td_snapshot *snapshot)
 {
 	return snapshot->checks.watch_matches && snapshot->checks.watch_age_ms <= TD_FRESH_CHECK_MS;
 }

@@ -55,7 +55,7 @@ bool td_pod_is_missing(const struct td_snapshot *snapshot);
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if the pods of the snapshot are known to be those that the API server has now. */
-bool td_view_is_fresh(const struct td_snapshot *snapshot);
+bool td_watch_is_confirmed(const struct td_snapshot *snapshot);
 
 /* ---- rules 5 and 6: a rollout that does not help, or does harm, stops ---- */
 

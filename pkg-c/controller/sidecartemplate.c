@@ -1,4 +1,4 @@
-/* See sidecartemplate.h. */
+/* Parses a SidecarTemplate, compares pods with it, and builds the patch of its status. */
 #include "controller/sidecartemplate.h"
 
 #include "base/date.h"

@@ -16,15 +16,15 @@ enum td_drain_phase {
 /* What TiCDC's process in a pod said when the controller last asked it. */
 enum td_process_state {
 	TD_PROCESS_NOT_ASKED,
-	/* Its port refuses connections, or the pod has no address. */
+	/* TiCDC's port refuses connections, or the pod has no address. */
 	TD_PROCESS_ABSENT,
 	TD_PROCESS_UNREACHABLE,
 	TD_PROCESS_ALIVE,
-	/* It is being drained or was drained. It gets no work and does not become coordinator. */
-	TD_PROCESS_MARKED,
+	/* The capture is being drained, or was. It gets no work and does not become coordinator. */
+	TD_PROCESS_DRAINED,
 };
 
-/* What the metrics of the process that a finished drain was about have shown since that drain. */
+/* What the drained process holds, by a read of its metrics after the drain was done. */
 enum td_load_state {
 	TD_LOAD_NOT_READ,
 	TD_LOAD_UNREADABLE,
@@ -37,7 +37,7 @@ enum td_dry_drain {
 	TD_DRY_DRAIN_NOT_NEEDED,
 	TD_DRY_DRAIN_PENDING,
 	TD_DRY_DRAIN_ENDED,
-	TD_DRY_DRAIN_NO_ANSWER,
+	TD_DRY_DRAIN_UNRESPONSIVE,
 };
 
 struct td_drain_snapshot {
@@ -52,7 +52,7 @@ struct td_drain_snapshot {
 	bool is_external;
 	/* True if a sidecar still serves the request. */
 	bool is_open;
-	/* True if the pod's own sidecar serves it. */
+	/* True if the request is served by the pod's own sidecar, and not by a remote drain. */
 	bool is_served_locally;
 	/* True if another TiCDC process has run in the pod since the drain was done. */
 	bool process_changed;
@@ -86,7 +86,7 @@ struct td_pod_snapshot {
 	bool min_ready;
 	bool node_lost;
 	/* Why the pod does not become Ready, or does not stop. "": no cause is known. */
-	const char *trouble;
+	const char *stuck_reason;
 	/* True if Kubernetes says that no TiCDC runs in the pod. */
 	bool ticdc_down;
 	enum td_process_state process;
@@ -98,7 +98,7 @@ struct td_pod_snapshot {
 
 	struct td_drain_snapshot drain;
 	enum td_dry_drain dry_drain;
-	/* True if this is the pod that the controller has last asked to drain, or must replace
+	/* True if the pod is the ledger's target: the controller is replacing it, or must do so
 	 * again. */
 	bool is_target;
 	/* True if the controller has asked to drain the TiCDC process that runs in the pod now. */
@@ -133,9 +133,8 @@ struct td_ticdc_snapshot {
 	/* True if TiCDC was asked since the pods last changed. */
 	bool surveyed;
 	int64_t age_ms;
-	/* For how long all surveys have shown no coordinator and no other capture. -1: they do not.
-	 */
-	int64_t headless_ms;
+	/* How long TiCDC has had no coordinator and no candidate. -1: it has either. */
+	int64_t leaderless_ms;
 	/* Changefeeds that replicated before the last replacement and have not moved since. "":
 	 * none. */
 	const char *stuck_changefeeds;
@@ -155,7 +154,7 @@ struct td_snapshot {
 	/* Another SidecarTemplate that gives one of the pods a sidecar. "": none. */
 	const char *conflicting_template;
 	/* True if a watch is known to lag, or has been silent for so long that it may. */
-	bool blind;
+	bool watch_is_stale;
 	/* True if the stored status says Ready for this generation. */
 	bool was_ready;
 

@@ -11,10 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Most checks take less time than this, and are not worth a state of their own. */
+/* Checking is written only if it lasts this long. Most checks take less time. */
 #define CHECKING_DELAY_MS 2000
+/* The backoff before another controller's status is overwritten. */
 #define FOREIGN_FIRST_MS 1000
 #define FOREIGN_MAX_MS 60000
+/* The backoff after a failed write. A conflict ends as soon as the watch has caught up. */
+#define CONFLICT_RETRY_FIRST_MS 250
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 15000
 
@@ -30,37 +33,42 @@ static bool has_reason(const struct td_stored_status *stored, enum td_situation 
 	return strcmp(stored->template.reason, td_situation_reason(situation)) == 0;
 }
 
+static uint64_t stored_key(const json_t *status, const struct td_sidecartemplate *parsed)
+{
+	json_int_t updated = json_integer_value(td_json_get_path(status, "updated"));
+	uint64_t key = td_key_add_text(parsed->sidecar_refused, parsed->reason);
+	const json_t *condition;
+	size_t i;
+
+	key = td_key_add_text(key, td_json_get_string_or(status, "message", ""));
+	key = td_key_add(key, (uint64_t)updated);
+	key = td_key_add(key, (uint64_t)parsed->pods);
+	key = td_key_add(key, (uint64_t)parsed->replaced);
+	json_array_foreach (td_json_get_path(status, "conditions"), i, condition) {
+		key = td_key_add_text(key, td_json_get_string_or(condition, "status", ""));
+		key = td_key_add_text(key, td_json_get_string_or(condition, "reason", ""));
+	}
+	return key;
+}
+
 void td_stored_status_from_json(const json_t *object, void *value)
 {
 	struct td_stored_status *ret = value;
 	const json_t *status = td_json_get_path(object, "status");
 	const json_t *matches =
 		td_json_find(td_json_get_path(status, "conditions"), "type", "ReplacementMatches");
-	const json_t *condition;
-	size_t i;
 
 	td_sidecartemplate_from_json(object, &ret->template);
-	ret->key = td_key_add_text(ret->template.sidecar_refused, ret->template.reason);
-	ret->key = td_key_add_text(ret->key, td_json_get_string_or(status, "message", ""));
-	ret->key = td_key_add(ret->key,
-			      (uint64_t)json_integer_value(td_json_get_path(status, "updated")));
-	ret->key = td_key_add(td_key_add(ret->key, (uint64_t)ret->template.pods),
-			      (uint64_t)ret->template.replaced);
-	json_array_foreach (td_json_get_path(status, "conditions"), i, condition) {
-		ret->key =
-			td_key_add_text(ret->key, td_json_get_string_or(condition, "status", ""));
-		ret->key =
-			td_key_add_text(ret->key, td_json_get_string_or(condition, "reason", ""));
-	}
+	ret->key = stored_key(status, &ret->template);
 	if (!ret->template.reason[0])
 		return;
 	ret->is_ready = ret->template.last_transition[TD_CONDITION_READY].status == TD_STATUS_TRUE;
 	ret->is_complete = has_reason(ret, TD_SITUATION_COMPLETE);
+	ret->is_draining = has_reason(ret, TD_SITUATION_DRAINING);
 	for (unsigned count = 1; count <= TD_REPLACEMENTS_MAX; count++)
 		if (td_json_string_equals(matches, "reason", futile_reasons[count]))
 			ret->futile_replacements = count;
-	ret->names_target = has_reason(ret, TD_SITUATION_DRAINING) ||
-			    has_reason(ret, TD_SITUATION_EVICTING) ||
+	ret->names_target = ret->is_draining || has_reason(ret, TD_SITUATION_EVICTING) ||
 			    has_reason(ret, TD_SITUATION_FUTILE);
 }
 
@@ -130,8 +138,7 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
-	/* A new controller must learn which replacement is awaited, whatever else there is to say.
-	 */
+	/* status.pod names the awaited pod first, because a new controller reads it from there. */
 	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE &&
 	    plan->pace == TD_PACE_WAITING) {
 		ret->pod = snapshot->replaced_pod;
@@ -192,6 +199,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	struct td_status_writer *writer = userdata;
 	int64_t now_ms = td_loop_now_ms(writer->queue->context->loop);
 	bool is_conflict = err->http_status == 409;
+	int64_t first_ms = is_conflict ? CONFLICT_RETRY_FIRST_MS : RETRY_FIRST_MS;
 
 	td_streak_update(&writer->rejections,
 			 err->code == TD_ERR_HTTP && !td_error_is_transient(err), now_ms);
@@ -201,9 +209,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		if (td_error_is_transient(err) && !is_conflict)
 			writer->may_have_written = true;
 		writer->failures++;
-		writer->retry_ms =
-			now_ms + td_backoff_ms(writer->failures, is_conflict ? 250 : RETRY_FIRST_MS,
-					       RETRY_MAX_MS);
+		writer->retry_ms = now_ms + td_backoff_ms(writer->failures, first_ms, RETRY_MAX_MS);
 		/* The write may have taken effect, so the object's status is not known. */
 		writer->written.key = 0;
 		return;
@@ -241,11 +247,11 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 
 /* True if another controller's status for this generation is to be left alone for now. */
 static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
-			   const struct td_snapshot *snapshot, bool has_news,
+			   const struct td_snapshot *snapshot, bool has_changed,
 			   struct td_clock *clock)
 {
 	bool is_foreign = stored->template.reason[0] && stored->key != writer->response.key;
-	/* During an upgrade the controller of the template's own version has the word. */
+	/* During an upgrade, the controller of the template's version takes precedence. */
 	bool is_superseded = !snapshot->is_current && snapshot->is_from_release;
 
 	if (is_foreign && stored->key != writer->foreign_key)
@@ -256,25 +262,26 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 		return false;
 	if (is_superseded && !writer->may_have_written)
 		return !td_streak_lasts_or_wake(&writer->foreign, FOREIGN_MAX_MS, clock);
-	if (has_news)
+	if (has_changed)
 		return false;
 	return !td_streak_lasts_or_wake(
 		&writer->foreign,
 		td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
 }
 
-/* Rule 3. After an outage the watch is old, and what it shows must not be reported as a verdict. A
- * failed check and a drain have evidence of their own, which expires. */
-static bool needs_view(const struct td_status_writer *writer, const struct td_plan *plan,
-		       const struct td_status_summary *summary)
+/* True if the status may be written only after a list has confirmed the watch, which is old after
+ * an outage. A failed check or a drain needs no list, because its own evidence expires. */
+static bool needs_pod_list(const struct td_status_writer *writer, const struct td_plan *plan,
+			   const struct td_status_summary *summary)
 {
-	bool is_verdict = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
+	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||
 	    plan->situation == TD_SITUATION_CHECK_UNANSWERED)
 		return false;
-	return writer->failures > 0 || (is_verdict && summary->state != writer->written.state);
+	return writer->failures > 0 ||
+	       (is_ready_or_stalled && summary->state != writer->written.state);
 }
 
 enum td_status_sync td_status_sync(struct td_status_writer *writer,
@@ -286,7 +293,7 @@ enum td_status_sync td_status_sync(struct td_status_writer *writer,
 	char message[TD_PLAN_MESSAGE_MAX];
 	struct td_sidecartemplate_status status;
 	struct td_status_summary summary;
-	bool has_news;
+	bool has_changed;
 
 	td_streak_update(&writer->checking, plan->situation == TD_SITUATION_CHECKING,
 			 clock->now_ms);
@@ -301,17 +308,17 @@ enum td_status_sync td_status_sync(struct td_status_writer *writer,
 	status.namespace_ = writer->queue->context->namespace_;
 	compose(report, stored, &status);
 	summary = summarize(&status, plan);
-	has_news = summary.key != writer->written.key;
-	if (yields_or_wake(writer, stored, report->snapshot, has_news, clock))
-		return has_news ? TD_STATUS_PENDING : TD_STATUS_WRITTEN;
-	if (!has_news && stored->key == writer->response.key)
+	has_changed = summary.key != writer->written.key;
+	if (yields_or_wake(writer, stored, report->snapshot, has_changed, clock))
+		return has_changed ? TD_STATUS_PENDING : TD_STATUS_WRITTEN;
+	if (!has_changed && stored->key == writer->response.key)
 		return TD_STATUS_WRITTEN;
 
 	if (writer->failures && !td_clock_reached_or_wake(clock, writer->retry_ms))
 		return TD_STATUS_PENDING;
-	if (needs_view(writer, plan, &summary) && !td_view_is_fresh(report->snapshot))
-		return TD_STATUS_NEEDS_VIEW;
-	writer->foreign_writes = has_news ? 0 : writer->foreign_writes + 1;
+	if (needs_pod_list(writer, plan, &summary) && !td_watch_is_confirmed(report->snapshot))
+		return TD_STATUS_NEEDS_POD_LIST;
+	writer->foreign_writes = has_changed ? 0 : writer->foreign_writes + 1;
 	writer->sent = summary;
 	send_status(writer, template, &status, clock->wall_ms);
 	return TD_STATUS_PENDING;

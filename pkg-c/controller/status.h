@@ -2,7 +2,7 @@
  * stall.
  *
  * Each write names the resourceVersion that it was decided on, so a late write never replaces a
- * newer status. A status that another controller has written is replaced only after a growing wait.
+ * newer status. Another controller's status is overwritten only with backoff.
  */
 #ifndef TD_CONTROLLER_STATUS_H
 #define TD_CONTROLLER_STATUS_H
@@ -19,7 +19,8 @@ struct td_stored_status {
 	/* The other members are zero if the status describes another generation. */
 	bool is_ready;
 	bool is_complete;
-	/* True if the state is one in which status.pod is the pod that is being replaced. */
+	bool is_draining;
+	/* True if, in this state, status.pod is the pod that is being replaced. */
 	bool names_target;
 	unsigned futile_replacements;
 };
@@ -37,7 +38,7 @@ struct td_status_report {
 	int64_t replaced;
 };
 
-/* A status in a few words, to tell whether another status is news. */
+/* Keys of a status, to tell whether another status differs from it. */
 struct td_status_summary {
 	/* Identifies all of the status. 0: there is none. */
 	uint64_t key;
@@ -46,7 +47,7 @@ struct td_status_summary {
 	enum td_situation situation;
 };
 
-/* Starts with its first two members. */
+/* To initialize it, set its first two members and zero the others. */
 struct td_status_writer {
 	struct td_queue *queue;
 	struct td_event_recorder *events;
@@ -66,7 +67,8 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* Another controller's status has been stored since then, and how often in a row. */
+	/* Since when another controller's status has been stored, its key, and how often this
+	 * controller has overwritten it in a row. */
 	struct td_streak foreign;
 	uint64_t foreign_key;
 	unsigned foreign_writes;
@@ -75,7 +77,7 @@ struct td_status_writer {
 	bool may_have_written;
 	unsigned failures;
 	int64_t retry_ms;
-	/* The API server has rejected all writes since then, the last time with this error. */
+	/* Since when the API server has rejected every write, and the last rejection. */
 	struct td_streak rejections;
 	int64_t rejected_ms;
 	struct td_error rejection;
@@ -89,9 +91,8 @@ enum td_status_sync {
 	/* The object has had this status, so the plan's action may follow. */
 	TD_STATUS_WRITTEN,
 	TD_STATUS_PENDING,
-	/* The status rests on the watch alone, and is written when a LIST has confirmed the pods.
-	 */
-	TD_STATUS_NEEDS_VIEW,
+	/* The status is not written until a list of the pods has confirmed the watch. */
+	TD_STATUS_NEEDS_POD_LIST,
 };
 
 enum td_status_sync td_status_sync(struct td_status_writer *writer,

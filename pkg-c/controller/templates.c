@@ -1,4 +1,4 @@
-/* A pod names the SidecarTemplate of its sidecar at the beginning of its made-with annotation. */
+/* Relates pods to SidecarTemplates. A made-with annotation begins with the template's name. */
 #include "controller/templates.h"
 
 #include "base/text.h"

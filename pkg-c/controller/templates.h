@@ -1,5 +1,4 @@
-/* Looks up the SidecarTemplates of the namespace, where several releases may each have their own.
- */
+/* Searches the SidecarTemplates of the namespace, which may belong to several releases. */
 #ifndef TD_CONTROLLER_TEMPLATES_H
 #define TD_CONTROLLER_TEMPLATES_H
 

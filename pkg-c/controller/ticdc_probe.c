@@ -25,10 +25,10 @@ static const int64_t load_periods_ms[] = {[TD_PACE_IDLE] = 240000,
 					  [TD_PACE_DRAINING] = 10000,
 					  [TD_PACE_ACTING] = 1500};
 
-/* A process in one of the pods, or an outsider: a capture that runs in none of them. */
+/* A TiCDC process that a survey asks. An outsider is a capture that runs in none of the pods. */
 struct member {
 	struct td_ticdc_probe *probe;
-	/* "": an outsider. */
+	/* "": the member is an outsider. */
 	char pod_uid[TD_UID_MAX];
 	bool is_subject;
 	bool is_terminating;
@@ -40,10 +40,10 @@ struct member {
 struct survey {
 	uint64_t key;
 	int64_t sent_ms;
-	/* NULL: there is no such survey. */
+	/* NULL: this survey has not been started. */
 	struct member *members;
 	size_t member_count;
-	/* NULL: TiCDC has not listed them. */
+	/* TiCDC's list of captures. NULL: that request has failed. */
 	struct td_capture *captures;
 	size_t capture_count;
 	/* True if TiCDC has said that it has no coordinator. Other errors do not say that. */
@@ -63,8 +63,8 @@ struct td_ticdc_probe {
 	struct survey last;
 	/* When the last survey ended. */
 	int64_t survey_ms;
-	struct td_streak headless;
-	/* From the last list of captures, to be asked when there is no list any more. */
+	struct td_streak leaderless;
+	/* The outsiders of the last list, because there is no list without a coordinator. */
 	char outsiders[OUTSIDERS_MAX][TD_ADDRESS_MAX];
 	size_t outsider_count;
 	struct td_progress progress;
@@ -115,7 +115,7 @@ static const struct member *find_by_id(const struct survey *survey, const char *
 }
 
 /* True if TiCDC has no coordinator, and no other capture that could become its coordinator. */
-static bool is_headless(const struct survey *survey)
+static bool is_leaderless(const struct survey *survey)
 {
 	if (!survey->captures && !survey->has_no_leader)
 		return false;
@@ -183,7 +183,7 @@ static void finish_survey(void *userdata)
 {
 	struct td_ticdc_probe *probe = userdata;
 	int64_t now_ms = now_of(probe);
-	/* A process that was frozen has not waited for the responses that it missed. */
+	/* If the controller was frozen, missing responses say nothing about TiCDC. */
 	bool was_frozen = now_ms - probe->running.sent_ms > 2 * SURVEY_TIMEOUT_MS;
 
 	td_timer_disarm(probe->timeout);
@@ -202,7 +202,7 @@ static void finish_survey(void *userdata)
 	probe->survey_ms = now_ms;
 	if (probe->last.captures)
 		remember_outsiders(probe, &probe->last);
-	td_streak_update(&probe->headless, is_headless(&probe->last), now_ms);
+	td_streak_update(&probe->leaderless, is_leaderless(&probe->last), now_ms);
 	if (now_ms - probe->progress.sample_ms > PROGRESS_KEPT_MS)
 		probe->progress_is_unknown = true;
 }
@@ -220,7 +220,7 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 	member->call = NULL;
 	if (err->code == TD_OK) {
 		member->status = answer->status;
-		member->state = answer->status.liveness ? TD_PROCESS_MARKED : TD_PROCESS_ALIVE;
+		member->state = answer->status.liveness ? TD_PROCESS_DRAINED : TD_PROCESS_ALIVE;
 	} else if (err->sys_errno == ECONNREFUSED) {
 		member->state = TD_PROCESS_ABSENT;
 	}
@@ -274,8 +274,8 @@ static struct member *add_member(struct td_ticdc_probe *probe, const struct td_t
 	return member;
 }
 
-/* Any capture passes a question on to TiCDC's coordinator. The subject's is preferred, because it
- * belongs to the right cluster for certain. NULL: no pod runs TiCDC. */
+/* The pod through which TiCDC's coordinator is asked. The subject is preferred, because it is in
+ * the right TiCDC cluster for certain. NULL: no pod runs TiCDC. */
 static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope *scope)
 {
 	if (!scope->subject->ticdc_down && !scope->subject->node_lost)
@@ -415,8 +415,8 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 {
 	ret->surveyed = probe->last.members && probe->last.key == scope->survey_key;
 	ret->age_ms = now_ms - probe->survey_ms;
-	ret->headless_ms =
-		probe->headless.is_running ? probe->survey_ms - probe->headless.since_ms : -1;
+	ret->leaderless_ms =
+		probe->leaderless.is_running ? probe->survey_ms - probe->leaderless.since_ms : -1;
 	ret->error = probe->load_error[0] ? probe->load_error : probe->last.error;
 	return ret->surveyed && scope->subject ? find_destination(probe, scope->subject)
 					       : TD_DESTINATION_UNKNOWN;

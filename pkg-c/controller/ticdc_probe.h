@@ -1,8 +1,7 @@
-/* What only TiCDC can say. The controller asks it directly, and changes nothing in it.
+/* The controller's read-only requests to TiCDC. They do not rely on any sidecar's report.
  *
- * A survey asks every pod's process who it is, and TiCDC for its captures and changefeeds. A load
- * read asks one drained process what it holds now. Neither relies on what a sidecar has reported.
- */
+ * A survey requests the status of every pod's process, and the lists of captures and changefeeds.
+ * A load read gets the work that one drained process holds now. */
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 

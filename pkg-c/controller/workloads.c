@@ -1,5 +1,6 @@
-/* See workloads.h. The labels that TiDB Operator v2 gives its pods are those of PodLabels in its
- * pkg/apiutil/core/v1alpha1/instance.go, and of newPod in pkg/controllers/ticdc/tasks/pod.go. */
+/* Finds the workloads whose pods would match the selector. The labels that TiDB Operator v2 gives
+ * its pods are those of PodLabels in its pkg/apiutil/core/v1alpha1/instance.go, and of newPod in
+ * pkg/controllers/ticdc/tasks/pod.go. */
 #include "controller/workloads.h"
 
 #include "base/json.h"

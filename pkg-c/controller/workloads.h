@@ -1,5 +1,5 @@
 /* The workloads that create TiCDC pods: how many pods they want, and which pod they would create
- * next. Lists are read page by page, and only TiCDC's workloads are kept, so the controller's
+ * next. Lists are read item by item, and only TiCDC's workloads are kept, so the controller's
  * memory does not grow with the other workloads of the namespace. Pure. */
 #ifndef TD_CONTROLLER_WORKLOADS_H
 #define TD_CONTROLLER_WORKLOADS_H

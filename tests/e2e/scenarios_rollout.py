@@ -1,4 +1,4 @@
-"""The release's own pod brings the TiCDC pods to what the SidecarTemplate says, one after the other. No pod ever stops with work (cluster_of)."""
+"""The controller brings the TiCDC pods to what the SidecarTemplate says, one after the other. No pod ever stops with work (cluster_of)."""
 
 import contextlib
 import time
@@ -105,7 +105,7 @@ def scenario_rollout_is_forbidden_by_a_budget():
 
 
 def scenario_rollout_goes_on_in_another_pod():
-    """The release's pod is killed in a drain, and again when that pod is empty and not yet evicted."""
+    """The controller is killed in a drain, and again when that pod is empty and not yet evicted."""
     with rollout_of(tables=1500) as cluster:
         cluster.release(rollout="AllPods")
         goes_on(cluster)
@@ -162,7 +162,7 @@ def scenario_rollout_of_an_undrainable_ticdc():
 
 
 def scenario_rollout_tries_a_failed_drain_again_after_a_restart():
-    """New settings restart the preflight pod's daemon, and may have fixed the cause."""
+    """New settings restart the controller's daemon, and may have fixed the cause."""
     with rollout_of("N0") as cluster:
         cluster.release(rollout="AllPods")
         cluster.wait_reason("NotDrained")

@@ -93,9 +93,9 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		.stable = !has(words, "just-now"),
 		.min_ready = is_ready && !has(words, "young"),
 		.node_lost = has(words, "node-lost"),
-		.trouble = has(words, "crashes") || has(words, "node-lost") ? "its trouble" : "",
+		.stuck_reason = has(words, "crashes") || has(words, "node-lost") ? "its trouble" : "",
 		.ticdc_down = has(words, "down"),
-		.process = has(words, "marked") ? TD_PROCESS_MARKED : TD_PROCESS_ALIVE,
+		.process = has(words, "marked") ? TD_PROCESS_DRAINED : TD_PROCESS_ALIVE,
 		.image_update_pending = has(words, "restarts-sidecar"),
 		.image_refusal = has(words, "image-refused") ? "a policy" : "",
 		.is_target = has(words, "target"),
@@ -162,7 +162,7 @@ static void make_surroundings(const char *words, struct world *world)
 	snapshot->is_current = !has(words, "other-version");
 	snapshot->is_from_release = !has(words, "from-plugin");
 	snapshot->conflicting_template = has(words, "conflict") ? "another" : "";
-	snapshot->blind = has(words, "blind");
+	snapshot->watch_is_stale = has(words, "blind");
 	snapshot->was_ready = has(words, "was-ready");
 	snapshot->expected = (int64_t)snapshot->count + has(words, "missing");
 	snapshot->missing_overdue = has(words, "for-long");
@@ -174,13 +174,13 @@ static void make_surroundings(const char *words, struct world *world)
 	snapshot->ticdc = (struct td_ticdc_snapshot){
 		.surveyed = !has(words, "unsurveyed"),
 		.age_ms = has(words, "old-survey") ? TD_FRESH_CHECK_MS + 1 : 0,
-		.headless_ms = has(words, "headless") ? 10000 : -1,
+		.leaderless_ms = has(words, "headless") ? 10000 : -1,
 		.stuck_changefeeds = has(words, "stuck") ? "default/orders" : "",
 		.progress_overdue = has(words, "for-long"),
 		.error = "",
 	};
 	if (has(words, "election"))
-		snapshot->ticdc.headless_ms = 9999;
+		snapshot->ticdc.leaderless_ms = 9999;
 	make_checks(words, world);
 }
 
