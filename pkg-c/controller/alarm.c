@@ -101,6 +101,8 @@ void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *templa
 
 	if (snapshot ? snapshot->mode == TD_ROLLOUT_LOOK : alarm->last_mode != TD_ROLLOUT_REMOVE)
 		input.exposed_pods = count_exposed_pods(alarm, clock);
+	if (snapshot && snapshot->count > 0)
+		input.exposed_pods += (size_t)snapshot->checks.stray_pods;
 	if (!td_protection_assess(&input, &alarm->protection))
 		return;
 	reason = alarm->protection.status == TD_STATUS_FALSE ? alarm->protection.reason : NULL;

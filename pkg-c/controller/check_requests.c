@@ -35,17 +35,31 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-static void on_any_pod(json_t *pod, void *userdata)
+/* True if this release or another release looks after the pod, or the pod is terminating. */
+static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
+{
+	if (pod->pod.deletion_deadline_wall_ms ||
+	    td_sidecartemplate_selects(&prechecks->template, pod))
+		return true;
+	return td_template_injecting(prechecks->templates, pod, NULL) != NULL;
+}
+
+static void on_any_pod(json_t *object, void *userdata)
 {
 	struct check *check = userdata;
 	const struct td_prechecks *prechecks = check->prechecks;
-	const char *made_with = td_json_get_map_value(pod, "metadata.annotations", TD_MADE_WITH);
-	bool has_sidecar = made_with && td_made_with_names(made_with, prechecks->template_name);
-	bool has_container = td_json_find_by_name(td_json_get_path(pod, "spec.containers"),
-						  prechecks->template.container);
+	struct td_pod_info pod = {0};
+	bool has_sidecar;
 
-	if (!td_pod_is_terminal(pod) && !td_pod_is_meant_to_end(pod))
-		check->incoming.stray_pods += has_sidecar || has_container;
+	td_pod_info_from_json(object, &pod);
+	if (pod.pod.is_terminal || pod.pod.is_meant_to_end)
+		return;
+	has_sidecar = td_made_with_names(pod.made_with, prechecks->template_name);
+	if (!prechecks->pod_uid[0])
+		check->incoming.stray_pods +=
+			has_sidecar || td_pod_info_container(&pod, prechecks->template.container);
+	else
+		check->incoming.stray_pods += has_sidecar && !is_covered(prechecks, &pod);
 }
 
 static void on_workload(json_t *workload, void *userdata)
@@ -250,7 +264,8 @@ static void send_request(struct check *check)
 		list(check, &td_workload_resources[kind_of(check->id)], NULL, on_workload);
 		break;
 	case TD_CHECK_NAMESPACE:
-		if (!prechecks->pod_uid[0])
+		/* A drained pod must not wait for this list, which can be long. */
+		if (!prechecks->pod_is_drained)
 			list(check, &td_pods, NULL, on_any_pod);
 		break;
 	case TD_CHECK_TOKEN:

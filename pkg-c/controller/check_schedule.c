@@ -34,10 +34,10 @@ static const struct row rows[TD_CHECK_COUNT] = {
 	[TD_CHECK_STATEFULSETS] = {RARELY_S, RARELY_S, RARELY_S, false},
 	[TD_CHECK_DEPLOYMENTS] = {RARELY_S, RARELY_S, RARELY_S, false},
 	[TD_CHECK_GROUPS] = {RARELY_S, RARELY_S, RARELY_S, false},
-	[TD_CHECK_NAMESPACE] = {RARELY_S, 30, 30, false},
+	[TD_CHECK_NAMESPACE] = {RARELY_S, 60, 60, false},
 	[TD_CHECK_TOKEN] = {360, 60, 60, true},
 	[TD_CHECK_EVICTION] = {360, 30, 5, true},
-	[TD_CHECK_CLUSTER] = {360, 20, 10, true},
+	[TD_CHECK_CLUSTER] = {RARELY_S, 20, 10, true},
 	[TD_CHECK_SERVICE] = {360, 60, 60, false},
 	/* Lost protection must be reported within 2 minutes, and a dry run can take 30 s. */
 	[TD_CHECK_ADMISSION] = {80, 30, 10, true},

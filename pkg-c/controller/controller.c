@@ -238,7 +238,7 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	controller->template_name[strcspn(controller->template_name, "/")] = '\0';
 	if (made_with[0])
 		controller->templates = watch_templates(controller, context);
-	controller->prechecks = td_prechecks_new(queue, token_file);
+	controller->prechecks = td_prechecks_new(queue, controller->templates, token_file);
 	controller->probe = td_ticdc_probe_new(queue);
 	controller->observer = (struct td_observer){
 		.context = context,

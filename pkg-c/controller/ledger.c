@@ -113,6 +113,16 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
+/* Makes the newest pod the target, if the status has a count of futile replacements but no target.
+ */
+static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *newest = find_newest(snapshot);
+
+	if (newest)
+		td_ledger_commit(ledger, snapshot, newest, TD_ACTION_NONE);
+}
+
 static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 			  bool all_are_there, struct td_clock *clock)
 {
@@ -163,6 +173,11 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	else if (staying > ledger->most_pods)
 		ledger->most_pods = staying;
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
+	if (ledger->futile && !ledger->target.uid[0])
+		recover_target(ledger, snapshot);
+	/* What stops a changefeed after the rollout has ended is not the rollout's doing. */
+	if (snapshot->was_ready)
+		ledger->drain_wall_ms = 0;
 	if (ledger->target.uid[0])
 		follow_target(ledger, snapshot,
 			      replicas_are_current && staying >= snapshot->expected, clock);

@@ -190,6 +190,8 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.drift = td_sidecartemplate_drift(template, pod),
 		.excluded = template->only[0] && !td_pod_info_has_owner(pod, template->only),
 		.opted_out = pod->opted_out,
+		.image_was_changed =
+			pod->foreign_image && strcmp(pod->made_with, template->made_with) == 0,
 		.sidecar = pod->pod.sidecar,
 		.is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0],
 		.node_lost = pod->pod.is_node_lost,
@@ -414,6 +416,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 		.is_current = is_current(observer, template),
 		.is_from_release = template->is_from_release,
 		.was_ready = stored->is_ready,
+		.sidecar_is_left_out = stored->template.sidecar_refused,
 		.count = select_pods(observer, template),
 	};
 	snapshot->pods = observer->pods;

@@ -392,6 +392,10 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 		return report(TD_SITUATION_WRONG_OWNER, NULL);
 	if (snapshot->mode == TD_ROLLOUT_REMOVE && keeper)
 		return report(TD_SITUATION_NOT_REMOVED, keeper);
+	if (snapshot->checks.stray_pods && snapshot->mode == TD_ROLLOUT_REMOVE)
+		return report(TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE, NULL);
+	if (snapshot->checks.stray_pods)
+		return report(TD_SITUATION_SIDECARS_UNSELECTED, NULL);
 	if (fault)
 		return report_failed_check(fault, NULL);
 	return rest(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);

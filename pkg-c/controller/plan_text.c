@@ -17,6 +17,8 @@ static const struct {
 	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY},
 	[TD_SITUATION_WRONG_SELECTOR] = {"NoPods", TD_HEALTH_STALLED},
 	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED},
+	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED},
+	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED},
 	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING},
 	[TD_SITUATION_CHECK_UNANSWERED] = {"Refused", TD_HEALTH_STALLED},
 	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED},
@@ -136,7 +138,7 @@ static void describe_failed_check(const struct td_snapshot *snapshot, const stru
 				  char *message)
 {
 	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
-	bool would_be_recreated = is_budget || plan->check->cause == TD_CAUSE_NO_SIDECAR;
+	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
 
 	describe_refusal(plan->pod, plan->check->message, message);
 	if (plan->pod && is_budget && td_pod_is_broken(plan->pod) &&
@@ -274,6 +276,9 @@ static void describe_only_new_pods(const struct td_snapshot *snapshot, char *mes
 		       "the pods of %s match the SidecarTemplate. Other pods change when they are "
 		       "next created",
 		       snapshot->only);
+	else if (snapshot->mode != TD_ROLLOUT_NEW_PODS)
+		append(message, "some pods do not match the SidecarTemplate, and replacing them "
+				"would not help");
 	else
 		append(message, "pods get the current sidecar when they are next created. To "
 				"replace the running pods, set rollout to AllPods");
@@ -348,6 +353,13 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		append(into, "no pod belongs to %s: ", snapshot->only);
 		append(into, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or "
 			     "TiCDCGroup");
+		break;
+	case TD_SITUATION_SIDECARS_UNSELECTED:
+	case TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE:
+		append(into, "pods without the labels %s have this release's sidecar. ",
+		       snapshot->selector);
+		append(into,
+		       "Set a podSelector that selects them, or give them a release of their own");
 		break;
 	case TD_SITUATION_CHECKING:
 		describe_checking(snapshot, plan->pod, into);
@@ -447,6 +459,9 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 	case TD_SITUATION_ACTION_REFUSED:
 		describe_refusal(pod, pod->action_error, into);
 		append(into, ". This is tried again");
+		if (td_pod_looks_empty(pod))
+			append(into, ". To replace the empty pod now: kubectl delete pod %s",
+			       pod->name);
 		break;
 	case TD_SITUATION_LOOKING:
 		describe_look(snapshot, into);

@@ -36,8 +36,9 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 	case TD_CHECK_STATEFULSETS:
 	case TD_CHECK_DEPLOYMENTS:
 	case TD_CHECK_GROUPS:
-	case TD_CHECK_NAMESPACE:
 		return pods;
+	case TD_CHECK_NAMESPACE:
+		return td_key_add(pods, prechecks->pod_is_drained);
 	case TD_CHECK_EVICTION:
 		return td_key_add(td_key_add(pods, subject), prechecks->ready_pods);
 	case TD_CHECK_CLUSTER:
@@ -281,6 +282,8 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 	*ret = (struct td_check_snapshot){
 		.complete = true,
 		.watch_matches = watch_matches(prechecks),
+		.strays_are_known = td_checks_are_valid(prechecks, TD_CHECK_NAMESPACE,
+							TD_CHECK_NAMESPACE, now_ms),
 		.error = "",
 	};
 	if (td_check_is_answered(prechecks, TD_CHECK_NAMESPACE))
@@ -298,11 +301,13 @@ const struct td_condition *td_prechecks_conditions(const struct td_prechecks *pr
 	return prechecks->conditions;
 }
 
-struct td_prechecks *td_prechecks_new(struct td_queue *queue, const char *token_file)
+struct td_prechecks *td_prechecks_new(struct td_queue *queue, const struct td_informer *templates,
+				      const char *token_file)
 {
 	struct td_prechecks *prechecks = td_alloc(sizeof(*prechecks));
 
 	prechecks->queue = queue;
+	prechecks->templates = templates;
 	prechecks->token_file = token_file;
 	prechecks->action_ms = TD_NEVER_MS;
 	prechecks->workloads.replicas = -1;

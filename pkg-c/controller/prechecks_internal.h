@@ -38,6 +38,7 @@ struct check {
 
 struct td_prechecks {
 	struct td_queue *queue;
+	const struct td_informer *templates;
 	const char *token_file;
 	struct check checks[TD_CHECK_COUNT];
 	int64_t action_ms;

@@ -63,11 +63,18 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	}
 	admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 	found = snapshot->checks.conditions[TD_CONDITION_PODS_FOUND];
-	if (!admitted || (snapshot->count == 0 && !snapshot->checks.complete))
+	if (!admitted || !snapshot->checks.strays_are_known)
 		return false;
 	selector_misses_pods = snapshot->expected == 0 && snapshot->checks.stray_pods;
-	if (found && selector_misses_pods)
+	if (selector_misses_pods && !found)
+		return false;
+	if (selector_misses_pods)
 		*ret = *found;
+	else if (snapshot->count > 0 && snapshot->checks.stray_pods)
+		td_condition_set(ret, TD_STATUS_FALSE, "NotSelected",
+				 "pods without the labels %s have a sidecar, and lose it when they "
+				 "are next created. Set a podSelector that selects them",
+				 snapshot->selector);
 	else
 		assess_admission(admitted, ret);
 	return true;

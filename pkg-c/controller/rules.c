@@ -16,7 +16,9 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 		return TD_NEED_NEW_POD;
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
 		return TD_NEED_IMAGE;
-	return replaces_pods ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
+	/* The client that has changed this pod's image would change that of each replacement, too.
+	 */
+	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
 }
 
 bool td_pod_is_broken(const struct td_pod_snapshot *pod)
@@ -91,11 +93,18 @@ bool td_checks_are_fresh(const struct td_snapshot *snapshot)
 	return snapshot->checks.complete && snapshot->checks.age_ms <= TD_FRESH_CHECK_MS;
 }
 
+bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check)
+{
+	if (check->cause == TD_CAUSE_SIDECAR_REFUSED)
+		return snapshot->sidecar_is_left_out;
+	return check->cause == TD_CAUSE_NO_SIDECAR || check->cause == TD_CAUSE_TOO_OLD;
+}
+
 static bool check_matters(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
 			  enum td_condition_type type)
 {
-	enum td_cause cause = snapshot->checks.conditions[type]->cause;
-	bool only_lacks_sidecar = cause == TD_CAUSE_NO_SIDECAR || cause == TD_CAUSE_TOO_OLD;
+	bool only_lacks_sidecar =
+		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
 	/* While TiCDC has no coordinator, any new pod is better than the old pod. */
 	bool is_emergency = td_only_restart_helps(snapshot, pod);
 

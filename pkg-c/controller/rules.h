@@ -30,6 +30,10 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 /* True if every check has a result that is fresh enough for an action. */
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
+/* True if this failed check only means that a new pod would be created without the right sidecar.
+ */
+bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
+
 /* The failed check that forbids replacing the pod. NULL: none of the valid results does. */
 const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 					     const struct td_pod_snapshot *pod);

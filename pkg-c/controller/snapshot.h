@@ -95,6 +95,9 @@ struct td_pod_snapshot {
 	bool image_update_pending;
 	/* Why the image cannot be changed in place. "": it can, as far as is known. */
 	const char *image_refusal;
+	/* True if the pod has had the template's sidecar, and another client has changed its image.
+	 */
+	bool image_was_changed;
 
 	struct td_drain_snapshot drain;
 	enum td_dry_drain dry_drain;
@@ -121,8 +124,10 @@ struct td_check_snapshot {
 	int64_t watch_age_ms;
 	/* True if the LISTs have differed from the watch for a while. */
 	bool watch_lags;
-	/* Pods outside the selector that have TiCDC's container or this release's sidecar. */
+	/* Pods outside the selector that have this release's sidecar. If no pod is selected, those
+	 * with TiCDC's container count, too. */
 	int64_t stray_pods;
+	bool strays_are_known;
 	/* The error of a check that has no result. "": none. */
 	const char *error;
 	bool error_lasts;
@@ -157,6 +162,8 @@ struct td_snapshot {
 	bool watch_is_stale;
 	/* True if the stored status says Ready for this generation. */
 	bool was_ready;
+	/* True if the refusal mark is stored, so that a new pod is admitted without a sidecar. */
+	bool sidecar_is_left_out;
 
 	const struct td_pod_snapshot *pods;
 	size_t count;

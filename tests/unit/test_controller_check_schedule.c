@@ -28,8 +28,8 @@ static void an_idle_controller_sends_at_most_30_requests_in_10_minutes(void **st
 		for (enum td_check check = 0; check < TD_CHECK_COUNT; check++) {
 			bool lists_owners = check >= TD_CHECK_STATEFULSETS && check < TD_CHECK_STATEFULSETS + kinds;
 
-			/* Complete has pods, and no dry run that a control would have to explain. */
-			if (check == TD_CHECK_NAMESPACE || check == TD_CHECK_CONTROL)
+			/* Complete has no dry run that a control would have to explain. */
+			if (check == TD_CHECK_CONTROL)
 				continue;
 			for (int64_t now_ms = 0; now_ms <= 600000; requests++) {
 				struct td_check_result result = answered_at(now_ms);

@@ -10,6 +10,7 @@ struct test {
 	struct td_snapshot snapshot;
 	struct td_pod_snapshot pods[3];
 	int64_t now_ms;
+	bool was_ready;
 };
 
 static struct td_pod_snapshot pod(const char *name, const char *uid, int64_t created_wall_ms, unsigned drift)
@@ -23,7 +24,8 @@ static void see(struct test *test, int64_t after_ms, size_t count, int64_t repli
 {
 	struct td_clock clock = {.now_ms = test->now_ms += after_ms, .wake_ms = INT64_MAX};
 
-	test->snapshot = (struct td_snapshot){.mode = TD_ROLLOUT_ALL_PODS, .pods = test->pods, .count = count};
+	test->snapshot = (struct td_snapshot){
+		.mode = TD_ROLLOUT_ALL_PODS, .pods = test->pods, .count = count, .was_ready = test->was_ready};
 	td_ledger_update(&test->ledger, &test->snapshot, test->pods, replicas, true, &clock);
 }
 
@@ -83,6 +85,34 @@ static void a_new_controller_counts_what_the_last_one_has_evicted(void **state)
 	assert_int_equal(test.ledger.replaced, 3);
 }
 
+static void a_count_without_a_target_belongs_to_the_newest_pod(void **state)
+{
+	const struct td_ledger_record record = {.replaced = 3, .futile = 3, .target_name = "", .target_uid = ""};
+	struct test test = {.pods = {pod("a", "a1", 1, TD_DRIFT_SPEC), pod("b", "b4", 9, TD_DRIFT_SPEC)}};
+
+	(void)state;
+	td_ledger_open(&test.ledger, &record, 0);
+	see(&test, 0, 2, 2);
+	assert_int_equal(test.snapshot.futile_replacements, 3);
+	test.pods[1] = pod("b", "b5", 10, TD_DRIFT_NONE);
+	see(&test, 1000, 2, 2);
+	assert_int_equal(test.snapshot.futile_replacements, 0);
+}
+
+static void a_finished_rollout_forgets_its_last_drain(void **state)
+{
+	const struct td_ledger_record record = {.replaced = 1, .drain_wall_ms = 5, .target_name = "", .target_uid = ""};
+	struct test test = {.pods = {pod("a", "a1", 1, TD_DRIFT_NONE)}};
+
+	(void)state;
+	td_ledger_open(&test.ledger, &record, 0);
+	see(&test, 0, 1, 1);
+	assert_int_equal(test.ledger.drain_wall_ms, 5);
+	test.was_ready = true;
+	see(&test, 0, 1, 1);
+	assert_int_equal(test.ledger.drain_wall_ms, 0);
+}
+
 static void a_pod_that_is_scaled_in_is_not_awaited_for_ever(void **state)
 {
 	struct test test;
@@ -119,6 +149,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replacements_that_do_not_match_are_counted_until_one_does),
 		cmocka_unit_test(a_new_controller_counts_what_the_last_one_has_evicted),
+		cmocka_unit_test(a_count_without_a_target_belongs_to_the_newest_pod),
+		cmocka_unit_test(a_finished_rollout_forgets_its_last_drain),
 		cmocka_unit_test(a_pod_that_is_scaled_in_is_not_awaited_for_ever),
 		cmocka_unit_test(without_an_owner_only_a_pod_that_others_removed_is_given_up),
 	};

@@ -98,6 +98,7 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		.process = has(words, "marked") ? TD_PROCESS_DRAINED : TD_PROCESS_ALIVE,
 		.image_update_pending = has(words, "restarts-sidecar"),
 		.image_refusal = has(words, "image-refused") ? "a policy" : "",
+		.image_was_changed = has(words, "image-changed"),
 		.is_target = has(words, "target"),
 		.drain_asked = has(words, "asked"),
 		.action_error = has(words, "action-fails") ? "403" : "",
@@ -125,6 +126,7 @@ static void make_checks(const char *words, struct world *world)
 		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_CAUSE_OTHER},
 		{"quota", TD_CONDITION_POD_ADMITTED, TD_CAUSE_OTHER},
 		{"no-webhook", TD_CONDITION_POD_ADMITTED, TD_CAUSE_NO_SIDECAR},
+		{"sidecar-refused", TD_CONDITION_POD_ADMITTED, TD_CAUSE_SIDECAR_REFUSED},
 		{"old-webhook", TD_CONDITION_POD_ADMITTED, TD_CAUSE_TOO_OLD},
 		{"paused", TD_CONDITION_POD_RECREATED, TD_CAUSE_PAUSED},
 		{"no-token", TD_CONDITION_SIDECARS_AUTHORIZED, TD_CAUSE_OTHER},
@@ -163,6 +165,7 @@ static void make_surroundings(const char *words, struct world *world)
 	snapshot->is_from_release = !has(words, "from-plugin");
 	snapshot->conflicting_template = has(words, "conflict") ? "another" : "";
 	snapshot->watch_is_stale = has(words, "blind");
+	snapshot->sidecar_is_left_out = has(words, "mark");
 	snapshot->was_ready = has(words, "was-ready");
 	snapshot->expected = (int64_t)snapshot->count + has(words, "missing");
 	snapshot->missing_overdue = has(words, "for-long");
@@ -277,6 +280,10 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"nor has a user's drain", NEW, "- | bare target marked drained by-user", "", "OnlyNewPods+", WAIT, ""},
 		{"no coordinator, no other capture", ALL, "node-lost | bare marked draining", "headless", "Replacing", EVICT, "no coordinator"},
 		{"also after the drain has failed", ALL, "bare marked failed", "missing headless no-webhook no-token", "Replacing", EVICT, ""},
+		{"or if the new pod is admitted without a sidecar", ALL, "bare marked failed", "headless sidecar-refused mark", "Replacing", EVICT, ""},
+		{"which needs the refusal mark", ALL, "bare marked failed", "headless sidecar-refused", "Refused!", WAIT, ""},
+		{"with it, a deletion helps a drained pod", ALL, "- | bare drained empty", "sidecar-refused mark", "Refused!", WAIT, "delete pod ticdc-1"},
+		{"as it does after refused evictions", ALL, "- | bare drained empty action-fails", "", "Refused!", EVICT, "delete pod ticdc-1"},
 		{"not during an election", ALL, "node-lost | bare marked draining", "election", "Draining", WAIT, ""},
 		{"not by an old survey", ALL, "node-lost | bare marked draining", "headless old-survey", "Replacing", WAIT, ""},
 		{"not if the pod can be elected", ALL, "node-lost | bare draining", "headless", "Draining", WAIT, ""},
@@ -349,6 +356,8 @@ static void the_status_is_true_now(void **state)
 		{"the release has come first", ALL, "", "", "NoPods+", WAIT, ""},
 		{"which has to be seen", ALL, "", "unchecked", "Checking", WAIT, ""},
 		{"a wrong selector", ALL, "", "strays", "NoPods!", WAIT, "app=ticdc"},
+		{"a selector that misses sidecars", ALL, "- | -", "strays", "Refused!", WAIT, "podSelector"},
+		{"which are not removed then", REMOVE, "- | -", "strays", "NotRemoved!", WAIT, "podSelector"},
 		{"a look", LOOK, "bare | bare | old-image | -", "", "Looking+", WAIT, "into 3 of 4 pods"},
 		{"waits for the dry runs", LOOK, "bare unseen | bare", "", "Checking", WAIT, ""},
 		{"and for TiCDC", LOOK, "bare | bare", "unsurveyed", "Checking", WAIT, ""},
@@ -379,6 +388,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"an image changes in place", ALL, "old-image | -", "", "NewImage", IMAGE, "ticdc-0"},
 		{"also with an older spec", NEW, "old old-image | -", "", "NewImage", IMAGE, ""},
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
+		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "OnlyNewPods+", WAIT, "keeps its image"},
 		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "keeps its image: a policy"},
 		{"changefeeds must move", ALL, "bare | -", "stuck", "WaitingForPod", WAIT, ""},
 		{"and are named", ALL, "bare | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
