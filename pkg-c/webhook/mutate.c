@@ -1,4 +1,6 @@
-/* See mutate.h. The functions follow policies.yaml, and have its names. */
+/* Edits a pod's JSON as the admission policies would: selects a SidecarTemplate, injects its
+ * sidecar, and gives the probes the pod's former grace period. Fields that this file does not know
+ * stay as they are. */
 #include "webhook/mutate.h"
 
 #include "base/buf.h"
@@ -8,25 +10,37 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SIDECAR "ticdc-drain"
-#define MADE_WITH "drain.ticdc.dev/made-with"
-#define ROLLOUT "drain.ticdc.dev/rollout"
-#define INJECT "drain.ticdc.dev/inject"
-#define LEFT_OUT "drain.ticdc.dev/left-out"
-#define FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
-#define MIRROR "kubernetes.io/config.mirror"
-#define GRACE "terminationGracePeriodSeconds"
-#define POD "$(POD)"
-#define WORD_MAX 65536
-#define GRACE_DIGITS_MAX 18
-#define IMAGE_USER 65532
+#define SIDECAR_NAME "ticdc-drain"
+#define GRACE_FIELD "terminationGracePeriodSeconds"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define ANNOTATION_MADE_WITH "drain.ticdc.dev/made-with"
+#define ANNOTATION_ROLLOUT "drain.ticdc.dev/rollout"
+#define ANNOTATION_INJECT "drain.ticdc.dev/inject"
+#define ANNOTATION_LEFT_OUT "drain.ticdc.dev/left-out"
+#define ANNOTATION_FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
+#define ANNOTATION_MIRROR "kubernetes.io/config.mirror"
+
+/* In the hook's command, this placeholder stands for the pod's "namespace/name". */
+#define POD_PLACEHOLDER "$(POD)"
+#define HOOK_ARGUMENT_MAX 65536
+
+/* The grace period that the API server gives to a pod that sets none. */
+#define DEFAULT_GRACE_S 30
+/* The API server refuses a probe with a grace period of 0. */
+#define PROBE_GRACE_MIN_S 1
+/* The policies accept at most this many digits as a former grace period, so it fits an int64. */
+#define GRACE_DIGITS_MAX 18
+
+/* The non-root user that the sidecar's image declares. */
+#define IMAGE_USER_ID 65532
+
+#define ARRAY_SIZE(array) (sizeof(array) / sizeof((array)[0]))
 
 static const char *const container_lists[] = {"spec.containers", "spec.initContainers"};
+/* The probes whose failure makes the kubelet restart a container. */
 static const char *const restarting_probes[] = {"livenessProbe", "startupProbe"};
 
-/* Returns the member of parent, borrowed. If it is missing, create makes it. */
+/* Returns the named member of parent, borrowed. A missing member is first set to create(). */
 static json_t *ensure_member(json_t *parent, const char *name, json_t *(*create)(void))
 {
 	if (!td_json_get_path(parent, name))
@@ -34,45 +48,46 @@ static json_t *ensure_member(json_t *parent, const char *name, json_t *(*create)
 	return json_object_get(parent, name);
 }
 
-static const char *annotation(const json_t *pod, const char *key)
+static const char *get_annotation(const json_t *pod, const char *key)
 {
 	return td_json_get_map_value(pod, "metadata.annotations", key);
 }
 
 static void annotate(json_t *pod, const char *key, const char *value)
 {
-	json_t *annotations =
-		ensure_member(td_json_get_path(pod, "metadata"), "annotations", json_object);
+	json_t *metadata = td_json_get_path(pod, "metadata");
+	json_t *annotations = ensure_member(metadata, "annotations", json_object);
 
 	(void)json_object_set_new(annotations, key, json_string(value));
 }
 
-static void set_hook(json_t *container, json_t *command)
+static void set_prestop_hook(json_t *container, json_t *command)
 {
 	json_t *lifecycle = ensure_member(container, "lifecycle", json_object);
+	json_t *hook = json_pack("{s:{s:O}}", "exec", "command", command);
 
-	(void)json_object_set_new(lifecycle, "preStop",
-				  json_pack("{s:{s:O}}", "exec", "command", command));
+	(void)json_object_set_new(lifecycle, "preStop", hook);
 }
 
-/* ---- which new pods get the sidecar ---- */
+/* ---- Selecting the pods that get the sidecar ---- */
 
 /* True if the pod may be a TiCDC server. A sidecar would keep the pod of a Job from completing. A
  * mirror pod only displays a static pod, and may not refer to a Secret. */
 static bool is_eligible(const json_t *pod)
 {
-	const char *inject = annotation(pod, INJECT);
+	const char *inject = get_annotation(pod, ANNOTATION_INJECT);
+	const char *restart_policy = td_json_get_string_or(pod, "spec.restartPolicy", "Always");
 	bool opts_out = inject && strcmp(inject, "false") == 0;
-	bool is_meant_to_end =
-		strcmp(td_json_get_string_or(pod, "spec.restartPolicy", "Always"), "Always") != 0;
+	bool is_meant_to_end = strcmp(restart_policy, "Always") != 0;
+	bool is_mirror = get_annotation(pod, ANNOTATION_MIRROR) != NULL;
 
-	return !opts_out && !is_meant_to_end && !annotation(pod, MIRROR);
+	return !opts_out && !is_meant_to_end && !is_mirror;
 }
 
 static bool has_sidecar(const json_t *pod)
 {
-	for (size_t i = 0; i < COUNT(container_lists); i++)
-		if (td_json_find_by_name(td_json_get_path(pod, container_lists[i]), SIDECAR))
+	for (size_t i = 0; i < ARRAY_SIZE(container_lists); i++)
+		if (td_json_find_by_name(td_json_get_path(pod, container_lists[i]), SIDECAR_NAME))
 			return true;
 	return false;
 }
@@ -87,7 +102,8 @@ static const char *rollout_mode(const json_t *template)
 	return td_json_get_string_or(template, "spec.rollout", "NewPods");
 }
 
-static bool is_wanted(const json_t *template, bool is_dry_run)
+/* True if the template's rollout mode injects the sidecar. Look injects only into dry runs. */
+static bool mode_injects(const json_t *template, bool is_dry_run)
 {
 	const char *mode = rollout_mode(template);
 
@@ -96,7 +112,7 @@ static bool is_wanted(const json_t *template, bool is_dry_run)
 	return strcmp(mode, "NewPods") == 0 || strcmp(mode, "AllPods") == 0;
 }
 
-static bool has_the_labels(const json_t *pod, const json_t *template)
+static bool labels_match(const json_t *pod, const json_t *template)
 {
 	const json_t *labels = td_json_get_path(pod, "metadata.labels");
 	const char *label;
@@ -114,6 +130,11 @@ static json_t *ticdc_container(const json_t *pod, const json_t *template)
 				    td_json_get_string(template, "spec.containerName"));
 }
 
+static bool template_selects(const json_t *template, const json_t *pod)
+{
+	return labels_match(pod, template) && ticdc_container(pod, template) != NULL;
+}
+
 /* True if the controller has found that the API server refuses this generation's sidecar. */
 static bool is_refused(const json_t *template)
 {
@@ -121,20 +142,23 @@ static bool is_refused(const json_t *template)
 			  td_json_get_path(template, "metadata.generation"));
 }
 
-/* ---- what they get ---- */
+/* ---- Injecting the sidecar ---- */
 
-/* Returns a word of the hook's command, with "namespace/name" in place of each $(POD). */
-static json_t *expand(const char *word, const struct td_mutate_request *request)
+/* Returns an argument of the hook's command, with "namespace/name" in place of each $(POD). */
+static json_t *expand_argument(const char *argument, const struct td_mutate_request *request)
 {
+	const char *rest = argument;
+	const char *placeholder;
 	struct td_buf out;
 	json_t *expanded;
 
-	td_buf_init(&out, WORD_MAX);
-	for (const char *at; (at = strstr(word, POD)) != NULL; word = at + strlen(POD)) {
-		(void)td_buf_append(&out, word, (size_t)(at - word));
+	td_buf_init(&out, HOOK_ARGUMENT_MAX);
+	while ((placeholder = strstr(rest, POD_PLACEHOLDER)) != NULL) {
+		(void)td_buf_append(&out, rest, (size_t)(placeholder - rest));
 		(void)td_buf_append_format(&out, "%s/%s", request->namespace_, request->name);
+		rest = placeholder + strlen(POD_PLACEHOLDER);
 	}
-	(void)td_buf_append_str(&out, word);
+	(void)td_buf_append_str(&out, rest);
 	expanded = json_string(td_buf_str(&out));
 	td_buf_done(&out);
 	return expanded;
@@ -143,74 +167,90 @@ static json_t *expand(const char *word, const struct td_mutate_request *request)
 static void add_hook(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
 	json_t *command = json_array();
-	const json_t *word;
+	const json_t *item;
 	size_t i;
 
-	json_array_foreach (td_json_get_path(template, "spec.hook"), i, word)
-		if (json_is_string(word))
-			(void)json_array_append_new(command,
-						    expand(json_string_value(word), request));
-	set_hook(ticdc_container(pod, template), command);
+	json_array_foreach (td_json_get_path(template, "spec.hook"), i, item) {
+		const char *argument = json_string_value(item);
+
+		if (argument)
+			(void)json_array_append_new(command, expand_argument(argument, request));
+	}
+	set_prestop_hook(ticdc_container(pod, template), command);
 	json_decref(command);
 }
 
-/* The sidecar refuses to run as root, so in a pod of root it gets the image's user. If the pod has
- * resources for all of its containers together, the sidecar requests no more. */
+static bool runs_as_root(const json_t *pod)
+{
+	int64_t user_id;
+
+	return td_json_get_int(pod, "spec.securityContext.runAsUser", &user_id) && user_id == 0;
+}
+
 static void add_sidecar(json_t *pod, const json_t *template)
 {
 	json_t *sidecar = json_deep_copy(td_json_get_path(template, "spec.sidecar"));
 	json_t *security = td_json_get_path(sidecar, "securityContext");
-	int64_t user;
-	bool is_root = td_json_get_int(pod, "spec.securityContext.runAsUser", &user) && user == 0;
 
-	if (is_root && !td_json_get_path(security, "runAsUser"))
-		(void)json_object_set_new(security, "runAsUser", json_integer(IMAGE_USER));
+	/* The sidecar has runAsNonRoot, so it would not start if it inherited the user root. */
+	if (runs_as_root(pod) && !td_json_get_path(security, "runAsUser"))
+		(void)json_object_set_new(security, "runAsUser", json_integer(IMAGE_USER_ID));
+	/* Pod-level resources cover all containers, and the sidecar's own could exceed them. */
 	if (td_json_get_path(pod, "spec.resources"))
 		(void)json_object_del(sidecar, "resources");
 	(void)json_array_append_new(td_json_get_path(pod, "spec.containers"), sidecar);
 }
 
+/* Raises the pod's grace period to the template's, and records the former period. */
 static void raise_grace_period(json_t *pod, const json_t *template)
 {
-	int64_t former_s = 30; /* the API server's default */
+	json_t *spec = td_json_get_path(pod, "spec");
+	int64_t former_s = DEFAULT_GRACE_S;
 	int64_t wanted_s = 0;
 	char former[24];
 
-	(void)td_json_get_int(pod, "spec." GRACE, &former_s);
-	(void)td_json_get_int(template, "spec." GRACE, &wanted_s);
+	(void)td_json_get_int(spec, GRACE_FIELD, &former_s);
+	(void)td_json_get_int(template, "spec." GRACE_FIELD, &wanted_s);
 	if (former_s >= wanted_s)
 		return;
 	td_snprintf_utf8(former, sizeof(former), "%" PRId64, former_s);
-	annotate(pod, FORMER_GRACE, former);
-	(void)json_object_set_new(td_json_get_path(pod, "spec"), GRACE, json_integer(wanted_s));
+	annotate(pod, ANNOTATION_FORMER_GRACE, former);
+	(void)json_object_set_new(spec, GRACE_FIELD, json_integer(wanted_s));
 }
 
-/* Appends the items of the template's list whose names the pod's list does not have. */
-static void add_missing(json_t *pod, const json_t *template, const char *list)
+/* Merges a list of the template's spec, such as volumes, into the pod's. If both have an item of
+ * the same name, the pod keeps its own. */
+static void merge_list(json_t *pod, const json_t *template, const char *list)
 {
+	const json_t *template_spec = td_json_get_path(template, "spec");
 	json_t *spec = td_json_get_path(pod, "spec");
 	json_t *item;
 	size_t i;
 
-	json_array_foreach (td_json_get_path(td_json_get_path(template, "spec"), list), i, item)
-		if (!td_json_find_by_name(td_json_get_path(spec, list),
-					  td_json_get_string(item, "name")))
+	json_array_foreach (td_json_get_path(template_spec, list), i, item) {
+		const char *name = td_json_get_string(item, "name");
+
+		if (!td_json_find_by_name(td_json_get_path(spec, list), name))
 			(void)json_array_append(ensure_member(spec, list, json_array), item);
+	}
 }
 
 static void inject(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
-	annotate(pod, MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
+	annotate(pod, ANNOTATION_MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
+	/* The controller reads this from its dry run, to see that the webhook knows the modes. */
 	if (request->is_dry_run)
-		annotate(pod, ROLLOUT, rollout_mode(template));
-	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), LEFT_OUT);
+		annotate(pod, ANNOTATION_ROLLOUT, rollout_mode(template));
+	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), ANNOTATION_LEFT_OUT);
 	add_hook(pod, template, request);
 	add_sidecar(pod, template);
 	raise_grace_period(pod, template);
-	add_missing(pod, template, "volumes");
-	add_missing(pod, template, "imagePullSecrets");
+	merge_list(pod, template, "volumes");
+	merge_list(pod, template, "imagePullSecrets");
 }
 
+/* Injects the sidecar of the first template that selects the pod and is not marked as refused. Dry
+ * runs ignore that mark, so that the controller can see when the refusal is over. */
 static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 					const struct td_mutate_request *request)
 {
@@ -219,9 +259,8 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 	size_t i;
 
 	json_array_foreach (templates, i, template) {
-		bool matches = has_the_labels(pod, template) && ticdc_container(pod, template);
-
-		if (!matches || !is_wanted(template, request->is_dry_run))
+		if (!template_selects(template, pod) ||
+		    !mode_injects(template, request->is_dry_run))
 			continue;
 		if (request->is_dry_run || !is_refused(template)) {
 			inject(pod, template, request);
@@ -229,36 +268,58 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 		}
 		is_left_out = true;
 	}
-	if (!is_left_out || annotation(pod, LEFT_OUT))
+	if (!is_left_out || get_annotation(pod, ANNOTATION_LEFT_OUT))
 		return TD_MUTATION_NONE;
-	annotate(pod, LEFT_OUT, "refused with its sidecar");
+	annotate(pod, ANNOTATION_LEFT_OUT, "refused with its sidecar");
 	return TD_MUTATION_LEFT_OUT;
 }
 
-/* ---- probes ---- */
+/* ---- The grace period of probes ---- */
 
 /* Sets the probe's grace period, unless it has its own. True if the probe has changed. */
 static bool default_probe_grace(json_t *probe, int64_t grace_s)
 {
-	if (!json_is_object(probe) || td_json_get_path(probe, GRACE))
+	if (!json_is_object(probe) || td_json_get_path(probe, GRACE_FIELD))
 		return false;
-	(void)json_object_set_new(probe, GRACE, json_integer(grace_s));
+	(void)json_object_set_new(probe, GRACE_FIELD, json_integer(grace_s));
 	return true;
+}
+
+/* Sets the grace period of the container's restarting probes. True if a probe has changed. */
+static bool default_container_probes(json_t *container, int64_t grace_s)
+{
+	bool changed = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(restarting_probes); i++) {
+		json_t *probe = td_json_get_path(container, restarting_probes[i]);
+
+		changed |= default_probe_grace(probe, grace_s);
+	}
+	return changed;
+}
+
+static bool is_grace_period(const char *text)
+{
+	size_t digits = strspn(text, "0123456789");
+
+	return digits <= GRACE_DIGITS_MAX && text[digits] == '\0';
 }
 
 static bool read_former_grace(const json_t *pod, int64_t *ret_s)
 {
-	const char *text = annotation(pod, FORMER_GRACE);
+	const char *text = get_annotation(pod, ANNOTATION_FORMER_GRACE);
 
-	if (!text || strlen(text) > GRACE_DIGITS_MAX || text[strspn(text, "0123456789")] != '\0')
+	if (!text || !is_grace_period(text))
 		return false;
 	return td_parse_int64(text, 0, INT64_MAX, ret_s);
 }
 
-/* After a failed probe the kubelet waits for the pod's grace period, unless the probe has its own.
- * So each probe gets the former period. It is read from the annotation, because a later call must
- * do the same for containers that other injectors have added. True if a probe has changed. */
-static bool keep_probes_fast(json_t *pod)
+/* Gives the probes the pod's former grace period. True if a probe has changed.
+ *
+ * After a failed probe the kubelet waits for the pod's raised grace period, unless the probe has
+ * its own. The former period comes from the annotation, because a reinvocation of the webhook must
+ * do the same for containers that other injectors have added since. */
+static bool give_probes_former_grace(json_t *pod)
 {
 	bool changed = false;
 	int64_t grace_s;
@@ -267,20 +328,18 @@ static bool keep_probes_fast(json_t *pod)
 
 	if (!read_former_grace(pod, &grace_s))
 		return false;
-	if (grace_s == 0)
-		grace_s = 1; /* the least that a probe may have */
-	for (size_t list = 0; list < COUNT(container_lists); list++) {
+	if (grace_s < PROBE_GRACE_MIN_S)
+		grace_s = PROBE_GRACE_MIN_S;
+	for (size_t list = 0; list < ARRAY_SIZE(container_lists); list++) {
 		json_array_foreach (td_json_get_path(pod, container_lists[list]), i, container) {
-			if (td_json_string_equals(container, "name", SIDECAR))
-				continue;
-			for (size_t probe = 0; probe < COUNT(restarting_probes); probe++)
-				changed |= default_probe_grace(
-					td_json_get_path(container, restarting_probes[probe]),
-					grace_s);
+			if (!td_json_string_equals(container, "name", SIDECAR_NAME))
+				changed |= default_container_probes(container, grace_s);
 		}
 	}
 	return changed;
 }
+
+/* ---- Requests ---- */
 
 enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
 				  const struct td_mutate_request *request)
@@ -290,44 +349,46 @@ enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
 	if (!is_eligible(pod))
 		return TD_MUTATION_NONE;
 	if (has_sidecar(pod))
-		return keep_probes_fast(pod) ? TD_MUTATION_KEPT : TD_MUTATION_NONE;
+		return give_probes_former_grace(pod) ? TD_MUTATION_KEPT : TD_MUTATION_NONE;
 	mutation = apply_templates(pod, templates, request);
 	if (mutation == TD_MUTATION_INJECTED)
-		(void)keep_probes_fast(pod);
+		(void)give_probes_former_grace(pod);
 	return mutation;
 }
 
-/* ---- updates ---- */
-
-static void keep_container(json_t *container, const json_t *old)
+/* Restores the preStop hook and the probes' grace periods that the old container has. */
+static void restore_container(json_t *container, const json_t *old)
 {
 	json_t *command = td_json_get_path(old, "lifecycle.preStop.exec.command");
-	int64_t grace_s;
 
 	if (command)
-		set_hook(container, command);
-	for (size_t i = 0; i < COUNT(restarting_probes); i++)
-		if (td_json_get_int(td_json_get_path(old, restarting_probes[i]), GRACE, &grace_s))
-			(void)default_probe_grace(td_json_get_path(container, restarting_probes[i]),
-						  grace_s);
+		set_prestop_hook(container, command);
+	for (size_t i = 0; i < ARRAY_SIZE(restarting_probes); i++) {
+		const json_t *old_probe = td_json_get_path(old, restarting_probes[i]);
+		json_t *probe = td_json_get_path(container, restarting_probes[i]);
+		int64_t grace_s;
+
+		if (td_json_get_int(old_probe, GRACE_FIELD, &grace_s))
+			(void)default_probe_grace(probe, grace_s);
+	}
 }
 
-/* Containers are paired by position: the API server refuses an update that adds, removes or
- * reorders them. */
+/* Old and new containers are paired by position, because the API server refuses an update that
+ * adds, removes or reorders containers. */
 enum td_mutation td_mutate_update(json_t *pod, const json_t *old)
 {
 	json_t *spec = td_json_get_path(pod, "spec");
 	json_t *container;
 	size_t i;
 
-	if (!annotation(old, MADE_WITH) || !spec)
+	if (!get_annotation(old, ANNOTATION_MADE_WITH) || !spec)
 		return TD_MUTATION_NONE;
-	(void)json_object_set(spec, GRACE, td_json_get_path(old, "spec." GRACE));
-	for (size_t list = 0; list < COUNT(container_lists); list++) {
+	(void)json_object_set(spec, GRACE_FIELD, td_json_get_path(old, "spec." GRACE_FIELD));
+	for (size_t list = 0; list < ARRAY_SIZE(container_lists); list++) {
 		const json_t *old_containers = td_json_get_path(old, container_lists[list]);
 
 		json_array_foreach (td_json_get_path(pod, container_lists[list]), i, container) {
-			keep_container(container, json_array_get(old_containers, i));
+			restore_container(container, json_array_get(old_containers, i));
 		}
 	}
 	return TD_MUTATION_KEPT;

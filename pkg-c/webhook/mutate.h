@@ -1,9 +1,10 @@
-/* What the two policies of charts/ticdc-drain/cluster/policies.yaml do to a pod, for API servers
- * that have no such policies. That file is the definition: a change there needs the same change
- * here, and tests/cluster/alike.py compares them.
+/* Adds the sidecar to a new pod, and keeps an update from reverting that. The two admission
+ * policies in charts/ticdc-drain/cluster/policies.yaml do the same, on Kubernetes 1.36 and later.
+ * That file is the definition: a change there needs the same change here, and
+ * tests/cluster/alike.py compares the results.
  *
- * The result depends only on the pod and on the SidecarTemplates, never on earlier requests. A
- * second call changes nothing more. Any JSON is safe as input. */
+ * The result depends only on the pod and on the SidecarTemplates, never on earlier requests.
+ * Mutating a pod a second time changes nothing. Any JSON is safe as input. */
 #ifndef TD_WEBHOOK_MUTATE_H
 #define TD_WEBHOOK_MUTATE_H
 
@@ -12,21 +13,26 @@
 
 enum td_mutation {
 	TD_MUTATION_NONE,
-	TD_MUTATION_KEPT,     /* probes or immutable fields of an injected pod were set */
-	TD_MUTATION_LEFT_OUT, /* the sidecar is refused, so the pod got only an annotation */
+	/* The pod already had the sidecar. Its probes or immutable fields were set. */
+	TD_MUTATION_KEPT,
+	/* The API server would refuse the sidecar, so the pod got only the left-out annotation. */
+	TD_MUTATION_LEFT_OUT,
+	/* The pod got the sidecar. */
 	TD_MUTATION_INJECTED,
 };
 
 struct td_mutate_request {
 	const char *namespace_;
-	const char *name; /* "" if the API server has yet to generate it */
+	/* The pod's name, or "" if the API server has not generated it yet. */
+	const char *name;
 	bool is_dry_run;
 };
 
 /* True if a SidecarTemplate could add the sidecar to this new pod. */
 bool td_mutate_needs_templates(const json_t *pod);
 
-/* Changes a new pod in place. templates: the SidecarTemplates of its namespace; may be NULL. */
+/* Mutates a new pod in place. templates is the array of the SidecarTemplates in the pod's
+ * namespace, or NULL. */
 enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
 				  const struct td_mutate_request *request);
 

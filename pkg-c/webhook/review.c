@@ -1,4 +1,5 @@
-/* See review.h. */
+/* Translates between the wire format admission.k8s.io/v1 and webhook/mutate: validates the request,
+ * and encodes the mutated pod as a JSON patch. */
 #include "webhook/review.h"
 
 #include "base/json.h"
@@ -11,7 +12,7 @@
 #define NAMESPACE_LENGTH_MAX 63
 #define NAME_LENGTH_MAX 253
 
-static bool is_namespace(const char *text)
+static bool is_namespace_name(const char *text)
 {
 	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-");
 
@@ -21,17 +22,17 @@ static bool is_namespace(const char *text)
 /* Returns what is wrong with the review, or NULL. */
 static const char *validate(const struct td_review *review)
 {
-	size_t containers = json_array_size(td_json_get_path(review->pod, "spec.containers")) +
-			    json_array_size(td_json_get_path(review->pod, "spec.initContainers"));
+	size_t containers = json_array_size(td_json_get_path(review->pod, "spec.containers"));
+	size_t inits = json_array_size(td_json_get_path(review->pod, "spec.initContainers"));
 
 	if (!json_is_object(review->pod))
 		return "request.object is missing";
-	if (containers > TD_REVIEW_CONTAINERS_MAX)
+	if (containers + inits > TD_REVIEW_CONTAINERS_MAX)
 		return "the pod has too many containers";
 	if (strlen(review->request.name) > NAME_LENGTH_MAX)
 		return "request.name is too long";
-	if (review->is_create && !is_namespace(review->request.namespace_))
-		return "request.namespace is no name of a namespace";
+	if (review->is_create && !is_namespace_name(review->request.namespace_))
+		return "request.namespace is not a valid namespace name";
 	return NULL;
 }
 
@@ -69,36 +70,51 @@ bool td_review_needs_templates(const struct td_review *review)
 	return review->is_create && td_mutate_needs_templates(review->pod);
 }
 
+/* Appends an operation that sets path to value, unless value is NULL. */
 static void add_operation(json_t *patch, const char *path, json_t *value)
 {
-	if (value)
-		(void)json_array_append_new(patch, json_pack("{s:s, s:s, s:O}", "op", "add", "path",
-							     path, "value", value));
+	json_t *operation;
+
+	if (!value)
+		return;
+	operation = json_pack("{s:s, s:s, s:O}", "op", "add", "path", path, "value", value);
+	(void)json_array_append_new(patch, operation);
 }
 
-/* Returns a JSON patch in base64. It replaces whole parts of the pod, which is safe because the API
- * server applies it to the very pod that it has sent. */
+static json_t *base64_string(const char *text)
+{
+	size_t len = strlen(text);
+	/* Base64 writes 4 characters for each group of up to 3 bytes. */
+	size_t encoded_len = (len + 2) / 3 * 4;
+	unsigned char *base64 = td_alloc(encoded_len + 1);
+	json_t *string;
+
+	(void)EVP_EncodeBlock(base64, (const unsigned char *)text, (int)len);
+	string = json_string((const char *)base64);
+	free(base64);
+	return string;
+}
+
+/* Returns a JSON patch in base64. The patch replaces the pod's annotations and spec as a whole,
+ * which is safe because the API server applies it to the same pod that it has sent. */
 static json_t *encode_patch(const json_t *pod)
 {
+	json_t *annotations = td_json_get_path(pod, "metadata.annotations");
 	json_t *patch = json_array();
 	json_t *encoded;
-	unsigned char *base64;
 	char *text;
 
-	add_operation(patch, "/metadata/annotations",
-		      td_json_get_path(pod, "metadata.annotations"));
+	add_operation(patch, "/metadata/annotations", annotations);
 	add_operation(patch, "/spec", td_json_get_path(pod, "spec"));
 	text = json_dumps(patch, JSON_COMPACT);
-	base64 = td_alloc(strlen(text) / 3 * 4 + 5);
-	(void)EVP_EncodeBlock(base64, (const unsigned char *)text, (int)strlen(text));
-	encoded = json_string((const char *)base64);
-	free(base64);
+	encoded = base64_string(text);
 	free(text);
 	json_decref(patch);
 	return encoded;
 }
 
-/* Returns what kubectl prints to the client that creates the pod, or NULL. */
+/* Returns the warning that the API server passes to the client that creates the pod, or NULL. The
+ * kubectl plugin searches for the text of the dry run's warning. */
 static const char *warning_for(const struct td_review *review, enum td_mutation mutation)
 {
 	if (mutation == TD_MUTATION_LEFT_OUT)
@@ -112,6 +128,7 @@ char *td_review_respond(struct td_review *review, const json_t *templates,
 			enum td_mutation *ret_mutation)
 {
 	const char *uid = td_json_get_string_or(review->root, "request.uid", "");
+	const json_t *old_pod = td_json_get_path(review->root, "request.oldObject");
 	json_t *response = json_pack("{s:s, s:b}", "uid", uid, "allowed", true);
 	enum td_mutation mutation;
 	const char *warning;
@@ -121,8 +138,7 @@ char *td_review_respond(struct td_review *review, const json_t *templates,
 	if (review->is_create)
 		mutation = td_mutate_create(review->pod, templates, &review->request);
 	else
-		mutation = td_mutate_update(review->pod,
-					    td_json_get_path(review->root, "request.oldObject"));
+		mutation = td_mutate_update(review->pod, old_pod);
 	if (mutation != TD_MUTATION_NONE) {
 		(void)json_object_set_new(response, "patchType", json_string("JSONPatch"));
 		(void)json_object_set_new(response, "patch", encode_patch(review->pod));

@@ -1,4 +1,4 @@
-/* An AdmissionReview of a pod: the request as bytes, and the response as bytes. Pure.
+/* Parses the AdmissionReview of a pod, and builds the response. This module does no I/O.
  *
  * Any client can send a review, not only the API server. The limits below keep the cost of a review
  * linear in its size, and no review has an effect on another. */
@@ -8,17 +8,22 @@
 #include "base/error.h"
 #include "webhook/mutate.h"
 
-#define TD_REVIEW_BYTES_MAX ((size_t)512 * 1024) /* an update contains the pod twice */
-#define TD_REVIEW_CONTAINERS_MAX 1000		 /* init containers included */
+/* The limit of a request's body. The review of an update contains the pod twice. */
+#define TD_REVIEW_BYTES_MAX ((size_t)512 * 1024)
+/* The limit of a pod's containers and init containers together. */
+#define TD_REVIEW_CONTAINERS_MAX 1000
 
 struct td_review {
+	/* The parsed body. pod and the strings of request point into it. */
 	json_t *root;
-	json_t *pod; /* borrowed from root, as the strings of request are */
+	json_t *pod;
 	struct td_mutate_request request;
+	/* True for the operation CREATE. Any other operation is treated as an update. */
 	bool is_create;
 };
 
-/* False, with *err set and nothing to release, if the body is no review within the limits. */
+/* Parses a request's body. If that is not a review within the limits, sets *err and returns false,
+ * and the caller has nothing to release. */
 bool td_review_init(struct td_review *review, const char *body, size_t len, struct td_error *err);
 void td_review_done(struct td_review *review);
 

@@ -1,9 +1,10 @@
-/* See server.h. A review that fails is answered with an error. The API server counts it, and goes
- * on with the next webhook entry or with the pod as it is (failurePolicy: Ignore).
+/* The webhook's HTTPS server: queues the reviews, lists the SidecarTemplates that a review needs,
+ * and responds. A review that fails gets an HTTP error. The API server then calls the next entry of
+ * the webhook configuration, or admits the pod unchanged (failurePolicy: Ignore).
  *
  * Any client can send large reviews on many connections. So reviews wait in a queue, the smallest
- * first, and each turn of the loop parses a limited number of bytes. The reviews of real pods, the
- * probes and the heartbeat then go on in between. */
+ * first, and each iteration of the event loop parses a limited number of bytes. Large reviews
+ * therefore cannot starve those of real pods, the kubelet's probes or the heartbeat. */
 #include "webhook/server.h"
 
 #include "base/json.h"
@@ -19,53 +20,64 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#define TURN_BYTES ((size_t)128 * 1024)
-#define LIST_TIMEOUT_MS 2000 /* the API server waits for 3 s */
-#define SHUTDOWN_DELAY_S 10  /* until every API server has seen that this endpoint is gone */
+/* After parsing this many bytes, the worker yields to the event loop. */
+#define BYTES_PER_ITERATION ((size_t)128 * 1024)
+/* The list of SidecarTemplates must end within the 3 s that the API server waits for a review. */
+#define LIST_TIMEOUT_MS 2000
+/* The time that API servers get to notice that a terminating replica is no longer an endpoint. */
+#define SHUTDOWN_DELAY_S 10
+#define IDLE_TIMEOUT_S 10
 
 static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1alpha1",
 							 "sidecartemplates"};
 
-/* An API server whose cache is still empty, after a restart or a changed CRD, refuses a list
- * without a limit with 429. It serves a list with a limit from etcd. */
-static const char *const first_page[] = {"limit", "500", NULL};
+/* While its watch cache is empty, after a restart or a changed CRD, an API server refuses an
+ * unlimited list with 429. It serves a list with a limit from etcd. */
+static const char *const list_query[] = {"limit", "500", NULL};
 
-/* A review without a response yet. It is in the queue, or its call is under way. It keeps no parsed
- * tree, which can be 60 times as large as the body: the body is parsed again after the call. */
-struct pending {
-	TAILQ_ENTRY(pending) link;
+/* A review that has no response yet. Either it is in the queue, or it waits for list_call. It keeps
+ * no parsed JSON, which can be 60 times as large as the body: the body is parsed again after the
+ * list. */
+struct pending_review {
+	TAILQ_ENTRY(pending_review) link;
 	struct webhook *webhook;
 	struct td_http_exchange *exchange;
-	const char *body; /* borrowed from the exchange */
+	/* The request's body, borrowed from exchange. */
+	const char *body;
 	size_t len;
-	struct td_kube_call *call;
-	json_t *templates; /* NULL until they are listed */
+	struct td_kube_call *list_call;
+	/* The SidecarTemplates of the pod's namespace, or NULL until they are listed. */
+	json_t *templates;
 };
 
-TAILQ_HEAD(queue, pending);
+TAILQ_HEAD(review_queue, pending_review);
 
 struct webhook {
 	struct td_loop *loop;
 	struct td_kube_client *kube;
-	struct queue queue;
+	/* The reviews that are ready to be processed, sorted by ascending size. */
+	struct review_queue queue;
+	/* Runs process_queue. It is armed whenever the queue is not empty. */
 	struct td_timer *worker;
-	struct td_timer *beat;
-	uint64_t *beats;
-	int64_t left_s; /* until the process exits; INT64_MAX before SIGTERM */
+	struct td_timer *heartbeat_timer;
+	uint64_t *heartbeats;
+	bool is_terminating;
+	/* While is_terminating, the seconds until the process exits. Each heartbeat counts down. */
+	int shutdown_in_s;
 };
 
-static void pending_free(struct pending *pending)
+static void pending_free(struct pending_review *pending)
 {
 	json_decref(pending->templates);
 	free(pending);
 }
 
-static void enqueue(struct pending *pending)
+static void enqueue(struct pending_review *pending)
 {
 	struct webhook *webhook = pending->webhook;
-	struct pending *larger = TAILQ_FIRST(&webhook->queue);
+	struct pending_review *larger = TAILQ_FIRST(&webhook->queue);
 
-	if (!larger)
+	if (TAILQ_EMPTY(&webhook->queue))
 		td_timer_arm(webhook->worker, 0);
 	while (larger && larger->len <= pending->len)
 		larger = TAILQ_NEXT(larger, link);
@@ -75,26 +87,30 @@ static void enqueue(struct pending *pending)
 		TAILQ_INSERT_TAIL(&webhook->queue, pending, link);
 }
 
-/* ---- responses: each of them frees the pending review ---- */
+/* ---- Responses ---- */
 
-static void fail(struct pending *pending, int status, const char *why)
+/* Responds with an HTTP error, and frees the pending review. */
+static void respond_with_error(struct pending_review *pending, int status, const char *message)
 {
-	td_log(TD_LOG_WARN, "review_failed", "error", why, NULL);
-	td_http_reply(pending->exchange, status, "text/plain", why, strlen(why));
+	td_log(TD_LOG_WARN, "review_failed", "error", message, NULL);
+	td_http_reply(pending->exchange, status, "text/plain", message, strlen(message));
 	pending_free(pending);
 }
 
 static void log_mutation(const struct td_mutate_request *request, enum td_mutation mutation)
 {
+	enum td_log_level level = request->is_dry_run ? TD_LOG_DEBUG : TD_LOG_INFO;
+
 	if (mutation == TD_MUTATION_INJECTED)
-		td_log(request->is_dry_run ? TD_LOG_DEBUG : TD_LOG_INFO, "sidecar_added",
-		       "namespace", request->namespace_, "pod", request->name, NULL);
+		td_log(level, "sidecar_added", "namespace", request->namespace_, "pod",
+		       request->name, NULL);
 	if (mutation == TD_MUTATION_LEFT_OUT)
 		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
 		       request->name, "why", "refused with it", NULL);
 }
 
-static void respond(struct pending *pending, struct td_review *review)
+/* Mutates the pod, responds with the patch, and frees the pending review. */
+static void respond(struct pending_review *pending, struct td_review *review)
 {
 	enum td_mutation mutation;
 	char *response = td_review_respond(review, pending->templates, &mutation);
@@ -105,40 +121,41 @@ static void respond(struct pending *pending, struct td_review *review)
 	pending_free(pending);
 }
 
-/* ---- reviews ---- */
+/* ---- Processing reviews ---- */
 
 static void on_templates(json_t *list, const struct td_error *err, void *userdata)
 {
-	struct pending *pending = userdata;
+	struct pending_review *pending = userdata;
 
-	pending->call = NULL;
+	pending->list_call = NULL;
 	pending->templates = json_incref(td_json_get_path(list, "items"));
 	if (err->code != TD_OK)
-		fail(pending, 500, err->text);
+		respond_with_error(pending, 500, err->text);
 	else if (!json_is_array(pending->templates))
-		fail(pending, 500, "the list of SidecarTemplates has no items");
+		respond_with_error(pending, 500, "the list of SidecarTemplates has no items");
 	else
 		enqueue(pending);
 }
 
-static void list_templates(struct pending *pending, const char *namespace_)
+static void list_templates(struct pending_review *pending, const char *namespace_)
 {
 	const struct td_kube_request list = {.verb = TD_KUBE_LIST,
 					     .resource = &sidecartemplates,
 					     .namespace_ = namespace_,
-					     .query = first_page,
+					     .query = list_query,
 					     .timeout_ms = LIST_TIMEOUT_MS};
 
-	pending->call = td_kube_start(pending->webhook->kube, &list, on_templates, pending);
+	pending->list_call = td_kube_start(pending->webhook->kube, &list, on_templates, pending);
 }
 
-static void process(struct pending *pending)
+/* Responds to a review, or first lists the SidecarTemplates and so queues the review again. */
+static void process_review(struct pending_review *pending)
 {
 	struct td_review review;
 	struct td_error err;
 
 	if (!td_review_init(&review, pending->body, pending->len, &err)) {
-		fail(pending, 400, err.text);
+		respond_with_error(pending, 400, err.text);
 		return;
 	}
 	if (!pending->templates && td_review_needs_templates(&review))
@@ -151,13 +168,14 @@ static void process(struct pending *pending)
 static void process_queue(void *userdata)
 {
 	struct webhook *webhook = userdata;
-	struct pending *pending;
-	size_t parsed = 0;
+	size_t parsed_bytes = 0;
 
-	while (parsed < TURN_BYTES && (pending = TAILQ_FIRST(&webhook->queue)) != NULL) {
+	while (parsed_bytes < BYTES_PER_ITERATION && !TAILQ_EMPTY(&webhook->queue)) {
+		struct pending_review *pending = TAILQ_FIRST(&webhook->queue);
+
 		TAILQ_REMOVE(&webhook->queue, pending, link);
-		parsed += pending->len;
-		process(pending);
+		parsed_bytes += pending->len;
+		process_review(pending);
 	}
 	if (!TAILQ_EMPTY(&webhook->queue))
 		td_timer_arm(webhook->worker, 0);
@@ -165,10 +183,10 @@ static void process_queue(void *userdata)
 
 static void on_client_gone(void *userdata)
 {
-	struct pending *pending = userdata;
+	struct pending_review *pending = userdata;
 
-	if (pending->call)
-		td_kube_cancel(pending->call);
+	if (pending->list_call)
+		td_kube_cancel(pending->list_call);
 	else
 		TAILQ_REMOVE(&pending->webhook->queue, pending, link);
 	pending_free(pending);
@@ -176,56 +194,64 @@ static void on_client_gone(void *userdata)
 
 static void on_review(struct td_http_exchange *exchange, void *userdata)
 {
-	struct pending *pending = td_alloc(sizeof(*pending));
+	struct pending_review *pending = td_alloc(sizeof(*pending));
 
 	pending->webhook = userdata;
 	pending->exchange = exchange;
 	pending->body = td_http_body(exchange, &pending->len);
-	/* On a new connection the next call can reach another replica or certificate. */
+	/* Closing makes the API server connect again for its next review, so that it can reach
+	 * another replica, or see a renewed certificate. */
 	td_http_add_header(exchange, "Connection", "close");
 	td_http_defer(exchange, on_client_gone, pending);
 	enqueue(pending);
 }
 
-static void on_probe(struct td_http_exchange *exchange, void *userdata)
+static void on_healthz(struct td_http_exchange *exchange, void *userdata)
 {
 	(void)userdata;
 	td_http_reply(exchange, 200, "text/plain", "ok\n", 3);
 }
 
-/* ---- the process ---- */
+/* ---- Start and shutdown ---- */
 
-static void beat(void *userdata)
+static void on_heartbeat(void *userdata)
 {
 	struct webhook *webhook = userdata;
 
-	++*webhook->beats;
-	if (webhook->left_s != INT64_MAX && webhook->left_s-- <= 0)
-		td_loop_stop(webhook->loop);
-	td_timer_arm(webhook->beat, TD_HEARTBEAT_MS);
+	++*webhook->heartbeats;
+	if (webhook->is_terminating) {
+		if (webhook->shutdown_in_s <= 0)
+			td_loop_stop(webhook->loop);
+		webhook->shutdown_in_s--;
+	}
+	td_timer_arm(webhook->heartbeat_timer, TD_HEARTBEAT_MS);
 }
 
 static void on_signal(int signo, void *userdata)
 {
+	struct webhook *webhook = userdata;
+
 	(void)signo;
-	((struct webhook *)userdata)->left_s = SHUTDOWN_DELAY_S;
+	webhook->is_terminating = true;
+	webhook->shutdown_in_s = SHUTDOWN_DELAY_S;
 }
 
-int td_webhook_run(const struct td_config *config, uint64_t *beats)
+int td_webhook_run(const struct td_config *config, uint64_t *heartbeats)
 {
 	const struct td_http_server_options options = {.listen = config->listen,
 						       .certificate_file = config->tls_cert,
 						       .key_file = config->tls_key,
-						       .idle_timeout_s = 10,
+						       .idle_timeout_s = IDLE_TIMEOUT_S,
 						       .body_max = TD_REVIEW_BYTES_MAX};
-	struct webhook webhook = {.loop = td_loop_new(), .beats = beats, .left_s = INT64_MAX};
+	struct webhook webhook = {.loop = td_loop_new(), .heartbeats = heartbeats};
 	struct td_kube_config kube;
-	char namespace_[TD_NAMESPACE_MAX] = ""; /* its own does not matter */
+	/* Not used: each list names the namespace of the pod under review. */
+	char own_namespace[TD_NAMESPACE_MAX] = "";
 	struct td_http_server *server = NULL;
 	struct td_error err;
 
 	td_log_set_level((enum td_log_level)td_log_level_from_text(config->log_level));
-	if (td_kube_config_load(&kube, config->service_account, namespace_, &err) == TD_OK)
+	if (td_kube_config_load(&kube, config->service_account, own_namespace, &err) == TD_OK)
 		server = td_http_server_new(webhook.loop, &options, &err);
 	if (!server) {
 		td_log(TD_LOG_ERROR, "start_failed", "error", err.text, NULL);
@@ -235,12 +261,12 @@ int td_webhook_run(const struct td_config *config, uint64_t *beats)
 					  "User-Agent: ticdc-drain-webhook");
 	TAILQ_INIT(&webhook.queue);
 	webhook.worker = td_timer_new(webhook.loop, process_queue, &webhook);
-	webhook.beat = td_timer_new(webhook.loop, beat, &webhook);
+	webhook.heartbeat_timer = td_timer_new(webhook.loop, on_heartbeat, &webhook);
 	td_http_server_route(server, "POST", "/", on_review, &webhook);
-	td_http_server_route(server, "GET", "/healthz", on_probe, NULL);
+	td_http_server_route(server, "GET", "/healthz", on_healthz, NULL);
 	td_loop_on_signal(webhook.loop, SIGTERM, on_signal, &webhook);
 	td_loop_on_signal(webhook.loop, SIGINT, on_signal, &webhook);
-	beat(&webhook);
+	on_heartbeat(&webhook);
 	td_loop_run(webhook.loop);
 	return 0;
 }
