@@ -21,8 +21,8 @@ within() { # TRIES COMMAND...: one a second
 fields() (
   for path; do
     case $path in
-    '<'*) printf '%s>{%s}' "${path%%>*}" "${path#*>}" ;;
-    *) printf '<name>{%s}' "$path" ;;
+      '<'*) printf '%s>{%s}' "${path%%>*}" "${path#*>}" ;;
+      *) printf '<name>{%s}' "$path" ;;
     esac
   done
 )
@@ -40,12 +40,12 @@ list() { # FIELDS KIND [OPTION]...
   shift
   lines=$(query "jsonpath={range .items[*]}$row<end>{end}<name>{.kind}<end>" get "$@") || exit 1
   case $lines in
-  *List) printf %s "${lines%List}" ;;
-  *) die "kubectl get $*: no answer" ;;
+    *List) printf %s "${lines%List}" ;;
+    *) die "kubectl get $*: no answer" ;;
   esac
 }
 
-TEMPLATE=.spec.template.spec # of a StatefulSet
+TEMPLATE=.spec.template.spec                                                                                            # of a StatefulSet
 TEXT=$(fields '<text>.spec.podLabels' .spec.madeWith .spec.containerName '<number>.spec.terminationGracePeriodSeconds') # of a SidecarTemplate
 INJECT='.metadata.annotations.drain\.ticdc\.dev/inject'
 MADE_WITH='.metadata.annotations.drain\.ticdc\.dev/made-with'
@@ -105,8 +105,8 @@ read_older_release() {
   lines=$(query "jsonpath={range .items[*]}$(fields "$HELM_RELEASE" .metadata.name)<end>{end}" get configmaps,deployments,statefulsets 2>/dev/null)
   for line in $lines; do
     case $line in
-    "$helm_release|$release"*) ;;
-    "$helm_release|"*) is_part ;;
+      "$helm_release|$release"*) ;;
+      "$helm_release|"*) is_part ;;
     esac
   done
 }
@@ -134,9 +134,9 @@ END
   account=${account:-$account_too}
   for option in $options; do
     case $option in
-    --pod-selector=*) selector=${option#*=} ;;
-    --ticdc-address=*) port=$(checked number "${option##*:}") ;;
-    --ticdc-ca=*) tls=1 ;;
+      --pod-selector=*) selector=${option#*=} ;;
+      --ticdc-address=*) port=$(checked number "${option##*:}") ;;
+      --ticdc-ca=*) tls=1 ;;
     esac
   done
   made_with='' labels=''
@@ -182,7 +182,7 @@ die_without_release() {
   exit 1
 }
 
-as_selector() { checked names "$(say "$1" | sed 's/[{}"]//g; s/:/=/g; s/ /_/g')"; } # labels that came as JSON
+as_selector() { checked names "$(say "$1" | sed 's/[{}"]//g; s/:/=/g; s/ /_/g')"; }           # labels that came as JSON
 live_text() { get "$(fields .spec.madeWith)" sidecartemplate "$release" --ignore-not-found; } # also one from a newer release
 
 # Fields of the texts, by kubectl, which can read YAML. What is merged says of no object what it is.
@@ -235,7 +235,7 @@ more_pods() {
   fi
 }
 pod_names() { get "$(fields '<names>.items[*].metadata.name')" pods -l "$1"; } # SELECTOR
-has_labels() { # $labels have all of the selector
+has_labels() {                                                                 # $labels have all of the selector
   for label in $(say "$selector" | tr , ' '); do
     case $labels in *"\"${label%%=*}\":\"${label#*=}\""*) ;; *) return 1 ;; esac
   done
@@ -259,10 +259,10 @@ find_api_root() {
 old_look() {
   find_api_root
   case $target in # which pods: $by is a field of theirs, and $target_name what stands in it
-  '') by=.metadata.namespace ;;
-  tidbcluster/?*) by='.metadata.labels.app\.kubernetes\.io/instance' ;;
-  ticdcgroup/?*) by='.metadata.labels.pingcap\.com/group' ;;
-  *) by='.metadata.ownerReferences[0].name' ;;
+    '') by=.metadata.namespace ;;
+    tidbcluster/?*) by='.metadata.labels.app\.kubernetes\.io/instance' ;;
+    ticdcgroup/?*) by='.metadata.labels.pingcap\.com/group' ;;
+    *) by='.metadata.ownerReferences[0].name' ;;
   esac
   read_texts
   # TiDB Operator's objects may be of the same Helm release: then that is another chart's.
@@ -391,9 +391,9 @@ check_token() {
   fi
   token=$(of_text "$(fields "$TOKEN_SECRET")") || exit 1
   case $(query 'go-template=<text>{{if .data.token}}has a token{{end}}<end>' get secret "$token" 2>&1) in # it is not printed
-  *'has a token'*) ok "the sidecars have a token" ;;
-  *Forbidden*) note "whether the Secret $token has the sidecars' token is not known: you may not read it" ;;
-  *) wrong "the Secret $token lacks the sidecars' token" "$(how_to_set serviceAccount.tokenSecret=true)" ;;
+    *'has a token'*) ok "the sidecars have a token" ;;
+    *Forbidden*) note "whether the Secret $token has the sidecars' token is not known: you may not read it" ;;
+    *) wrong "the Secret $token lacks the sidecars' token" "$(how_to_set serviceAccount.tokenSecret=true)" ;;
   esac
 }
 
@@ -482,8 +482,8 @@ check_set() { # $set
   fi
   [ -z "$whose" ] || wrong "$whose, and would undo or refuse what is merged into $set" "$owners_way"
   case $(its_hook) in
-  '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
-  *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" "$kubectl edit statefulset $set" ;;
+    '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
+    *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" "$kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as $account" "the pods run as $its_account, and would lose the rights of that account" \
     "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" has_word "${its_account:-default}" "default $account"
@@ -504,12 +504,12 @@ check_new_pod() {
     ok "a new pod would be accepted"
   else
     case $answer in
-    *'cannot create resource'*) note "whether a new pod would be accepted is not known: you may not ask (create pods)" ;;
-    *)
-      least=$(printf '%s\n' "$answer" | sed -n 's/.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*/resources.requests.\1=\2,resources.limits.\1=\2/p')
-      [ -z "$least" ] || least=$(how_to_set "$least")
-      wrong "a new pod would be refused: $answer" "${least:-change that rule, or what the pods ask for}"
-      ;;
+      *'cannot create resource'*) note "whether a new pod would be accepted is not known: you may not ask (create pods)" ;;
+      *)
+        least=$(printf '%s\n' "$answer" | sed -n 's/.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*/resources.requests.\1=\2,resources.limits.\1=\2/p')
+        [ -z "$least" ] || least=$(how_to_set "$least")
+        wrong "a new pod would be refused: $answer" "${least:-change that rule, or what the pods ask for}"
+        ;;
     esac
   fi
 }
@@ -557,10 +557,10 @@ find_port() { # that TiCDC's container names
 check_in_force() {
   [ "$policies" ] && [ "$(live_text)" ] && [ "$example" ] && pod_named "$example" && ask_for_pod || return 0
   case $answer in
-  *'the webhook adds the sidecar'*) ok "a new pod gets its sidecar from the webhook" ;;
-  *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, no webhook is needed" ;;
-  *'exceeded quota'*) ;; # the number of pods hides what a new one would be
-  *) wrong "a new pod would get no sidecar" "$cluster_part" ;;
+    *'the webhook adds the sidecar'*) ok "a new pod gets its sidecar from the webhook" ;;
+    *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, no webhook is needed" ;;
+    *'exceeded quota'*) ;; # the number of pods hides what a new one would be
+    *) wrong "a new pod would get no sidecar" "$cluster_part" ;;
   esac
 }
 
@@ -594,15 +594,15 @@ END
   for set in $sets; do
     service=$(of_set .spec.serviceName)
     case $(get "$(fields .kind .spec.publishNotReadyAddresses)" service "${service:-$set}" --ignore-not-found) in
-    'Service|true') ok "the Service $service publishes pods that are not ready yet" ;;
-    Service*) wrong "the Service $service hides a new TiCDC from the others until it is ready" \
-      "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
+      'Service|true') ok "the Service $service publishes pods that are not ready yet" ;;
+      Service*) wrong "the Service $service hides a new TiCDC from the others until it is ready" \
+        "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
     esac
   done
   lines=$(its_drains | grep '|Drained|ProvenEmpty|')
   while IFS='|' read -r drained_pod drained_uid _ drain kind _ && [ "$drain" ]; do
     case $kind/$all_pods in
-    request/*"|${drained_uid:-none}|"*) wrong "$drained_pod was drained by the request $drain and still runs, empty" "$kubectl delete pod $drained_pod" ;;
+      request/*"|${drained_uid:-none}|"*) wrong "$drained_pod was drained by the request $drain and still runs, empty" "$kubectl delete pod $drained_pod" ;;
     esac
   done <<END
 $lines
@@ -652,7 +652,8 @@ without_sidecar() {
   lists="containers: [{name: $container, lifecycle: {preStop: null}}" old=''
   ! has_word ticdc-drain "$containers" || lists="$lists, {name: ticdc-drain, \$patch: delete}"
   ! has_word ticdc-drain "$inits" || lists="initContainers: [{name: ticdc-drain, \$patch: delete}], $lists"
-  ! has_sidecar || for volume in $volumes; do # what else has such a name stays where it is
+  # In a pod without a sidecar, volumes of such names belong to something else.
+  ! has_sidecar || for volume in $volumes; do
     case $volume in ticdc-drain-*) old="$old{name: $volume, \$patch: delete}," ;; esac
   done
   say "$lists]${old:+, volumes: [$old]}"
@@ -678,7 +679,7 @@ spec: {nodeName: null, ephemeralContainers: null, $(without_sidecar)}") && wish=
   case $answer in *'exceeded quota'*) ;; *) return 1 ;; esac
   has_sidecar && return
   nothing='resources: {requests: {cpu: 0, memory: 0, ephemeral-storage: 0}, limits: {cpu: 0, memory: 0, ephemeral-storage: 0}}' own=''
-  for one in $containers; do own="$own{name: $one, $nothing}," ; done
+  for one in $containers; do own="$own{name: $one, $nothing},"; done
   wish=$(patched "$wish" "spec: {containers: [$own]}") || exit 1
   try_pod && return
   case $answer in *'exceeded quota'*'requested: pods='[0-9]*', used'* | *'exceeded quota'*'requested: count/pods='[0-9]*', used'*) ;; *) false ;; esac
@@ -695,11 +696,11 @@ is_in_force() {
   refused=''
   ask_for_pod || refused=$answer
   case ${refused:+refused}$answer in
-  refused*) ;;
-  *'"drain.ticdc.dev/made-with":'*"\"$made_with\""*) [ -z "$remove" ] ;;
-  *'"drain.ticdc.dev/made-with":'*) false ;;
-  *'exceeded quota'*) sleep 5 ;; # the number of pods hides what a new one would be: the first new pod shows it
-  *) [ "$remove" ] ;;
+    refused*) ;;
+    *'"drain.ticdc.dev/made-with":'*"\"$made_with\""*) [ -z "$remove" ] ;;
+    *'"drain.ticdc.dev/made-with":'*) false ;;
+    *'exceeded quota'*) sleep 5 ;; # the number of pods hides what a new one would be: the first new pod shows it
+    *) [ "$remove" ] ;;
   esac
 }
 
@@ -713,13 +714,14 @@ $live
 END
   [ "$live$remove" ] || [ "$text_source" != release ] || die "The SidecarTemplate of the release was deleted. To create it again: $(how_to_reapply)"
   case $by_release/$goal in release/Look | release/Remove)
-    [ "$remove" ] || die "The release itself says that no new pod gets a sidecar ($goal). First: $(how_to_set sidecarTemplate.rollout=NewPods)" ;;
+    [ "$remove" ] || die "The release itself says that no new pod gets a sidecar ($goal). First: $(how_to_set sidecarTemplate.rollout=NewPods)"
+    ;;
   esac
   if [ "$remove" ]; then
     case $by_release/$goal in
-    /*) kube delete sidecartemplate "$release" --ignore-not-found || exit 1 ;;
-    */Remove) ;;
-    *) die "The release itself brings the sidecars. First: $(how_to_set sidecarTemplate.enabled=false)" ;;
+      /*) kube delete sidecartemplate "$release" --ignore-not-found || exit 1 ;;
+      */Remove) ;;
+      *) die "The release itself brings the sidecars. First: $(how_to_set sidecarTemplate.enabled=false)" ;;
     esac
   elif [ "$template_text" ] && [ -z "$by_release" ] && [ "$live_text/$goal" != "$made_with/AllPods" ]; then # AllPods stays in force
     before=$(document get sidecartemplate "$release" --ignore-not-found \
@@ -729,13 +731,16 @@ END
   fi
   first_pod_to_inject || return 0
   for pause in 1 1 2 4 8 16 30; do # right after the cluster-wide part came, it takes up to a minute
-    ! is_in_force || { [ "$refused" ] && break; return 0; }
+    ! is_in_force || {
+      [ "$refused" ] && break
+      return 0
+    }
     sleep "$pause"
   done
   [ -z "$remove" ] || die "No pod is replaced, since the API server still adds sidecars to new ones."
   case $applied/$live_text/$before in # only what has just been applied is taken back
-  1//*) kube delete sidecartemplate "$release" ;;
-  1/*/?*) apply_template "$before" ;;
+    1//*) kube delete sidecartemplate "$release" ;;
+    1/*/?*) apply_template "$before" ;;
   esac
   [ -z "$refused" ] || die "No pod is replaced, since a new one would be refused: $refused"
   die "No pod is replaced, since the API server adds no sidecar to new ones. Is its cluster-wide part there, and of this version? $cluster_part"
@@ -838,8 +843,8 @@ replace() {
   # This very pod: it may have been replaced meanwhile, and the new one of its name is not drained.
   said=$(printf '{"kind":"DeleteOptions","apiVersion":"v1","preconditions":{"uid":"%s"}}' "$uid" |
     kube delete --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod" -f - 2>&1) || case $said in
-  *NotFound* | *Conflict*) ;;
-  *) die "$pod could not be deleted: $said" ;;
+    *NotFound* | *Conflict*) ;;
+    *) die "$pod could not be deleted: $said" ;;
   esac
   # Its sidecar reports the same. One that had none has only this.
   ! has_sidecar || kube delete drainrequest "rollout-$pod" --ignore-not-found
@@ -873,7 +878,7 @@ END
     said="nothing could do it: $(how_to_set preflight.enabled=true)"
   fi
   case $said in
-  Drained*) say "$pod: is empty" && return ;;
+    Drained*) say "$pod: is empty" && return ;;
   esac
   kube delete drainrequest "rollout-$pod" # or it would be drained at an unexpected time
   say "$pod: is NOT drained: $said"
@@ -1065,7 +1070,10 @@ are_removed() {
   done <<END
 $lines
 END
-  [ -z "$others" ] || { say "No pod of $target_name has a sidecar now. Others have:$others"; return; }
+  [ -z "$others" ] || {
+    say "No pod of $target_name has a sidecar now. Others have:$others"
+    return
+  }
   say_removed
 }
 
@@ -1084,7 +1092,10 @@ old_upgrade() {
     live_text=$(live_text) || exit 1
     is=$(query "$BUT_FOR_IMAGE" get sidecartemplate "$release" --ignore-not-found)
     will_be=$(query_document "$BUT_FOR_IMAGE" "$template_text")
-    more=$(lines_not_in "$is" "$will_be" | sed 's/^/new: /'; lines_not_in "$will_be" "$is" | sed 's/^/no more: /')
+    more=$(
+      lines_not_in "$is" "$will_be" | sed 's/^/new: /'
+      lines_not_in "$will_be" "$is" | sed 's/^/no more: /'
+    )
     [ -z "$more" ] || printf '%s\n' "Only a rollout, which replaces the pods, will bring this: $plugin rollout" "$more"
   fi
   for set in $merged; do upgrade_set; done
@@ -1120,7 +1131,10 @@ with_image() {
 renew() { # $pod
   within "$grace" is_left_alone || die "$pod is being drained by a DrainRequest. The same command again goes on."
   started=$sidecar_runs before=$its_image
-  [ "$before" = "$image" ] || kube patch pod "$pod" -p "$(without_image_hash; say "spec: {$(with_image)}")" || exit 1
+  [ "$before" = "$image" ] || kube patch pod "$pod" -p "$(
+    without_image_hash
+    say "spec: {$(with_image)}"
+  )" || exit 1
   pod_named "$pod"
   # A policy may write another name into it, of a mirror for example: then the pod had this image before.
   if [ "$its_image" = "$before" ]; then started=''; else say "$pod: its sidecar gets the image $image"; fi
