@@ -1,5 +1,5 @@
-/* See parse.h. libyaml knows all line ends. Every value is text to it, so 10 and "10" are the same.
- */
+/* Applies the pairs of a YAML document to a configuration, and stops at the first error. libyaml
+ * gives every value as a string, so 10 and "10" mean the same. */
 #include "settings/parse.h"
 
 #include "base/memory.h"
@@ -7,35 +7,39 @@
 #include <string.h>
 #include <yaml.h>
 
-#define MUST_READ                                                                                  \
+#define SYNTAX_HINT                                                                                \
 	"every line must read NAME: VALUE, with a space after the colon and no tab before the "    \
 	"name"
 
-/* Why it is no YAML. */
-static enum td_error_code explain(const yaml_parser_t *parser, const char *text,
-				  struct td_error *err)
+/* Turns libyaml's error into a message with the line number and a fix. */
+static enum td_error_code describe_syntax_error(const yaml_parser_t *parser, const char *text,
+						struct td_error *err)
 {
-	/* What was never ended is reported where the next thing begins. */
-	bool is_earlier = parser->context && !strstr(parser->problem, "tab character");
-	size_t line = is_earlier ? parser->context_mark.line : parser->problem_mark.line;
+	/* libyaml notices an unterminated construct only at the next token. The context has the
+	 * line in which the construct began. */
+	bool began_earlier = parser->context && !strstr(parser->problem, "tab character");
+	size_t line = began_earlier ? parser->context_mark.line : parser->problem_mark.line;
 
 	if (parser->error != YAML_READER_ERROR)
-		return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: " MUST_READ, line + 1,
+		return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: " SYNTAX_HINT, line + 1,
 				    parser->problem);
-	line = 1; /* nothing has been read yet that could be counted */
+	/* For a wrong encoding libyaml gives only a byte offset. */
+	line = 1;
 	for (size_t i = 0; i < parser->problem_offset; i++)
 		line += text[i] == '\n';
 	return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: save the file as UTF-8", line,
 			    parser->problem);
 }
 
-/* NULL: no text, but a list, a mapping, or something with a 0 inside. */
-static const char *text_of(const yaml_node_t *node)
+/* Returns NULL if the node is a list or a mapping, or contains a 0 byte. */
+static const char *scalar_text(const yaml_node_t *node)
 {
-	const char *text = (const char *)node->data.scalar.value;
+	const char *text;
 
-	return node->type == YAML_SCALAR_NODE && strlen(text) == node->data.scalar.length ? text
-											  : NULL;
+	if (node->type != YAML_SCALAR_NODE)
+		return NULL;
+	text = (const char *)node->data.scalar.value;
+	return strlen(text) == node->data.scalar.length ? text : NULL;
 }
 
 static bool is_null(const yaml_node_t *node)
@@ -54,62 +58,67 @@ static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *
 {
 	const yaml_node_t *key = yaml_document_get_node(document, pair->key);
 	const yaml_node_t *value = yaml_document_get_node(document, pair->value);
-	const char *name = text_of(key) ? text_of(key) : "", *text = text_of(value);
+	const char *name = scalar_text(key) ? scalar_text(key) : "";
+	const char *text = scalar_text(value);
 	size_t line = key->start_mark.line + 1;
 	enum td_error_code code;
-	struct td_error why;
+	struct td_error cause;
 
 	for (; first < pair; first++) {
 		const yaml_node_t *earlier = yaml_document_get_node(document, first->key);
 
-		if (strcmp(text_of(earlier), name) == 0)
+		if (strcmp(scalar_text(earlier), name) == 0)
 			return td_error_set(err, TD_ERR_INVALID,
 					    "line %zu: %s is already in line %zu: keep one of them",
 					    line, name, earlier->start_mark.line + 1);
 	}
-	code = text ? td_config_set(config, name, is_null(value) ? NULL : text, &why)
-		    : td_error_set(&why, TD_ERR_INVALID,
-				   "must be one text or number, no list and no mapping: %s", name);
-	return code == TD_OK ? TD_OK
-			     : td_error_set(err, code, "line %zu: %s", line,
-					    why.text + strspn(why.text, "-"));
+	if (text)
+		code = td_config_set(config, name, is_null(value) ? NULL : text, &cause);
+	else
+		code = td_error_set(&cause, TD_ERR_INVALID,
+				    "must be one text or number, no list and no mapping: %s", name);
+	if (code == TD_OK)
+		return TD_OK;
+	/* The file names an option without its leading dashes, so the message does, too. */
+	return td_error_set(err, code, "line %zu: %s", line, cause.text + strspn(cause.text, "-"));
 }
 
 static enum td_error_code apply_document(struct td_config *config, yaml_document_t *document,
 					 struct td_error *err)
 {
 	const yaml_node_t *root = yaml_document_get_root_node(document);
+	const yaml_node_pair_t *first;
 
 	if (root->type == YAML_SCALAR_NODE && is_null(root))
 		return TD_OK;
 	if (root->type != YAML_MAPPING_NODE)
-		return td_error_set(err, TD_ERR_INVALID, "line %zu: " MUST_READ,
+		return td_error_set(err, TD_ERR_INVALID, "line %zu: " SYNTAX_HINT,
 				    root->start_mark.line + 1);
-	for (const yaml_node_pair_t *first = root->data.mapping.pairs.start, *pair = first;
-	     pair < root->data.mapping.pairs.top; pair++)
+	first = root->data.mapping.pairs.start;
+	for (const yaml_node_pair_t *pair = first; pair < root->data.mapping.pairs.top; pair++)
 		if (apply_pair(config, document, first, pair, err) != TD_OK)
 			return err->code;
 	return TD_OK;
 }
 
-/* The one document of a stream. */
+/* Applies the stream's only document. A second document is an error. */
 static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *parser,
 				       const char *text, struct td_error *err)
 {
-	bool is_over = false;
+	bool is_at_end = false;
 
 	td_error_clear(err);
-	for (int count = 0; !is_over && err->code == TD_OK; count++) {
+	for (int count = 0; !is_at_end && err->code == TD_OK; count++) {
 		yaml_document_t document;
 		const yaml_node_t *root;
 
 		if (!yaml_parser_load(parser, &document)) {
 			if (parser->error == YAML_MEMORY_ERROR)
 				td_oom();
-			return explain(parser, text, err);
+			return describe_syntax_error(parser, text, err);
 		}
 		root = yaml_document_get_root_node(&document);
-		is_over = !root;
+		is_at_end = !root;
 		if (root && count > 0)
 			(void)td_error_set(
 				err, TD_ERR_INVALID,

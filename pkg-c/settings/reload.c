@@ -1,5 +1,6 @@
-/* See reload.h. A daemon never changes its settings: another one is started with them, as after a
- * crash, so there is one way for both. */
+/* Detects and validates changes of the settings file. A running daemon never changes its
+ * settings. It exits, and the supervisor starts a new daemon, so a reload takes the same path as
+ * a crash. */
 #include "settings/reload.h"
 
 #include "base/memory.h"
@@ -12,18 +13,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETTLE_MS 1000 /* a kubelet that changes a file takes several steps */
-#define POLL_MS 10000  /* when the file cannot be watched */
+/* The kubelet updates a mounted file in several steps, which are over after this time. */
+#define SETTLE_MS 1000
+/* The file is polled while it cannot be watched or read. */
+#define POLL_MS 10000
 
 struct td_settings_file {
 	struct td_settings_file_options options;
 	struct td_timer *timer;
 	struct td_file_watch *watch;
-	struct td_settings_text seen;
-	bool is_right;
+	/* The last content that was checked, or the text of the last read error. */
+	struct td_settings_text checked;
+	bool is_valid;
 };
 
-/* A file that is not there says nothing. */
+/* A missing file counts as an empty file. */
 static enum td_error_code read_text(struct td_settings_text *ret, const char *path,
 				    struct td_error *err)
 {
@@ -33,15 +37,16 @@ static enum td_error_code read_text(struct td_settings_text *ret, const char *pa
 	text = path[0] ? td_file_read(path, TD_FILE_MAX, err) : NULL;
 	if (err->sys_errno == ENOENT)
 		td_error_clear(err);
+	/* A file within the limit can exceed it after its conversion to UTF-8. */
 	if (!td_strlcpy_utf8(ret->text, sizeof(ret->text), text))
 		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %d bytes", path,
-				   TD_FILE_MAX); /* in UTF-8 */
+				   TD_FILE_MAX);
 	ret->len = strlen(ret->text);
 	td_secret_free(text);
 	return err->code;
 }
 
-static bool is_same(const struct td_settings_text *a, const struct td_settings_text *b)
+static bool is_same_text(const struct td_settings_text *a, const struct td_settings_text *b)
 {
 	return a->len == b->len && memcmp(a->text, b->text, a->len) == 0;
 }
@@ -58,12 +63,12 @@ void td_settings_restore(struct td_config *ret, const struct td_config *options,
 void td_settings_load(struct td_config *ret, const struct td_config *options,
 		      struct td_settings_text *in_use)
 {
-	struct td_settings_text now;
+	struct td_settings_text current;
 	struct td_error err;
 
-	if (read_text(&now, options->settings, &err) == TD_OK &&
-	    td_settings_parse(ret, options, now.text, now.len, &err) == TD_OK)
-		*in_use = now;
+	if (read_text(&current, options->settings, &err) == TD_OK &&
+	    td_settings_parse(ret, options, current.text, current.len, &err) == TD_OK)
+		*in_use = current;
 	else
 		td_settings_restore(ret, options, in_use);
 }
@@ -75,34 +80,35 @@ static void on_change(void *userdata)
 	td_timer_arm(file->timer, SETTLE_MS);
 }
 
-/* The watch comes first: what changes after it is seen later, what changed before it now. */
-static void look(void *userdata)
+/* Renews the watch before it reads the file, so that no change between the two is missed. */
+static void check_file(void *userdata)
 {
 	struct td_settings_file *file = userdata;
-	const struct td_settings_file_options *o = &file->options;
-	struct td_settings_text now;
+	const struct td_settings_file_options *options = &file->options;
+	struct td_settings_text current;
 	struct td_config config;
 	struct td_error err;
 
 	td_file_watch_free(file->watch);
-	file->watch = td_file_watch_new(o->loop, o->config->settings, on_change, file);
-	if (read_text(&now, o->config->settings, &err) != TD_OK) /* which is then what is seen */
-		now.len = (size_t)snprintf(now.text, sizeof(now.text), "%s", err.text);
+	file->watch = td_file_watch_new(options->loop, options->config->settings, on_change, file);
+	/* A read error stands in for the content, so the same error is reported only once. */
+	if (read_text(&current, options->config->settings, &err) != TD_OK)
+		current.len = (size_t)snprintf(current.text, sizeof(current.text), "%s", err.text);
 	if (!file->watch || err.code != TD_OK)
 		td_timer_arm(file->timer, POLL_MS);
-	if (is_same(&now, &file->seen))
+	if (is_same_text(&current, &file->checked))
 		return;
-	file->seen = now;
+	file->checked = current;
 	if (err.code == TD_OK &&
-	    td_settings_parse(&config, o->config, now.text, now.len, &err) == TD_OK)
+	    td_settings_parse(&config, options->config, current.text, current.len, &err) == TD_OK)
 		td_config_done(&config);
 	else if (err.code == TD_ERR_INVALID)
-		td_error_wrap(&err, "%s", o->config->settings);
-	file->is_right = err.code == TD_OK;
-	if (!file->is_right)
-		o->refused(&err, o->userdata);
-	else if (!is_same(&now, o->in_use))
-		o->changed(o->userdata);
+		td_error_wrap(&err, "%s", options->config->settings);
+	file->is_valid = err.code == TD_OK;
+	if (!file->is_valid)
+		options->refused(&err, options->userdata);
+	else if (!is_same_text(&current, options->in_use))
+		options->changed(options->userdata);
 }
 
 struct td_settings_file *td_settings_file_new(const struct td_settings_file_options *options)
@@ -110,8 +116,8 @@ struct td_settings_file *td_settings_file_new(const struct td_settings_file_opti
 	struct td_settings_file *file = td_alloc(sizeof(*file));
 
 	*file = (struct td_settings_file){
-		.options = *options, .seen = *options->in_use, .is_right = true};
-	file->timer = td_timer_new(options->loop, look, file);
+		.options = *options, .checked = *options->in_use, .is_valid = true};
+	file->timer = td_timer_new(options->loop, check_file, file);
 	if (options->config->settings[0])
 		td_timer_arm(file->timer, 0);
 	return file;
@@ -129,5 +135,5 @@ struct td_settings_file *td_settings_file_free(struct td_settings_file *file)
 
 bool td_settings_file_is_valid(const struct td_settings_file *file)
 {
-	return file->is_right;
+	return file->is_valid;
 }

@@ -1,4 +1,5 @@
-/* The settings file while the daemon runs: which text is in use, and what becomes of a change. */
+/* Loads the settings file, and watches it while the daemon runs. An invalid file never replaces
+ * the settings that are in use. */
 #ifndef TD_SETTINGS_RELOAD_H
 #define TD_SETTINGS_RELOAD_H
 
@@ -8,39 +9,46 @@
 
 #include <stddef.h>
 
-/* The text in use, so that a daemon that starts again while the file is wrong has it. Starts as
- * {0}: no settings. */
+/* The content of a settings file. The text in use outlives the daemon, so that its successor has
+ * settings even if the file is invalid by then. {0} means no settings. */
 struct td_settings_text {
 	size_t len;
 	char text[TD_FILE_MAX + 1];
 };
 
-/* The options with the settings over them: those of the file or, when it is wrong, those that were
- * in use. Says nothing about that: the file is looked at again by td_settings_file_new. */
+/* Sets *ret to the options, overridden by the settings file, and stores the file's text in
+ * *in_use. If the file is invalid, the text in *in_use applies instead. That is not reported
+ * here, but by td_settings_file_new(). */
 void td_settings_load(struct td_config *ret, const struct td_config *options,
 		      struct td_settings_text *in_use);
 
-/* The options with the settings of a text over them that was in use. */
+/* Sets *ret to the options, overridden by a text that was in use before. If that text is
+ * invalid, *ret has the options alone. */
 void td_settings_restore(struct td_config *ret, const struct td_config *options,
 			 const struct td_settings_text *text);
 
 struct td_settings_file;
 
-/* All borrowed; they outlive it. */
+/* All pointers are borrowed, and must outlive the td_settings_file. */
 struct td_settings_file_options {
 	struct td_loop *loop;
-	const struct td_config *config; /* the options alone */
+	/* The command-line options, without any settings. */
+	const struct td_config *config;
 	const struct td_settings_text *in_use;
-	void (*changed)(void *userdata); /* other settings are to be used from now on */
-	void (*refused)(const struct td_error *err, void *userdata); /* once for each content */
+	/* Called when the file is valid and differs from the text in use. */
+	void (*changed)(void *userdata);
+	/* Called once for each invalid content of the file. */
+	void (*refused)(const struct td_error *err, void *userdata);
 	void *userdata;
 };
 
+/* Checks the file in the loop's next turn, and again after each change. */
 struct td_settings_file *td_settings_file_new(const struct td_settings_file_options *options);
-struct td_settings_file *
-td_settings_file_free(struct td_settings_file *file); /* NULL is fine; returns NULL */
 
-/* False: what it says now was refused. */
+/* Accepts NULL, and returns NULL. */
+struct td_settings_file *td_settings_file_free(struct td_settings_file *file);
+
+/* True unless the file's current content was rejected. */
 bool td_settings_file_is_valid(const struct td_settings_file *file);
 
 #endif

@@ -1,5 +1,5 @@
-/* See validate.h. What is refused here would otherwise show as a sidecar that starts, guards
- * nothing, and complains for ever. */
+/* Rejects values with which a sidecar would start, but could never drain its pod, or would
+ * expose tokens. */
 #include "settings/validate.h"
 
 #include "base/file.h"
@@ -10,33 +10,47 @@
 #include <stdio.h>
 #include <string.h>
 
+static bool is_host_character(char c, bool is_ipv6)
+{
+	if (is_ipv6)
+		return isxdigit((unsigned char)c) || strchr(":.", c);
+	return isalnum((unsigned char)c) || strchr("-._", c);
+}
+
+/* True if the text can be a DNS name, an IPv4 address, or an IPv6 address in brackets. */
 static bool is_host(const char *text, size_t len)
 {
-	bool bracketed = len > 2 && text[0] == '[' && text[len - 1] == ']'; /* IPv6 */
+	bool is_ipv6 = len > 2 && text[0] == '[' && text[len - 1] == ']';
+	size_t bracket_len = is_ipv6 ? 1 : 0;
 
 	if (len == 0 || len > 253)
 		return false;
-	for (size_t i = bracketed; i < len - bracketed; i++)
-		if (bracketed ? !isxdigit((unsigned char)text[i]) && !strchr(":.", text[i])
-			      : !isalnum((unsigned char)text[i]) && !strchr("-._", text[i]))
+	for (size_t i = bracket_len; i < len - bracket_len; i++)
+		if (!is_host_character(text[i], is_ipv6))
 			return false;
 	return true;
 }
 
-static enum td_error_code check_address(const char *flag, const char *value, struct td_error *err)
+static bool is_host_and_port(const char *text)
 {
-	const char *colon = strrchr(value, ':');
+	const char *colon = strrchr(text, ':');
 	int64_t port;
 
-	if (!value[0] || (colon && is_host(value, (size_t)(colon - value)) &&
-			  td_parse_int64(colon + 1, 1, 65535, &port)))
+	if (!colon || !is_host(text, (size_t)(colon - text)))
+		return false;
+	return td_parse_int64(colon + 1, 1, 65535, &port);
+}
+
+static enum td_error_code check_address(const char *flag, const char *value, struct td_error *err)
+{
+	if (!value[0] || is_host_and_port(value))
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
 			    "--%s: not host:port (127.0.0.1:8300, [::1]:8300; no http://): \"%s\"",
 			    flag, value);
 }
 
-/* text: what is in it, or NULL with *err set. Frees it. */
+/* Checks and frees the content of a file. `text` is NULL if the read has failed and set *err. */
 static enum td_error_code check_file(const char *flag, const char *path, char *text,
 				     struct td_error *err)
 {
@@ -54,7 +68,7 @@ static enum td_error_code check_pem(const char *flag, const char *path, struct t
 	return path[0] ? check_file(flag, path, td_file_read(path, TD_PEM_MAX, err), err) : TD_OK;
 }
 
-static enum td_error_code check_word(const char *flag, const char *path, struct td_error *err)
+static enum td_error_code check_credential(const char *flag, const char *path, struct td_error *err)
 {
 	return path[0] ? check_file(flag, path, td_file_read_trimmed(path, err), err) : TD_OK;
 }
@@ -68,16 +82,19 @@ static enum td_error_code check_pair(const char *a_name, const char *a, const ch
 	return TD_OK;
 }
 
-/* Or empty: what is missing is told elsewhere. */
+/* True if the text is a DNS label, or empty. */
 static bool is_dns_label(const char *text)
 {
 	size_t len = strlen(text);
 
-	return len <= 63 && text[0] != '-' && (len == 0 || text[len - 1] != '-') &&
-	       strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-") == len;
+	if (len == 0)
+		return true;
+	if (len > 63 || text[0] == '-' || text[len - 1] == '-')
+		return false;
+	return strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-") == len;
 }
 
-static enum td_error_code check_words(const struct td_config *config, struct td_error *err)
+static enum td_error_code check_names(const struct td_config *config, struct td_error *err)
 {
 	if (config->on_timeout[0] && strcasecmp(config->on_timeout, "Release") != 0 &&
 	    strcasecmp(config->on_timeout, "Hold") != 0)
@@ -91,25 +108,26 @@ static enum td_error_code check_words(const struct td_config *config, struct td_
 	if (!is_dns_label(config->cluster))
 		return td_error_set(err, TD_ERR_INVALID,
 				    "--cluster: must be part of a Lease's name (lower case "
-				    "letters, digits and '-' inside, 63 "
-				    "at most): \"%s\"",
+				    "letters, digits and '-' inside, 63 at most): \"%s\"",
 				    config->cluster);
 	return TD_OK;
 }
 
-/* One "host:port" of a list. */
+/* True if the first "host:port" of a list is a numeric loopback address. */
 static bool is_loopback(const char *address)
 {
-	size_t len = strspn(address, "0123456789."), dots = 0;
+	size_t len = strspn(address, "0123456789.");
+	size_t dots = 0;
 
 	for (size_t i = 0; i < len; i++)
 		dots += address[i] == '.';
-	return strncmp(address, "[::1]:", 6) == 0 ||
-	       (strncmp(address, "127.", 4) == 0 && dots == 3 && address[len] == ':');
+	if (strncmp(address, "[::1]:", 6) == 0)
+		return true;
+	return strncmp(address, "127.", 4) == 0 && dots == 3 && address[len] == ':';
 }
 
-/* What listens there can be reached from this pod alone. Anything else, a name too, is not taken
- * for that. */
+/* True if only this pod can reach the addresses in the list. A host name never counts as
+ * loopback. */
 static bool is_all_loopback(const char *listen)
 {
 	for (size_t len; *listen; listen += len + (listen[len] == ',')) {
@@ -120,32 +138,43 @@ static bool is_all_loopback(const char *listen)
 	return true;
 }
 
-static enum td_error_code check_api(const struct td_config *config, struct td_error *err)
+static enum td_error_code check_drain_api(const struct td_config *config, struct td_error *err)
 {
 	if (!config->drain_api || config->tls_cert[0] || is_all_loopback(config->listen))
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
 			    "--drain-api: --tls-cert and --tls-key are missing: bearer tokens "
-			    "would cross the network in the "
-			    "clear to --listen %s (only a loopback address needs no TLS)",
+			    "would cross the network in the clear to --listen %s (only a loopback "
+			    "address needs no TLS)",
 			    config->listen);
+}
+
+/* Checks the options that are useless without a second option. */
+static enum td_error_code check_pairs(const struct td_config *config, struct td_error *err)
+{
+	const char *user =
+		config->ticdc_user_file[0] ? config->ticdc_user_file : config->ticdc_user;
+
+	if (check_pair("tls-cert", config->tls_cert, "tls-key", config->tls_key, err) != TD_OK)
+		return err->code;
+	if (check_pair("ticdc-cert", config->ticdc_cert, "ticdc-key", config->ticdc_key, err) !=
+	    TD_OK)
+		return err->code;
+	return check_pair("ticdc-user", user, "ticdc-password-file", config->ticdc_password_file,
+			  err);
 }
 
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)
 {
-	if (check_words(config, err) != TD_OK ||
-	    check_address("ticdc-address", config->ticdc_address, err) != TD_OK ||
-	    check_address("ticdc-server-name", config->ticdc_server_name, err) != TD_OK)
+	if (check_names(config, err) != TD_OK)
 		return err->code;
-	if (check_pair("tls-cert", config->tls_cert, "tls-key", config->tls_key, err) != TD_OK ||
-	    check_pair("ticdc-cert", config->ticdc_cert, "ticdc-key", config->ticdc_key, err) !=
-		    TD_OK ||
-	    check_pair("ticdc-user",
-		       config->ticdc_user_file[0] ? config->ticdc_user_file : config->ticdc_user,
-		       "ticdc-password-file", config->ticdc_password_file, err) != TD_OK ||
-	    check_api(config, err) != TD_OK)
+	if (check_address("ticdc-address", config->ticdc_address, err) != TD_OK)
 		return err->code;
-	return TD_OK;
+	if (check_address("ticdc-server-name", config->ticdc_server_name, err) != TD_OK)
+		return err->code;
+	if (check_pairs(config, err) != TD_OK)
+		return err->code;
+	return check_drain_api(config, err);
 }
 
 enum td_error_code td_config_validate_files(const struct td_config *config, struct td_error *err)
@@ -154,8 +183,8 @@ enum td_error_code td_config_validate_files(const struct td_config *config, stru
 	if (check_pem("ticdc-ca", config->ticdc_ca, err) != TD_OK ||
 	    check_pem("ticdc-cert", config->ticdc_cert, err) != TD_OK ||
 	    check_pem("ticdc-key", config->ticdc_key, err) != TD_OK ||
-	    check_word("ticdc-user-file", config->ticdc_user_file, err) != TD_OK ||
-	    check_word("ticdc-password-file", config->ticdc_password_file, err) != TD_OK)
+	    check_credential("ticdc-user-file", config->ticdc_user_file, err) != TD_OK ||
+	    check_credential("ticdc-password-file", config->ticdc_password_file, err) != TD_OK)
 		return err->code;
 	return TD_OK;
 }

@@ -1,15 +1,15 @@
-/* Whether the values of a configuration make sense, before anything is started with them. */
+/* Validates a configuration before the program starts with it. */
 #ifndef TD_SETTINGS_VALIDATE_H
 #define TD_SETTINGS_VALIDATE_H
 
 #include "settings/config.h"
 
-/* TD_OK, or TD_ERR_INVALID: names the flag and the value, and what is wrong. Empty values are left
- * to who needs them. */
+/* Returns TD_OK, or TD_ERR_INVALID with a message that names the option, its value and the
+ * problem. Empty values pass: config.c checks which options are required. */
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err);
 
-/* Whether the files for TiCDC can be read. They are other people's, and may come and go while the
- * pod lives: no reason not to start. */
+/* Checks that the certificates and credentials for TiCDC are readable and not empty. Their
+ * Secrets may come and go while the pod runs, so an error here must not stop the daemon. */
 enum td_error_code td_config_validate_files(const struct td_config *config, struct td_error *err);
 
 #endif

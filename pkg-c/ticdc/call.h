@@ -1,14 +1,13 @@
-/* Inside the layer: what every call is made of. A call asks one capture, one question after the
- *other, and ends once:
+/* The base of every call of client.h, for use inside this folder. A call sends a sequence of
+ * requests to a single process, and ends once.
  *
- *	struct drain { struct td_ticdc_call call; ... };			call comes first
- *	drain = td_ticdc_call_new(client, peer, sizeof(*drain), tell, NULL, userdata);
- *	return td_ticdc_send(&drain->call, &question, read_drain);
+ * An operation embeds td_ticdc_call as its first member, creates it with td_ticdc_call_new(), and
+ * sends its first request with td_ticdc_send(). Each HTTP response, whatever its status, goes to
+ * the step that was given with the request. The step sends the next request, or sets *err, or does
+ * neither if the value is complete.
  *
- * An answer, whatever its status, goes to the step that came with its question. The step reads it,
- *and then asks the next question, or sets *err, or does neither: then the call has its value. When
- *a step does not go on, or no answer came, tell passes value and error to whoever started the call,
- *and the call is freed. */
+ * When a step sends no further request, or a request gets no response, `deliver` passes the result
+ * to the caller, and the call is freed. */
 #ifndef TD_TICDC_CALL_H
 #define TD_TICDC_CALL_H
 
@@ -18,48 +17,61 @@
 
 typedef void (*td_ticdc_step_fn)(struct td_ticdc_call *call,
 				 const struct td_http_response *response, struct td_error *err);
-typedef void (*td_ticdc_tell_fn)(struct td_ticdc_call *call, const struct td_error *err);
+typedef void (*td_ticdc_deliver_fn)(struct td_ticdc_call *call, const struct td_error *err);
 
 struct td_ticdc_call {
-	void *userdata;		   /* of whoever started it */
-	struct td_response answer; /* of a call with one value: it is put here */
-	/* The rest is call.c's. */
+	/* The caller's argument for its `done`. */
+	void *userdata;
+	/* The steps of a simple call put its value here. */
+	struct td_response result;
+
+	/* Only call.c uses the members from here on. */
 	struct td_ticdc_client *client;
-	LIST_ENTRY(td_ticdc_call) link; /* the client's */
-	char name[TD_ADDRESS_MAX], connect_to[TD_ADDRESS_MAX];
-	const char *home;
-	td_ticdc_tell_fn tell;
-	td_ticdc_answer_fn done; /* of a call with one value */
+	LIST_ENTRY(td_ticdc_call) link;
+	char name[TD_ADDRESS_MAX];
+	char connect_to[TD_ADDRESS_MAX];
+	const char *require_local_ip;
+	td_ticdc_deliver_fn deliver;
+	/* The caller's callback of a simple call. */
+	td_ticdc_answer_fn done;
 	void (*release)(struct td_ticdc_call *call);
-	struct td_http_call *http; /* the question under way */
+	/* The request that is in flight, or NULL. */
+	struct td_http_call *http;
 	td_ticdc_step_fn step;
-	char asked[200]; /* what, and of whom: stands in front of errors */
+	/* The method and URL of the last request, which precede an error's text. */
+	char error_prefix[200];
 };
 
 struct td_ticdc_request {
-	const char *method; /* all but GET bring the credentials: these may need them */
-	const char *path;   /* with its query; $K and $N: the changefeed's keyspace and name. NULL
-			       ends in TD_ERR_INVALID */
-	const char *changefeed;	 /* "keyspace/name" */
-	const char *body;	 /* JSON, or NULL */
-	int64_t total_ms;	 /* 0: a short one */
-	td_http_data_fn on_data; /* gets the call as its userdata. NULL: the body is collected */
+	/* Every method but GET is sent with the credentials, because TiCDC may demand them. */
+	const char *method;
+	/* The path with its query. $K and $N stand for the changefeed's keyspace and name. A NULL
+	 * path ends the call with TD_ERR_INVALID. */
+	const char *path;
+	/* The changefeed for $K and $N, as "keyspace/name". */
+	const char *changefeed;
+	/* A JSON body, or NULL. */
+	const char *body;
+	/* The timeout of the whole request, or 0 for the default. */
+	int64_t total_ms;
+	/* If set, it receives the body in pieces, with the call as its userdata. */
+	td_http_data_fn on_data;
 };
 
-/* size: of the whole operation, which is zeroed. release frees what it owns besides itself; may be
+/* Allocates a zeroed operation of `size` bytes. `release` frees what the operation owns, and may be
  * NULL. */
-void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-			size_t size, td_ticdc_tell_fn tell,
+void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+			size_t size, td_ticdc_deliver_fn deliver,
 			void (*release)(struct td_ticdc_call *call), void *userdata);
 
-/* The first question, or from a step the next one. Returns the call. */
+/* Sends a call's first request or, from a step, its next request. Returns the call. */
 struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
-				    const struct td_ticdc_request *question, td_ticdc_step_fn step);
+				    const struct td_ticdc_request *request, td_ticdc_step_fn step);
 
-/* Both, for a call with one value: kind says which. */
+/* Creates a simple call, whose value is a td_response of this kind, and sends its first request. */
 struct td_ticdc_call *
-td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-		     enum td_request_kind kind, const struct td_ticdc_request *question,
+td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+		     enum td_request_kind kind, const struct td_ticdc_request *request,
 		     td_ticdc_step_fn step, td_ticdc_answer_fn done, void *userdata);
 
 #endif

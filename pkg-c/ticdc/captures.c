@@ -1,5 +1,5 @@
-/* See captures.h. All are asked side by side: a capture that nobody reaches must not hold up
- * everybody's drain. */
+/* Probes all captures concurrently, so that an unreachable capture does not delay the drains of
+ * the other captures. */
 #include "ticdc/captures.h"
 
 #include "base/memory.h"
@@ -8,133 +8,144 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CAPTURES_MAX 1000 /* that are asked */
+/* Further captures are listed, but not probed. */
+#define CAPTURES_MAX 1000
+
+/* The request to a single capture. */
+struct capture_request {
+	struct td_captures_probe *probe;
+	/* The call is NULL once it has ended, and for a capture that is not probed. */
+	struct td_ticdc_call *call;
+};
 
 struct td_captures_probe {
 	struct td_captures_probe_options options;
-	struct td_ticdc_call *listing;
-	struct td_probed_capture *seen;
-	struct asked {
-		struct td_captures_probe *survey;
-		struct td_ticdc_call *call; /* NULL: answered, or never asked */
-	} * asked;			    /* as many */
-	size_t count, waiting;
+	struct td_ticdc_call *list_call;
+	/* Both arrays have `count` items, in the same order. */
+	struct td_probed_capture *captures;
+	struct capture_request *requests;
+	size_t count;
+	size_t pending;
 	struct td_strv maintained;
-	struct td_timer *patience;
+	struct td_timer *timer;
 	td_captures_probe_fn done;
 	void *userdata;
 };
 
-struct td_captures_probe *td_captures_probe_cancel(struct td_captures_probe *survey)
+struct td_captures_probe *td_captures_probe_cancel(struct td_captures_probe *probe)
 {
-	if (!survey)
+	if (!probe)
 		return NULL;
-	td_ticdc_cancel(survey->listing);
-	for (size_t i = 0; i < survey->count; i++)
-		td_ticdc_cancel(survey->asked[i].call);
-	td_strv_done(&survey->maintained);
-	td_timer_free(survey->patience);
-	free(survey->seen);
-	free(survey->asked);
-	free(survey);
+	td_ticdc_cancel(probe->list_call);
+	for (size_t i = 0; i < probe->count; i++)
+		td_ticdc_cancel(probe->requests[i].call);
+	td_strv_done(&probe->maintained);
+	td_timer_free(probe->timer);
+	free(probe->captures);
+	free(probe->requests);
+	free(probe);
 	return NULL;
 }
 
-static void tell(struct td_captures_probe *survey, const struct td_error *err)
+static void finish(struct td_captures_probe *probe, const struct td_error *err)
 {
-	bool is_whole = survey->options.loads;
+	bool has_all_loads = probe->options.loads;
 
-	for (size_t i = 0; i < survey->count; i++)
-		is_whole = is_whole && survey->seen[i].reachability == TD_PROBED_ALIVE;
-	td_strv_sort(survey->maintained.at, survey->maintained.count);
-	survey->done(survey->seen, survey->count, is_whole ? &survey->maintained : NULL, err,
-		     survey->userdata);
-	td_captures_probe_cancel(survey);
+	for (size_t i = 0; i < probe->count; i++)
+		has_all_loads = has_all_loads && probe->captures[i].reachability == TD_PROBED_ALIVE;
+	td_strv_sort(probe->maintained.at, probe->maintained.count);
+	probe->done(probe->captures, probe->count, has_all_loads ? &probe->maintained : NULL, err,
+		    probe->userdata);
+	td_captures_probe_cancel(probe);
 }
 
-static void tell_whole(void *userdata)
+static void finish_successfully(void *userdata)
 {
-	static const struct td_error none;
+	static const struct td_error no_error;
 
-	tell(userdata, &none);
+	finish(userdata, &no_error);
 }
 
-static void take_status(struct asked *asked, const struct td_capture_status *status,
-			const struct td_error *err)
+static void handle_status(struct capture_request *request, const struct td_capture_status *status,
+			  const struct td_error *err)
 {
-	struct td_captures_probe *survey = asked->survey;
-	struct td_probed_capture *seen = &survey->seen[asked - survey->asked];
+	struct td_captures_probe *probe = request->probe;
+	struct td_probed_capture *probed = &probe->captures[request - probe->requests];
 
-	asked->call = NULL;
-	if (status && strcmp(status->id, seen->capture.id) == 0) {
-		seen->reachability = TD_PROBED_ALIVE;
-		seen->status = *status;
-	} else if (status ||
-		   err->sys_errno ==
-			   ECONNREFUSED) { /* another process may have its address by now */
-		seen->reachability = TD_PROBED_DOWN;
+	request->call = NULL;
+	if (status && strcmp(status->id, probed->capture.id) == 0) {
+		probed->reachability = TD_PROBED_ALIVE;
+		probed->status = *status;
+	} else if (status || err->sys_errno == ECONNREFUSED) {
+		/* A status with another ID means that a new process has the address. */
+		probed->reachability = TD_PROBED_DOWN;
 	}
-	if (--survey->waiting == 0)
-		tell_whole(survey);
+	probe->pending--;
+	if (probe->pending == 0)
+		finish_successfully(probe);
 }
 
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
-	struct asked *asked = userdata;
-	struct td_captures_probe *survey = asked->survey;
+	struct capture_request *request = userdata;
+	struct td_captures_probe *probe = request->probe;
 
 	if (load) {
-		survey->seen[asked - survey->asked].counts = load->counts;
-		td_strv_add(&survey->maintained, load->changefeeds[TD_WORK_MAINTAINERS],
+		probe->captures[request - probe->requests].counts = load->counts;
+		td_strv_add(&probe->maintained, load->changefeeds[TD_WORK_MAINTAINERS],
 			    load->changefeed_counts[TD_WORK_MAINTAINERS]);
 	}
-	take_status(asked, load ? &load->status : NULL, err);
+	handle_status(request, load ? &load->status : NULL, err);
 }
 
-static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
 {
-	take_status(userdata, answer->error ? NULL : &answer->status, err);
+	handle_status(userdata, response->error ? NULL : &response->status, err);
 }
 
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
 			void *userdata)
 {
-	struct td_captures_probe *survey = userdata;
-	const struct td_captures_probe_options *o = &survey->options;
+	struct td_captures_probe *probe = userdata;
+	const struct td_captures_probe_options *options = &probe->options;
 
-	survey->listing = NULL;
+	probe->list_call = NULL;
 	if (err->code != TD_OK) {
-		tell(survey, err);
+		finish(probe, err);
 		return;
 	}
-	survey->seen = td_alloc(count * sizeof(*survey->seen));
-	survey->asked = td_alloc(count * sizeof(*survey->asked));
-	survey->count = count;
+	probe->captures = td_alloc(count * sizeof(*probe->captures));
+	probe->requests = td_alloc(count * sizeof(*probe->requests));
+	probe->count = count;
 	for (size_t i = 0; i < count; i++) {
-		const struct td_ticdc_endpoint peer = {.name = captures[i].address};
-		struct asked *asked = &survey->asked[i];
+		const struct td_ticdc_endpoint endpoint = {.name = captures[i].address};
+		struct capture_request *request = &probe->requests[i];
 
-		survey->seen[i].capture = captures[i];
-		asked->survey = survey;
-		if (i >= CAPTURES_MAX || strcmp(captures[i].id, o->except) == 0)
+		probe->captures[i].capture = captures[i];
+		request->probe = probe;
+		if (i >= CAPTURES_MAX || strcmp(captures[i].id, options->except) == 0)
 			continue;
-		asked->call = o->loads ? td_ticdc_get_load(o->ticdc, &peer, captures[i].id, on_load,
-							   asked)
-				       : td_ticdc_get_status(o->ticdc, &peer, on_status, asked);
-		survey->waiting++;
+		if (options->loads)
+			request->call = td_ticdc_get_load(options->ticdc, &endpoint, captures[i].id,
+							  on_load, request);
+		else
+			request->call =
+				td_ticdc_get_status(options->ticdc, &endpoint, on_status, request);
+		probe->pending++;
 	}
-	td_timer_arm(survey->patience, survey->waiting ? o->timeout_ms : 0);
+	td_timer_arm(probe->timer, probe->pending ? options->timeout_ms : 0);
 }
 
 struct td_captures_probe *td_captures_probe_start(const struct td_captures_probe_options *options,
 						  td_captures_probe_fn done, void *userdata)
 {
-	struct td_captures_probe *survey = td_alloc(sizeof(*survey));
+	struct td_captures_probe *probe = td_alloc(sizeof(*probe));
 
-	*survey =
+	*probe =
 		(struct td_captures_probe){.options = *options, .done = done, .userdata = userdata};
-	survey->patience = td_timer_new(options->loop, tell_whole, survey);
-	survey->listing =
-		td_ticdc_get_captures(options->ticdc, options->through, on_captures, survey);
-	return survey;
+	probe->timer = td_timer_new(options->loop, finish_successfully, probe);
+	probe->list_call =
+		td_ticdc_get_captures(options->ticdc, options->through, on_captures, probe);
+	return probe;
 }

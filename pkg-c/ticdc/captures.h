@@ -1,4 +1,5 @@
-/* All captures at once: TiCDC's list, and what each of them says of itself. */
+/* Probes a whole TiCDC cluster: lists its captures, and then reads the status of each capture from
+ * its own process. A capture that does not respond delays the result by timeout_ms at most. */
 #ifndef TD_TICDC_CAPTURES_H
 #define TD_TICDC_CAPTURES_H
 
@@ -10,34 +11,42 @@ struct td_captures_probe;
 struct td_probed_capture {
 	struct td_capture capture;
 	enum {
+		/* The process gave no valid response in time, or was not probed. */
 		TD_PROBED_SILENT,
+		/* The port refuses connections, or another process listens on it. */
 		TD_PROBED_DOWN,
 		TD_PROBED_ALIVE
-	} reachability;			 /* DOWN: nobody listens at its port */
-	struct td_capture_status status; /* ALIVE */
-	struct td_work_counts counts;	 /* the same, with loads */
+	} reachability;
+	/* The status is set only for TD_PROBED_ALIVE. */
+	struct td_capture_status status;
+	/* The counts are set only for TD_PROBED_ALIVE, and only with the option `loads`. */
+	struct td_work_counts counts;
 };
 
 struct td_captures_probe_options {
 	struct td_ticdc_client *ticdc;
 	struct td_loop *loop;
-	const struct td_ticdc_endpoint *through; /* whom to ask for the list */
-	const char *except; /* the id of one that need not be asked itself; "". Borrowed until the
-			       end */
-	bool loads;	    /* what they hold is wanted, too */
-	int64_t timeout_ms; /* so long all have time to answer */
+	/* The process from which the list of captures is requested. */
+	const struct td_ticdc_endpoint *through;
+	/* The ID of a capture that is not probed, or "". It is borrowed until the probe ends. */
+	const char *except;
+	/* If true, the probe also reads what work each capture holds. */
+	bool loads;
+	/* The time that the captures have to respond, counted from the arrival of the list. */
+	int64_t timeout_ms;
 };
 
-/* maintained: the changefeeds that have a maintainer, sorted; NULL unless all captures have said
- * what they hold. err->code TD_OK: the list is whole. All live for the time of the call. Called
- * once, later; then the survey is over. */
-typedef void (*td_captures_probe_fn)(struct td_probed_capture *seen, size_t count,
+/* Runs once, in a later turn of the loop, and then the probe is freed. `err` is the result of the
+ * list request. `maintained` has the sorted names of the changefeeds that have a maintainer, and is
+ * NULL unless every capture has reported its work. All arguments are borrowed. */
+typedef void (*td_captures_probe_fn)(struct td_probed_capture *captures, size_t count,
 				     const struct td_strv *maintained, const struct td_error *err,
 				     void *userdata);
 
 struct td_captures_probe *td_captures_probe_start(const struct td_captures_probe_options *options,
 						  td_captures_probe_fn done, void *userdata);
-struct td_captures_probe *td_captures_probe_cancel(
-	struct td_captures_probe *survey); /* no callback follows. NULL is fine; returns it */
+
+/* Cancels a probe without its callback. Accepts NULL, and returns NULL. */
+struct td_captures_probe *td_captures_probe_cancel(struct td_captures_probe *probe);
 
 #endif

@@ -1,7 +1,6 @@
-/* See client.h: which changefeeds should run, and how far they are, by the books of TiCDC's
- * coordinator. The default list hides only what is over; "normal" are those that have a maintainer,
- * or should have. There is no list across keyspaces: this is the one that every classic kernel has.
- */
+/* Lists the changefeeds and their checkpoints, as TiCDC's coordinator has recorded them. TiCDC
+ * has no list across keyspaces, so only the keyspace "default" is listed. It is the only
+ * keyspace of TiDB's classic kernel. */
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -12,42 +11,48 @@
 #include <string.h>
 
 #define KEYSPACE "default"
-#define TSO_PER_MS 262144.0 /* a TSO: milliseconds, and 18 bits of counter */
+/* A TSO is a time in milliseconds, followed by a counter of 18 bits. */
+#define TSO_PER_MS 262144.0
+#define NAMES_MAX ((size_t)4 * 1024 * 1024)
 
-struct running_call {
+struct changefeeds_call {
 	struct td_ticdc_call call;
 	td_ticdc_running_fn done;
 	bool with_failing;
-	struct td_buf text; /* the names */
+	/* The names of the changefeeds, each ended by a 0 byte. */
+	struct td_buf names;
 	struct td_changefeed *changefeeds;
 	size_t count;
 };
 
-static void tell(struct td_ticdc_call *call, const struct td_error *err)
+static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
-	struct running_call *op = (struct running_call *)call;
+	struct changefeeds_call *op = (struct changefeeds_call *)call;
 
-	op->done(err->code == TD_OK ? op->changefeeds : NULL, err->code == TD_OK ? op->count : 0,
-		 err, call->userdata);
+	if (err->code == TD_OK)
+		op->done(op->changefeeds, op->count, err, call->userdata);
+	else
+		op->done(NULL, 0, err, call->userdata);
 }
 
 static void release(struct td_ticdc_call *call)
 {
-	struct running_call *op = (struct running_call *)call;
+	struct changefeeds_call *op = (struct changefeeds_call *)call;
 
-	td_buf_done(&op->text);
+	td_buf_done(&op->names);
 	free(op->changefeeds);
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
 	return strcmp(((const struct td_changefeed *)a)->name,
 		      ((const struct td_changefeed *)b)->name);
 }
 
-static bool is_wanted(const struct running_call *op, const char *state)
+static bool is_wanted(const struct changefeeds_call *op, const char *state)
 {
-	static const char *const failing[] = {"error", "failed", "pending", "warning"}; /* sorted */
+	/* The states are sorted, because td_strv_contains() does a binary search. */
+	static const char *const failing[] = {"error", "failed", "pending", "warning"};
 
 	if (strcmp(state, "normal") == 0)
 		return true;
@@ -55,8 +60,8 @@ static bool is_wanted(const struct running_call *op, const char *state)
 	       td_strv_contains(failing, sizeof(failing) / sizeof(failing[0]), state);
 }
 
-/* Why it is no list of changefeeds; NULL: it is. */
-static const char *fill(struct running_call *op, const json_t *items)
+/* Returns NULL on success, or the reason why the JSON is no valid list of changefeeds. */
+static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *items)
 {
 	const json_t *item;
 	const char *name;
@@ -66,7 +71,8 @@ static const char *fill(struct running_call *op, const json_t *items)
 		return "no list of changefeeds";
 	op->changefeeds = td_alloc(json_array_size(items) * sizeof(*op->changefeeds));
 	json_array_foreach (items, i, item) {
-		const char *id = td_ticdc_text(item, "id"), *state = td_ticdc_text(item, "state");
+		const char *id = td_ticdc_text(item, "id");
+		const char *state = td_ticdc_text(item, "state");
 		double tso = json_real_value(json_object_get(item, "checkpoint_tso"));
 
 		if (!id || !state)
@@ -75,58 +81,59 @@ static const char *fill(struct running_call *op, const json_t *items)
 			continue;
 		if (!(tso > 0 && tso < 0x1p64))
 			return "a changefeed needs checkpoint_tso";
-		if (!td_buf_append_format(&op->text, KEYSPACE "/%s%c", id, '\0'))
+		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
 			return "changefeeds with more than 4 MiB of names";
 		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TSO_PER_MS);
 	}
-	name = td_buf_str(&op->text);
+	name = td_buf_str(&op->names);
 	for (i = 0; i < op->count; i++, name += strlen(name) + 1)
 		op->changefeeds[i].name = name;
-	qsort(op->changefeeds, op->count, sizeof(*op->changefeeds), by_name);
+	qsort(op->changefeeds, op->count, sizeof(*op->changefeeds), compare_names);
 	return NULL;
 }
 
-static void read_list(struct td_ticdc_call *call, const struct td_http_response *response,
-		      struct td_error *err)
+static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
 {
-	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL,
-					      err); /* upstream_id is beyond int64 */
-	const char *flaw =
-		root ? fill((struct running_call *)call, json_object_get(root, "items")) : NULL;
+	/* Integers are decoded as reals, because upstream_id can exceed int64. */
+	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err);
+	const char *error = root ? parse_changefeeds((struct changefeeds_call *)call,
+						     json_object_get(root, "items"))
+				 : NULL;
 
-	if (flaw)
-		td_error_set(err, TD_ERR_PROTOCOL, "%s", flaw);
+	if (error)
+		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
 	json_decref(root);
 }
 
-static struct td_ticdc_call *list(struct td_ticdc_client *client,
-				  const struct td_ticdc_endpoint *peer, bool with_failing,
-				  td_ticdc_running_fn done, void *userdata)
+static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
+					const struct td_ticdc_endpoint *endpoint, bool with_failing,
+					td_ticdc_running_fn done, void *userdata)
 {
-	struct running_call *op =
-		td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
+	struct changefeeds_call *op =
+		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
 	op->done = done;
 	op->with_failing = with_failing;
-	td_buf_init(&op->text, (size_t)4 * 1024 * 1024);
+	td_buf_init(&op->names, NAMES_MAX);
 	return td_ticdc_send(
 		&op->call,
 		&(struct td_ticdc_request){.method = "GET",
 					   .path = "/api/v2/changefeeds?keyspace=" KEYSPACE
 						   "&namespace=" KEYSPACE},
-		read_list);
+		handle_list);
 }
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client,
-						       const struct td_ticdc_endpoint *peer,
+						       const struct td_ticdc_endpoint *endpoint,
 						       td_ticdc_running_fn done, void *userdata)
 {
-	return list(client, peer, false, done, userdata);
+	return start_list(client, endpoint, false, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
-						const struct td_ticdc_endpoint *peer,
+						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_running_fn done, void *userdata)
 {
-	return list(client, peer, true, done, userdata);
+	return start_list(client, endpoint, true, done, userdata);
 }

@@ -1,4 +1,4 @@
-/* See client.h. The calls that are one question each. */
+/* The calls of client.h that consist of a single request. */
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -10,67 +10,68 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- one value ---- */
+/* ---- status, data sharing and drain ---- */
 
-static void read_status(struct td_ticdc_call *call, const struct td_http_response *response,
-			struct td_error *err)
+static void handle_status(struct td_ticdc_call *call, const struct td_http_response *response,
+			  struct td_error *err)
 {
-	(void)td_ticdc_parse_status(response, &call->answer.status, NULL, err);
+	(void)td_ticdc_parse_status(response, &call->result.status, NULL, err);
 }
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client,
-					  const struct td_ticdc_endpoint *peer,
+					  const struct td_ticdc_endpoint *endpoint,
 					  td_ticdc_answer_fn done, void *userdata)
 {
-	static const struct td_ticdc_request question = {.method = "GET", .path = "/api/v1/status"};
+	static const struct td_ticdc_request request = {.method = "GET", .path = "/api/v1/status"};
 
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_STATUS, &question, read_status, done,
-				    userdata);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_STATUS, &request, handle_status,
+				    done, userdata);
 }
 
-static void read_sharing(struct td_ticdc_call *call, const struct td_http_response *response,
-			 struct td_error *err)
+static void handle_sharing(struct td_ticdc_call *call, const struct td_http_response *response,
+			   struct td_error *err)
 {
 	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err);
 
 	if (root && !td_json_get_bool(root, "debug.event_store.enable_data_sharing",
-				      &call->answer.shares_data))
+				      &call->result.shares_data))
 		td_error_set(err, TD_ERR_PROTOCOL,
 			     "debug.event_store.enable_data_sharing is missing");
 	json_decref(root);
 }
 
 struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client,
-						const struct td_ticdc_endpoint *peer,
+						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_answer_fn done, void *userdata)
 {
-	static const struct td_ticdc_request question = {.method = "GET", .path = "/config"};
+	static const struct td_ticdc_request request = {.method = "GET", .path = "/config"};
 
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_SHARING, &question, read_sharing, done,
-				    userdata);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_SHARING, &request, handle_sharing,
+				    done, userdata);
 }
 
-static void read_drain(struct td_ticdc_call *call, const struct td_http_response *response,
-		       struct td_error *err)
+static void handle_drain(struct td_ticdc_call *call, const struct td_http_response *response,
+			 struct td_error *err)
 {
-	if (!td_ticdc_parse_remaining(response, &call->answer.remaining, err))
-		call->answer.unknown_capture =
+	if (!td_ticdc_parse_remaining(response, &call->result.remaining, err))
+		call->result.unknown_capture =
 			td_ticdc_response_has_error_code(response, 400, "CDC:ErrCaptureNotExist");
 }
 
 struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client,
-					 const struct td_ticdc_endpoint *peer, const char *capture,
-					 td_ticdc_answer_fn done, void *userdata)
+					 const struct td_ticdc_endpoint *endpoint,
+					 const char *capture, td_ticdc_answer_fn done,
+					 void *userdata)
 {
 	char body[TD_ID_MAX + 32];
-	const struct td_ticdc_request question = {
+	const struct td_ticdc_request request = {
 		.method = "PUT",
 		.path = td_ticdc_is_id(capture) ? "/api/v1/captures/drain" : NULL,
 		.body = body};
 
 	(void)snprintf(body, sizeof(body), "{\"capture_id\":\"%s\"}", capture);
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_DRAIN, &question, read_drain, done,
-				    userdata);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_DRAIN, &request, handle_drain,
+				    done, userdata);
 }
 
 /* ---- captures ---- */
@@ -91,12 +92,14 @@ struct captures_call {
 	size_t count;
 };
 
-static void tell_captures(struct td_ticdc_call *call, const struct td_error *err)
+static void deliver_captures(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct captures_call *op = (struct captures_call *)call;
 
-	op->done(err->code == TD_OK ? op->captures : NULL, err->code == TD_OK ? op->count : 0, err,
-		 call->userdata);
+	if (err->code == TD_OK)
+		op->done(op->captures, op->count, err, call->userdata);
+	else
+		op->done(NULL, 0, err, call->userdata);
 }
 
 static void release_captures(struct td_ticdc_call *call)
@@ -104,105 +107,111 @@ static void release_captures(struct td_ticdc_call *call)
 	free(((struct captures_call *)call)->captures);
 }
 
-static int by_id(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
 	return strcmp(((const struct td_capture *)a)->id, ((const struct td_capture *)b)->id);
 }
 
-static bool read_capture(const json_t *item, struct td_capture *ret)
+static bool parse_capture(const json_t *item, struct td_capture *ret)
 {
-	const char *id = td_ticdc_text(item, "id"), *address = td_ticdc_text(item, "address");
+	const char *id = td_ticdc_text(item, "id");
+	const char *address = td_ticdc_text(item, "address");
 
-	return id && td_ticdc_is_id(id) && address && td_ticdc_is_address(address) &&
-	       td_json_get_bool(item, "is_owner", &ret->is_coordinator) &&
-	       td_strlcpy_utf8(ret->id, sizeof(ret->id), id) &&
-	       td_strlcpy_utf8(ret->address, sizeof(ret->address), address);
+	if (!id || !td_ticdc_is_id(id) || !td_strlcpy_utf8(ret->id, sizeof(ret->id), id))
+		return false;
+	if (!address || !td_ticdc_is_address(address))
+		return false;
+	if (!td_strlcpy_utf8(ret->address, sizeof(ret->address), address))
+		return false;
+	return td_json_get_bool(item, "is_owner", &ret->is_coordinator);
 }
 
-/* Why it is no list of captures; NULL: it is. An empty one is none, because whoever answers is
- * itself a capture. */
-static const char *fill_captures(struct captures_call *op, const json_t *list)
+/* Returns NULL on success, or the reason why the JSON is no valid list of captures. */
+static const char *parse_captures(struct captures_call *op, const json_t *list)
 {
 	op->count = json_array_size(list);
 	op->captures = td_alloc(op->count * sizeof(*op->captures));
 	for (size_t i = 0; i < op->count; i++)
-		if (!read_capture(json_array_get(list, i), &op->captures[i]))
+		if (!parse_capture(json_array_get(list, i), &op->captures[i]))
 			return "a capture needs id, address and is_owner";
-	qsort(op->captures, op->count, sizeof(*op->captures), by_id);
+	qsort(op->captures, op->count, sizeof(*op->captures), compare_ids);
 	return op->count ? NULL : "no capture is listed, not even the one that answers";
 }
 
-static void read_captures(struct td_ticdc_call *call, const struct td_http_response *response,
-			  struct td_error *err)
+static void handle_captures(struct td_ticdc_call *call, const struct td_http_response *response,
+			    struct td_error *err)
 {
 	json_t *list = td_ticdc_response_json(response, 200, 0, err);
-	const char *flaw = list ? fill_captures((struct captures_call *)call, list) : NULL;
+	const char *error = list ? parse_captures((struct captures_call *)call, list) : NULL;
 
-	if (flaw)
-		td_error_set(err, TD_ERR_PROTOCOL, "%s", flaw);
+	if (error)
+		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
 	json_decref(list);
 }
 
 struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client,
-					    const struct td_ticdc_endpoint *peer,
+					    const struct td_ticdc_endpoint *endpoint,
 					    td_ticdc_captures_fn done, void *userdata)
 {
-	struct captures_call *op = td_ticdc_call_new(client, peer, sizeof(*op), tell_captures,
-						     release_captures, userdata);
+	struct captures_call *op = td_ticdc_call_new(client, endpoint, sizeof(*op),
+						     deliver_captures, release_captures, userdata);
 
 	op->done = done;
 	return td_ticdc_send(
 		&op->call, &(struct td_ticdc_request){.method = "GET", .path = "/api/v1/captures"},
-		read_captures);
+		handle_captures);
 }
 
-/* ---- what is accepted and done later ---- */
+/* ---- requests that TiCDC accepts now and carries out later ---- */
 
-static void read_ok(struct td_ticdc_call *call, const struct td_http_response *response,
-		    struct td_error *err)
+static void expect_ok(struct td_ticdc_call *call, const struct td_http_response *response,
+		      struct td_error *err)
 {
 	(void)call;
 	(void)td_ticdc_response_check(response, 200, NULL, err);
 }
 
-static void read_accepted(struct td_ticdc_call *call, const struct td_http_response *response,
-			  struct td_error *err)
+static void expect_accepted(struct td_ticdc_call *call, const struct td_http_response *response,
+			    struct td_error *err)
 {
 	(void)call;
 	(void)td_ticdc_response_check(response, 202, NULL, err);
 }
 
 struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
-					   const struct td_ticdc_endpoint *peer,
+					   const struct td_ticdc_endpoint *endpoint,
 					   td_ticdc_answer_fn done, void *userdata)
 {
-	static const struct td_ticdc_request question = {.method = "POST",
-							 .path = "/api/v1/owner/resign"};
+	static const struct td_ticdc_request request = {.method = "POST",
+							.path = "/api/v1/owner/resign"};
 
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_RESIGN, &question, read_accepted, done,
-				    userdata);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_RESIGN, &request, expect_accepted,
+				    done, userdata);
 }
 
-/* Without wait=false the new architecture answers when the move is over; some builds do so all the
- * same. The classic family drops in silence what it does not like, and moves in namespace "default"
- * alone. A table that was split into several spans is refused; the call that moves it as a whole is
- * not used: where it meets another move it takes back what it has begun, and may lose a span. */
+/* The new architecture responds only after the move, unless the request has wait=false; some
+ * builds wait even then. The classic family ignores a move that it cannot make, and moves tables
+ * only in the namespace "default".
+ *
+ * TiCDC rejects this request for a table that is split into several spans. Its route for split
+ * tables is not used: if it meets another move it rolls back, and may lose a span. */
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       enum td_family family,
-					       const struct td_ticdc_endpoint *peer,
+					       const struct td_ticdc_endpoint *endpoint,
 					       const char *changefeed, struct td_table table,
 					       const char *to_capture, td_ticdc_answer_fn done,
 					       void *userdata)
 {
-	bool classic = family == TD_FAMILY_CLASSIC;
-	bool possible =
-		td_ticdc_is_id(to_capture) && (!classic || strncmp(changefeed, "default/", 8) == 0);
-	char path[256], body[TD_ID_MAX + 64];
-	struct td_ticdc_request question = {
-		.method = "POST", .path = possible ? path : NULL, .changefeed = changefeed};
+	bool is_classic = family == TD_FAMILY_CLASSIC;
+	bool has_movable_keyspace = !is_classic || strncmp(changefeed, "default/", 8) == 0;
+	bool is_valid = td_ticdc_is_id(to_capture) && has_movable_keyspace;
+	char path[256];
+	char body[TD_ID_MAX + 64];
+	struct td_ticdc_request request = {
+		.method = "POST", .path = is_valid ? path : NULL, .changefeed = changefeed};
 
-	if (classic) {
-		question.body = body;
+	if (is_classic) {
+		request.body = body;
 		(void)snprintf(path, sizeof(path), "/api/v1/changefeeds/$N/tables/move_table");
 		(void)snprintf(body, sizeof(body),
 			       "{\"capture_id\":\"%s\",\"table_id\":%" PRId64 "}", to_capture,
@@ -214,24 +223,24 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 			       "&targetNodeID=%s&mode=%d&wait=false",
 			       table.id, to_capture, table.mode);
 	}
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_MOVE, &question,
-				    classic ? read_accepted : read_ok, done, userdata);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_MOVE, &request,
+				    is_classic ? expect_accepted : expect_ok, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
-						    const struct td_ticdc_endpoint *peer,
+						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,
 						    td_ticdc_answer_fn done, void *userdata)
 {
 	char path[256];
-	const struct td_ticdc_request question = {.method = "POST",
-						  .path = td_ticdc_is_id(to_capture) ? path : NULL,
-						  .changefeed = changefeed};
+	const struct td_ticdc_request request = {.method = "POST",
+						 .path = td_ticdc_is_id(to_capture) ? path : NULL,
+						 .changefeed = changefeed};
 
 	(void)snprintf(path, sizeof(path),
 		       "/api/v2/changefeeds/$N/"
 		       "move_maintainer?keyspace=$K&namespace=$K&targetNodeID=%s&wait=false",
 		       to_capture);
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_MOVE, &question, read_ok, done,
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_MOVE, &request, expect_ok, done,
 				    userdata);
 }

@@ -1,81 +1,82 @@
-/* See client.h: what can this TiCDC do? Found by behaviour, because versions lie: the same string
- *is worn by builds with and without a real drain, and one binary runs two architectures. In this
- *order:
+/* Detects TiCDC's family from its behaviour. The version cannot tell: builds with and without a
+ * real drain share a version string, and the same binary runs both architectures.
  *
- *	/status            no liveness                           -> classic
- *	drain              of a capture that cannot exist:
- *	                   400 CDC:ErrCaptureNotExist            -> native	whatever else it can
- *do: it schedules its own cluster 202 with a count                      -> go on	it counts
- *calls, not tables gin's 404 page                        -> go on move_maintainer    of a
- *changefeed that cannot exist: refused in TiCDC's own words          -> managed	the route
- *exists gin's 404 page                        -> undrainable, if the drain call counted; else it is
- *unclear
+ * The probes run in this order, until a response decides:
  *
- * The probes change nothing, but that the second one advances the counter of a drain call that
- *counts calls. They judge the build of TiCDC's coordinator only: with mixed versions the answer is
- *about that one. */
+ *   1. GET /status. Without a liveness, the family is classic.
+ *   2. A drain of a capture that cannot exist. With CDC:ErrCaptureNotExist, the family is native,
+ *      whatever else it can do. A count, or an unknown route, leads on to the next probe.
+ *   3. A move_maintainer for a changefeed that cannot exist. With an error in TiCDC's format, the
+ *      route exists and the family is managed. If the route is unknown and the drain probe has
+ *      returned a count, the family is undrainable. Anything else is an error.
+ *
+ * The probes change nothing, except that an undrainable TiCDC counts its drain requests. The
+ * last two probes are served by TiCDC's coordinator, so in a cluster of mixed versions they
+ * describe its build. */
 #include "ticdc/response.h"
 #include "ticdc/call.h"
 
-#define NOBODY "ticdc-drain-probe" /* captures have UUIDs */
+/* No capture has this ID, because their IDs are UUIDs. */
+#define PROBE_NAME "ticdc-drain-probe"
 
-/* An unknown route is always gin's page, so a refusal in TiCDC's own two strings proves the route.
- * Not so 401, which may come from in front of it, and never a success: nothing of that name exists.
- */
-static void read_move(struct td_ticdc_call *call, const struct td_http_response *response,
-		      struct td_error *err)
+/* An unknown route always yields gin's 404 page, so an error in TiCDC's format proves that the
+ * route exists. A 401 proves nothing, because it may come before the routing. A success cannot
+ * be right, because the changefeed does not exist. */
+static void handle_move(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
 {
 	if (td_ticdc_response_has_error_code(response, 400, NULL) ||
 	    td_ticdc_response_has_error_code(response, 500, NULL))
-		call->answer.family = TD_FAMILY_MANAGED;
-	else if (call->answer.remaining >= 0 && td_ticdc_response_is_unknown_route(response))
-		call->answer.family = TD_FAMILY_UNDRAINABLE;
+		call->result.family = TD_FAMILY_MANAGED;
+	else if (call->result.remaining >= 0 && td_ticdc_response_is_unknown_route(response))
+		call->result.family = TD_FAMILY_UNDRAINABLE;
 	else
 		td_ticdc_response_error(response, err);
 }
 
-static void read_drain(struct td_ticdc_call *call, const struct td_http_response *response,
-		       struct td_error *err)
+static void handle_drain(struct td_ticdc_call *call, const struct td_http_response *response,
+			 struct td_error *err)
 {
 	static const struct td_ticdc_request move = {
 		.method = "POST",
 		.path = "/api/v2/changefeeds/$N/"
-			"move_maintainer?keyspace=$K&namespace=$K&targetNodeID=" NOBODY
+			"move_maintainer?keyspace=$K&namespace=$K&targetNodeID=" PROBE_NAME
 			"&wait=false",
-		.changefeed = "default/" NOBODY};
+		.changefeed = "default/" PROBE_NAME};
 
 	if (td_ticdc_response_has_error_code(response, 400, "CDC:ErrCaptureNotExist")) {
-		call->answer.family = TD_FAMILY_NATIVE;
+		call->result.family = TD_FAMILY_NATIVE;
 		return;
 	}
 	if (td_ticdc_response_is_unknown_route(response) ||
-	    td_ticdc_parse_remaining(response, &call->answer.remaining, err))
-		td_ticdc_send(call, &move, read_move);
+	    td_ticdc_parse_remaining(response, &call->result.remaining, err))
+		td_ticdc_send(call, &move, handle_move);
 }
 
-static void read_status(struct td_ticdc_call *call, const struct td_http_response *response,
-			struct td_error *err)
+static void handle_status(struct td_ticdc_call *call, const struct td_http_response *response,
+			  struct td_error *err)
 {
 	static const struct td_ticdc_request drain = {.method = "PUT",
 						      .path = "/api/v1/captures/drain",
-						      .body = "{\"capture_id\":\"" NOBODY "\"}"};
+						      .body = "{\"capture_id\":\"" PROBE_NAME
+							      "\"}"};
 	struct td_capture_status status;
-	bool classic;
+	bool is_classic;
 
-	if (!td_ticdc_parse_status(response, &status, &classic, err))
+	if (!td_ticdc_parse_status(response, &status, &is_classic, err))
 		return;
-	if (classic)
-		call->answer.family = TD_FAMILY_CLASSIC;
+	if (is_classic)
+		call->result.family = TD_FAMILY_CLASSIC;
 	else
-		td_ticdc_send(call, &drain, read_drain);
+		td_ticdc_send(call, &drain, handle_drain);
 }
 
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client,
-					     const struct td_ticdc_endpoint *peer,
+					     const struct td_ticdc_endpoint *endpoint,
 					     td_ticdc_answer_fn done, void *userdata)
 {
-	static const struct td_ticdc_request question = {.method = "GET", .path = "/status"};
+	static const struct td_ticdc_request request = {.method = "GET", .path = "/status"};
 
-	return td_ticdc_call_simple(client, peer, TD_REQUEST_FAMILY, &question, read_status, done,
-				    userdata);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_FAMILY, &request, handle_status,
+				    done, userdata);
 }

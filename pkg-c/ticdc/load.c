@@ -1,10 +1,10 @@
-/* See client.h: what a process really holds. Ids are made anew at every start, so the same id
- * before and after means that the metrics in between are of the same process. The status after them
- * is that of /status, which tells the architectures apart: their metrics are not read alike. The
- * classic one says its liveness elsewhere.
+/* Reads what work a process holds: first its /metrics, and then its /status.
  *
- * The metrics are read as they stream in. A busy process may need minutes for them: only silence
- * ends them early, and the ten minutes after which TiCDC itself closes a connection. */
+ * Each process has a new capture ID, so the same ID before and after the metrics proves that
+ * they are of that process. /status also tells the two architectures apart, whose metrics
+ * differ. For a classic process a third request reads the liveness, which its /status lacks.
+ *
+ * The metrics are parsed as they arrive, which can take minutes on a busy process. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "ticdc/response.h"
@@ -14,18 +14,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* TiCDC itself closes a connection after this time. */
 #define METRICS_MS (10 * 60 * 1000)
 
 struct load_call {
 	struct td_ticdc_call call;
 	td_ticdc_load_fn done;
-	char id[TD_ID_MAX]; /* before */
+	/* The capture ID that the process had before the metrics. */
+	char id[TD_ID_MAX];
 	struct td_ticdc_metrics metrics;
 	struct td_capture_load load;
-	const char **names[TD_WORK_COUNT]; /* point into the metrics */
+	/* The arrays behind load.changefeeds. Their strings belong to `metrics`. */
+	const char **names[TD_WORK_COUNT];
 };
 
-static void tell(struct td_ticdc_call *call, const struct td_error *err)
+static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct load_call *op = (struct load_call *)call;
 
@@ -41,39 +44,47 @@ static void release(struct td_ticdc_call *call)
 		free(op->names[work]);
 }
 
-/* Sorted, and each once: ordinary and redo dispatchers have a series each. */
-static const char **list(const struct td_buf *texts, size_t text_count, size_t *ret_count)
+/* Returns a new sorted array of the names, without duplicates. A changefeed can occur twice,
+ * because ordinary and redo dispatchers have a series each. */
+static const char **sort_unique_names(const struct td_buf *packed, size_t packed_count,
+				      size_t *ret_count)
 {
-	const char **names = td_alloc(text_count * sizeof(*names)), *name = td_buf_str(texts);
+	const char **names = td_alloc(packed_count * sizeof(*names));
+	const char *name = td_buf_str(packed);
 	size_t count = 0;
 
-	for (size_t i = 0; i < text_count; i++, name += strlen(name) + 1)
+	for (size_t i = 0; i < packed_count; i++, name += strlen(name) + 1)
 		names[i] = name;
-	td_strv_sort(names, text_count);
-	for (size_t i = 0; i < text_count; i++)
+	td_strv_sort(names, packed_count);
+	for (size_t i = 0; i < packed_count; i++)
 		if (count == 0 || strcmp(names[count - 1], names[i]) != 0)
 			names[count++] = names[i];
 	*ret_count = count;
 	return names;
 }
 
-static void finish(struct load_call *op, bool classic, struct td_error *err)
+static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 {
-	const char *flaw =
-		strcmp(op->id, op->load.status.id) != 0
-			? "another process answers than before the metrics"
-			: td_ticdc_metrics_finish(&op->metrics, classic, &op->load.counts);
+	const char *error;
 
-	if (flaw)
-		td_error_set(err, TD_ERR_PROTOCOL, "%s", flaw);
-	for (int work = 0; !flaw && work < TD_WORK_COUNT; work++)
-		op->load.changefeeds[work] = op->names[work] =
-			list(&op->metrics.names[work], op->metrics.name_counts[work],
-			     &op->load.changefeed_counts[work]);
+	if (strcmp(op->id, op->load.status.id) != 0)
+		error = "another process answers than before the metrics";
+	else
+		error = td_ticdc_metrics_finish(&op->metrics, is_classic, &op->load.counts);
+	if (error) {
+		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
+		return;
+	}
+	for (int work = 0; work < TD_WORK_COUNT; work++) {
+		op->names[work] =
+			sort_unique_names(&op->metrics.names[work], op->metrics.name_counts[work],
+					  &op->load.changefeed_counts[work]);
+		op->load.changefeeds[work] = op->names[work];
+	}
 }
 
-static void read_liveness(struct td_ticdc_call *call, const struct td_http_response *response,
-			  struct td_error *err)
+static void handle_liveness(struct td_ticdc_call *call, const struct td_http_response *response,
+			    struct td_error *err)
 {
 	struct load_call *op = (struct load_call *)call;
 
@@ -81,27 +92,27 @@ static void read_liveness(struct td_ticdc_call *call, const struct td_http_respo
 		finish(op, true, err);
 }
 
-static void read_status(struct td_ticdc_call *call, const struct td_http_response *response,
-			struct td_error *err)
+static void handle_status(struct td_ticdc_call *call, const struct td_http_response *response,
+			  struct td_error *err)
 {
 	static const struct td_ticdc_request liveness = {.method = "GET", .path = "/api/v1/status"};
 	struct load_call *op = (struct load_call *)call;
-	bool classic;
+	bool is_classic;
 
-	if (!td_ticdc_parse_status(response, &op->load.status, &classic, err))
+	if (!td_ticdc_parse_status(response, &op->load.status, &is_classic, err))
 		return;
-	if (classic)
-		td_ticdc_send(call, &liveness, read_liveness);
+	if (is_classic)
+		td_ticdc_send(call, &liveness, handle_liveness);
 	else
 		finish(op, false, err);
 }
 
-static void read_metrics(struct td_ticdc_call *call, const struct td_http_response *response,
-			 struct td_error *err)
+static void handle_metrics(struct td_ticdc_call *call, const struct td_http_response *response,
+			   struct td_error *err)
 {
 	if (td_ticdc_response_check(response, 200, "text/plain", err))
 		td_ticdc_send(call, &(struct td_ticdc_request){.method = "GET", .path = "/status"},
-			      read_status);
+			      handle_status);
 }
 
 static bool feed_metrics(const char *bytes, size_t len, void *userdata)
@@ -111,7 +122,7 @@ static bool feed_metrics(const char *bytes, size_t len, void *userdata)
 }
 
 struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
-					const struct td_ticdc_endpoint *peer, const char *id,
+					const struct td_ticdc_endpoint *endpoint, const char *id,
 					td_ticdc_load_fn done, void *userdata)
 {
 	static const struct td_ticdc_request metrics = {.method = "GET",
@@ -119,10 +130,10 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 							.total_ms = METRICS_MS,
 							.on_data = feed_metrics};
 	struct load_call *op =
-		td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
+		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
 	(void)td_strlcpy_utf8(op->id, sizeof(op->id), id);
 	op->done = done;
 	td_ticdc_metrics_init(&op->metrics);
-	return td_ticdc_send(&op->call, &metrics, read_metrics);
+	return td_ticdc_send(&op->call, &metrics, handle_metrics);
 }

@@ -1,27 +1,23 @@
-/* See metrics.h.
+/* Adds up the series that count a process's work, and decides whether a scrape can be trusted.
  *
- * When an absent series is a zero. Vector metrics export nothing until they are first used, and
- * some vanish when a changefeed closes, so absence is the normal zero of a capture that never had,
- * or no longer has, that kind of work. It is believed only in a scrape that is proven good: it
- * ended at the end of a line, and both sentinels are there, which every new-architecture process
- * exports from its start. (Exporters write families in the order of their names;
- * ticdc_owner_ownership_counter sorts behind every series read here, so a scrape cut anywhere
- * before it lacks the sentinel.)
+ * An absent series counts as 0, but only in a complete scrape. Vector metrics export nothing
+ * until they are first used, and some vanish when a changefeed closes. A scrape is complete if
+ * it ends at the end of a line and has both sentinels, which a process of the new architecture
+ * exports from its start. Metrics are exported in the order of their names, and the sentinel
+ * ticdc_owner_ownership_counter sorts after all work series of that architecture.
  *
- * The broker total is stricter. It is absent until the event service had its first dispatcher, and
- * refreshed every 5 s only. The second sentinel counts the dispatchers that this process has ever
- * registered and never goes down: when it is 0, an absent total is a zero; when it is not, the
- * total has existed or is about to, and its absence is "unknown", not zero.
+ * The event broker's total is an exception. It is absent until the event service has had its
+ * first dispatcher, and is refreshed only every 5 s. The second sentinel counts every dispatcher
+ * that the process has ever registered, so it stands in for an absent total.
  *
- * The classic family has one series, ticdc_processor_num_of_tables, and of the sentinels the first.
- * Nothing of the new architecture may be in the scrape then. The series sorts behind the sentinel:
- * that the scrape is whole is known there by HTTP's own framing alone.
+ * A classic process has the first sentinel and ticdc_processor_num_of_tables, and must export no
+ * series of the new architecture. Its work series sorts after the sentinel, so only HTTP's
+ * framing shows that its scrape is complete.
  *
- * Not read, on purpose: ticdc_event_service_dispatcher_count, which drifts below zero.
+ * ticdc_event_service_dispatcher_count is not used, because it drifts below 0.
  *
- * A value that matters must be a whole number that is not negative; NaN, fractions, infinities and
- * garbage spoil the reading, because a sum with them proves nothing. Lines longer than the limit
- * are skipped unless they belong to a series that matters. */
+ * A count that is negative, fractional or no number invalidates the scrape. So does a line of a
+ * parsed series that is longer than the limit. Other long lines are skipped. */
 #include "ticdc/metrics.h"
 
 #include <math.h>
@@ -45,7 +41,8 @@ static const struct {
 };
 
 struct slice {
-	const char *text; /* NULL: not there */
+	/* The text is NULL for a label that is absent. */
+	const char *text;
 	size_t len;
 };
 
@@ -55,7 +52,7 @@ struct labels {
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics)
 {
-	*metrics = (struct td_ticdc_metrics){.why = ""};
+	*metrics = (struct td_ticdc_metrics){.error = ""};
 	td_buf_init(&metrics->line, TD_TICDC_LINE_MAX);
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		td_buf_init(&metrics->names[work], TD_TICDC_NAMES_MAX);
@@ -68,11 +65,11 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics)
 		td_buf_done(&metrics->names[work]);
 }
 
-/* The first flaw is the one to tell. */
-static void spoil(struct td_ticdc_metrics *metrics, const char *what, const char *flaw)
+/* Invalidates the scrape. Only its first error is kept. */
+static void invalidate(struct td_ticdc_metrics *metrics, const char *subject, const char *error)
 {
-	if (!metrics->why[0])
-		(void)snprintf(metrics->why, sizeof(metrics->why), "%s %s", what, flaw);
+	if (!metrics->error[0])
+		(void)snprintf(metrics->error, sizeof(metrics->error), "%s %s", subject, error);
 }
 
 static bool equals(struct slice slice, const char *text)
@@ -80,7 +77,7 @@ static bool equals(struct slice slice, const char *text)
 	return slice.len == strlen(text) && memcmp(slice.text, text, slice.len) == 0;
 }
 
-/* The index into known, or -1. */
+/* Returns the index of the line's metric in known[], or -1. */
 static int find_series(const char *line, size_t len)
 {
 	struct slice name = {line, 0};
@@ -93,7 +90,7 @@ static int find_series(const char *line, size_t len)
 	return -1;
 }
 
-static void note_label(struct slice name, struct slice value, struct labels *ret)
+static void set_label(struct slice name, struct slice value, struct labels *ret)
 {
 	if (equals(name, "changefeed"))
 		ret->changefeed = value;
@@ -103,11 +100,13 @@ static void note_label(struct slice name, struct slice value, struct labels *ret
 		ret->status = value;
 }
 
-/* Steps over {name="value",...}, whose first brace is line[at]. 0: it does not end. */
-static size_t read_labels(const char *line, size_t len, size_t at, struct labels *ret)
+/* Parses {name="value",...}, which starts at line[at]. Returns the offset after the closing
+ * brace, or 0 if the labels are malformed. */
+static size_t parse_labels(const char *line, size_t len, size_t at, struct labels *ret)
 {
 	for (at++; at < len && line[at] != '}'; at += line[at] == ',') {
-		struct slice name = {line + at, 0}, value;
+		struct slice name = {line + at, 0};
+		struct slice value;
 
 		while (at < len && line[at] != '=')
 			at++;
@@ -122,24 +121,26 @@ static size_t read_labels(const char *line, size_t len, size_t at, struct labels
 		at++;
 		if (at >= len || (line[at] != ',' && line[at] != '}'))
 			return 0;
-		note_label(name, value, ret);
+		set_label(name, value, ret);
 	}
 	return at < len ? at + 1 : 0;
 }
 
-/* " 42", or " 42 1763881230120" with a timestamp. Plain decimals only: no NaN, no Inf, no
- * hexadecimal. */
-static bool read_value(const char *text, size_t len, double *ret)
+/* Parses " 42", or " 42 1763881230120" with a timestamp. NaN, Inf and hexadecimal numbers are
+ * rejected. */
+static bool parse_value(const char *text, size_t len, double *ret)
 {
-	char number[64], *end;
+	char number[64];
+	char *end;
 
 	if (len >= sizeof(number) || len == 0 || text[0] != ' ')
 		return false;
 	memcpy(number, text, len);
 	number[len] = '\0';
 	*ret = strtod(number, &end);
-	return strspn(number, "0123456789+-.eE ") == len && end != number &&
-	       (*end == '\0' || *end == ' ');
+	if (strspn(number, "0123456789+-.eE ") != len || end == number)
+		return false;
+	return *end == '\0' || *end == ' ';
 }
 
 static void add_sample(struct td_ticdc_metrics *metrics, int index, double value)
@@ -148,15 +149,22 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 	double sum = value + (double)metrics->sum[series];
 
 	metrics->seen[series] = true;
-	if (series ==
-	    TD_SERIES_OWNERSHIP) /* its presence is all that counts; it may grow by fractions */
+	/* Only the presence of this sentinel matters, and its value may be a fraction. */
+	if (series == TD_SERIES_OWNERSHIP)
 		return;
 	if (value < 0 || value != floor(value))
-		spoil(metrics, known[index].name, "is not a count");
+		invalidate(metrics, known[index].name, "is not a count");
 	else if (sum > UINT32_MAX)
-		spoil(metrics, known[index].name, "is too large to be true");
+		invalidate(metrics, known[index].name, "is too large to be true");
 	else
 		metrics->sum[series] = (int64_t)sum;
+}
+
+/* True if the series counts work that can be moved, and labels it with its changefeed. */
+static bool names_changefeeds(enum td_ticdc_series series)
+{
+	return series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS ||
+	       series == TD_SERIES_TABLES;
 }
 
 static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series series,
@@ -164,20 +172,22 @@ static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series seri
 {
 	enum td_work_kind work =
 		series == TD_SERIES_MAINTAINERS ? TD_WORK_MAINTAINERS : TD_WORK_DISPATCHERS;
+	struct slice keyspace = labels->keyspace;
+	struct slice changefeed = labels->changefeed;
 
-	if ((series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS ||
-	     series == TD_SERIES_TABLES) &&
-	    labels->changefeed.len && labels->keyspace.len &&
-	    td_buf_append_format(&metrics->names[work], "%.*s/%.*s%c", (int)labels->keyspace.len,
-				 labels->keyspace.text, (int)labels->changefeed.len,
-				 labels->changefeed.text, '\0'))
+	if (!names_changefeeds(series) || !changefeed.len || !keyspace.len)
+		return;
+	if (td_buf_append_format(&metrics->names[work], "%.*s/%.*s%c", (int)keyspace.len,
+				 keyspace.text, (int)changefeed.len, changefeed.text, '\0'))
 		metrics->name_counts[work]++;
 }
 
-static void read_line(struct td_ticdc_metrics *metrics, const char *line, size_t len)
+static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_t len)
 {
 	int index = find_series(line, len);
 	struct labels labels = {.status = {NULL, 0}};
+	bool is_broker;
+	bool has_labels;
 	double value;
 	size_t at;
 
@@ -185,22 +195,24 @@ static void read_line(struct td_ticdc_metrics *metrics, const char *line, size_t
 		return;
 	at = strlen(known[index].name);
 	if (at < len && line[at] == '{')
-		at = read_labels(line, len, at, &labels);
-	if (at == 0 || !read_value(line + at, len - at, &value) ||
-	    (known[index].series == TD_SERIES_BROKERS && !labels.status.text)) {
-		spoil(metrics, known[index].name, "cannot be read");
+		at = parse_labels(line, len, at, &labels);
+	is_broker = known[index].series == TD_SERIES_BROKERS;
+	has_labels = at != 0 && (!is_broker || labels.status.text);
+	if (!has_labels || !parse_value(line + at, len - at, &value)) {
+		invalidate(metrics, known[index].name, "cannot be read");
 		return;
 	}
-	if (known[index].series == TD_SERIES_BROKERS && !equals(labels.status, "total"))
-		return; /* a part of it */
+	/* The broker's other samples are parts of its total. */
+	if (is_broker && !equals(labels.status, "total"))
+		return;
 	add_sample(metrics, index, value);
 	if (value > 0)
 		add_name(metrics, known[index].series, &labels);
 }
 
-/* A piece of a line that came in several. When the line gets too long, its beginning tells whether
- * it may be skipped. */
-static void keep(struct td_ticdc_metrics *metrics, const char *bytes, size_t len)
+/* Buffers a piece of a line that arrives in several pieces. If the line gets too long, its
+ * metric's name decides whether it may be skipped. */
+static void buffer_piece(struct td_ticdc_metrics *metrics, const char *bytes, size_t len)
 {
 	size_t room = metrics->line.max - metrics->line.len;
 
@@ -209,7 +221,7 @@ static void keep(struct td_ticdc_metrics *metrics, const char *bytes, size_t len
 	(void)td_buf_append(&metrics->line, bytes, len < room ? len : room);
 	if (len > room) {
 		if (find_series(metrics->line.data, metrics->line.len) >= 0)
-			spoil(metrics, "a line of a series that matters", "is too long");
+			invalidate(metrics, "a line of a series that matters", "is too long");
 		metrics->skipping = true;
 		td_buf_clear(&metrics->line);
 	}
@@ -222,55 +234,59 @@ void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, 
 
 		len -= piece + 1;
 		if (metrics->line.len == 0 && !metrics->skipping) {
-			read_line(metrics, bytes, piece); /* nothing is copied */
+			/* A line that is whole in this piece is parsed in place. */
+			parse_line(metrics, bytes, piece);
 			continue;
 		}
-		keep(metrics, bytes, piece);
+		buffer_piece(metrics, bytes, piece);
 		if (!metrics->skipping)
-			read_line(metrics, metrics->line.data, metrics->line.len);
+			parse_line(metrics, metrics->line.data, metrics->line.len);
 		metrics->skipping = false;
 		td_buf_clear(&metrics->line);
 	}
-	keep(metrics, bytes, len);
+	buffer_piece(metrics, bytes, len);
 }
 
-static const char *find_flaw(const struct td_ticdc_metrics *metrics, bool classic)
+static bool has_new_architecture_series(const bool seen[TD_SERIES_COUNT])
+{
+	return seen[TD_SERIES_REGISTERED] || seen[TD_SERIES_MAINTAINERS] ||
+	       seen[TD_SERIES_DISPATCHERS] || seen[TD_SERIES_TRIGGERS] || seen[TD_SERIES_BROKERS];
+}
+
+/* Returns the reason why the scrape cannot be trusted, or NULL. */
+static const char *find_error(const struct td_ticdc_metrics *metrics, bool is_classic)
 {
 	const bool *seen = metrics->seen;
 
-	if (metrics->why[0])
-		return metrics->why;
+	if (metrics->error[0])
+		return metrics->error;
 	if (metrics->line.len || metrics->skipping)
 		return "the metrics end in the middle of a line";
 	if (!seen[TD_SERIES_OWNERSHIP])
 		return "ticdc_owner_ownership_counter is missing";
-	if (classic)
-		return seen[TD_SERIES_REGISTERED] || seen[TD_SERIES_MAINTAINERS] ||
-				       seen[TD_SERIES_DISPATCHERS] || seen[TD_SERIES_TRIGGERS] ||
-				       seen[TD_SERIES_BROKERS]
-			       ? "a status of the classic family, metrics of the new architecture"
-			       : NULL;
-	if (!seen[TD_SERIES_REGISTERED])
+	if (is_classic && has_new_architecture_series(seen))
+		return "a status of the classic family, metrics of the new architecture";
+	if (!is_classic && !seen[TD_SERIES_REGISTERED])
 		return "ticdc_dispatcher_event_collector_registered_dispatcher_count is missing";
 	return NULL;
 }
 
-const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool classic,
+const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool is_classic,
 				    struct td_work_counts *ret)
 {
-	const char *flaw = find_flaw(metrics, classic);
-	/* TiCDC tells the broker's total for the first time up to 5 s after its first dispatcher:
-	 * until then whoever has ever been registered may still be there. */
+	const char *error = find_error(metrics, is_classic);
+	/* The broker's total first appears up to 5 s after its first dispatcher. Until then, every
+	 * dispatcher that was ever registered may still be there. */
 	enum td_ticdc_series brokers =
 		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
+	enum td_ticdc_series dispatchers = is_classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS;
 
-	if (!flaw)
+	if (!error)
 		*ret = (struct td_work_counts){
 			.maintainers = (uint32_t)metrics->sum[TD_SERIES_MAINTAINERS],
-			.dispatchers = (uint32_t)metrics->sum[classic ? TD_SERIES_TABLES
-								      : TD_SERIES_DISPATCHERS],
+			.dispatchers = (uint32_t)metrics->sum[dispatchers],
 			.triggers = (uint32_t)metrics->sum[TD_SERIES_TRIGGERS],
 			.brokers = (uint32_t)metrics->sum[brokers],
 		};
-	return flaw;
+	return error;
 }

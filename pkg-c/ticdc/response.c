@@ -1,7 +1,9 @@
-/* See response.h. Why so strict: most false finishes of a drain (docs/ticdc.md) are a client that
- * read a zero out of an error body, a missing field or an empty list. Every field that is used must
- * be there, of its type and in its range. What nobody reads cannot spoil an answer: TiCDC hands on
- * its downstreams' error texts, in which any byte can be. */
+/* Parses responses strictly. A client that reads a 0 out of an error body, a missing field or an
+ * empty list takes a running drain for finished (docs/ticdc.md). So every field that is used
+ * must be present, of its type and in its range.
+ *
+ * Fields that are not used are not checked: TiCDC passes on the error texts of its sinks, which
+ * can contain any byte. */
 #include "ticdc/response.h"
 
 #include "base/json.h"
@@ -10,7 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+#define SAFE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 const char *td_ticdc_text(const json_t *object, const char *key)
 {
@@ -31,12 +33,12 @@ bool td_ticdc_response_has_error_code(const struct td_http_response *response, i
 {
 	struct td_error ignored;
 	json_t *root = response->status == status ? parse(response, 0, &ignored) : NULL;
-	const char *said = td_ticdc_text(root, "error_code");
-	bool refuses = said && json_is_string(json_object_get(root, "error_msg")) &&
-		       (!code || strcmp(said, code) == 0);
+	const char *actual_code = td_ticdc_text(root, "error_code");
+	bool is_ticdc_error = actual_code && json_is_string(json_object_get(root, "error_msg"));
+	bool matches = is_ticdc_error && (!code || strcmp(actual_code, code) == 0);
 
 	json_decref(root);
-	return refuses;
+	return matches;
 }
 
 bool td_ticdc_response_is_unknown_route(const struct td_http_response *response)
@@ -47,7 +49,7 @@ bool td_ticdc_response_is_unknown_route(const struct td_http_response *response)
 	       strncmp(response->body, page, strlen(page)) == 0;
 }
 
-/* Go's own words, to a request without TLS. */
+/* True if the response is what Go's HTTPS server sends to a request without TLS. */
 static bool wants_tls(const struct td_http_response *response)
 {
 	static const char page[] = "Client sent an HTTP request to an HTTPS server.";
@@ -56,54 +58,71 @@ static bool wants_tls(const struct td_http_response *response)
 	       strncmp(response->body, page, strlen(page)) == 0;
 }
 
-/* Whatever its content type: some errors come as text/plain, a panic comes empty. */
+/* Describes a response that has no error_msg. */
+static const char *describe_plain_response(const struct td_http_response *response)
+{
+	if (wants_tls(response))
+		return "TiCDC speaks TLS here (ticdc.tls.secretName)";
+	if (td_ticdc_response_is_unknown_route(response))
+		return "this build does not know the route";
+	return "without an explanation";
+}
+
+/* The content type is ignored: TiCDC sends some errors as text/plain, and a panic has no body. */
 void td_ticdc_response_error(const struct td_http_response *response, struct td_error *err)
 {
 	struct td_error ignored;
 	json_t *root = parse(response, 0, &ignored);
-	const char *message = json_string_value(
-		json_object_get(root, "error_msg")); /* begins with its code, if it has one */
+	/* The message already begins with the error's code, if it has a code. */
+	const char *message = json_string_value(json_object_get(root, "error_msg"));
+	enum td_error_code code = response->status >= 400 ? TD_ERR_HTTP : TD_ERR_PROTOCOL;
+	const char *hint = "";
 
-	if (!message && wants_tls(response))
-		message = "TiCDC speaks TLS here (ticdc.tls.secretName)";
 	if (!message)
-		message = td_ticdc_response_is_unknown_route(response)
-				  ? "this build does not know the route"
-				  : "without an explanation";
-	td_error_set(err, response->status >= 400 ? TD_ERR_HTTP : TD_ERR_PROTOCOL, "%s%s",
-		     response->status == 401
-			     ? "the credentials are missing or wrong (ticdc.basicAuth.secretName): "
-			     : "",
-		     message);
+		message = describe_plain_response(response);
+	if (response->status == 401)
+		hint = "the credentials are missing or wrong (ticdc.basicAuth.secretName): ";
+	td_error_set(err, code, "%s%s", hint, message);
 	json_decref(root);
+}
+
+/* True if the Content-Type is this media type, with or without parameters. */
+static bool has_media_type(const struct td_http_response *response, const char *media_type)
+{
+	size_t len = strlen(media_type);
+
+	if (strncasecmp(response->content_type, media_type, len) != 0)
+		return false;
+	/* strchr() also finds the 0 byte at the end of the header. */
+	return strchr("; ", response->content_type[len]) != NULL;
 }
 
 bool td_ticdc_response_check(const struct td_http_response *response, int status,
 			     const char *media_type, struct td_error *err)
 {
-	size_t len = media_type ? strlen(media_type) : 0;
-
-	if (response->status != status)
+	if (response->status != status) {
 		td_ticdc_response_error(response, err);
-	else if (len && (strncasecmp(response->content_type, media_type, len) != 0 ||
-			 !strchr("; ", response->content_type[len])))
+		return false;
+	}
+	if (media_type && !has_media_type(response, media_type)) {
 		td_error_set(err, TD_ERR_PROTOCOL, "the content type is not %s", media_type);
-	else
-		return true;
-	return false;
+		return false;
+	}
+	return true;
 }
 
 json_t *td_ticdc_response_json(const struct td_http_response *response, int status, size_t flags,
 			       struct td_error *err)
 {
-	return td_ticdc_response_check(response, status, "application/json", err)
-		       ? parse(response, flags, err)
-		       : NULL;
+	if (!td_ticdc_response_check(response, status, "application/json", err))
+		return NULL;
+	return parse(response, flags, err);
 }
 
 bool td_ticdc_is_id(const char *text)
 {
-	return text[0] != '\0' && strlen(text) < TD_ID_MAX && text[strspn(text, PLAIN)] == '\0';
+	return text[0] != '\0' && strlen(text) < TD_ID_MAX &&
+	       text[strspn(text, SAFE_CHARACTERS)] == '\0';
 }
 
 bool td_ticdc_is_address(const char *text)
@@ -111,48 +130,55 @@ bool td_ticdc_is_address(const char *text)
 	const char *colon = strrchr(text, ':');
 	int64_t port;
 
-	return colon && colon != text && strlen(text) < TD_ADDRESS_MAX &&
-	       text[strspn(text, PLAIN ":[]")] == '\0' &&
-	       td_parse_int64(colon + 1, 1, 65535, &port);
+	if (!colon || colon == text || strlen(text) >= TD_ADDRESS_MAX)
+		return false;
+	if (text[strspn(text, SAFE_CHARACTERS ":[]")] != '\0')
+		return false;
+	return td_parse_int64(colon + 1, 1, 65535, &port);
+}
+
+static bool parse_liveness(const json_t *status, int64_t *ret)
+{
+	return td_json_get_int(status, "liveness", ret) && *ret >= 0 && *ret < TD_LIVENESS_COUNT;
 }
 
 bool td_ticdc_parse_status(const struct td_http_response *response, struct td_capture_status *ret,
-			   bool *ret_classic, struct td_error *err)
+			   bool *ret_is_classic, struct td_error *err)
 {
 	json_t *root = td_ticdc_response_json(response, 200, 0, err);
 	const char *id = td_ticdc_text(root, "id");
-	bool classic = ret_classic && !json_object_get(root, "liveness"), whole;
+	bool is_classic = ret_is_classic && !json_object_get(root, "liveness");
+	/* The ID is empty while a process is starting. */
+	bool has_id = id && (id[0] == '\0' || td_ticdc_is_id(id));
 	int64_t liveness = 0;
+	bool has_liveness = is_classic || parse_liveness(root, &liveness);
+	bool is_valid =
+		has_id && has_liveness && td_json_get_bool(root, "is_owner", &ret->is_coordinator);
 
-	whole = id && (id[0] == '\0' || td_ticdc_is_id(id)) &&
-		td_json_get_bool(root, "is_owner", &ret->is_coordinator) &&
-		(classic || td_json_get_int(root, "liveness", &liveness)) && liveness >= 0 &&
-		liveness < TD_LIVENESS_COUNT;
-	if (whole) {
+	if (is_valid) {
 		(void)td_strlcpy_utf8(ret->id, sizeof(ret->id), id);
 		ret->liveness = (int)liveness;
-		if (ret_classic)
-			*ret_classic = classic;
+		if (ret_is_classic)
+			*ret_is_classic = is_classic;
 	} else if (root) {
 		td_error_set(err, TD_ERR_PROTOCOL,
 			     "no status: id, is_owner or liveness is missing or odd");
 	}
 	json_decref(root);
-	return whole;
+	return is_valid;
 }
 
-/* Exactly 202, and the integer must be there. */
 bool td_ticdc_parse_remaining(const struct td_http_response *response, int64_t *ret,
 			      struct td_error *err)
 {
 	json_t *root = td_ticdc_response_json(response, 202, 0, err);
-	int64_t left;
-	bool whole = td_json_get_int(root, "current_table_count", &left) && left >= 0;
+	int64_t remaining;
+	bool is_valid = td_json_get_int(root, "current_table_count", &remaining) && remaining >= 0;
 
-	if (whole)
-		*ret = left;
+	if (is_valid)
+		*ret = remaining;
 	else if (root)
 		td_error_set(err, TD_ERR_PROTOCOL, "current_table_count is missing or no count");
 	json_decref(root);
-	return whole;
+	return is_valid;
 }

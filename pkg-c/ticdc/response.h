@@ -1,7 +1,6 @@
-/* Inside the layer: is this answer the documented success, and if not, what did TiCDC say? Pure.
- * err is never NULL.
+/* Checks and parses TiCDC's HTTP responses, for use inside this folder. It is pure.
  *
- * What takes err has set it when it returns false or NULL. */
+ * A function that takes `err` sets it whenever it returns false or NULL. `err` must not be NULL. */
 #ifndef TD_TICDC_RESPONSE_H
 #define TD_TICDC_RESPONSE_H
 
@@ -9,40 +8,42 @@
 
 #include <jansson.h>
 
-/* The answer has this status and this media type (NULL: any). */
+/* True if the response has this status and this media type. A NULL media type matches any. */
 bool td_ticdc_response_check(const struct td_http_response *response, int status,
 			     const char *media_type, struct td_error *err);
 
-/* Sets *err to what an answer says that is not the wanted one. */
+/* Sets *err to a description of an unexpected response. */
 void td_ticdc_response_error(const struct td_http_response *response, struct td_error *err);
 
-/* Its JSON, whole and without repeated keys; the caller drops it. flags: of jansson's, besides
- * those that are always on. */
+/* Returns a new reference to the JSON body of a response with this status. A duplicate key is an
+ * error. `flags` are additional decoding flags for jansson. */
 json_t *td_ticdc_response_json(const struct td_http_response *response, int status, size_t flags,
 			       struct td_error *err);
 
-/* It is an error in TiCDC's own two strings, with this status and code (NULL: any). */
+/* True if the response is an error in TiCDC's format (error_code and error_msg), with this status
+ * and this code. A NULL code matches any. */
 bool td_ticdc_response_has_error_code(const struct td_http_response *response, int status,
 				      const char *code);
 
-/* 404 with gin's page: this build does not know the route. Any other 404 is not this. */
+/* True if the response is the 404 page of gin, TiCDC's router: this build lacks the route. */
 bool td_ticdc_response_is_unknown_route(const struct td_http_response *response);
 
-/* A member that is a string without a byte 0 in it, which would cut it. Borrowed; NULL: it is not.
- */
+/* Returns a borrowed string member. Returns NULL if it is missing, is no string, or contains a 0
+ * byte, which would cut it short. */
 const char *td_ticdc_text(const json_t *object, const char *key);
 
-bool td_ticdc_is_id(const char *text);	    /* of a capture: plain characters, and fits */
-bool td_ticdc_is_address(const char *text); /* "host:port" and nothing else: it is put into a URL */
+/* True if the text can be a capture ID: it fits TD_ID_MAX, and needs no escaping. */
+bool td_ticdc_is_id(const char *text);
 
-/* ---- what more than one call reads ---- */
+/* True if the text is only "host:port", so that it is safe in a URL. */
+bool td_ticdc_is_address(const char *text);
 
-/* Of /api/v1/status, where all families have a liveness; ret_classic: of /status, where the classic
- * one has none. */
+/* Parses a process's status. For /api/v1/status, ret_is_classic is NULL, and the liveness is
+ * required. For /status, a missing liveness sets *ret_is_classic. */
 bool td_ticdc_parse_status(const struct td_http_response *response, struct td_capture_status *ret,
-			   bool *ret_classic, struct td_error *err);
+			   bool *ret_is_classic, struct td_error *err);
 
-/* Of the drain call. */
+/* Parses the count in the response to a drain request. */
 bool td_ticdc_parse_remaining(const struct td_http_response *response, int64_t *ret,
 			      struct td_error *err);
 

@@ -1,9 +1,11 @@
-/* See client.h: the tables of one changefeed on one capture.
+/* Lists the tables that a changefeed has on a capture.
  *
- * New architecture: first the changefeed's detail, which surely says two things that the lists do
- * not. Has it a maintainer? Without one TiCDC refuses the lists in words that also mean other
- * troubles. Has it redo? Without it a list in mode 1 is a panic. Then its list in each mode.
- * Classic: what the capture's processor last reported. */
+ * In the new architecture, the changefeed's detail is read first, for two reasons. Without a
+ * maintainer, TiCDC rejects the list with an error that also has other causes. And without redo,
+ * a request for the redo list makes TiCDC panic. Then the ordinary list is read, and the redo
+ * list if there is redo.
+ *
+ * In the classic family, the list is what the capture's processor has last reported. */
 #include "base/buf.h"
 #include "base/text.h"
 #include "ticdc/response.h"
@@ -13,20 +15,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIST_MS 30000 /* a list may be long, and its maintainer busy */
+/* A list can be long, and its maintainer busy. */
+#define LIST_TIMEOUT_MS 30000
 #define TABLES_MAX (500000 * sizeof(struct td_table))
+
+/* The values of TiCDC's query parameter `mode`. */
+enum mode { MODE_ORDINARY = 0, MODE_REDO = 1 };
 
 struct tables_call {
 	struct td_ticdc_call call;
 	td_ticdc_tables_fn done;
 	char changefeed[TD_NAME_MAX];
 	char capture[TD_ID_MAX];
-	bool redo, no_maintainer;
-	int mode;
-	struct td_buf tables; /* of struct td_table */
+	bool has_redo;
+	bool no_maintainer;
+	/* The mode of the list that is being read. */
+	enum mode mode;
+	/* An array of struct td_table. */
+	struct td_buf tables;
 };
 
-static void tell(struct td_ticdc_call *call, const struct td_error *err)
+static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
 	const void *tables = err->code == TD_OK ? op->tables.data : NULL;
@@ -42,143 +51,170 @@ static void release(struct td_ticdc_call *call)
 	td_buf_done(&op->tables);
 }
 
-/* ---- reading a list ---- */
+/* ---- parsing ---- */
 
-/* entry: an object with table_ids. Table 0 is a trigger. */
-static bool read_ids(struct tables_call *op, const json_t *entry)
+/* Appends the tables in an object's table_ids. Table 0 is a trigger, and is left out. */
+static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 {
-	const json_t *ids = json_object_get(entry, "table_ids"), *id;
+	const json_t *ids = json_object_get(entry, "table_ids");
+	const json_t *id;
 	size_t i;
 
 	json_array_foreach (ids, i, id) {
-		const struct td_table table = {.id = json_integer_value(id), .mode = op->mode};
+		const struct td_table table = {.id = json_integer_value(id), .mode = (int)op->mode};
 
-		if (!json_is_integer(id) || table.id < 0 ||
-		    (table.id != 0 && !td_buf_append(&op->tables, &table, sizeof(table))))
+		if (!json_is_integer(id) || table.id < 0)
+			return false;
+		if (table.id != 0 && !td_buf_append(&op->tables, &table, sizeof(table)))
 			return false;
 	}
 	return json_is_array(ids);
 }
 
-/* One item for each node that has some. At least the trigger is somewhere. */
-static bool read_nodes(struct tables_call *op, const json_t *root)
+/* The list has an item for each capture with tables of the changefeed. An empty list is invalid,
+ * because the changefeed's trigger always runs somewhere. */
+static bool parse_nodes(struct tables_call *op, const json_t *root)
 {
-	const json_t *items = json_object_get(root, "items"), *item;
+	const json_t *items = json_object_get(root, "items");
+	const json_t *item;
 	size_t i;
 
 	json_array_foreach (items, i, item) {
 		const char *node = td_ticdc_text(item, "node_id");
 
-		if (!node || (strcmp(node, op->capture) == 0 && !read_ids(op, item)))
+		if (!node)
+			return false;
+		if (strcmp(node, op->capture) == 0 && !parse_table_ids(op, item))
 			return false;
 	}
 	return json_array_size(items) > 0;
 }
 
-static bool read_answer(struct tables_call *op, const struct td_http_response *response,
-			bool (*read_root)(struct tables_call *op, const json_t *root),
-			struct td_error *err)
+static bool parse_response(struct tables_call *op, const struct td_http_response *response,
+			   bool (*parse_root)(struct tables_call *op, const json_t *root),
+			   struct td_error *err)
 {
 	json_t *root = td_ticdc_response_json(response, 200, 0, err);
-	bool whole = root && read_root(op, root);
+	bool is_valid = root && parse_root(op, root);
 
-	if (root && !whole)
+	if (root && !is_valid)
 		td_error_set(err, TD_ERR_PROTOCOL, "no list of tables, or too long a one");
 	json_decref(root);
-	return whole;
+	return is_valid;
 }
 
-/* ---- the questions ---- */
+/* ---- requests ---- */
 
-static void read_list(struct td_ticdc_call *call, const struct td_http_response *response,
-		      struct td_error *err);
+static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err);
 
-static void ask_for_list(struct tables_call *op)
+static void request_list(struct tables_call *op)
 {
 	char path[96];
 
 	(void)snprintf(path, sizeof(path),
-		       "/api/v2/changefeeds/$N/tables?keyspace=$K&namespace=$K&mode=%d", op->mode);
+		       "/api/v2/changefeeds/$N/tables?keyspace=$K&namespace=$K&mode=%d",
+		       (int)op->mode);
 	td_ticdc_send(&op->call,
 		      &(struct td_ticdc_request){.method = "GET",
 						 .path = path,
 						 .changefeed = op->changefeed,
-						 .total_ms = LIST_MS},
-		      read_list);
+						 .total_ms = LIST_TIMEOUT_MS},
+		      handle_list);
 }
 
-static void read_list(struct td_ticdc_call *call, const struct td_http_response *response,
-		      struct td_error *err)
-{
-	struct tables_call *op = (struct tables_call *)call;
-
-	if (read_answer(op, response, read_nodes, err) && op->redo && op->mode == 0) {
-		op->mode = 1;
-		ask_for_list(op);
-	}
-}
-
-/* Members that are empty are left out. */
-static void read_detail(struct td_ticdc_call *call, const struct td_http_response *response,
+static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
-	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL,
-					      err); /* its gid is beyond int64 */
+
+	if (!parse_response(op, response, parse_nodes, err))
+		return;
+	if (op->has_redo && op->mode == MODE_ORDINARY) {
+		op->mode = MODE_REDO;
+		request_list(op);
+	}
+}
+
+/* True if the ID is the changefeed's name, and has no 0 byte in it. */
+static bool is_this_changefeed(const struct tables_call *op, const char *id, size_t id_len)
+{
+	const char *name = strchr(op->changefeed, '/') + 1;
+
+	return strlen(id) == id_len && strcmp(id, name) == 0;
+}
+
+/* TiCDC omits empty members of the detail, so only the ID is required. */
+static void handle_detail(struct td_ticdc_call *call, const struct td_http_response *response,
+			  struct td_error *err)
+{
+	struct tables_call *op = (struct tables_call *)call;
+	/* Integers are decoded as reals, because gid can exceed int64. */
+	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err);
 	const char *id, *maintainer, *level;
-	size_t id_len, maintainer_len = 0, level_len = 0;
+	size_t id_len;
+	size_t maintainer_len = 0;
+	size_t level_len = 0;
+	bool is_parsed;
 
 	if (!root) {
 		op->no_maintainer = td_ticdc_response_has_error_code(response, 400,
 								     "CDC:ErrChangeFeedNotExists");
 		return;
 	}
-	if (json_unpack(root, "{s:s%, s?s%, s?{s?{s?s%}}}", "id", &id, &id_len, "maintainer_addr",
-			&maintainer, &maintainer_len, "config", "consistent", "level", &level,
-			&level_len) != 0 ||
-	    strlen(id) != id_len || strcmp(id, strchr(op->changefeed, '/') + 1) != 0) {
+	is_parsed = json_unpack(root, "{s:s%, s?s%, s?{s?{s?s%}}}", "id", &id, &id_len,
+				"maintainer_addr", &maintainer, &maintainer_len, "config",
+				"consistent", "level", &level, &level_len) == 0;
+	if (!is_parsed || !is_this_changefeed(op, id, id_len)) {
 		td_error_set(err, TD_ERR_PROTOCOL, "not the detail of this changefeed");
 	} else if (maintainer_len == 0) {
 		op->no_maintainer = true;
 		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed has no maintainer");
 	} else {
-		op->redo = level_len && strcmp(level, "none") != 0;
-		ask_for_list(op);
+		op->has_redo = level_len && strcmp(level, "none") != 0;
+		request_list(op);
 	}
 	json_decref(root);
 }
 
-/* A changefeed that does not run has no processor on any capture. */
-static void read_processor(struct td_ticdc_call *call, const struct td_http_response *response,
-			   struct td_error *err)
+/* A changefeed that does not run has no processor, which TiCDC reports as an invalid parameter. */
+static void handle_processor(struct td_ticdc_call *call, const struct td_http_response *response,
+			     struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
 
-	if (!read_answer(op, response, read_ids, err))
+	if (!parse_response(op, response, parse_table_ids, err))
 		op->no_maintainer =
 			td_ticdc_response_has_error_code(response, 400, "CDC:ErrAPIInvalidParam");
 }
 
+/* Returns false if an argument is invalid or too long. */
+static bool copy_arguments(struct tables_call *op, const char *changefeed, const char *capture)
+{
+	if (!td_ticdc_is_id(capture) || !td_strlcpy_utf8(op->capture, sizeof(op->capture), capture))
+		return false;
+	return td_strlcpy_utf8(op->changefeed, sizeof(op->changefeed), changefeed);
+}
+
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
-					  const struct td_ticdc_endpoint *peer,
+					  const struct td_ticdc_endpoint *endpoint,
 					  const char *changefeed, const char *capture,
 					  td_ticdc_tables_fn done, void *userdata)
 {
 	struct tables_call *op =
-		td_ticdc_call_new(client, peer, sizeof(*op), tell, release, userdata);
-	struct td_ticdc_request question = {
-		.method = "GET", .changefeed = changefeed, .total_ms = LIST_MS};
-	bool classic = family == TD_FAMILY_CLASSIC;
+		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
+	struct td_ticdc_request request = {
+		.method = "GET", .changefeed = changefeed, .total_ms = LIST_TIMEOUT_MS};
+	bool is_classic = family == TD_FAMILY_CLASSIC;
 	char path[TD_ID_MAX + 64];
 
 	op->done = done;
 	td_buf_init(&op->tables, TABLES_MAX);
 	(void)snprintf(path, sizeof(path),
-		       classic ? "/api/v2/processors/$N/%s?namespace=$K"
-			       : "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
+		       is_classic ? "/api/v2/processors/$N/%s?namespace=$K"
+				  : "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
 		       capture);
-	if (td_ticdc_is_id(capture) && td_strlcpy_utf8(op->capture, sizeof(op->capture), capture) &&
-	    td_strlcpy_utf8(op->changefeed, sizeof(op->changefeed), changefeed))
-		question.path = path;
-	return td_ticdc_send(&op->call, &question, classic ? read_processor : read_detail);
+	if (copy_arguments(op, changefeed, capture))
+		request.path = path;
+	return td_ticdc_send(&op->call, &request, is_classic ? handle_processor : handle_detail);
 }
