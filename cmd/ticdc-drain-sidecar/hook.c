@@ -1,5 +1,5 @@
-/* See hook.h. The same as TiCDC's hook does with curl's options (manifests/statefulset.yaml): any
- * end but the regular one is asked again. */
+/* Calls the gate with the same retries and timeouts as the curl in TiCDC's hook
+ * (manifests/statefulset.yaml). Only a complete response ends the wait. */
 #include "hook.h"
 
 #include <curl/curl.h>

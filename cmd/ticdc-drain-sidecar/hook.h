@@ -1,10 +1,10 @@
-/* The preStop hook of the sidecar's own container, whose image has no curl: `ticdc-drain-sidecar
- * wait [PORT]`. */
+/* `ticdc-drain-sidecar wait [PORT]`: the preStop hook of the sidecar's container, which has no
+ * curl. */
 #ifndef HOOK_H
 #define HOOK_H
 
-/* Waits at the gate until it is let go; gives up after a minute without one. Returns the exit
- * status. */
+/* Waits until the gate releases the hook, and returns the exit status. Gives up after 60 failed
+ * tries. */
 int wait_at_gate(const char *port);
 
 #endif

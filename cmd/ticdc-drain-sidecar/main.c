@@ -1,5 +1,5 @@
-/* ticdc-drain-sidecar: reads the configuration and runs the daemon (pkg-c/daemon/app.h) below a
- * first process that starts it again. */
+/* The program ticdc-drain-sidecar. It reads the options, chooses the role (sidecar, controller or
+ * webhook), and runs that role under the supervisor. */
 #include "daemon/app.h"
 
 #include "hook.h"
@@ -20,8 +20,8 @@ int main(int argc, char **argv)
 	bool show_help, show_version;
 	int status = 2;
 
-	(void)signal(SIGPIPE,
-		     SIG_IGN); /* a peer that goes away is an error of the write, not our end */
+	/* A closed connection shall fail the write, and not end the process. */
+	(void)signal(SIGPIPE, SIG_IGN);
 	if (argc >= 2 && strcmp(argv[1], "wait") == 0)
 		return wait_at_gate(argc > 2 ? argv[2] : "8321");
 	if (td_config_load(&config, argc, argv, &show_help, &show_version, &err) != TD_OK) {

@@ -1,12 +1,12 @@
-/* The container's first process: starts the daemon again when it dies or hangs. Kubernetes does not
- * restart a container of a pod that ends, and that is when the sidecar is needed most. */
+/* The supervisor is the container's first process. It restarts the daemon when that dies or hangs,
+ * because the kubelet restarts no container of a terminating pod, and that is when it is needed. */
 #ifndef SUPERVISE_H
 #define SUPERVISE_H
 
 #include "daemon/app.h"
 
-/* Runs the daemon in a child process. Returns the exit status of the last one: after SIGTERM or
- * SIGINT, or when the very first could not start. */
+/* Runs the role in a child process, again and again. Returns the last child's exit status after
+ * SIGTERM or SIGINT, or if the first child could not start. */
 int supervise(const struct td_config *config, const char *version);
 
 #endif

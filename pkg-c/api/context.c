@@ -1,4 +1,4 @@
-/* See context.h. */
+/* Builds and sends Events. An Event is sent once and never retried. */
 #include "api/context.h"
 
 #include "base/date.h"
@@ -12,7 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define MESSAGE_MAX 1024 /* bytes, as in the API */
+/* The API server's limit for the message of an Event, in bytes. */
+#define MESSAGE_MAX 1024
 
 const struct td_kube_resource td_events = {"", "v1", "events"};
 

@@ -1,4 +1,5 @@
-/* What all parts of the daemon are given, once. All of it is borrowed, and outlives them. */
+/* The clients, caches and configuration that the parts of a daemon share, and the recording of
+ * Events. Everything in a context is borrowed, and outlives the parts that use it. */
 #ifndef TD_API_CONTEXT_H
 #define TD_API_CONTEXT_H
 
@@ -11,21 +12,22 @@ struct td_context {
 	struct td_loop *loop;
 	struct td_kube_client *kube;
 	struct td_ticdc_client *ticdc;
-	const struct td_informer *pods,
-		*drains; /* of struct td_pod, and of struct td_drainrequest */
+	/* The caches. Their values are struct td_pod and struct td_drainrequest. */
+	const struct td_informer *pods, *drains;
 	const char *namespace_;
-	/* Which pod it is about, and TiCDC's process in it: mine, or those of a pod that I help. */
+	/* The pod that the context is about, and its TiCDC process. In a remote drain that is not
+	 * the daemon's own pod. */
 	const char *pod_name, *pod_uid;
 	struct td_ticdc_endpoint process;
 	bool is_remote;
 };
 
-/* An Event of that pod, for `kubectl describe`. Written once: nobody decides by an Event. type:
- * "Normal" or "Warning"; reason: CamelCase. */
+/* Records an Event for the context's pod. type is "Normal" or "Warning", and reason is in
+ * CamelCase. */
 void td_event_record(const struct td_context *context, const char *type, const char *reason,
 		     const char *message);
 
-/* The same of another object in this namespace. */
+/* The object in the daemon's namespace that an Event is about. */
 struct td_object_reference {
 	const char *api_version, *kind, *name, *uid;
 };

@@ -1,5 +1,6 @@
-/* See drain_status.h. For the person on call: shortest first, in words that an operator of TiCDC
- * knows (changefeed, table, capture), and normal progress never sounds like a fault. */
+/* Words the state of a drain for the person on call. The messages use the terms of TiCDC's users
+ * (changefeed, table, capture). Normal progress never sounds like a fault, and lost work never
+ * sounds like progress. */
 #include "api/drain_status.h"
 
 #include "api/message.h"
@@ -33,8 +34,8 @@ static const struct {
 #define say(summary, ...)                                                                          \
 	td_snprintf_utf8((summary)->message, sizeof((summary)->message), __VA_ARGS__)
 
-/* "2 changefeeds and 40 tables"; the classic family has tables alone. A dispatcher of schema
- * changes may be the last to leave. */
+/* Formats an amount of work, as in "2 changefeeds and 40 tables". The classic family has only
+ * tables. The dispatchers of schema changes are named only if nothing else is left. */
 static const char *amount(enum td_family family, const struct td_work_counts *counts, char into[64])
 {
 	int len = 0;
@@ -52,7 +53,7 @@ static const char *amount(enum td_family family, const struct td_work_counts *co
 	return into;
 }
 
-/* Nobody can take the work now, and somebody may soon. */
+/* The message while no capture can take the work, but a capture may be able to soon. */
 static void say_nowhere(const struct td_core *core, const char *pod, struct td_drain_status *ret)
 {
 	const char *drained = core->peers.slot_pod;
@@ -66,7 +67,7 @@ static void say_nowhere(const struct td_core *core, const char *pod, struct td_d
 	}
 }
 
-/* Errors that pass have passed by then: TiCDC's coordinator changes, its process starts. */
+/* A transient error, as during an election or TiCDC's start, is over within this time. */
 #define LASTS_MS 5000
 
 static void say_asking(const struct td_core *core, const char *pod, struct td_drain_status *ret)
@@ -90,7 +91,7 @@ static void say_asking(const struct td_core *core, const char *pod, struct td_dr
 	}
 }
 
-/* What was known when it ended. */
+/* Formats the work that was left when the drain ended. */
 static const char *rest(const struct td_core *core, char into[96])
 {
 	char left[64];
@@ -107,9 +108,9 @@ static bool holds_work(const struct td_core *core)
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms && td_work_counts_nonzero(&core->counts);
 }
 
-/* TiCDC does not let itself be asked. What a process that is known does not answer itself, others
- * are asked for. While nobody coordinates TiCDC, all sidecars get errors: that passes, and no other
- * one could do better. */
+/* True if TiCDC keeps rejecting this daemon's requests. A failing status request counts only while
+ * the capture ID is unknown, because other captures can be asked after that. Without a coordinator
+ * every daemon gets errors, so an election gets extra time. */
 static bool is_refused(const struct td_core *core)
 {
 	bool is_headed = core->peers.coordinator[0] &&
@@ -143,7 +144,7 @@ static void say_out_of_time(const struct td_core *core, const char *pod, const c
 	say(ret, "%s %s: %lld s were not enough. %s", pod, what, seconds, rest(core, left));
 }
 
-/* Work was left behind: that must never sound like progress. */
+/* The message for a drain that has ended without a proof. */
 static void say_undrained(const struct td_core *core, const char *pod, int64_t now_ms,
 			  struct td_drain_status *ret)
 {
@@ -187,7 +188,7 @@ static void say_undrained(const struct td_core *core, const char *pod, int64_t n
 		    rest(core, left));
 }
 
-/* A dry run that found nothing out: no drain was asked for, so none is left undone. */
+/* The status of a dry run that got no result. Its phase is Failed, because no drain was wanted. */
 static void say_unseen(const struct td_core *core, const char *pod, int64_t now_ms,
 		       struct td_drain_status *ret)
 {
@@ -296,8 +297,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		break;
 	case TD_STATE_EMPTY:
 	case TD_STATE_DRAINED:
-		if (!core->desired.pod_terminating) /* whoever asked for it may have gone in the
-						       middle */
+		if (!core->desired.pod_terminating)
 			say(ret,
 			    "%s %s. TiCDC makes full use of it again only after a restart: kubectl "
 			    "delete pod %s",
@@ -306,7 +306,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		else if (core->initial.maintainers || core->initial.dispatchers)
 			say(ret, "%s is empty: %s were moved", pod,
 			    amount(core->family, &core->initial, all));
-		else /* or others have moved it before anybody looked */
+		else
 			say(ret, "%s is empty", pod);
 		break;
 	case TD_STATE_DRY_RUN:
@@ -360,8 +360,7 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 		    "It may have stopped "
 		    "undrained",
 		    pod);
-	else if (td_core_looks_empty(core)) /* a process that is told to stop closes its tables, and
-					       may be read then */
+	else if (td_core_looks_empty(core))
 		say(ret,
 		    "%s has stopped, and its own sidecar wrote no last report. It looked empty to "
 		    "another pod's sidecar, "

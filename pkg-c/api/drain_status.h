@@ -1,5 +1,5 @@
-/* Phase, reason and message of a drain: the same ones in the object's status, in events, in the
- * log, and for the hook. Pure. */
+/* Computes the phase, reason and message of a drain from its core. The same words go into the
+ * object's status, the Events, the log and the hook's output. Pure. */
 #ifndef TD_API_DRAIN_STATUS_H
 #define TD_API_DRAIN_STATUS_H
 
@@ -15,23 +15,26 @@ enum td_obstacle {
 };
 
 struct td_drain_status {
-	const char *phase;  /* Pending, Draining, Drained, Undrained, DryRun */
-	const char *reason; /* one word for why, in CamelCase */
-	bool is_fault;	    /* work was left behind, and others could have taken it */
-	bool wants_help;    /* TiCDC does not answer this sidecar, or refuses it: another one may do
-			       better */
+	const char *phase;
+	/* The reason for the phase, as one word in CamelCase. */
+	const char *reason;
+	/* True if work was left behind that other captures could have taken. */
+	bool is_fault;
+	/* True if TiCDC rejects this daemon or does not respond to it. Another daemon may do
+	 * better. */
+	bool wants_help;
 	enum td_obstacle obstacle;
-	char message[TD_MESSAGE_MAX]; /* what happens, and what to do about it where there is
-					 something to do */
+	/* What is happening, and what the user can do about it. */
+	char message[TD_MESSAGE_MAX];
 };
 
-/* pod: the name of my pod. changefeeds: that have tables here, ended by NULL; named where nobody
- * can move them. */
+/* Computes the status of the drain of this pod. changefeeds is the NULL-terminated list of the
+ * changefeeds with tables in the pod. The message names them if they cannot be moved. */
 void td_drain_status_compute(const struct td_core *core, const char *pod,
 			     const char *const *changefeeds, int64_t now_ms,
 			     struct td_drain_status *ret);
 
-/* The same for a pod that is gone, from what was said of it last. */
+/* Turns the status in *ret into the final status of a pod that is gone. A result stays as it is. */
 void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod,
 				     struct td_drain_status *ret);
 

@@ -1,6 +1,6 @@
-/* See drainrequest.h. Input comes from people. The schema refuses most nonsense, but an older API
- * server or another version of the CRD may not, so each field is checked here again; a bad one
- * becomes a message on the object. */
+/* Reads and writes the JSON of DrainRequests. The schema rejects most invalid input, but another
+ * version of the CRD may not. So each field of the spec is validated again, and the first error
+ * becomes the object's message. */
 #include "api/drainrequest.h"
 
 #include "base/date.h"
@@ -14,20 +14,20 @@
 #include <string.h>
 
 #define END_MARK "drain.ticdc.dev/ended"
-#define SECONDS_MAX 604800 /* in any field: a week */
+/* The limit of each duration in the spec: a week. */
+#define SECONDS_MAX 604800
 
 const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1", "drainrequests"};
 
 /* ---- reading ---- */
 
-/* Only the first complaint is kept: one clear sentence is worth more than five. */
+/* Stores a validation error, unless the request already has an error. */
 #define complain(drain, ...)                                                                       \
 	((drain)->invalid[0]                                                                       \
 		 ? (void)0                                                                         \
 		 : td_snprintf_utf8((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
 
-/* What stands there, as JSON; as much as leaves room for the rest of a complaint, because half a
- * character could not be written back. */
+/* Formats a value as JSON for an error message. A long value is cut between two characters. */
 static const char *show(const json_t *value, char into[56])
 {
 	char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(6));
@@ -88,7 +88,7 @@ static void read_spec(struct td_drainrequest *drain, const json_t *spec)
 		complain(drain, "spec.podName or spec.captureID is missing: give exactly one");
 }
 
-/* One word, as ours are; another text counts as not there. */
+/* Copies a string that consists only of letters. Any other value counts as missing. */
 static void read_word(const json_t *object, const char *path, char *into, size_t size)
 {
 	const char *text = td_json_get_string(object, path);
@@ -110,7 +110,7 @@ uint64_t td_hash_string(const char *text)
 	return hash;
 }
 
-/* 40 of "24/40". */
+/* Returns the total of a progress field: 40 for "24/40", and 0 if it cannot be read. */
 static uint32_t read_total(const json_t *object, const char *path)
 {
 	const char *text = td_json_get_string(object, path),
@@ -238,7 +238,7 @@ static bool comes_before(const struct td_drainrequest *a, const struct td_drainr
 {
 	if (a->dry_run != b->dry_run)
 		return b->dry_run;
-	/* Of the same second, one that is being served stays so. */
+	/* Among requests of the same second, a request that is already being served comes first. */
 	return a->created_wall_ms != b->created_wall_ms ? a->created_wall_ms < b->created_wall_ms
 							: a->taken_by[0] && !b->taken_by[0];
 }
@@ -361,7 +361,7 @@ void td_drainrequest_require_version(json_t *patch, const char *version)
 				  td_json_string(version));
 }
 
-/* "24/40": what has left of what was there. Of a dry run: what is there. */
+/* Formats a progress field as "moved/total". In a dry run it is the amount that the pod holds. */
 static json_t *moved(const struct td_core *core, uint32_t now, uint32_t initial)
 {
 	if (core->state == TD_STATE_DRY_RUN)
@@ -384,7 +384,7 @@ static bool is_progressing(const struct td_drain_status *summary)
 	return strcmp(summary->phase, "Pending") == 0 || strcmp(summary->phase, "Draining") == 0;
 }
 
-/* Progressing and Drained change when the drain ends, and not before. */
+/* Builds a condition. Its lastTransitionTime is the start of the drain until the drain ends. */
 static json_t *condition(const struct td_drainrequest_status_input *facts, const char *type,
 			 bool is_true, const char *message)
 {
@@ -398,7 +398,7 @@ static json_t *condition(const struct td_drainrequest_status_input *facts, const
 			 date(facts, has_begun ? facts->core->desired.since_ms : facts->now_ms));
 }
 
-/* A helper that TiCDC refuses, too, wants another one. NULL: the pod's own sidecar drains it. */
+/* Builds the condition Helped, which names the writer. Returns NULL for the pod's own sidecar. */
 static json_t *helped(const struct td_drainrequest_status_input *facts)
 {
 	if (facts->status->wants_help)
@@ -412,15 +412,16 @@ static void add_core(json_t *status, const struct td_drainrequest_status_input *
 
 	(void)json_object_set_new(status, "startTime", date(facts, core->desired.since_ms));
 	(void)json_object_set_new(status, "deadline", date(facts, core->desired.deadline_ms));
-	if (core->status.id[0]) /* else a sidecar that has just started again would forget whose
-				   totals these are */
+	/* A restarted daemon does not know the ID yet, and must not erase the ID that the totals
+	 * belong to. */
+	if (core->status.id[0])
 		(void)json_object_set_new(status, "captureID", json_string(core->status.id));
 	(void)json_object_set_new(status, "family", json_string(td_family_name(core->family)));
 	if (!core->initial_known)
 		return;
 	(void)json_object_set_new(
 		status, "changefeeds",
-		core->family == TD_FAMILY_CLASSIC /* there they are at no single capture */
+		core->family == TD_FAMILY_CLASSIC
 			? json_null()
 			: moved(core, core->counts.maintainers, core->initial.maintainers));
 	(void)json_object_set_new(status, "tables",

@@ -1,6 +1,6 @@
-/* The DrainRequest object (drain.ticdc.dev/v1alpha1), as C values and as JSON. People apply it, the
- * drain API makes one, and a pod that leaves has one as its report. The field names stand in this
- * file's .c alone; a test holds them against manifests/crd.yaml. */
+/* The DrainRequest (drain.ticdc.dev/v1alpha1), as C values and as JSON. A DrainRequest is either a
+ * request, which a user, the drain API or the controller creates, or the report of a terminating
+ * pod. A unit test checks the field names against manifests/crd.yaml. */
 #ifndef TD_API_DRAINREQUEST_H
 #define TD_API_DRAINREQUEST_H
 
@@ -11,64 +11,74 @@
 
 #include <jansson.h>
 
-#define TD_DRAINREQUEST_TTL_S                                                                      \
-	604800 /* a report, or a request that a sidecar has created, stays for a week */
+/* How long a report, or a request of the drain API, is kept: a week. */
+#define TD_DRAINREQUEST_TTL_S 604800
 
 extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64
 
-/* The condition Helped: a sidecar that runs may lack what it needs to drain its pod, and another
- * one have it. */
+/* The condition Helped: absent, False or True. See drain/write_policy.h. */
 enum td_remote_drain_state { TD_HELP_NONE, TD_HELP_WANTED, TD_HELP_GIVEN };
 
-/* What is kept of one. */
+/* What the cache keeps of a DrainRequest. Strings are "" and times are 0 if the field is not
+ * set. */
 struct td_drainrequest {
-	/* spec: one of podName and captureID is set, unless invalid says what is wrong; or whose
-	 * pod has taken it up */
+	/* spec.podName, or the pod that has taken up a request for a capture. */
 	char pod[TD_NAME_MAX];
-	/* The one process that it is about: the one asked for, or that it has drained. "":
-	 * whichever runs in the pod. */
+	/* The process that the request is bound to: spec.captureID, or the capture that it has
+	 * drained. If it is "", the request is for any process in the pod. */
 	char capture[TD_ID_MAX];
-	char report_of[TD_UID_MAX]; /* uid of the pod whose report this is: such an object never
-				       starts a drain. "": somebody's request */
+	/* spec.podUID. If it is set, the object is that pod's report and never starts a drain. */
+	char report_of[TD_UID_MAX];
 	bool dry_run;
-	int64_t timeout_s; /* 0: none */
-	int64_t ttl_s;	   /* after its end; -1: it stays */
-	char invalid[192]; /* names the field and the value; "": fine */
+	/* spec.timeoutSeconds, or 0 for no limit. */
+	int64_t timeout_s;
+	/* spec.ttlSecondsAfterFinished, or -1 if the object is kept. */
+	int64_t ttl_s;
+	/* Why the spec is invalid, with the field and its value. */
+	char invalid[192];
 
-	/* status */
-	bool has_status;      /* somebody has written a status */
-	bool is_drained;      /* by its status */
-	bool is_dry_run;      /* by its status: it says what a drain would move */
-	bool is_unresponsive; /* by its status: no TiCDC has answered */
+	/* True if the status has a phase. */
+	bool has_status;
+	/* True if the phase is Drained. */
+	bool is_drained;
+	/* True if the phase is DryRun. */
+	bool is_dry_run;
+	/* True if the reason is NoAnswer. */
+	bool is_unresponsive;
 	bool is_finished;
 	bool has_finished_annotation; /* see td_drainrequest_finished_patch() */
 	enum td_remote_drain_state help;
-	uint64_t helper;	       /* td_hash_string() of the name of the pod that gives it */
-	char process[TD_ID_MAX];       /* the capture that its status speaks of; "": none yet */
-	struct td_work_counts initial; /* what that one held at first, as far as it is said */
-	char taken_by[TD_UID_MAX];     /* uid of the pod that took it up; "": none yet */
-	uint64_t selector; /* td_hash_string() of the selector of the pods among which that one is;
-			      0: none yet */
+	/* The hash of the name of the helper's pod. */
+	uint64_t helper;
+	/* status.captureID: the process that the status is about. */
+	char process[TD_ID_MAX];
+	/* The totals of status.changefeeds and status.tables. */
+	struct td_work_counts initial;
+	/* status.podUID: the pod that has taken the request up. */
+	char taken_by[TD_UID_MAX];
+	/* The hash of status.selector, or 0. It tells TiCDC clusters in one namespace apart. */
+	uint64_t selector;
 	int64_t created_wall_ms, began_wall_ms, finished_wall_ms;
-	char phase[16],
-		reason[32]; /* of a report that is over: how its pod stopped. "": nobody's words */
+	/* The phase and reason of a closed report, if they consist only of letters. */
+	char phase[16], reason[32];
 };
 
-/* A text that is only compared, as a number: thousands of objects may be kept. */
+/* Hashes a string that is only compared. The caches may hold thousands of objects. */
 uint64_t td_hash_string(const char *text);
 
-/* For an informer: value is a struct td_drainrequest of zeros. What makes no sense in a status
- * counts as not there: it is ours to write. */
+/* The informer's transform. value is a zeroed struct td_drainrequest. Invalid fields of the status
+ * count as missing. */
 void td_drainrequest_from_json(const json_t *object, void *value);
 
-/* The DrainRequest in an informer's object. */
+/* Returns the DrainRequest in a cached object. */
 const struct td_drainrequest *td_drainrequest_of(const struct td_kube_object *object);
 
-/* Of the open requests that are about this pod or its capture ("": not known yet) the one to serve:
- * the oldest, and drains before dry runs. NULL: none. A request belongs to the pod that took it up,
- * so one that a former pod of this name had is not mine. ret_other: one more. */
+/* Returns the open request that this pod is to serve, or NULL. Drains come before dry runs, and
+ * older requests first. capture is the pod's capture ID, or "" if it is not known. A request that
+ * an earlier pod of the same name has taken up does not count. *ret_other is set to a further open
+ * request for the pod, or to NULL. */
 const struct td_kube_object *
 td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod,
 			       const char *pod_uid, const char *capture,
@@ -100,36 +110,39 @@ bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 /* True if an open request has drained this pod, and so keeps it empty. */
 bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod);
 
-/* When the last pod that had my pod's name before it began to leave, by its report. 0: there is
- * none. */
+/* Returns when the last earlier pod of this name began to terminate, or 0 if it has no report. */
 int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *drains,
 						     const char *pod, const char *pod_uid);
 
-/* A new object: the report of a pod that leaves. */
+/* Returns a new report for a terminating pod. */
 json_t *td_drainrequest_new_report(const char *name, const char *pod, const char *pod_uid);
 
-/* The same: a request to drain a capture. */
+/* Returns a new request to drain a capture. */
 json_t *td_drainrequest_new(const char *name, const char *capture);
 
-/* The same: a question about a pod. ttl_s: how long the answer stays. */
+/* Returns a new dry run for a pod. It is deleted ttl_s after it has ended. */
 json_t *td_drainrequest_new_dry_run(const char *name, const char *pod, int ttl_s);
 
-/* The same: a request to empty a pod before it is replaced. */
+/* Returns a new request to drain a pod before the controller replaces it. */
 json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64_t timeout_s,
 					int ttl_s);
 
 struct td_drainrequest_status_input {
 	const char *namespace_, *pod, *pod_uid;
-	const char *selector;	    /* --pod-selector */
-	const struct td_core *core; /* NULL: what is said of the capture stays */
+	/* The value of --pod-selector. */
+	const char *selector;
+	/* If core is NULL, the patch keeps what the status says about the capture. */
+	const struct td_core *core;
 	const struct td_drain_status *status;
 	bool is_finished;
-	bool is_new_process;	 /* erase what the status says about another process */
-	const char *helper;	 /* the other pod whose sidecar writes it; NULL: its own does */
-	int64_t now_ms, wall_ms; /* to turn the core's times into dates */
+	bool is_new_process; /* erase what the status says about another process */
+	/* The name of the helper's pod, or NULL if the pod's own sidecar writes. */
+	const char *helper;
+	/* The current time on both clocks, to turn the core's times into dates. */
+	int64_t now_ms, wall_ms;
 };
 
-/* A new merge patch for the status. */
+/* Returns a new merge patch for the status. */
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *facts);
 
 /* The same for an annotation that outlives the status in a backup: the request has ended and does

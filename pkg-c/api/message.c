@@ -1,4 +1,5 @@
-/* See message.h. */
+/* Makes text safe to show and to copy. Every message of a status or an Event passes through
+ * here. */
 #include "api/message.h"
 
 #include "base/buf.h"
@@ -8,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MESSAGE_MAX 16384 /* more than any of ours */
+/* A limit that none of our messages reaches. */
+#define MESSAGE_MAX 16384
 
 #define DNS_NAME_MAX 253
 
@@ -54,7 +56,7 @@ void td_message_sanitize(char *text)
 
 json_t *td_message_with_namespace(const char *text, const char *namespace_)
 {
-	/* A plugin takes options only behind its name. */
+	/* kubectl accepts options for a plugin only after the plugin's name. */
 	static const char kubectl[] = "kubectl ", plugin[] = "kubectl ticdc-drain ";
 	struct td_buf out;
 	char *clean = td_strdup(text);

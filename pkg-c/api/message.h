@@ -1,4 +1,5 @@
-/* A message as people read it in a status or an Event. */
+/* Messages for users, in a status or an Event. Text from objects or from TiCDC stays text in
+ * them. */
 #ifndef TD_API_MESSAGE_H
 #define TD_API_MESSAGE_H
 

@@ -1,4 +1,5 @@
-/* See pod.h. */
+/* Reads pods from JSON, and searches the pod cache. A missing or invalid field never makes a pod
+ * look Ready, or a container look stopped. */
 #include "api/pod.h"
 
 #include "base/date.h"
@@ -8,13 +9,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GRACE_MAX_S 3153600000 /* a century: the API takes any int64 */
+/* The API accepts any int64 as a grace period. A limit of a century keeps sums from overflowing. */
+#define GRACE_MAX_S 3153600000
 #define FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
 #define DEFAULT_GRACE_S 30
 
 const struct td_kube_resource td_pods = {"", "v1", "pods"};
 
-/* The sidecar is an init container where its text was merged in that style. */
+/* Finds the sidecar among the containers, or among the init containers if it is a native
+ * sidecar. */
 static const json_t *find_sidecar(const json_t *object, const char *containers,
 				  const char *init_containers)
 {
@@ -71,8 +74,8 @@ static bool has_hook(const json_t *container, const char *wanted)
 	return false;
 }
 
-/* A word of its command has the gate's URL in it, "http://localhost:8321/stop". The port is a
- * setting, and other hooks may say /stop.sh. */
+/* True if the container's preStop command contains the gate's URL, as in
+ * "http://localhost:8321/stop". Any port counts, but a longer path such as /stop.sh does not. */
 static bool waits_at_the_gate(const json_t *container)
 {
 	const json_t *word;
@@ -86,14 +89,14 @@ static bool waits_at_the_gate(const json_t *container)
 
 			if (path > port + 1 && strncmp(path, "/stop", 5) == 0 &&
 			    strchr(" \t\n'\"`;&|)", path[5]))
-				return true; /* it ends there: strchr finds the text's end, too */
+				return true;
 		}
 	}
 	return false;
 }
 
-/* Besides the sidecar, the one container that there is, or that waits at the gate; NULL: none, or
- * several. */
+/* Returns the name of the only container besides the sidecar, or NULL if there is none or several.
+ * With at_the_gate, only containers whose hook calls the gate count. */
 static const char *find_only(const json_t *object, bool at_the_gate)
 {
 	const char *found = NULL;
@@ -223,7 +226,7 @@ void td_pod_from_json(const json_t *object, void *value)
 	struct td_pod *pod = value;
 
 	if (leaves && !td_time_parse(leaves, &pod->deletion_deadline_wall_ms))
-		pod->deletion_deadline_wall_ms = INT64_MAX; /* it leaves, nobody knows when: last */
+		pod->deletion_deadline_wall_ms = INT64_MAX;
 	pod->grace_ms = grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds"
 						: "spec.terminationGracePeriodSeconds");
 	pod->restarts = -1;
@@ -247,7 +250,8 @@ void td_pod_from_json(const json_t *object, void *value)
 	pod->former_grace_ms = read_former_grace_ms(object);
 	pod->probe_grace_ms = read_probe_grace_ms(object);
 	read_node(object, pod);
-	if (!pod->is_terminal) /* else the address may be another pod's by now */
+	/* The address of a pod that has ended may already belong to another pod. */
+	if (!pod->is_terminal)
 		(void)td_strlcpy_utf8(pod->ip, sizeof(pod->ip),
 				      td_json_get_string(object, "status.podIP"));
 }
@@ -303,7 +307,8 @@ void td_pod_endpoint(const struct td_config *config, const struct td_kube_object
 		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, ret_address);
 }
 
-/* ".ns.svc:8300" of "ticdc-0.ticdc-peer.ns.svc:8300". */
+/* Returns the part of an address after the Service: ".ns.svc:8300" for
+ * "ticdc-0.peer.ns.svc:8300". */
 static const char *domain(const char *address)
 {
 	const char *dot = strchr(address, '.');
@@ -327,7 +332,8 @@ bool td_pod_has_address(const struct td_kube_object *pod, const char *address, c
 	size_t host = colon ? (size_t)(colon - address) : strlen(address);
 	size_t name = strlen(pod->name);
 
-	if (host > 1 && address[0] == '[' && address[host - 1] == ']') { /* [IPv6]:port */
+	/* An IPv6 address has the form [host]:port. */
+	if (host > 1 && address[0] == '[' && address[host - 1] == ']') {
 		address++;
 		host -= 2;
 	}

@@ -1,4 +1,4 @@
-/* A TiCDC pod: what the sidecars need to know of it, read off the object. */
+/* TiCDC pods: what a daemon keeps of each pod, and queries over the pod cache. */
 #ifndef TD_API_POD_H
 #define TD_API_POD_H
 
@@ -10,28 +10,36 @@
 
 extern const struct td_kube_resource td_pods;
 
-#define TD_SIDECAR_NAME "ticdc-drain" /* the container's, always */
+/* The name of the sidecar's container. */
+#define TD_SIDECAR_NAME "ticdc-drain"
 
 enum td_sidecar_state {
-	TD_SIDECAR_NONE, /* the pod has none */
-	TD_SIDECAR_DOWN, /* its container does not run, or not yet */
+	/* The pod has no sidecar container. */
+	TD_SIDECAR_NONE,
+	/* The sidecar's container has ended, or has not started yet. */
+	TD_SIDECAR_DOWN,
 	TD_SIDECAR_RUNS,
 };
 
-/* What the informer keeps of one. Its name and uid are the object's. */
+/* What the cache keeps of a pod. The name and the uid are in its struct td_kube_object. */
 struct td_pod {
-	int64_t deletion_deadline_wall_ms; /* the deletionTimestamp, as the API server wrote it: for
-					    * the order among pods, never compared with a clock of
-					    * ours. 0: it stays */
-	int64_t grace_ms;		   /* granted with the deletion; else what its spec says */
-	int64_t restarts; /* of TiCDC's container; -1: the kubelet does not say, or it is not known
-			     which one that is */
-	bool ready;	  /* its condition Ready is True */
-	bool is_down;	  /* the kubelet says that TiCDC's container does not run */
+	/* The deletionTimestamp, or 0 if the pod is not terminating. An unreadable timestamp is
+	 * INT64_MAX. It orders the pods, and is never compared with a local clock. */
+	int64_t deletion_deadline_wall_ms;
+	/* The grace period of the deletion, or that of the spec before a deletion. */
+	int64_t grace_ms;
+	/* The restart count of TiCDC's container, or -1 if it is not known. */
+	int64_t restarts;
+	/* The condition Ready is True. */
+	bool ready;
+	/* The kubelet reports that TiCDC's container does not run. */
+	bool is_down;
 	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 */
 	bool on_host_network;
 	enum td_sidecar_state sidecar;
-	char ip[46]; /* "" while it has none, and when it has ended */
+	/* The pod's IP address. It is "" before the pod has an address, and once the pod has
+	 * ended. */
+	char ip[46];
 
 	/* The phase is Succeeded or Failed: all containers have ended permanently. */
 	bool is_terminal;
@@ -57,32 +65,33 @@ struct td_pod {
 	int64_t probe_grace_ms;
 };
 
-/* For an informer: value is a struct td_pod of zeros. */
+/* The informer's transform. value is a zeroed struct td_pod. */
 void td_pod_from_json(const json_t *object, void *value);
 
-/* The pod in an informer's object. */
+/* Returns the pod in a cached object. */
 const struct td_pod *td_pod_of(const struct td_kube_object *object);
 bool td_pod_is_terminating(const struct td_kube_object *object);
 
 /* When a terminating pod was deleted, by the API server's clock. */
 int64_t td_pod_deleted_wall_ms(const struct td_pod *pod);
 
-/* A container waits for this reason while the kubelet starts it, and nothing is wrong. */
+/* True if this waiting reason only means that the kubelet is starting the container. */
 bool td_waiting_reason_is_startup(const char *waiting_reason);
 
-bool td_pod_is_terminal(const json_t *object); /* its containers have ended for good */
-const json_t *
-td_pod_find_sidecar(const json_t *object); /* the container in its spec; NULL: it has none */
+/* True if the pod's phase is Succeeded or Failed. */
+bool td_pod_is_terminal(const json_t *object);
+/* Returns the sidecar's container in the pod's spec, or NULL. */
+const json_t *td_pod_find_sidecar(const json_t *object);
 
-/* What the kubelet says of TiCDC's container: others may run beside it. NULL: nothing, or it is not
- * clear which one it is. */
+/* Returns the status of TiCDC's container, or NULL if it has none or cannot be told from the
+ * others. */
 const json_t *td_pod_find_ticdc(const json_t *object);
 
-/* One of these containers ("spec.containers", "spec.initContainers") has a preStop hook whose
- * command contains this. */
+/* True if a container has a preStop command that contains the wanted string. containers is
+ * "spec.containers" or "spec.initContainers". */
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted);
 
-/* "IP:port" of a pod, with the port of another address ("host:port"). */
+/* Formats "IP:port", with the port of the address port_of ("host:port"). */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
 /* Finds the TiCDC of another pod. It listens on the same port as the configured TiCDC, and its
@@ -91,15 +100,13 @@ void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MA
 void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod,
 		     char ret_name[TD_ADDRESS_MAX], char ret_address[TD_ADDRESS_MAX]);
 
-/* A capture that advertises this "host:port" runs in this pod: host is the pod's IP, its name, or a
- * DNS name that begins with it
- * ("ticdc-0.ticdc-peer.ns.svc:8300"). Pods of other namespaces and clusters may have the same name,
- * and other captures of this TiCDC run in them: what is behind the Service's name must be as in
- * own, which my capture advertises ("": not known). Good for counting others; my own capture is
- * never told by its address. */
+/* True if the capture that advertises this "host:port" runs in this pod. The host is the pod's IP,
+ * its name, or a DNS name that begins with its name. Pods in other namespaces or clusters may have
+ * the same name, so the domain must be that of own, the local capture's address ("" if unknown).
+ * This is only for counting peers: the local capture is never identified by its address. */
 bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own);
 
-/* The pod in which that capture runs, by these rules; NULL: none that is known. */
+/* Returns the pod of the capture with this address, or NULL. See td_pod_has_address(). */
 const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address,
 						const char *own);
 
@@ -108,19 +115,19 @@ bool td_pod_exists(const struct td_informer *pods, const char *uid);
 /* Counts the terminating TiCDC pods, except the pod with this uid. */
 unsigned td_pod_count_terminating(const struct td_informer *pods, const char *uid);
 
-/* The order among pods that leave: by the end of their grace period, then by name. */
+/* True if pod a comes first among terminating pods: by the end of the grace period, then by
+ * name. */
 bool td_pod_deadline_before(const struct td_kube_object *a, const struct td_kube_object *b);
 
-/* How often its sidecar's container has started again. */
+/* Returns the restart count of the sidecar's container. */
 int64_t td_pod_sidecar_restarts(const json_t *object);
 
-/* The pod of this name; NULL while there is none, or another one (uid). uid NULL: any. */
+/* Returns the pod with this name and uid, or NULL. A uid of NULL matches any pod of that name. */
 const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name,
 					 const char *uid);
 
-/* Where one sidecar shall do something, the others' turn comes before mine: so many run in pods
- * that are Ready and stay, and whose name comes first. Mine comes after them all when it is not one
- * of these itself. */
+/* Returns the rank of this pod's daemon for a task that only one daemon should do. Ready pods that
+ * stay and have a running sidecar are ranked by name, from 0. Any other pod comes after them. */
 unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name);
 
 #endif

@@ -1,4 +1,5 @@
-/* See endpoints.h. */
+/* Serves the probes and the metrics. Each response is computed from the current state, and nothing
+ * is counted here. */
 #include "daemon/endpoints.h"
 
 #include "base/buf.h"
@@ -7,7 +8,9 @@
 #include <string.h>
 
 #define METRICS_MAX 65536
-#define TOLD_MS 300000 /* longer than anybody lets pass between two scrapes */
+/* ticdc_drain_stopping shows a stopped pod for this time, which is longer than any scrape
+ * interval. */
+#define TOLD_MS 300000
 #define TOLD_MAX 200
 #define SAME " All sidecars report the same value: use max, not sum."
 
@@ -16,8 +19,7 @@ static void reply_text(struct td_http_exchange *exchange, int status, const char
 	td_http_reply(exchange, status, "text/plain; charset=utf-8", text, strlen(text));
 }
 
-/* The loop turns: that is all that may be asked here. Restarting the sidecar cures nothing that is
- * wrong elsewhere. */
+/* Responds whenever the event loop runs. A restart of the daemon would cure no other fault. */
 static void healthz(struct td_http_exchange *exchange, void *userdata)
 {
 	(void)userdata;
@@ -53,7 +55,8 @@ static bool append_version(struct td_buf *out, const char *version)
 	       td_buf_append_format(out, "ticdc_drain_build_info{version=\"%s\"} 1\n", version);
 }
 
-/* What was never read is no zero. */
+/* Appends a gauge of remaining work. It has no sample until TiCDC was read, because unknown is not
+ * 0. */
 static bool append_left(struct td_buf *out, const char *name, const char *help,
 			const struct td_core *core, uint32_t left)
 {
@@ -75,22 +78,24 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 
 /* ---- how pods have stopped ----
  *
- * Told from their reports, which outlive them. Whoever counted by himself would die with his pod,
- * often before anybody asked, and one that is new would know nothing of the pods before him. */
+ * These metrics are computed from the reports. A counter in the daemon would die with its pod,
+ * often before the next scrape. */
 
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
-/* Our own words are fewer. What others invent beyond them is not told. */
+/* The closed reports, grouped by phase and reason. There are more rows than ticdc-drain has
+ * reasons. Further reasons that other clients invent are left out. */
 struct stops {
 	struct {
-		const struct td_drainrequest
-			*first; /* of all reports that ended with the same words */
+		/* The first report of this row. It supplies the labels. */
+		const struct td_drainrequest *first;
 		int64_t figures[FIGURES];
 	} rows[32];
 	size_t count;
 };
 
-/* One pass for all: thousands may be kept, and whoever reaches the port may ask. */
+/* Groups the reports in a single pass: there may be thousands, and any client can cause a
+ * scrape. */
 static struct stops sum_up(const struct td_informer *drains)
 {
 	const struct td_kube_object *object;
@@ -131,7 +136,8 @@ static bool append_stops(struct td_buf *out, const struct stops *stops, int figu
 	return whole;
 }
 
-/* A drain may be shorter than the time between two scrapes. */
+/* Appends a series for each pod that stops or has just stopped. A drain may be shorter than the
+ * scrape interval. */
 static bool append_stopping(struct td_buf *out, const struct td_informer *drains, int64_t wall_ms)
 {
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
@@ -147,7 +153,7 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 		if (!drain->report_of[0] ||
 		    (drain->is_finished &&
 		     (!drain->phase[0] || drain->finished_wall_ms < wall_ms - TOLD_MS)) ||
-		    drain->pod[strspn(drain->pod, letters)]) /* no pod is called that */
+		    drain->pod[strspn(drain->pod, letters)])
 			continue;
 		told++;
 		whole = td_buf_append_format(
@@ -177,7 +183,8 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	td_buf_init(&out, METRICS_MAX);
 	endpoints->get_state(&state, endpoints->userdata);
 	stops = sum_up(state.drains);
-	/* A text that lacks a line would look like one without that metric. */
+	/* The response is complete or an error, because a missing line would look like an absent
+	 * metric. */
 	if (append_version(&out, state.version) &&
 	    append(&out, "ticdc_drain_ready", "gauge",
 		   "1 while everything is there that a drain of this pod needs.",

@@ -1,4 +1,4 @@
-/* Port 8320: /healthz, /readyz and /metrics. */
+/* The daemon's HTTP endpoints on port 8320: /healthz, /readyz and /metrics. */
 #ifndef TD_DAEMON_ENDPOINTS_H
 #define TD_DAEMON_ENDPOINTS_H
 
@@ -6,11 +6,13 @@
 #include "kube/informer.h"
 #include "net/http_server.h"
 
-/* What they tell, as things stand. Strings are borrowed for the time of the answer. */
+/* The state that the endpoints report. Strings are borrowed until the response is sent. */
 struct td_endpoints_state {
 	const char *version;
-	const char *not_ready;	   /* why; NULL: ready */
-	const char *not_drainable; /* what a drain would lack now; NULL: nothing */
+	/* Why the pod is not ready, or NULL. */
+	const char *not_ready;
+	/* What a drain would lack now, or NULL. */
+	const char *not_drainable;
 	const struct td_core *core;
 	const struct td_informer *drains;
 	int64_t wall_ms;
@@ -26,7 +28,7 @@ struct td_endpoints {
 	void *userdata;
 };
 
-/* endpoints is borrowed and outlives the server. */
+/* Adds the routes to the server. endpoints is borrowed, and must outlive the server. */
 void td_endpoints_register(struct td_endpoints *endpoints, struct td_http_server *server);
 
 #endif

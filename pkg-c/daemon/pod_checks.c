@@ -1,4 +1,4 @@
-/* See pod_checks.h. */
+/* Words the findings of pod_checks.h. Each message names the cause and the cure. */
 #include "daemon/pod_checks.h"
 
 #include "base/json.h"
@@ -18,9 +18,9 @@ static const char *pod_argument(const json_t *pod)
 	return strlen(name) <= NAME_IN_COMMAND_MAX ? td_message_argument(name, "POD") : "POD";
 }
 
-/* The kubelet says by turns that it pulls an image and that it waits before the next try, and the
- * same of a container that ends again and again. The sentence stays the same meanwhile: each new
- * one is an event. */
+/* The kubelet alternates between ErrImagePull and ImagePullBackOff, and between terminated and
+ * CrashLoopBackOff. Both states of a pair get the same message, because each new message is an
+ * Event. */
 bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
@@ -55,7 +55,7 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	return true;
 }
 
-/* At most a quarter of the grace period is kept for it: see drain/termination.c. */
+/* The reserve is at most a quarter of the grace period: see drain/termination.c. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
 {
 	int64_t grace_seconds = 0;
@@ -82,8 +82,8 @@ static bool names_another(const char *word, const char *namespace_, const char *
 		(word[6 + len] && strcmp(word + 6 + len, name) != 0));
 }
 
-/* On the node's own network the gate's port may be another pod's, and only that header tells whose
- * hook it is. */
+/* On the host network the gate's port may be another pod's, and only the header Pod tells the hooks
+ * apart. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const char *name = td_json_get_string(pod, "metadata.name"),

@@ -1,5 +1,5 @@
-/* What a pod's object shows that keeps its sidecar from doing its work well, in a sentence with the
- * way out. Pure. */
+/* Finds problems in a pod's object that would hinder its drain. Pure. Each function returns true if
+ * it has found its problem, and then writes a message with the cure. */
 #ifndef TD_DAEMON_POD_CHECKS_H
 #define TD_DAEMON_POD_CHECKS_H
 
@@ -7,16 +7,13 @@
 
 #include <jansson.h>
 
-/* TiCDC's container does not run, and why. False: it runs, it is being started, or nothing is
- * known. */
+/* Checks whether TiCDC's container is down. A container that is only starting is no problem. */
 bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX]);
 
-/* Its grace period is so short that TiCDC gets less than the reserve for its own shutdown. False:
- * it is long enough. */
+/* Checks whether the grace period leaves TiCDC less than the reserve for its own shutdown. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX]);
 
-/* Its hook names another pod, so the gate would refuse it: see sidecar/prestop_server.h. False: it
- * does not, or that does not matter on its network. */
+/* Checks whether the gate would reject the hook because it names another pod. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX]);
 
 #endif

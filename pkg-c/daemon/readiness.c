@@ -1,6 +1,6 @@
-/* See readiness.h. One step after the other; a step that fails is tried again every 2 s, and its
- * reason is told once as an event of my pod: `kubectl describe pod` is where people look when a
- * rollout stands still. */
+/* Runs the checks of readiness.h in order. A check that fails is retried every 2 s. Its reason is
+ * recorded once as an Event, because users run `kubectl describe pod` when a rollout stands
+ * still. */
 #include "daemon/readiness.h"
 
 #include "base/log.h"
@@ -19,27 +19,34 @@
 #include <string.h>
 
 #define RETRY_MS 2000
-#define AGAIN_MS 300000 /* half of what the alert waits */
+/* How often a ready sidecar checks TiCDC's credentials again: half of the time that the alert
+ * waits. */
+#define AGAIN_MS 300000
 #define AGAIN_RETRY_MS 30000
-#define LOOK_MS                                                                                    \
-	3000	/* at changefeeds: 10,000 of them are most of a second's work for a tenth of a     \
-		   processor */
-#define FEW 500 /* may be looked at more often while everything starts */
+/* How often the changefeeds are listed. Parsing 10,000 of them takes most of a second at
+ * 100m CPU. */
+#define LOOK_MS 3000
+/* Up to so many changefeeds are listed more often during the startup. */
+#define FEW 500
 #define OWN_HOOK "ticdc-drain-sidecar"
-/* A new-architecture process waits with its registration until all older ones have left: its pod
- * must not stop that rollout. Nor must a TiCDC that gives no clear answer. */
+/* After this time the pod is ready although TiCDC has not joined, or gives no clear response. A
+ * process of the new architecture joins only when all older processes have left, so its pod must
+ * not block that rollout. */
 #define PATIENCE_MS 60000
-#define START_MS                                                                                   \
-	10000 /* so long things may be missing because everything starts at the same time */
+/* Failures in this time after the start are normal, because all containers start
+ * together. */
+#define START_MS 10000
 #define START_RETRY_MS 300
 #define NOBODY "ticdc-drain-probe"
-#define PREDECESSOR_MS (60 * 60 * 1000) /* who left longer ago was not replaced by my pod */
+/* A pod of the same name that terminated longer ago than this is not this pod's predecessor. */
+#define PREDECESSOR_MS (60 * 60 * 1000)
 
 enum step { SELECTED, HOOK, RIGHTS, ANSWERS, REGISTERED, DRAINABLE, MOVABLE, CAUGHT_UP, READY };
 
 struct td_readiness {
 	const struct td_context *context;
-	char hook[32]; /* what the command of TiCDC's preStop hook must contain: ":8321/stop" */
+	/* What the command of TiCDC's preStop hook must contain, as in ":8321/stop". */
+	char hook[32];
 	bool *was_ready;
 	enum td_family *family;
 	struct td_timer *timer;
@@ -47,15 +54,17 @@ struct td_readiness {
 	struct td_ticdc_call *ticdc_call;
 	enum step step;
 	int64_t began_ms;
-	int64_t answered_ms; /* when TiCDC's process did so first */
+	/* When the TiCDC process first responded. */
+	int64_t answered_ms;
 	struct td_replication_lag catch_up;
 	char capture[TD_ID_MAX];
 	char missing[TD_TEXT_MAX];
 	bool is_told;
-	bool is_again;	    /* it was ready: what is missing now is told, and takes the pod out of
-			       nothing */
-	bool has_restarted; /* my container: then the pod was in service, and a backlog must not
-			       take it out */
+	/* The pod has been ready. Later failures are reported, but do not make it unready. */
+	bool is_again;
+	/* The sidecar's container has restarted. The pod was in service then, so lag must not keep
+	 * it unready. */
+	bool has_restarted;
 };
 
 static void tell(const struct td_readiness *ready, const char *type, const char *reason,
@@ -71,13 +80,13 @@ static bool is_starting(const struct td_readiness *ready)
 	return td_loop_now_ms(ready->context->loop) - ready->began_ms < START_MS;
 }
 
-/* What is missing while everything starts may be there the next moment. */
+/* Returns the delay before the next try, which is short during the startup. */
 static int64_t soon(const struct td_readiness *ready, int64_t usual_ms)
 {
 	return is_starting(ready) ? START_RETRY_MS : usual_ms;
 }
 
-/* Once, and not while everything starts. */
+/* Records what is missing, once for each message and not during the startup. */
 static void tell_missing(struct td_readiness *ready, const char *type, const char *reason)
 {
 	if (ready->is_told || is_starting(ready))
@@ -105,7 +114,8 @@ static void retry(struct td_readiness *ready, const char *format, ...)
 	td_timer_arm(ready->timer, ready->is_again ? AGAIN_RETRY_MS : soon(ready, RETRY_MS));
 }
 
-/* A password that has changed since must be known before the pod has to stop. */
+/* Marks the pod ready, and schedules the next check: a changed password must be noticed before the
+ * pod has to stop. */
 static void rest(struct td_readiness *ready)
 {
 	ready->is_again = true;
@@ -131,12 +141,12 @@ static void go_on(struct td_readiness *ready)
 	}
 }
 
-/* ---- my pod, and what I may do ---- */
+/* ---- the pod, and the daemon's permissions ---- */
 
 static void retry_listing(struct td_readiness *ready, const struct td_error *why)
 {
-	if (why->http_status ==
-	    401) /* keys of the API server were replaced, or the Secret is another release's */
+	/* The API server's keys were replaced, or the Secret belongs to another release. */
+	if (why->http_status == 401)
 		retry(ready,
 		      "pods cannot be listed: the Kubernetes API does not accept the sidecar's "
 		      "token. Delete its Secret, "
@@ -159,8 +169,7 @@ static void check_selected(struct td_readiness *ready)
 		return;
 	}
 	if (o->config->preflight)
-		ready->step = CAUGHT_UP; /* the last one: the release's own pod needs no TiCDC, and
-					    there may be none yet */
+		ready->step = CAUGHT_UP;
 	if (o->config->preflight || td_informer_get(o->pods, o->pod_name))
 		go_on(ready);
 	else
@@ -170,7 +179,8 @@ static void check_selected(struct td_readiness *ready)
 		      o->config->pod_selector);
 }
 
-/* It keeps no pod from being Ready: what can be drained in that time is. */
+/* Warns of a short grace period. The pod still becomes ready, and is drained as far as the time
+ * allows. */
 static void advise_on_grace(const struct td_readiness *ready, const json_t *pod)
 {
 	char text[TD_TEXT_MAX];
@@ -210,8 +220,8 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	}
 }
 
-/* An admission policy may refuse what we make; its refusal has any status. Only a webhook that
- * cannot be asked in a dry run is none. */
+/* Handles the dry run of a report. An admission policy may reject it with any status. A webhook
+ * that does not support dry runs is no rejection, and only the error's text tells that case. */
 static void on_rehearsed(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_readiness *ready = userdata;
@@ -248,7 +258,7 @@ static void read_my_pod(struct td_readiness *ready, td_kube_done_fn done)
 	ready->kube_call = td_kube_start(ready->context->kube, &request, done, ready);
 }
 
-/* ---- my capture ---- */
+/* ---- the local capture ---- */
 
 static bool lacks_file(struct td_readiness *ready)
 {
@@ -265,7 +275,8 @@ static void on_down(json_t *object, const struct td_error *err, void *userdata)
 	struct td_readiness *ready = userdata;
 	char text[TD_TEXT_MAX];
 
-	(void)err; /* then it says nothing */
+	/* After an error the object is NULL, and the general message is used. */
+	(void)err;
 	ready->kube_call = NULL;
 	retry(ready, "%s",
 	      td_check_ticdc_container(object, text) ? text
@@ -304,27 +315,30 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 {
 	struct td_readiness *ready = userdata;
 
-	(void)err; /* then there are none */
+	/* After an error the list is empty. */
+	(void)err;
 	ready->ticdc_call = NULL;
 	if (td_capture_find(captures, count, ready->capture)) {
 		go_on(ready);
 	} else if (has_patience(ready)) {
-		ready->step = ANSWERS; /* it may have got another id */
+		/* The capture may have a new ID by now. */
+		ready->step = ANSWERS;
 		retry(ready, "TiCDC has not joined its cluster yet");
 	} else {
 		tell(ready, "Warning", "NotRegistered",
 		     "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
 		     "ones may have to leave "
 		     "first");
-		ready->step = CAUGHT_UP; /* it cannot be asked about the cluster */
+		/* A process that has not joined cannot be asked about the cluster. */
+		ready->step = CAUGHT_UP;
 		go_on(ready);
 	}
 }
 
-/* ---- the cluster, through my capture ---- */
+/* ---- the TiCDC cluster ---- */
 
-/* Some families want a user for their drain, all of them for a move: both are asked for, of what
- * cannot exist. */
+/* True if TiCDC has rejected the credentials, and then schedules a retry. Some families require a
+ * user for a drain, and all require it for a move, so both requests are probed. */
 static bool refuses_user(struct td_readiness *ready, const struct td_error *err)
 {
 	const struct td_config *config = ready->context->config;

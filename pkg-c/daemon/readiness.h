@@ -1,7 +1,8 @@
-/* Is everything there that my pod needs to be drained one day, and does replication run as before?
- * Asked when the pod starts, so that what is wrong stops a rollout at its first pod, in words. Once
- * it is so, it stays so: a pod that loses its Ready would lose its traffic. Where this container
- * itself has restarted all is asked again, but for replication. */
+/* Checks whether a pod has all that its drain will need, and whether replication runs as before.
+ *
+ * The checks run when the pod starts, so that a fault stops a rollout at its first pod. A ready pod
+ * stays ready, because it would otherwise lose its traffic. After a restart of the sidecar's
+ * container all checks run again, except for the replication lag. */
 #ifndef TD_DAEMON_READINESS_H
 #define TD_DAEMON_READINESS_H
 
@@ -9,18 +10,18 @@
 
 struct td_readiness;
 
-/* was_ready and family outlive this process. */
 struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
 				      enum td_family *family);
-struct td_readiness *td_readiness_free(struct td_readiness *ready); /* returns NULL */
+struct td_readiness *td_readiness_free(struct td_readiness *ready);
 
-/* NULL: ready. Else what is missing, and what to do about it. */
+/* Returns what is missing and what to do about it, or NULL if the pod is ready. */
 const char *td_readiness_not_ready_reason(const struct td_readiness *ready);
 
-bool td_readiness_ticdc_responds(const struct td_readiness *ready); /* TiCDC's process has */
+/* True once the local TiCDC process has responded. */
+bool td_readiness_ticdc_responds(const struct td_readiness *ready);
 
-/* The same as of now, for an alert: a pod that is ready is asked again every 5 minutes whether
- * TiCDC still takes its sidecar's user. */
+/* Returns what a drain would lack now, or NULL. It is for the alert: a ready sidecar checks every 5
+ * minutes whether TiCDC still accepts its credentials. */
 const char *td_readiness_not_drainable_reason(const struct td_readiness *ready);
 
 #endif

@@ -16,7 +16,7 @@
 struct td_remote_drain;
 
 struct td_remote_drain *td_remote_drain_new(const struct td_context *context);
-struct td_remote_drain *td_remote_drain_free(struct td_remote_drain *remote); /* returns NULL */
+struct td_remote_drain *td_remote_drain_free(struct td_remote_drain *remote);
 
 /* Call it when a pod or a DrainRequest has changed. */
 void td_remote_drain_enqueue(struct td_remote_drain *remote);

@@ -1,14 +1,15 @@
-/* See replication_lag.h. */
+/* Applies the rules of replication_lag.h to one list of changefeeds. */
 #include "daemon/replication_lag.h"
 
 #include "base/text.h"
 
 #include <stdio.h>
 
-/* Who is behind, and the last of all that count, behind or not. */
+/* The changefeeds that are behind. */
 struct laggards {
 	size_t count;
-	const struct td_changefeed *last; /* NULL: nobody counts */
+	/* The slowest changefeed that counts, whether it is behind or not. NULL if none counts. */
+	const struct td_changefeed *last;
 };
 
 static struct laggards find_laggards(const struct td_replication_lag *catch_up,
@@ -30,7 +31,8 @@ static struct laggards find_laggards(const struct td_replication_lag *catch_up,
 	return found;
 }
 
-/* A quarter shorter is shorter: the rest is chance. */
+/* Ends a lap and begins the next. Returns true unless the lap was at least a quarter shorter than
+ * the lap before it: a smaller gain is chance. */
 static bool is_last_lap(struct td_replication_lag *catch_up, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - catch_up->lap_ms;
@@ -54,7 +56,7 @@ bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up,
 	if (err->code != TD_OK) {
 		(void)td_strlcpy_utf8(text, TD_TEXT_MAX, err->text);
 		return now_ms >= catch_up->until_ms || err->http_status / 100 == 4 ||
-		       err->code == TD_ERR_TOO_LARGE; /* it never will */
+		       err->code == TD_ERR_TOO_LARGE;
 	}
 	if (!behind.count)
 		return true;

@@ -1,10 +1,11 @@
-/* See request_gc.h. A look goes through all objects, does one thing that is due, and sleeps until
- * the next one is. What was tried comes last in the next look: an object that cannot be written
- * must not keep the others from it. Another TiCDC cluster in the namespace has pods that are not
- * among ours. So before a pod counts as missing, the API server is asked for it. Dates are those of
- * the objects against this node's clock, which may be wrong: a new request, which its pod must have
- * time to answer, and a report, from which the metrics are told, have the age that they have beside
- * the youngest object that was ever seen. */
+/* Each reconcile does one action that is due, and then sleeps until the next action is due. The
+ * object that was tried comes last in the next round, so that it cannot block the others.
+ *
+ * Another TiCDC cluster in the namespace has pods that the cache does not hold. So a pod counts as
+ * missing only when the API server confirms it.
+ *
+ * The local clock may be ahead of the API server's. So the age of a new request or of a report is
+ * measured against the youngest object that was ever seen. */
 #include "daemon/request_gc.h"
 
 #include "base/json.h"
@@ -22,8 +23,9 @@
 
 #define TURN_MS 10000LL
 #define UNANSWERED_MS 10000
-#define STRANGER_MS                                                                                \
-	60000 /* so long another cluster has time for a pod of its own that has no sidecar yet */
+/* Another TiCDC cluster gets this time to serve a request for a pod that has no sidecar
+ * yet. */
+#define STRANGER_MS 60000
 #define RETRY_MS 10000
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
@@ -32,34 +34,43 @@ struct td_request_gc {
 	const struct td_context *context;
 	struct td_timer *timer;
 	struct td_kube_call *call;
-	char tried[TD_NAME_MAX]; /* the object that was written or left alone last; "": begin at the
-				    first */
-	char asked[TD_NAME_MAX]; /* the object whose pod was looked for last; "": something else was
-				    done since */
-	char missing[TD_NAME_MAX];   /* the object whose pod the API server does not have */
-	char waits_for[TD_NAME_MAX]; /* the object that is mine to do when nobody before me has by
-					then */
+	/* The object that was written or skipped last. If it is "", a round begins at the first
+	 * object. */
+	char tried[TD_NAME_MAX];
+	/* The object whose pod was read last, or "" if another action has followed. */
+	char asked[TD_NAME_MAX];
+	/* The object whose pod the API server does not have. */
+	char missing[TD_NAME_MAX];
+	/* The object that this daemon handles if the daemons before it have not done so in their
+	 * time. */
+	char waits_for[TD_NAME_MAX];
 	int64_t waits_since_ms;
-	bool changed;	  /* something, since the last write began */
-	int64_t ahead_ms; /* how old the youngest object looked: so much, at most, this node's clock
-			     is ahead */
+	/* A cache has changed since the last write began. */
+	bool changed;
+	/* The age that the youngest object seemed to have. The local clock is ahead by at most this
+	 * much. */
+	int64_t ahead_ms;
 };
 
 struct chore {
-	int64_t due_wall_ms; /* NEVER: nothing to do */
-	bool may_be_theirs;  /* its pod is not among ours: is it another cluster's? */
+	/* When the action is due, or NEVER. */
+	int64_t due_wall_ms;
+	/* The object's pod is not in the cache, but it may belong to another TiCDC cluster. */
+	bool may_be_theirs;
 	bool deletes;
-	struct td_drain_status summary; /* else: the last word to write */
+	/* The final status to write, unless the object is deleted. */
+	struct td_drain_status summary;
 };
 
-/* So long whoever is concerned has time to write a first status. */
+/* Returns until when a daemon has time to write the object's first status. */
 static int64_t unanswered_ms(const struct td_request_gc *housekeeping,
 			     const struct td_drainrequest *drain)
 {
 	return drain->created_wall_ms + housekeeping->ahead_ms + UNANSWERED_MS;
 }
 
-/* Its pod would be among ours, if it were there. A CRD of an older version drops the selector. */
+/* True if the object's pod would be in the cache if it existed. An older CRD prunes the
+ * selector. */
 static bool is_ours(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain)
 {
 	return !drain->selector ||
@@ -78,8 +89,8 @@ static bool is_unfinished(const struct td_request_gc *housekeeping,
 	       (td_drain_is_provisional(drain) && drain->is_drained && age_ms < PROVISIONAL_MS);
 }
 
-/* A report: its pod was let go without a last word; and then it is kept for a week. One that never
- * had a word is nobody's. */
+/* Plans for a report. A closed report is deleted after a week. If the pod is gone, an open report
+ * is closed, and a report without a status is deleted. */
 static void look_at_report(const struct td_request_gc *housekeeping,
 			   const struct td_drainrequest *drain, int64_t wall_ms, struct chore *ret)
 {
@@ -115,7 +126,7 @@ static bool is_ticdc_pod(const struct td_request_gc *housekeeping, const char *n
 	return pod && !td_pod_of(pod)->is_meant_to_end;
 }
 
-/* Somebody's request. */
+/* Plans for a request. It is deleted after its TTL, and closed if it is invalid or has no pod. */
 static void look_at_request(const struct td_request_gc *housekeeping,
 			    const struct td_drainrequest *drain, int64_t wall_ms, struct chore *ret)
 {
@@ -157,10 +168,10 @@ static void look_at_request(const struct td_request_gc *housekeeping,
 	}
 }
 
-/* ---- is the pod of another cluster? ---- */
+/* ---- pods of other TiCDC clusters ---- */
 
-/* The pod of this name is the one that is meant: of a request that no pod has taken up, any that
- * may yet be served. */
+/* True if the DrainRequest is about this pod. For a request that no pod has taken up, that is any
+ * pod that a daemon may still serve. */
 static bool is_meant(const struct td_request_gc *housekeeping, const struct td_drainrequest *drain,
 		     const json_t *object)
 {
@@ -200,7 +211,7 @@ static void look_for_pod(struct td_request_gc *housekeeping, const struct td_kub
 		td_kube_start(housekeeping->context->kube, &request, on_pod, housekeeping);
 }
 
-/* ---- doing it ---- */
+/* ---- acting ---- */
 
 static void on_done(json_t *object, const struct td_error *err, void *userdata)
 {
@@ -209,8 +220,8 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 	(void)object;
 	(void)err;
 	housekeeping->call = NULL;
-	/* The informer will tell what was written, by me or by somebody faster. Until then the
-	 * object still looks as if it were due. */
+	/* The object looks due until the watch shows the write, so the next reconcile waits for a
+	 * change. */
 	td_timer_arm(housekeeping->timer, housekeeping->changed ? 0 : RETRY_MS);
 }
 
@@ -239,7 +250,7 @@ static void perform(struct td_request_gc *housekeeping, const struct td_kube_obj
 			json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
 	} else {
 		request.body = td_drainrequest_status_patch(&facts);
-		/* Whoever writes first has done it: the next one's version is too old. */
+		/* If several daemons close the object, the first write wins. */
 		td_drainrequest_require_version(request.body, object->version);
 		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason",
 		       chore->summary.reason, "message", chore->summary.message, NULL);
@@ -251,8 +262,8 @@ static void perform(struct td_request_gc *housekeeping, const struct td_kube_obj
 		td_kube_start(housekeeping->context->kube, &request, on_done, housekeeping);
 }
 
-/* The others before me had their time, and before them who helps the pod: he knows what became of
- * it. */
+/* True if the daemons of lower rank have had their time. Otherwise arms the timer for the remaining
+ * time. A pod's helper comes before all ranks, because it knows what became of the pod. */
 static bool is_my_turn(struct td_request_gc *housekeeping, const char *name,
 		       const struct td_drainrequest *drain)
 {
@@ -303,7 +314,8 @@ static void look(void *userdata)
 		if (chore.due_wall_ms < next_ms)
 			next_ms = chore.due_wall_ms;
 	}
-	if (next_ms <= wall_ms) /* a pod that is there is looked for again, but not at once */
+	/* A pod that exists is read again only after a pause. */
+	if (next_ms <= wall_ms)
 		td_timer_arm(housekeeping->timer, housekeeping->asked[0] ? RETRY_MS : 0);
 	else if (next_ms != NEVER)
 		td_timer_arm(housekeeping->timer, next_ms - wall_ms);

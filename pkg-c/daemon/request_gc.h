@@ -1,8 +1,8 @@
-/* What becomes of DrainRequests that nobody else looks after: requests that no pod takes up,
- * reports of pods that are gone without a last word, and what has been over for long.
+/* Closes and deletes the DrainRequests that no other part handles: requests that no pod takes up,
+ * reports of pods that are gone without a final status, and objects that have expired.
  *
- * Every sidecar does this, the first Ready pod by name at once and each further one 10 s later than
- * the one before: so it is done once, without anybody being elected. */
+ * Every daemon does this, and each rank waits 10 s longer than the rank before it. So the work is
+ * done once, without an election. */
 #ifndef TD_DAEMON_REQUEST_GC_H
 #define TD_DAEMON_REQUEST_GC_H
 
@@ -11,9 +11,9 @@
 struct td_request_gc;
 
 struct td_request_gc *td_request_gc_new(const struct td_context *context);
-struct td_request_gc *td_request_gc_free(struct td_request_gc *housekeeping); /* returns NULL */
+struct td_request_gc *td_request_gc_free(struct td_request_gc *housekeeping);
 
-/* Pods or DrainRequests have changed. */
+/* Call it when a pod or a DrainRequest has changed. */
 void td_request_gc_enqueue(struct td_request_gc *housekeeping);
 
 #endif

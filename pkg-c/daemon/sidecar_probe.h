@@ -18,8 +18,7 @@ enum td_sidecar_port {
 struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 					      const struct td_pod *pod,
 					      void (*changed)(void *userdata), void *userdata);
-struct td_sidecar_probe *
-td_sidecar_probe_free(struct td_sidecar_probe *probe); /* NULL is fine; returns NULL */
+struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe);
 
 enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe); /* NULL is fine */
 

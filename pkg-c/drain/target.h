@@ -32,7 +32,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality);
 /* The worst state of the target's objects, as of the last td_target_sync_status() or _stop(). */
 enum td_flush td_target_flush(const struct td_target *target);
 
-/* See td_driver_enable_managed(). */
+/* Starts the scheduling that a TiCDC of the managed family needs also between drains. */
 void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);

@@ -1,4 +1,5 @@
-/* See termination.h. */
+/* Derives a pod's termination and its deadline. All times are on the local monotonic clock, because
+ * the clocks of other machines may be wrong. */
 #include "drain/termination.h"
 
 #include <strings.h>
@@ -10,7 +11,8 @@ static int64_t deadline(int64_t now_ms, int64_t grace_ms, int64_t reserve_ms)
 	return now_ms + grace_ms - (reserve_ms < grace_ms / 4 ? reserve_ms : grace_ms / 4);
 }
 
-/* A pod that was never seen may end without anybody telling us: then one hook is enough. */
+/* True if the whole pod is terminating. For a pod that the API server has never shown, TiCDC's hook
+ * alone is enough, because a deletion would go unseen. */
 static bool is_ending(const struct td_kube_object *mine, int64_t ticdc_hook_ms,
 		      int64_t sidecar_hook_ms, int64_t now_ms)
 {
@@ -31,8 +33,7 @@ void td_termination_update(struct td_termination *ending, const struct td_kube_o
 		shutdown_ms = config->node_shutdown_seconds * 1000;
 	int64_t since_ms = ending->is_assumed ? ending->since_ms : now_ms;
 
-	if (!ending->is_terminating ||
-	    (ending->is_assumed && mine)) { /* what was assumed can be seen now */
+	if (!ending->is_terminating || (ending->is_assumed && mine)) {
 		*ending = (struct td_termination){.grace_ms = mine ? grace_ms : ending->grace_ms};
 		if (!(mine && td_pod_is_terminating(mine)) && shutdown_ms && shutdown_ms < grace_ms)
 			grace_ms = shutdown_ms;
@@ -43,8 +44,7 @@ void td_termination_update(struct td_termination *ending, const struct td_kube_o
 				.since_ms = since_ms,
 				.grace_ms = grace_ms,
 				.deadline_ms = deadline(since_ms, grace_ms, reserve_ms)};
-	} else if (grace_ms < ending->grace_ms) { /* somebody is in a hurry: the new grace counts
-						     from now, as for the kubelet */
+	} else if (grace_ms < ending->grace_ms) {
 		int64_t sooner = deadline(now_ms, grace_ms, reserve_ms);
 
 		ending->grace_ms = grace_ms;
@@ -52,7 +52,6 @@ void td_termination_update(struct td_termination *ending, const struct td_kube_o
 		if (sooner < ending->deadline_ms)
 			ending->deadline_ms = sooner;
 	}
-	/* A kubelet that was away asks anew, and waits anew: there is time for a proof. */
 	late_ms = ending->grace_ms / 2 < PROOF_MS ? ending->grace_ms / 2 : PROOF_MS;
 	if (ending->is_terminating && ticdc_hook_ms != INT64_MAX &&
 	    ending->deadline_ms < ticdc_hook_ms + late_ms)

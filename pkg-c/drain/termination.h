@@ -1,8 +1,8 @@
-/* What is wanted of my capture? Derived from what is seen, by rules without clock or socket.
+/* Decides whether a pod is terminating, and how long its drain may take. Pure.
  *
- * The whole pod ends when it has a deletionTimestamp, or when the preStop hooks of both containers
- * wait: a node that shuts down and a kubelet that evicts write no deletionTimestamp. One hook alone
- * is a container that restarts: nothing is moved for that. */
+ * A pod terminates if it has a deletionTimestamp, or if the preStop hooks of both containers wait:
+ * neither a node shutdown nor an eviction by the kubelet sets a deletionTimestamp. A hook that
+ * waits alone belongs to a container that restarts, and nothing is moved for that. */
 #ifndef TD_DRAIN_TERMINATION_H
 #define TD_DRAIN_TERMINATION_H
 
@@ -11,30 +11,37 @@
 #include "api/pod.h"
 #include "settings/config.h"
 
-#define TD_HOOK_ALONE_MS                                                                           \
-	10000 /* so long one hook waits for the other: a node that evicts is a slow one */
-#define TD_LAST_REPORT_MS 3000 /* for the last write of the report, before the sidecar stops */
+/* How long a hook waits for the other hook. A node that evicts pods can be slow. */
+#define TD_HOOK_ALONE_MS 10000
+/* The time for writing the final status before the sidecar stops. */
+#define TD_LAST_REPORT_MS 3000
 
-/* The end of my pod. Starts as {0}. */
+/* The termination of a pod. It starts zeroed. */
 struct td_termination {
 	bool is_terminating;
-	bool is_grace_shortened; /* somebody has granted less since */
-	bool holds_gate; /* the gate, when time is up: --on-timeout=Hold, and nobody is in a hurry
-			  */
-	bool is_assumed; /* by one hook alone, of a pod that was never seen */
-	int64_t sidecar_hook_alone_ms; /* since when the sidecar's hook waits without TiCDC's; 0: it
-					  does not */
-	int64_t since_ms;    /* its first sign, by our own clock: dates of other machines decide
-				nothing */
-	int64_t grace_ms;    /* the shortest that was granted */
-	int64_t deadline_ms; /* when TiCDC must be told to stop: the grace less a reserve for its
-				own shutdown */
-	int64_t until_ms; /* so long it is drained: the same, or if the gate stays shut, nearly all
-			     of the grace */
+	/* The grace period was shortened during the termination. */
+	bool is_grace_shortened;
+	/* The gate stays shut at the deadline, because of --on-timeout=Hold. A shortened grace
+	 * period ends that. */
+	bool holds_gate;
+	/* The termination is only assumed, from TiCDC's hook in a pod that was never seen. */
+	bool is_assumed;
+	/* Since when the sidecar's hook waits without TiCDC's hook, or 0. */
+	int64_t sidecar_hook_alone_ms;
+	/* When the termination was first noticed. */
+	int64_t since_ms;
+	/* The shortest grace period that was granted. */
+	int64_t grace_ms;
+	/* When TiCDC must get SIGTERM: the end of the grace period, less a reserve for its
+	 * shutdown. */
+	int64_t deadline_ms;
+	/* When the drain ends: at the deadline, or nearly at the end of the grace period if the
+	 * gate stays shut. */
+	int64_t until_ms;
 };
 
-/* mine: my pod, or NULL while it has not been seen. ticdc_hook_ms, sidecar_hook_ms: since when they
- * wait; INT64_MAX: they do not. config: what cannot be read off the pod. */
+/* Updates the termination. pod is NULL if the cache does not have it. The hook times say since when
+ * each hook waits, and are INT64_MAX if it does not. config has the defaults for an unseen pod. */
 void td_termination_update(struct td_termination *ending, const struct td_kube_object *mine,
 			   int64_t ticdc_hook_ms, int64_t sidecar_hook_ms,
 			   const struct td_config *config, int64_t now_ms);

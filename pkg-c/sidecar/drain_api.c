@@ -1,6 +1,6 @@
-/* See drain_api.h. A PUT goes in three steps: would the API server take the request (a dry run: 401
- * and 403 come before 404), does TiCDC know the capture, and then the request itself. One that is
- * there already is the answer: a capture is drained once.
+/* Serves the drain API. A PUT has three steps: a dry run, so that 401 and 403 come before 404; a
+ * check that TiCDC knows the capture; and the creation of the request. If the request already
+ * exists, it is the response, so a capture is drained once.
  *
  * Errors have TiCDC's own form: {"error_msg": ..., "error_code": ...}. */
 #include "sidecar/drain_api.h"
@@ -24,7 +24,8 @@ struct request {
 	struct td_ticdc_call *ticdc_call;
 	bool rehearsed;
 	char capture[TD_ID_MAX];
-	char name[TD_ID_MAX + 16]; /* of the DrainRequest */
+	/* The name of the DrainRequest. */
+	char name[TD_ID_MAX + 16];
 	char token[TOKEN_MAX];
 };
 
@@ -59,7 +60,7 @@ static void end_with_error(struct request *request, int status, const char *code
 	request_free(request);
 }
 
-/* What the object says, in TiCDC's spelling. */
+/* Responds with the object's status, under field names in TiCDC's style. */
 static void end_with_object(struct request *request, int status, const json_t *object)
 {
 	reply(request->exchange, status,
@@ -164,7 +165,7 @@ static void on_gone(void *userdata)
 	request_free(userdata);
 }
 
-/* NULL: refused already. */
+/* Validates the HTTP request. Returns NULL if it has already been rejected. */
 static struct request *begin(struct td_http_exchange *exchange, const struct td_context *context)
 {
 	const char *authorization = td_http_header(exchange, "Authorization");
@@ -178,7 +179,6 @@ static struct request *begin(struct td_http_exchange *exchange, const struct td_
 		return NULL;
 	}
 	id = td_http_parameter(exchange, &len);
-	/* It becomes part of an object's name. */
 	request = len && len < TD_ID_MAX && strspn(id, "0123456789abcdef-") >= len &&
 				  id[len - 1] != '-'
 			  ? td_alloc(sizeof(*request))

@@ -1,4 +1,5 @@
-/* See prestop_server.h. */
+/* Keeps the list of waiting hooks, and streams the progress to them. It never releases a hook by
+ * itself. */
 #include "sidecar/prestop_server.h"
 
 #include "base/memory.h"
@@ -14,7 +15,7 @@
 #define TELL_MS 2000
 #define TEXT_MAX 1024
 
-/* One hook that waits. */
+/* The connection of a waiting hook. */
 struct visitor {
 	struct visitor *next;
 	struct td_gate *gate;
@@ -72,8 +73,9 @@ static void admit(struct td_http_exchange *exchange, struct td_gate *gate, enum 
 {
 	struct visitor *visitor = td_alloc(sizeof(*visitor));
 
-	if (!gate->visitors) /* else the others' time runs: a hook that comes again and again must
-				not silence them */
+	/* Only the first hook arms the timer. A hook that keeps reconnecting must not delay the
+	 * others' progress. */
+	if (!gate->visitors)
 		td_timer_arm(gate->timer, TELL_MS);
 	*visitor = (struct visitor){
 		.next = gate->visitors, .gate = gate, .hook = hook, .exchange = exchange};
@@ -85,7 +87,7 @@ static void admit(struct td_http_exchange *exchange, struct td_gate *gate, enum 
 	gate->changed(gate->userdata);
 }
 
-/* A hook that does not say whose it is, is taken for mine. */
+/* True if the hook names this pod, or names no pod. */
 static bool names_me(const struct td_http_exchange *exchange, const struct td_gate *gate)
 {
 	const char *pod = td_http_header(exchange, "Pod");
@@ -95,8 +97,8 @@ static bool names_me(const struct td_http_exchange *exchange, const struct td_ga
 			(pod[len + 1] == '\0' || strcmp(pod + len + 1, gate->pod_name) == 0));
 }
 
-/* While the API server has not told it: the kubelet calls a pod's machine as the pod, and leaves
- * the node its own name. */
+/* Returns the pod's network. Before the API server has shown the pod, the host name tells: it is
+ * the pod's name, except on the host network. */
 static enum td_network find_network(const struct td_gate *gate)
 {
 	char host[HOST_NAME_MAX + 1] = "";

@@ -20,30 +20,31 @@
 
 enum td_hook { TD_HOOK_TICDC, TD_HOOK_SIDECAR, TD_HOOK_COUNT };
 
-/* Which one my pod uses. */
+/* The network namespace of the pod: its own, or the host's. */
 enum td_network { TD_NETWORK_UNKNOWN, TD_NETWORK_POD, TD_NETWORK_HOST };
 
 struct td_gate;
 
-/* The names and network are borrowed, and may change. changed: a hook has begun to wait, or has
- * gone. */
+/* Creates the gate. The names and *network are borrowed, and may change. changed is called when a
+ * hook has arrived or has disconnected. */
 struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
 			    const enum td_network *network, void (*changed)(void *userdata),
 			    void *userdata);
 
-/* From then on hooks can come. False with *err set: the port is taken, for example; may be tried
- * again. */
+/* Starts to accept hooks. Returns false with *err set, as when the port is in use. It may be
+ * retried. */
 bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
 
-struct td_gate *td_gate_free(struct td_gate *gate); /* cuts who waits; NULL is fine; returns NULL */
+/* Aborts the waiting hooks and frees the gate. Accepts NULL, and returns NULL. */
+struct td_gate *td_gate_free(struct td_gate *gate);
 
-/* Since when somebody waits there without a pause; INT64_MAX: nobody does. */
+/* Returns since when this hook has waited without a break, or INT64_MAX if it does not wait. */
 int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook);
 
-/* What all that wait are told, until it is something else. */
+/* Sets the line of progress that the waiting hooks receive. */
 void td_gate_set_progress(struct td_gate *gate, const char *text);
 
-/* Lets those that wait there go. */
+/* Releases all waiting connections of this hook, with text as the last line. */
 void td_gate_release(struct td_gate *gate, enum td_hook hook, const char *text);
 
 #endif

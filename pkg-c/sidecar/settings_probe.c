@@ -1,4 +1,5 @@
-/* See settings_probe.h. */
+/* Probes the pod selector, TiCDC's address and TiCDC's user, in this order. The selector and the
+ * user are probed only if they have changed. */
 #include "sidecar/settings_probe.h"
 
 #include "base/json.h"
@@ -9,7 +10,8 @@
 #include <string.h>
 
 #define AGAIN_MS 5000
-#define REFUSED_MS 60000 /* a database may lock an account that is refused too often */
+/* The pause after rejected credentials. A database may lock an account that fails too often. */
+#define REFUSED_MS 60000
 #define NOBODY "ticdc-drain-probe"
 
 struct td_settings_probe {
@@ -27,9 +29,10 @@ static void end(struct td_settings_probe *trial, const struct td_error *err)
 	trial->done(err, trial->userdata);
 }
 
-/* ---- the user ---- */
+/* ---- TiCDC's user ---- */
 
-/* It is asked of what cannot exist, so any other answer is a good one. */
+/* True if TiCDC has rejected the credentials, and then ends the probe. The probe names a capture
+ * that does not exist, so it always fails. Only 401 means that the credentials are wrong. */
 static bool refuses_user(struct td_settings_probe *trial, const struct td_error *err)
 {
 	struct td_error why = *err;
@@ -50,7 +53,8 @@ static void on_moved(const struct td_response *answer, const struct td_error *er
 		end(trial, &(struct td_error){.code = TD_OK});
 }
 
-/* Some families want a user for their drain, all of them for a move. */
+/* Some families require a user for a drain, and all require it for a move. So the move is probed
+ * also if the family stays unknown, as in a cluster of one capture. */
 static void on_family(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct td_settings_probe *trial = userdata;
@@ -60,13 +64,13 @@ static void on_family(const struct td_response *answer, const struct td_error *e
 		return;
 	if (err->code != TD_OK && !err->http_status)
 		end(trial, err);
-	else /* what it is may stay unclear, as in a cluster of one */
+	else
 		(void)td_ticdc_post_move_table(o->ticdc, answer->family, &o->process,
 					       "default/" NOBODY, (struct td_table){1, 0}, NOBODY,
 					       on_moved, trial);
 }
 
-/* ---- TiCDC ---- */
+/* ---- TiCDC's address ---- */
 
 static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
@@ -93,7 +97,7 @@ static void ask_ticdc(struct td_settings_probe *trial)
 	(void)td_ticdc_get_status(o->ticdc, &o->process, on_status, trial);
 }
 
-/* ---- the pods ---- */
+/* ---- the pod selector ---- */
 
 static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 {

@@ -1,6 +1,6 @@
-/* Settings may lead nowhere although nothing is wrong with their form: to a port where no TiCDC
- * answers, for a user that it refuses, to pods that mine is none of. They change in all pods at
- * once, so they are tried before they are used. */
+/* Probes new connection settings before they are used. Valid settings can still name a port without
+ * TiCDC, a user that TiCDC rejects, or a selector that misses this pod. Settings change in all pods
+ * together, so such a mistake would break every drain. */
 #ifndef TD_SIDECAR_SETTINGS_PROBE_H
 #define TD_SIDECAR_SETTINGS_PROBE_H
 
@@ -8,9 +8,9 @@
 
 struct td_settings_probe;
 
-/* context: with these settings; its informers are not used. in_use: what leads the daemon now: what
- * is the same there needs no trial. done is called every 5 s, until a trial succeeds. TD_OK: they
- * lead to TiCDC and to my pod; else the error names the setting. */
+/* Starts to probe the settings of the context, whose informers are not used. in_use are the current
+ * settings. done is called after each try, until a try succeeds. Its error names the wrong
+ * setting. */
 struct td_settings_probe *
 td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
 		      void (*done)(const struct td_error *err, void *userdata), void *userdata);
