@@ -1,6 +1,6 @@
 /* The program ticdc-drain-sidecar. It reads the options, chooses the role (sidecar, controller or
  * webhook), and runs that role under the supervisor. */
-#include "daemon/app.h"
+#include "daemon/daemon.h"
 
 #include "hook.h"
 #include "supervise.h"

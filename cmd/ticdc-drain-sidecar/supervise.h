@@ -3,7 +3,7 @@
 #ifndef SUPERVISE_H
 #define SUPERVISE_H
 
-#include "daemon/app.h"
+#include "daemon/daemon.h"
 
 /* Runs the role in a child process, again and again. Returns the last child's exit status after
  * SIGTERM or SIGINT, or if the first child could not start. */

@@ -1,4 +1,4 @@
-/* A process of the real controller, put together as daemon/app.c does it. */
+/* A process of the real controller, put together as daemon/daemon.c does it. */
 #include "world.h"
 
 #include "api/drainrequest.h"

@@ -1,4 +1,4 @@
-/* A namespace of TiCDC pods in virtual time. Each sidecar is the real daemon (daemon/app.c), with
+/* A namespace of TiCDC pods in virtual time. Each sidecar is the real daemon (daemon/daemon.c), with
  * fakes in the place of its sockets. The judge sees what a user could see, and what was true.
  *
  *	main.c		draws a life from the seed, and runs it
@@ -20,7 +20,7 @@
 #include "../simulation/ticdc.h"
 #include "../virtual/apiserver.h"
 #include "../virtual/sim.h"
-#include "daemon/app.h"
+#include "daemon/daemon.h"
 #include "net/http_server.h"
 
 #define SECOND INT64_C(1000)

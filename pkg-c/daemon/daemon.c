@@ -1,6 +1,6 @@
 /* Puts the daemon's parts together. Every change of a pod, a DrainRequest or a hook is passed to
  * all parts, and each part reconciles by itself. So nothing depends on which event came first. */
-#include "daemon/app.h"
+#include "daemon/daemon.h"
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -8,7 +8,7 @@
 #include "api/drainrequest.h"
 #include "controller/pod_info.h"
 #include "controller/controller.h"
-#include "sidecar/drain_api.h"
+#include "daemon/drain_api.h"
 #include "daemon/endpoints.h"
 #include "sidecar/prestop_server.h"
 #include "sidecar/local_drain.h"

@@ -3,7 +3,7 @@
  * exists, it is the response, so a capture is drained once.
  *
  * Errors have TiCDC's own form: {"error_msg": ..., "error_code": ...}. */
-#include "sidecar/drain_api.h"
+#include "daemon/drain_api.h"
 
 #include "base/json.h"
 #include "base/memory.h"

@@ -2,7 +2,7 @@
 #include "kube_peer.h"
 
 #include "base/json.h"
-#include "sidecar/drain_api.h"
+#include "daemon/drain_api.h"
 
 #define MINE "6bbc01c8"
 
