@@ -1,6 +1,8 @@
 /* The program ticdc-drain-sidecar. It reads the options, chooses the role (sidecar, controller or
  * webhook), and runs that role under the supervisor. */
-#include "daemon/daemon.h"
+#include "controller/role.h"
+#include "sidecar/role.h"
+#include "webhook/server.h"
 
 #include "hook.h"
 #include "supervise.h"
@@ -12,6 +14,28 @@
 #ifndef TD_VERSION
 #define TD_VERSION "unknown"
 #endif
+
+static int run_sidecar(const struct td_config *options, struct td_shared_state *shared)
+{
+	return td_daemon_run(td_sidecar_start, options, TD_VERSION, shared);
+}
+
+static int run_controller(const struct td_config *options, struct td_shared_state *shared)
+{
+	return td_daemon_run(td_controller_start, options, TD_VERSION, shared);
+}
+
+static int run_webhook(const struct td_config *options, struct td_shared_state *shared)
+{
+	return td_webhook_run(options, &shared->heartbeats);
+}
+
+static role_fn choose_role(const struct td_config *options)
+{
+	if (options->webhook)
+		return run_webhook;
+	return options->preflight ? run_controller : run_sidecar;
+}
 
 int main(int argc, char **argv)
 {
@@ -33,7 +57,7 @@ int main(int argc, char **argv)
 		puts("ticdc-drain-sidecar " TD_VERSION);
 		status = 0;
 	} else {
-		status = supervise(&config, TD_VERSION);
+		status = supervise(choose_role(&config), &config);
 	}
 	td_config_done(&config);
 	return status;

@@ -5,8 +5,11 @@
 
 #include "daemon/daemon.h"
 
+/* Runs a role, and returns its exit status. The role must keep shared->heartbeats growing. */
+typedef int (*role_fn)(const struct td_config *options, struct td_shared_state *shared);
+
 /* Runs the role in a child process, again and again. Returns the last child's exit status after
  * SIGTERM or SIGINT, or if the first child could not start. */
-int supervise(const struct td_config *config, const char *version);
+int supervise(role_fn role, const struct td_config *options);
 
 #endif

@@ -21,6 +21,9 @@ enum td_sidecar_state {
 	TD_SIDECAR_RUNS,
 };
 
+/* The network namespace of a pod: its own, or the host's. */
+enum td_network { TD_NETWORK_UNKNOWN, TD_NETWORK_POD, TD_NETWORK_HOST };
+
 /* What the cache keeps of a pod. The name and the uid are in its struct td_kube_object. */
 struct td_pod {
 	/* The deletionTimestamp, or 0 if the pod is not terminating. An unreadable timestamp is

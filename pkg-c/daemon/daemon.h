@@ -1,39 +1,113 @@
-/* The daemon: one loop, in which everything that happens leads to the same look at everything
- * (app.c). */
-#ifndef TD_DAEMON_APP_H
-#define TD_DAEMON_APP_H
+/* The part that the sidecar and the controller have in common: the clients and caches, the settings
+ * file, the HTTP endpoints, and the tasks that every daemon does for other pods.
+ *
+ * A role embeds a struct td_daemon, and says in a struct td_daemon_role how it differs. Nothing is
+ * ever freed: all of it ends with the process. */
+#ifndef TD_DAEMON_DAEMON_H
+#define TD_DAEMON_DAEMON_H
 
+#include "daemon/endpoints.h"
+#include "daemon/readiness.h"
+#include "daemon/remote_drain.h"
 #include "drain/termination.h"
 #include "kube/config.h"
 #include "settings/config.h"
 #include "settings/reload.h"
-#include "sidecar/prestop_server.h"
 
-/* What must outlive this process: it lies in memory that the first process shares with the one that
- * it starts again. Starts as {0}. */
+/* The state that outlives a daemon's process. It lies in memory that the supervisor shares with
+ * each process that it starts, and starts zeroed. */
 struct td_shared_state {
-	uint64_t heartbeats; /* grows while the loop turns */
+	/* Grows while the event loop runs. It is 0 until a daemon has started successfully. */
+	uint64_t heartbeats;
 	struct td_termination termination;
 	bool was_ready;
-	enum td_family family; /* as the readiness check has found it */
+	/* TiCDC's family, as the readiness check has found it. */
+	enum td_family family;
 	struct td_core_snapshot process;
-	struct td_settings_text settings;	     /* in use, but for where they lead: */
-	struct td_settings_text connection_settings; /* that is as in these, which have led to
-							TiCDC; {0}: as in the options */
-	char namespace_[TD_NAMESPACE_MAX];	     /* my pod's; "": never read */
+	/* The last valid settings file. */
+	struct td_settings_text settings;
+	/* The last settings file whose connection settings have worked. If it is empty, the
+	 * connection settings are those of the options. */
+	struct td_settings_text connection_settings;
+	/* The pod's namespace, or "" if it was never read. */
+	char namespace_[TD_NAMESPACE_MAX];
 	enum td_network network;
 };
 
-struct td_app;
+/* What a role is started with. All of it is borrowed. */
+struct td_daemon_args {
+	struct td_loop *loop;
+	/* The command-line options, without the settings file. */
+	const struct td_config *options;
+	const char *version;
+	struct td_shared_state *shared;
+};
 
-/* Sets the daemon up on this loop. It is never freed: it ends with the process. Returns NULL with
- * *err set if it cannot start. */
-struct td_app *td_app_start(struct td_loop *loop, const struct td_config *options,
-			    const char *version, struct td_shared_state *kept,
-			    struct td_error *err);
+/* Sets a role up on the loop. Returns false with *err set if the role cannot start. */
+typedef bool (*td_daemon_start_fn)(const struct td_daemon_args *args, struct td_error *err);
 
-/* Runs until SIGTERM or SIGINT, or until the settings change: then it must be started again.
- * Returns the exit status. */
-int td_app_run(const struct td_config *options, const char *version, struct td_shared_state *kept);
+struct td_daemon_role {
+	/* What the pod cache keeps. The value must begin with a struct td_pod. */
+	size_t pod_size;
+	void (*pod_from_json)(const json_t *object, void *value);
+	enum td_readiness_scope readiness;
+	struct td_remote_drain_options remote_drain;
+	/* Is called when a pod or a DrainRequest has changed. */
+	void (*enqueue)(void *userdata);
+	/* Adds the role's own values to what the endpoints report. */
+	void (*add_state)(struct td_endpoints_state *state, void *userdata);
+	/* Opens the port that the role cannot do without, or is NULL. It is retried until it works.
+	 */
+	bool (*listen)(void *userdata, struct td_error *err);
+};
+
+/* What can fail to start, and is then retried. */
+enum td_daemon_part { TD_PART_ROLE_PORT, TD_PART_SERVICE_ACCOUNT, TD_PART_SERVER, TD_PART_COUNT };
+
+/* A role may read args, context and readiness. The other fields are private. */
+struct td_daemon {
+	struct td_daemon_args args;
+	struct td_context context;
+	struct td_readiness *readiness;
+
+	const struct td_daemon_role *role;
+	void *userdata;
+	struct td_http_client *http;
+	struct td_kube_config kube_config;
+	struct td_settings_file *settings;
+	struct td_request_gc *request_gc;
+	struct td_remote_drain *remote_drain;
+	struct td_still_running *still_running;
+	struct td_endpoints endpoints;
+	struct td_timer *heartbeat_timer, *retry_timer;
+	/* Why each part has not started. The code is TD_OK once it has. */
+	struct td_error failures[TD_PART_COUNT];
+	uint64_t kube_failures;
+	bool is_synced;
+};
+
+/* Creates the shared parts. config is the options with the settings applied, and is borrowed. None
+ * of the role's functions is called yet. */
+bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
+		    const struct td_config *config, const struct td_daemon_role *role,
+		    void *userdata, struct td_error *err);
+
+/* Opens the ports and starts the heartbeat. It fails only if the role's port cannot be opened, and
+ * no daemon has ever run in this container. */
+bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
+
+/* Returns a context without caches that reaches TiCDC as this config says. */
+struct td_context td_daemon_new_context(const struct td_daemon *daemon,
+					const struct td_config *config);
+
+/* Ends the process, so that the supervisor starts the next process with the new settings. */
+void td_daemon_restart(struct td_daemon *daemon);
+
+/* Logs and records that new settings are not used, and why. */
+void td_daemon_reject_settings(const struct td_daemon *daemon, const struct td_error *err);
+
+/* Runs a role until SIGTERM, SIGINT or td_daemon_restart(). Returns the exit status. */
+int td_daemon_run(td_daemon_start_fn start, const struct td_config *options, const char *version,
+		  struct td_shared_state *shared);
 
 #endif

@@ -166,7 +166,7 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 
 static bool append_protection(struct td_buf *out, const struct td_endpoints_state *state)
 {
-	if (!state->is_controller)
+	if (!state->knows_protection)
 		return true;
 	return append(out, "ticdc_drain_protection_lost", "gauge",
 		      "1 while a new TiCDC pod should get a sidecar, and would get none.",

@@ -18,8 +18,8 @@ struct td_endpoints_state {
 	int64_t wall_ms;
 	uint64_t kube_failures;
 	bool hook_waits, settings_are_valid;
-	/* Only the controller reports protection_lost. */
-	bool is_controller;
+	/* The metric of protection_lost exists only if knows_protection is set. */
+	bool knows_protection;
 	bool protection_lost;
 };
 

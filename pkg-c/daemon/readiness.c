@@ -45,6 +45,7 @@ enum step { SELECTED, HOOK, RIGHTS, ANSWERS, REGISTERED, DRAINABLE, MOVABLE, CAU
 
 struct td_readiness {
 	const struct td_context *context;
+	enum td_readiness_scope scope;
 	/* What the command of TiCDC's preStop hook must contain, as in ":8321/stop". */
 	char hook[32];
 	bool *was_ready;
@@ -121,7 +122,7 @@ static void rest(struct td_readiness *ready)
 	ready->is_again = true;
 	ready->is_told = false;
 	ready->missing[0] = '\0';
-	if (!ready->context->config->preflight)
+	if (ready->scope == TD_READY_WHEN_DRAINABLE)
 		td_timer_arm(ready->timer, AGAIN_MS);
 }
 
@@ -139,6 +140,12 @@ static void go_on(struct td_readiness *ready)
 	} else {
 		td_timer_arm(ready->timer, 0);
 	}
+}
+
+static void skip_remaining_checks(struct td_readiness *ready)
+{
+	ready->step = READY - 1;
+	go_on(ready);
 }
 
 /* ---- the pod, and the daemon's permissions ---- */
@@ -168,9 +175,9 @@ static void check_selected(struct td_readiness *ready)
 		retry_listing(ready, td_informer_last_error(o->pods));
 		return;
 	}
-	if (o->config->preflight)
-		ready->step = CAUGHT_UP;
-	if (o->config->preflight || td_informer_get(o->pods, o->pod_name))
+	if (ready->scope == TD_READY_WHEN_PODS_LISTED)
+		skip_remaining_checks(ready);
+	else if (td_informer_get(o->pods, o->pod_name))
 		go_on(ready);
 	else
 		retry(ready,
@@ -330,8 +337,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		     "ones may have to leave "
 		     "first");
 		/* A process that has not joined cannot be asked about the cluster. */
-		ready->step = CAUGHT_UP;
-		go_on(ready);
+		skip_remaining_checks(ready);
 	}
 }
 
@@ -468,12 +474,14 @@ static void step(void *userdata)
 	}
 }
 
-struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
+struct td_readiness *td_readiness_new(const struct td_context *context,
+				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family)
 {
 	struct td_readiness *ready = td_alloc(sizeof(*ready));
 
 	*ready = (struct td_readiness){.context = context,
+				       .scope = scope,
 				       .was_ready = was_ready,
 				       .family = family,
 				       .began_ms = td_loop_now_ms(context->loop),

@@ -10,7 +10,16 @@
 
 struct td_readiness;
 
-struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
+enum td_readiness_scope {
+	/* All checks, for a pod with a TiCDC. */
+	TD_READY_WHEN_DRAINABLE,
+	/* Only the first check, for a pod without a TiCDC. */
+	TD_READY_WHEN_PODS_LISTED,
+};
+
+/* *was_ready and *family are read and set, and outlive a restart of the daemon. */
+struct td_readiness *td_readiness_new(const struct td_context *context,
+				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family);
 struct td_readiness *td_readiness_free(struct td_readiness *ready);
 

@@ -19,15 +19,13 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#define TURN_MS 10000 /* each daemon gets this time before the next daemon tries, too */
-/* The controller's turn comes early, because only it may have a different password. */
-#define CONTROLLER_RANK_MAX 2
-#define FRESH_MS 10000	  /* so long a live read, or a failure, counts as current */
-#define RESTART_MS 1000	  /* between two stays in HELPING */
-#define JOIN_MS 5000	  /* between two checks of a process that has not joined */
-#define RETRY_MS 3000	  /* after a live read that has failed */
-#define BACKOFF_MS 10000  /* after a suspicion that was wrong */
-#define CLOSING_MS 300000 /* so long a final status is retried */
+#define RANK_DELAY_MS 10000 /* each daemon gets this time before the next daemon tries, too */
+#define FRESH_MS 10000	    /* so long a live read, or a failure, counts as current */
+#define RESTART_MS 1000	    /* between two stays in HELPING */
+#define JOIN_MS 5000	    /* between two checks of a process that has not joined */
+#define RETRY_MS 3000	    /* after a live read that has failed */
+#define BACKOFF_MS 10000    /* after a suspicion that was wrong */
+#define CLOSING_MS 300000   /* so long a final status is retried */
 
 enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 
@@ -73,6 +71,7 @@ struct entry {
 
 struct td_remote_drain {
 	const struct td_context *context;
+	struct td_remote_drain_options options;
 	struct td_timer *timer;
 	int64_t wake_ms; /* collected during a reconcile */
 	LIST_HEAD(entries, entry) entries;
@@ -100,22 +99,25 @@ static bool elapsed_or_requeue(const struct entry *entry, int64_t due_ms)
 
 /* ---- this daemon ---- */
 
-static bool can_help(const struct td_context *context)
+static bool can_help(const struct td_remote_drain *remote)
 {
+	const struct td_context *context = remote->context;
 	const struct td_kube_object *self =
 		td_pod_find(context->pods, context->pod_name, context->pod_uid);
 
-	return context->config->preflight || (self && td_help_is_available(td_pod_of(self)));
+	if (!remote->options.needs_ready_pod)
+		return true;
+	return self && td_help_is_available(td_pod_of(self));
 }
 
 /* How long this daemon leaves a pod to the daemons before it. */
-static int64_t turn_ms(const struct td_context *context)
+static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 {
-	int64_t rank = td_pod_rank(context->pods, context->pod_name);
+	unsigned rank = td_pod_rank(remote->context->pods, remote->context->pod_name);
 
-	if (context->config->preflight && rank > CONTROLLER_RANK_MAX)
-		rank = CONTROLLER_RANK_MAX;
-	return rank * TURN_MS;
+	if (rank > remote->options.rank_max)
+		rank = remote->options.rank_max;
+	return (int64_t)rank * RANK_DELAY_MS;
 }
 
 /* ---- what the caches say ---- */
@@ -193,7 +195,7 @@ static void start_probe_if_due(struct entry *entry)
 	if (entry->probe || !pod->deletion_deadline_wall_ms || !pod->ip[0] ||
 	    pod->sidecar != TD_SIDECAR_RUNS)
 		return;
-	if (can_help(context) && turn_ms(context) == 0)
+	if (can_help(entry->remote) && rank_delay_ms(entry->remote) == 0)
 		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
 }
 
@@ -324,10 +326,10 @@ static void watch(struct entry *entry)
 	int64_t due_ms = entry->since_ms + td_help_patience_ms(cause);
 	char name[TD_NAME_MAX];
 
-	if (cause == TD_CAUSE_NONE || entry->read || !can_help(context))
+	if (cause == TD_CAUSE_NONE || entry->read || !can_help(entry->remote))
 		return;
 	if (cause != TD_CAUSE_RESUME)
-		due_ms += turn_ms(context);
+		due_ms += rank_delay_ms(entry->remote);
 	if (!elapsed_or_requeue(entry, due_ms) || !elapsed_or_requeue(entry, entry->next_read_ms))
 		return;
 	object_name(entry, name);
@@ -410,7 +412,7 @@ static bool pin_process(struct entry *entry)
 /* Returns why the help must stop, or NULL. */
 static const char *find_change(struct entry *entry)
 {
-	if (!can_help(entry->remote->context))
+	if (!can_help(entry->remote))
 		return "helper_unavailable";
 	if (!has_same_object(entry))
 		return "other_request";
@@ -473,18 +475,18 @@ static void begin_closing(struct entry *entry)
  * Returns true if there is a target for that now. */
 static bool adopt_orphan(struct entry *entry)
 {
-	const struct td_context *context = entry->remote->context;
 	const struct td_kube_object *report = cached_object(entry);
 	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
 	bool is_lost = entry->pod.is_node_lost && !has_helper;
 	/* After a forced deletion the pod's own sidecar runs on for a moment. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_CAUSE_NO_STATUS);
 
-	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(context)) {
+	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {
 		entry->state = CLOSED;
 		return false;
 	}
-	if (!elapsed_or_requeue(entry, entry->since_ms + patience_ms + turn_ms(context)))
+	if (!elapsed_or_requeue(entry,
+				entry->since_ms + patience_ms + rank_delay_ms(entry->remote)))
 		return false;
 	create_target(entry, is_lost ? report : NULL);
 	return true;
@@ -591,11 +593,13 @@ static void reconcile(void *userdata)
 			     remote->wake_ms - td_loop_now_ms(remote->context->loop));
 }
 
-struct td_remote_drain *td_remote_drain_new(const struct td_context *context)
+struct td_remote_drain *td_remote_drain_new(const struct td_context *context,
+					    const struct td_remote_drain_options *options)
 {
 	struct td_remote_drain *remote = td_alloc(sizeof(*remote));
 
 	remote->context = context;
+	remote->options = *options;
 	remote->timer = td_timer_new(context->loop, reconcile, remote);
 	return remote;
 }

@@ -15,7 +15,15 @@
 
 struct td_remote_drain;
 
-struct td_remote_drain *td_remote_drain_new(const struct td_context *context);
+struct td_remote_drain_options {
+	/* The daemon helps only while the cache shows its pod as Ready and not terminating. */
+	bool needs_ready_pod;
+	/* The daemon waits for at most so many daemons before it. */
+	unsigned rank_max;
+};
+
+struct td_remote_drain *td_remote_drain_new(const struct td_context *context,
+					    const struct td_remote_drain_options *options);
 struct td_remote_drain *td_remote_drain_free(struct td_remote_drain *remote);
 
 /* Call it when a pod or a DrainRequest has changed. */

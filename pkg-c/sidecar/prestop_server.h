@@ -15,13 +15,11 @@
 #ifndef TD_SIDECAR_PRESTOP_SERVER_H
 #define TD_SIDECAR_PRESTOP_SERVER_H
 
+#include "api/pod.h"
 #include "base/error.h"
 #include "net/loop.h"
 
 enum td_hook { TD_HOOK_TICDC, TD_HOOK_SIDECAR, TD_HOOK_COUNT };
-
-/* The network namespace of the pod: its own, or the host's. */
-enum td_network { TD_NETWORK_UNKNOWN, TD_NETWORK_POD, TD_NETWORK_HOST };
 
 struct td_gate;
 

@@ -35,6 +35,7 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 static void start_daemon(struct pod *pod)
 {
 	struct daemon *daemon = td_alloc(sizeof(*daemon));
+	td_daemon_start_fn start;
 	struct td_error err;
 
 	*daemon = (struct daemon){.pod = pod, .loop = td_loop_new()};
@@ -45,7 +46,8 @@ static void start_daemon(struct pod *pod)
 	sim_share_clock(daemon->loop, pod->first_loop);
 	sim_name_process(daemon->loop, pod->name);
 	load_options(pod, &daemon->options);
-	if (!td_app_start(daemon->loop, &daemon->options, "simulated", pod->kept, &err))
+	start = daemon->options.preflight ? td_controller_start : td_sidecar_start;
+	if (!start(&(struct td_daemon_args){daemon->loop, &daemon->options, "simulated", pod->kept}, &err))
 		sim_fail("a daemon does not start: %s", err.text);
 }
 

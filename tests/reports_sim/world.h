@@ -20,7 +20,8 @@
 #include "../simulation/ticdc.h"
 #include "../virtual/apiserver.h"
 #include "../virtual/sim.h"
-#include "daemon/daemon.h"
+#include "controller/role.h"
+#include "sidecar/role.h"
 #include "net/http_server.h"
 
 #define SECOND INT64_C(1000)

@@ -39,7 +39,7 @@ struct test {
 	struct td_core core;
 	const char *not_ready;
 	bool settings_are_right;
-	bool is_controller;
+	bool knows_protection;
 	bool protection_lost;
 	int status; /* of the answer */
 	struct td_buf answer;
@@ -85,7 +85,7 @@ static void look(struct td_endpoints_state *ret, void *userdata)
 					   .core = &test->core,
 					   .drains = &test->drains,
 					   .wall_ms = 11100000, /* 03:05:00 */
-					   .is_controller = test->is_controller,
+					   .knows_protection = test->knows_protection,
 					   .protection_lost = test->protection_lost,
 					   .settings_are_valid = test->settings_are_right};
 }
@@ -212,7 +212,7 @@ static void metrics_tell_whether_the_settings_are_right(void **state)
 static void report_protection(struct test *test)
 {
 	assert_null(strstr(get(test, "/metrics"), "ticdc_drain_protection_lost"));
-	test->is_controller = true;
+	test->knows_protection = true;
 	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_protection_lost 0\n"));
 	test->protection_lost = true;
 	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_protection_lost 1\n"));

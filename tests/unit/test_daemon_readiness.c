@@ -39,7 +39,7 @@ struct test {
 	int64_t wait_ms, lag_ms; /* for replication; of the one changefeed */
 	const char *drains_json;
 	const char *selected; /* instead of my pod */
-	bool is_preflight;
+	enum td_readiness_scope scope;
 	const char *said_of_ticdc; /* by the kubelet */
 	char *user;
 	int grace_s;
@@ -157,7 +157,6 @@ static void start(struct test *test)
 					  .ticdc_password_file = (char *)(test->lack == SECRET ? "/nope/password" : ""),
 					  .pod_selector = (char *)"app=ticdc",
 					  .gate_port = 8321,
-					  .preflight = test->is_preflight,
 					  .replication_lag_seconds = 10,
 					  .replication_wait_seconds = test->wait_ms / 1000};
 	*context = (struct td_context){.config = &test->config,
@@ -169,7 +168,7 @@ static void start(struct test *test)
 				       .process.name = test->peer.server + strlen("http://")};
 	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
 	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed}, &test->pods, &test->drains);
-	test->ready = td_readiness_new(context, &test->was_ready, &test->family);
+	test->ready = td_readiness_new(context, test->scope, &test->was_ready, &test->family);
 	assert_non_null(test->ready);
 }
 
@@ -295,9 +294,9 @@ static void a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_noth
 	stop(&enough);
 }
 
-static void preflight_pod_is_ready_before_there_is_a_ticdc(void **state)
+static void the_controller_is_ready_before_there_is_a_ticdc(void **state)
 {
-	struct test test = {.selected = "", .is_preflight = true};
+	struct test test = {.selected = "", .scope = TD_READY_WHEN_PODS_LISTED};
 
 	(void)state;
 	start(&test);
@@ -449,7 +448,7 @@ int main(void)
 		cmocka_unit_test(a_ticdc_that_does_not_run_is_told_from_a_wrong_port),
 		cmocka_unit_test(a_refused_user_is_told_from_a_missing_one),
 		cmocka_unit_test(a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_nothing),
-		cmocka_unit_test(preflight_pod_is_ready_before_there_is_a_ticdc),
+		cmocka_unit_test(the_controller_is_ready_before_there_is_a_ticdc),
 		cmocka_unit_test(who_has_not_joined_for_a_minute_does_not_stop_the_rollout),
 		cmocka_unit_test(an_unclear_answer_does_not_stop_the_rollout_and_a_refused_user_does),
 		cmocka_unit_test(it_waits_for_changefeeds_that_replicated_when_its_predecessor_left),

@@ -51,7 +51,8 @@ static void start(struct test *test, const char *pods, const char *drains)
 	open_sidecar_port(test);
 	cluster_start(&test->cluster, pods, drains, enqueue, test);
 	test->cluster.config.listen = test->listen;
-	test->remote = td_remote_drain_new(&test->cluster.context);
+	test->remote = td_remote_drain_new(&test->cluster.context,
+					   &(struct td_remote_drain_options){.needs_ready_pod = true, .rank_max = 9});
 	(void)cluster_run(&test->cluster, 100);
 }
 

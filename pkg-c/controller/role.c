@@ -1,0 +1,65 @@
+/* Adds the rollout to a daemon. New settings are used without a probe, because this pod has no
+ * TiCDC to probe them with. */
+#include "controller/role.h"
+
+#include "base/memory.h"
+#include "controller/controller.h"
+#include "controller/pod_info.h"
+
+#include <stdlib.h>
+
+/* The controller helps a pod before the third sidecar does. All sidecars have their password from
+ * one Secret, so only the controller may have a different password. */
+#define HELPER_RANK_MAX 2
+
+struct process {
+	struct td_daemon daemon;
+	struct td_config config;
+	struct td_controller *controller;
+};
+
+static void enqueue(void *userdata)
+{
+	struct process *process = userdata;
+
+	td_controller_enqueue(process->controller);
+}
+
+static void add_state(struct td_endpoints_state *state, void *userdata)
+{
+	const struct process *process = userdata;
+
+	state->knows_protection = true;
+	state->protection_lost = td_controller_protection_lost(process->controller);
+}
+
+static const struct td_daemon_role role = {
+	.pod_size = sizeof(struct td_pod_info),
+	.pod_from_json = td_pod_info_from_json,
+	.readiness = TD_READY_WHEN_PODS_LISTED,
+	.remote_drain = {.needs_ready_pod = false, .rank_max = HELPER_RANK_MAX},
+	.enqueue = enqueue,
+	.add_state = add_state,
+};
+
+static const char *getenv_or_empty(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value ? value : "";
+}
+
+bool td_controller_start(const struct td_daemon_args *args, struct td_error *err)
+{
+	/* These are not options, because the image of an older release would not start with them.
+	 */
+	const char *made_with = getenv_or_empty("TICDC_DRAIN_TEMPLATE");
+	const char *token_file = getenv_or_empty("TICDC_DRAIN_SIDECAR_TOKEN");
+	struct process *process = td_alloc(sizeof(*process));
+
+	td_settings_load(&process->config, args->options, &args->shared->settings);
+	if (!td_daemon_init(&process->daemon, args, &process->config, &role, process, err))
+		return false;
+	process->controller = td_controller_new(&process->daemon.context, made_with, token_file);
+	return td_daemon_start(&process->daemon, err);
+}

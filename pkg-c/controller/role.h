@@ -1,0 +1,11 @@
+/* The controller: the role that runs in a Deployment of its own (--preflight), without a TiCDC. It
+ * rolls the sidecar out, and drains the pods that no sidecar can drain. */
+#ifndef TD_CONTROLLER_ROLE_H
+#define TD_CONTROLLER_ROLE_H
+
+#include "daemon/daemon.h"
+
+/* The controller's entry point, a td_daemon_start_fn. */
+bool td_controller_start(const struct td_daemon_args *args, struct td_error *err);
+
+#endif

@@ -1,0 +1,115 @@
+/* Adds the gate, the drain of the local pod and the probe of new settings to a daemon. */
+#include "sidecar/role.h"
+
+#include "base/memory.h"
+#include "sidecar/local_drain.h"
+#include "sidecar/settings_probe.h"
+
+#include <limits.h>
+#include <string.h>
+
+struct sidecar {
+	struct td_daemon daemon;
+	/* The settings in use. Their connection settings are the last that have worked. */
+	struct td_config config;
+	/* The same with the newest connection settings, which are being probed. */
+	struct td_config candidate;
+	struct td_context candidate_context;
+	/* Why the candidate does not work. The code is TD_OK if nothing is known against it. */
+	struct td_error candidate_error;
+	struct td_gate *gate;
+	struct td_local_drain *local_drain;
+};
+
+static void enqueue(void *userdata)
+{
+	struct sidecar *sidecar = userdata;
+
+	td_local_drain_enqueue(sidecar->local_drain);
+}
+
+static void add_state(struct td_endpoints_state *state, void *userdata)
+{
+	const struct sidecar *sidecar = userdata;
+
+	state->core = td_local_drain_core(sidecar->local_drain);
+	state->hook_waits = td_gate_waiting_since_ms(sidecar->gate, TD_HOOK_TICDC) != INT64_MAX;
+	if (sidecar->candidate_error.code != TD_OK)
+		state->settings_are_valid = false;
+}
+
+static bool listen_at_gate(void *userdata, struct td_error *err)
+{
+	struct sidecar *sidecar = userdata;
+
+	return td_gate_listen(sidecar->gate, (int)sidecar->config.gate_port, err);
+}
+
+static const struct td_daemon_role role = {
+	.pod_size = sizeof(struct td_pod),
+	.pod_from_json = td_pod_from_json,
+	.readiness = TD_READY_WHEN_DRAINABLE,
+	.remote_drain = {.needs_ready_pod = true, .rank_max = UINT_MAX},
+	.enqueue = enqueue,
+	.add_state = add_state,
+	.listen = listen_at_gate,
+};
+
+/* The connection settings stay until newer settings have reached TiCDC, too. After a restart of the
+ * container they are those of the options, because the file may have become wrong meanwhile. */
+static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
+{
+	td_settings_load(&sidecar->config, args->options, &args->shared->settings);
+	td_settings_restore(&sidecar->candidate, args->options, &args->shared->connection_settings);
+	td_config_swap_connection(&sidecar->config, &sidecar->candidate);
+}
+
+static void on_candidate_probed(const struct td_error *err, void *userdata)
+{
+	struct sidecar *sidecar = userdata;
+	struct td_daemon *daemon = &sidecar->daemon;
+	bool is_new_error = strcmp(sidecar->candidate_error.text, err->text) != 0;
+
+	if (err->code == TD_OK) {
+		daemon->args.shared->connection_settings = daemon->args.shared->settings;
+		td_daemon_restart(daemon);
+	} else if (is_new_error && td_readiness_ticdc_responds(daemon->readiness)) {
+		td_daemon_reject_settings(daemon, err);
+		sidecar->candidate_error = *err;
+	}
+}
+
+static void probe_candidate(struct sidecar *sidecar)
+{
+	sidecar->candidate_context = td_daemon_new_context(&sidecar->daemon, &sidecar->candidate);
+	(void)td_settings_probe_new(&sidecar->candidate_context, &sidecar->config,
+				    on_candidate_probed, sidecar);
+}
+
+static void create_local_drain(struct sidecar *sidecar, struct td_shared_state *shared)
+{
+	const struct td_context *context = &sidecar->daemon.context;
+	struct td_local_drain_options options = {.context = context,
+						 .termination = &shared->termination,
+						 .process = &shared->process,
+						 .network = &shared->network,
+						 .family = &shared->family};
+
+	sidecar->gate = td_gate_new(context->loop, context->namespace_, context->pod_name,
+				    &shared->network, enqueue, sidecar);
+	options.gate = sidecar->gate;
+	sidecar->local_drain = td_local_drain_new(&options);
+}
+
+bool td_sidecar_start(const struct td_daemon_args *args, struct td_error *err)
+{
+	struct sidecar *sidecar = td_alloc(sizeof(*sidecar));
+
+	load_settings(sidecar, args);
+	if (!td_daemon_init(&sidecar->daemon, args, &sidecar->config, &role, sidecar, err))
+		return false;
+	create_local_drain(sidecar, args->shared);
+	if (!td_config_connection_equal(&sidecar->config, &sidecar->candidate))
+		probe_candidate(sidecar);
+	return td_daemon_start(&sidecar->daemon, err);
+}
