@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define TRIES 60
+#define TRIES_MAX 60
 
 int wait_at_gate(const char *port)
 {
@@ -15,7 +15,7 @@ int wait_at_gate(const char *port)
 	char url[64];
 
 	(void)snprintf(url, sizeof(url), "http://localhost:%.5s/stop/sidecar", port);
-	for (int i = 0; curl && code != CURLE_OK && i < TRIES; i++) {
+	for (int i = 0; curl && code != CURLE_OK && i < TRIES_MAX; i++) {
 		if (i > 0)
 			(void)sleep(1);
 		(void)curl_easy_setopt(curl, CURLOPT_URL, url);

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define END_MARK "drain.ticdc.dev/ended"
+#define FINISHED_ANNOTATION "drain.ticdc.dev/ended"
 /* The limit of each duration in the spec: a week. */
 #define SECONDS_MAX 604800
 
@@ -22,13 +22,13 @@ const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1",
 /* ---- reading ---- */
 
 /* Stores a validation error, unless the request already has an error. */
-#define complain(drain, ...)                                                                       \
+#define set_invalid(drain, ...)                                                                    \
 	((drain)->invalid[0]                                                                       \
 		 ? (void)0                                                                         \
 		 : td_snprintf_utf8((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
 
 /* Formats a value as JSON for an error message. A long value is cut between two characters. */
-static const char *show(const json_t *value, char into[56])
+static const char *format_value(const json_t *value, char into[56])
 {
 	char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(6));
 
@@ -37,16 +37,16 @@ static const char *show(const json_t *value, char into[56])
 	return into;
 }
 
-static void read_text(struct td_drainrequest *drain, const json_t *spec, const char *field,
-		      char *into, size_t size)
+static void read_string(struct td_drainrequest *drain, const json_t *spec, const char *field,
+			char *into, size_t size)
 {
 	const json_t *value = td_json_get_path(spec, field);
-	char shown[56];
+	char formatted[56];
 
 	if (value && (json_string_length(value) == 0 ||
 		      !td_strlcpy_utf8(into, size, json_string_value(value))))
-		complain(drain, "spec.%s: %s is not a text of 1 to %zu characters", field,
-			 show(value, shown), size - 1);
+		set_invalid(drain, "spec.%s: %s is not a text of 1 to %zu characters", field,
+			    format_value(value, formatted), size - 1);
 }
 
 static int64_t read_number(struct td_drainrequest *drain, const json_t *spec, const char *field,
@@ -54,38 +54,39 @@ static int64_t read_number(struct td_drainrequest *drain, const json_t *spec, co
 {
 	const json_t *value = td_json_get_path(spec, field);
 	int64_t number = json_integer_value(value);
-	char shown[56];
+	char formatted[56];
 
 	if (!value)
 		return absent;
 	if (json_is_integer(value) && number >= min && number <= SECONDS_MAX)
 		return number;
-	complain(drain, "spec.%s: %s is not a whole number from %lld to %d", field,
-		 show(value, shown), (long long)min, SECONDS_MAX);
+	set_invalid(drain, "spec.%s: %s is not a whole number from %lld to %d", field,
+		    format_value(value, formatted), (long long)min, SECONDS_MAX);
 	return absent;
 }
 
 static void read_spec(struct td_drainrequest *drain, const json_t *spec)
 {
 	const json_t *dry_run = td_json_get_path(spec, "dryRun");
-	char shown[56], other[56];
+	char formatted[56], other[56];
 
-	read_text(drain, spec, "podName", drain->pod, sizeof(drain->pod));
-	read_text(drain, spec, "captureID", drain->capture, sizeof(drain->capture));
-	read_text(drain, spec, "podUID", drain->report_of, sizeof(drain->report_of));
+	read_string(drain, spec, "podName", drain->pod, sizeof(drain->pod));
+	read_string(drain, spec, "captureID", drain->capture, sizeof(drain->capture));
+	read_string(drain, spec, "podUID", drain->report_of, sizeof(drain->report_of));
 	drain->timeout_s = read_number(drain, spec, "timeoutSeconds", 1, 0);
 	drain->ttl_s = read_number(drain, spec, "ttlSecondsAfterFinished", 0, -1);
 	drain->dry_run = json_is_true(dry_run);
 	if (dry_run && !json_is_boolean(dry_run))
-		complain(drain, "spec.dryRun: %s is neither true nor false", show(dry_run, shown));
+		set_invalid(drain, "spec.dryRun: %s is neither true nor false",
+			    format_value(dry_run, formatted));
 	if (drain->pod[0] && drain->capture[0])
-		complain(
+		set_invalid(
 			drain,
 			"spec.podName and spec.captureID are both given (%s, %s): give exactly one",
-			show(td_json_get_path(spec, "podName"), shown),
-			show(td_json_get_path(spec, "captureID"), other));
+			format_value(td_json_get_path(spec, "podName"), formatted),
+			format_value(td_json_get_path(spec, "captureID"), other));
 	if (!drain->pod[0] && !drain->capture[0])
-		complain(drain, "spec.podName or spec.captureID is missing: give exactly one");
+		set_invalid(drain, "spec.podName or spec.captureID is missing: give exactly one");
 }
 
 /* Copies a string that consists only of letters. Any other value counts as missing. */
@@ -129,10 +130,10 @@ static const json_t *find_helped(const json_t *object)
 
 const char *td_drainrequest_helper_name(const json_t *object)
 {
-	const json_t *helped = find_helped(object);
+	const json_t *helped_condition = find_helped(object);
 
-	return td_json_string_equals(helped, "status", "True")
-		       ? td_json_get_string_or(helped, "message", "")
+	return td_json_string_equals(helped_condition, "status", "True")
+		       ? td_json_get_string_or(helped_condition, "message", "")
 		       : "";
 }
 
@@ -140,7 +141,7 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 {
 	struct td_drainrequest *ret = value;
 	const json_t *status = td_json_get_path(object, "status");
-	const json_t *helped = find_helped(object);
+	const json_t *helped_condition = find_helped(object);
 	const char *selector = td_json_get_string(status, "selector");
 
 	read_spec(ret, td_json_get_path(object, "spec"));
@@ -153,16 +154,19 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->is_dry_run = td_json_string_equals(status, "phase", "DryRun");
 	ret->is_unresponsive = td_json_string_equals(status, "reason", "NoAnswer");
 	ret->has_finished_annotation =
-		json_object_get(td_json_get_path(object, "metadata.annotations"), END_MARK) != NULL;
+		json_object_get(td_json_get_path(object, "metadata.annotations"),
+				FINISHED_ANNOTATION) != NULL;
 	/* A report that was reopened loses its mark only with a second write. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
 		ret->is_finished = ret->finished_wall_ms != 0 || ret->has_finished_annotation;
-	if (td_json_get_string(helped, "status")) {
-		ret->help = td_json_string_equals(helped, "status", "True") ? TD_HELP_GIVEN
-									    : TD_HELP_WANTED;
-		ret->helper = td_hash_string(td_json_get_string_or(helped, "message", ""));
+	if (td_json_get_string(helped_condition, "status")) {
+		ret->help = td_json_string_equals(helped_condition, "status", "True")
+				    ? TD_HELP_GIVEN
+				    : TD_HELP_WANTED;
+		ret->helper =
+			td_hash_string(td_json_get_string_or(helped_condition, "message", ""));
 	}
 	ret->initial =
 		(struct td_work_counts){.maintainers = read_total(object, "status.changefeeds"),
@@ -201,7 +205,7 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 
-bool td_drain_is_provisional(const struct td_drainrequest *drain)
+bool td_drainrequest_is_provisional(const struct td_drainrequest *drain)
 {
 	return drain->report_of[0] && drain->is_finished && drain->help == TD_HELP_GIVEN &&
 	       !drain->has_finished_annotation;
@@ -223,8 +227,8 @@ bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 
 /* ---- choosing ---- */
 
-static bool is_about(const struct td_drainrequest *drain, const char *pod, const char *pod_uid,
-		     const char *capture)
+static bool is_open_request_for(const struct td_drainrequest *drain, const char *pod,
+				const char *pod_uid, const char *capture)
 {
 	if (drain->is_finished || drain->invalid[0] || drain->report_of[0])
 		return false;
@@ -252,7 +256,7 @@ const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_info
 
 	*ret_other = NULL;
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		if (!is_about(td_drainrequest_of(object), pod, pod_uid, capture))
+		if (!is_open_request_for(td_drainrequest_of(object), pod, pod_uid, capture))
 			continue;
 		if (chosen &&
 		    !comes_before(td_drainrequest_of(object), td_drainrequest_of(chosen))) {
@@ -350,7 +354,7 @@ json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64
 
 json_t *td_drainrequest_finished_patch(const char *phase)
 {
-	return json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", END_MARK, phase);
+	return json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", FINISHED_ANNOTATION, phase);
 }
 
 void td_drainrequest_require_version(json_t *patch, const char *version)
@@ -362,93 +366,111 @@ void td_drainrequest_require_version(json_t *patch, const char *version)
 }
 
 /* Formats a progress field as "moved/total". In a dry run it is the amount that the pod holds. */
-static json_t *moved(const struct td_core *core, uint32_t now, uint32_t initial)
+static json_t *format_progress(const struct td_core *core, uint32_t now, uint32_t initial)
 {
 	if (core->state == TD_STATE_DRY_RUN)
 		return json_sprintf("%u", now);
 	return json_sprintf("%u/%u", now < initial ? initial - now : 0, initial);
 }
 
-static json_t *date(const struct td_drainrequest_status_input *facts, int64_t at_ms)
+static json_t *format_date(const struct td_drainrequest_status_input *input, int64_t at_ms)
 {
 	char text[TD_TIME_TEXT_MAX];
 
 	if (!at_ms)
 		return json_null();
-	td_time_format(facts->wall_ms + at_ms - facts->now_ms, text);
+	td_time_format(input->wall_ms + at_ms - input->now_ms, text);
 	return json_string(text);
 }
 
-static bool is_progressing(const struct td_drain_status *summary)
+static bool is_progressing(const struct td_drain_status *status)
 {
-	return strcmp(summary->phase, "Pending") == 0 || strcmp(summary->phase, "Draining") == 0;
+	return strcmp(status->phase, "Pending") == 0 || strcmp(status->phase, "Draining") == 0;
 }
 
 /* Builds a condition. Its lastTransitionTime is the start of the drain until the drain ends. */
-static json_t *condition(const struct td_drainrequest_status_input *facts, const char *type,
-			 bool is_true, const char *message)
+static json_t *new_condition(const struct td_drainrequest_status_input *input, const char *type,
+			     bool is_true, const char *message)
 {
 	bool has_begun =
-		is_progressing(facts->status) && facts->core && facts->core->desired.since_ms;
+		is_progressing(input->status) && input->core && input->core->desired.since_ms;
 
-	return json_pack("{s:s, s:s, s:s, s:o, s:o}", "type", type, "status",
-			 is_true ? "True" : "False", "reason", facts->status->reason, "message",
-			 td_message_with_namespace(message, facts->namespace_),
-			 "lastTransitionTime",
-			 date(facts, has_begun ? facts->core->desired.since_ms : facts->now_ms));
+	return json_pack(
+		"{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False",
+		"reason", input->status->reason, "message",
+		td_message_with_namespace(message, input->namespace_), "lastTransitionTime",
+		format_date(input, has_begun ? input->core->desired.since_ms : input->now_ms));
 }
 
 /* Builds the condition Helped, which names the writer. Returns NULL for the pod's own sidecar. */
-static json_t *helped(const struct td_drainrequest_status_input *facts)
+static json_t *helped_condition(const struct td_drainrequest_status_input *input)
 {
-	if (facts->status->wants_help)
-		return condition(facts, "Helped", false, facts->status->message);
-	return facts->helper ? condition(facts, "Helped", true, facts->helper) : NULL;
+	if (input->status->wants_help)
+		return new_condition(input, "Helped", false, input->status->message);
+	return input->helper ? new_condition(input, "Helped", true, input->helper) : NULL;
 }
 
-static void add_core(json_t *status, const struct td_drainrequest_status_input *facts)
+static void set_field(json_t *fields, const char *name, json_t *value)
 {
-	const struct td_core *core = facts->core;
+	(void)json_object_set_new(fields, name, value);
+}
 
-	(void)json_object_set_new(status, "startTime", date(facts, core->desired.since_ms));
-	(void)json_object_set_new(status, "deadline", date(facts, core->desired.deadline_ms));
+static void add_capture_fields(json_t *fields, const struct td_drainrequest_status_input *input)
+{
+	const struct td_core *core = input->core;
+
+	set_field(fields, "startTime", format_date(input, core->desired.since_ms));
+	set_field(fields, "deadline", format_date(input, core->desired.deadline_ms));
 	/* A restarted daemon does not know the ID yet, and must not erase the ID that the totals
 	 * belong to. */
 	if (core->status.id[0])
-		(void)json_object_set_new(status, "captureID", json_string(core->status.id));
-	(void)json_object_set_new(status, "family", json_string(td_family_name(core->family)));
+		set_field(fields, "captureID", json_string(core->status.id));
+	set_field(fields, "family", json_string(td_family_name(core->family)));
 	if (!core->initial_known)
 		return;
-	(void)json_object_set_new(
-		status, "changefeeds",
-		core->family == TD_FAMILY_CLASSIC
-			? json_null()
-			: moved(core, core->counts.maintainers, core->initial.maintainers));
-	(void)json_object_set_new(status, "tables",
-				  moved(core, core->counts.dispatchers, core->initial.dispatchers));
+	/* In the classic family a changefeed runs at no single capture. */
+	if (core->family == TD_FAMILY_CLASSIC)
+		set_field(fields, "changefeeds", json_null());
+	else
+		set_field(
+			fields, "changefeeds",
+			format_progress(core, core->counts.maintainers, core->initial.maintainers));
+	set_field(fields, "tables",
+		  format_progress(core, core->counts.dispatchers, core->initial.dispatchers));
 }
 
-json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *facts)
+static json_t *new_conditions(const struct td_drainrequest_status_input *input)
 {
-	const struct td_drain_status *summary = facts->status;
-	json_t *status = json_pack(
-		"{s:s, s:s, s:o, s:s*, s:s, s:s, s:o, s:[o, o, o*]}", "phase", summary->phase,
-		"reason", summary->reason, "message",
-		td_message_with_namespace(summary->message, facts->namespace_), "podName",
-		facts->pod[0] ? facts->pod : NULL, "podUID", facts->pod_uid, "selector",
-		facts->selector, "completionTime",
-		facts->is_finished ? date(facts, facts->now_ms) : json_null(), "conditions",
-		condition(facts, "Progressing", is_progressing(summary), summary->message),
-		condition(facts, "Drained", strcmp(summary->phase, "Drained") == 0,
-			  summary->message),
-		helped(facts));
+	const struct td_drain_status *status = input->status;
+	json_t *progressing =
+		new_condition(input, "Progressing", is_progressing(status), status->message);
+	json_t *drained = new_condition(input, "Drained", strcmp(status->phase, "Drained") == 0,
+					status->message);
 
-	if (facts->is_new_process) {
-		(void)json_object_set_new(status, "captureID", json_null());
-		(void)json_object_set_new(status, "changefeeds", json_null());
-		(void)json_object_set_new(status, "tables", json_null());
+	return json_pack("[o, o, o*]", progressing, drained, helped_condition(input));
+}
+
+json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input)
+{
+	const struct td_drain_status *status = input->status;
+	json_t *fields = json_object();
+
+	set_field(fields, "phase", json_string(status->phase));
+	set_field(fields, "reason", json_string(status->reason));
+	set_field(fields, "message", td_message_with_namespace(status->message, input->namespace_));
+	if (input->pod[0])
+		set_field(fields, "podName", json_string(input->pod));
+	set_field(fields, "podUID", json_string(input->pod_uid));
+	set_field(fields, "selector", json_string(input->selector));
+	set_field(fields, "completionTime",
+		  input->is_finished ? format_date(input, input->now_ms) : json_null());
+	set_field(fields, "conditions", new_conditions(input));
+	if (input->is_new_process) {
+		set_field(fields, "captureID", json_null());
+		set_field(fields, "changefeeds", json_null());
+		set_field(fields, "tables", json_null());
 	}
-	if (facts->core)
-		add_core(status, facts);
-	return json_pack("{s:o}", "status", status);
+	if (input->core)
+		add_capture_fields(fields, input);
+	return json_pack("{s:o}", "status", fields);
 }

@@ -95,7 +95,7 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
 /* True if a helper has closed this report, and has not confirmed that at the pod's end. */
-bool td_drain_is_provisional(const struct td_drainrequest *drain);
+bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
 /* True if the daemon in this pod writes the object in a remote drain. */
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod);
@@ -143,7 +143,7 @@ struct td_drainrequest_status_input {
 };
 
 /* Returns a new merge patch for the status. */
-json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *facts);
+json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input);
 
 /* The same for an annotation that outlives the status in a backup: the request has ended and does
  * not run again. A phase of NULL removes it from a report that is reopened. */

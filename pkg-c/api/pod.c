@@ -76,7 +76,7 @@ static bool has_hook(const json_t *container, const char *wanted)
 
 /* True if the container's preStop command contains the gate's URL, as in
  * "http://localhost:8321/stop". Any port counts, but a longer path such as /stop.sh does not. */
-static bool waits_at_the_gate(const json_t *container)
+static bool calls_the_gate(const json_t *container)
 {
 	const json_t *word;
 	size_t i;
@@ -97,7 +97,7 @@ static bool waits_at_the_gate(const json_t *container)
 
 /* Returns the name of the only container besides the sidecar, or NULL if there is none or several.
  * With at_the_gate, only containers whose hook calls the gate count. */
-static const char *find_only(const json_t *object, bool at_the_gate)
+static const char *find_only_container(const json_t *object, bool must_call_gate)
 {
 	const char *found = NULL;
 	const json_t *container;
@@ -107,7 +107,7 @@ static const char *find_only(const json_t *object, bool at_the_gate)
 		const char *name = td_json_get_string(container, "name");
 
 		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0 ||
-		    (at_the_gate && !waits_at_the_gate(container)))
+		    (must_call_gate && !calls_the_gate(container)))
 			continue;
 		if (found)
 			return NULL;
@@ -124,9 +124,9 @@ bool td_waiting_reason_is_startup(const char *waiting_reason)
 
 static const char *find_ticdc_name(const json_t *object)
 {
-	const char *name = find_only(object, true);
+	const char *name = find_only_container(object, true);
 
-	return name ? name : find_only(object, false);
+	return name ? name : find_only_container(object, false);
 }
 
 const json_t *td_pod_find_ticdc(const json_t *object)
@@ -221,14 +221,15 @@ static void read_node(const json_t *object, struct td_pod *pod)
 
 void td_pod_from_json(const json_t *object, void *value)
 {
-	const char *leaves = td_json_get_string(object, "metadata.deletionTimestamp");
+	const char *deletion_timestamp = td_json_get_string(object, "metadata.deletionTimestamp");
 	const json_t *ticdc = td_pod_find_ticdc(object);
 	struct td_pod *pod = value;
 
-	if (leaves && !td_time_parse(leaves, &pod->deletion_deadline_wall_ms))
+	if (deletion_timestamp &&
+	    !td_time_parse(deletion_timestamp, &pod->deletion_deadline_wall_ms))
 		pod->deletion_deadline_wall_ms = INT64_MAX;
-	pod->grace_ms = grace_ms(object, leaves ? "metadata.deletionGracePeriodSeconds"
-						: "spec.terminationGracePeriodSeconds");
+	pod->grace_ms = grace_ms(object, deletion_timestamp ? "metadata.deletionGracePeriodSeconds"
+							    : "spec.terminationGracePeriodSeconds");
 	pod->restarts = -1;
 	(void)td_json_get_int(ticdc, "restartCount", &pod->restarts);
 	pod->ready = td_json_string_equals(find_condition(object, "Ready"), "status", "True");
@@ -240,7 +241,7 @@ void td_pod_from_json(const json_t *object, void *value)
 	pod->is_terminal = td_pod_is_terminal(object);
 	pod->is_meant_to_end = strcmp(td_json_get_string_or(object, "spec.restartPolicy", "Always"),
 				      "Always") != 0;
-	pod->has_other_containers = !find_only(object, false);
+	pod->has_other_containers = !find_only_container(object, false);
 	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
 	pod->sidecar_port = read_sidecar_port(object);
 	if (!td_time_parse(td_json_get_string(ticdc, "state.running.startedAt"),
@@ -317,7 +318,7 @@ static const char *domain(const char *address)
 	return dot ? dot : "";
 }
 
-static bool is_near(const char *address, const char *own)
+static bool is_same_domain(const char *address, const char *own)
 {
 	const char *a = domain(address), *b = domain(own);
 	size_t len = strcspn(a, ":");
@@ -340,7 +341,7 @@ bool td_pod_has_address(const struct td_kube_object *pod, const char *address, c
 	if (ip[0] && strlen(ip) == host && memcmp(ip, address, host) == 0)
 		return true;
 	return host >= name && memcmp(pod->name, address, name) == 0 &&
-	       (host == name || address[name] == '.') && is_near(address, own);
+	       (host == name || address[name] == '.') && is_same_domain(address, own);
 }
 
 const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address,

@@ -22,7 +22,7 @@ struct request {
 	struct td_http_exchange *exchange;
 	struct td_kube_call *kube_call;
 	struct td_ticdc_call *ticdc_call;
-	bool rehearsed;
+	bool has_passed_dry_run;
 	char capture[TD_ID_MAX];
 	/* The name of the DrainRequest. */
 	char name[TD_ID_MAX + 16];
@@ -46,22 +46,22 @@ static void reply(struct td_http_exchange *exchange, int status, json_t *body)
 	json_decref(body);
 }
 
-static void refuse(struct td_http_exchange *exchange, int status, const char *code,
-		   const char *message)
+static void reply_error(struct td_http_exchange *exchange, int status, const char *code,
+			const char *message)
 {
 	reply(exchange, status,
 	      json_pack("{s:o, s:s}", "error_msg", td_json_string(message), "error_code", code));
 }
 
-static void end_with_error(struct request *request, int status, const char *code,
-			   const char *message)
+static void finish_with_error(struct request *request, int status, const char *code,
+			      const char *message)
 {
-	refuse(request->exchange, status, code, message);
+	reply_error(request->exchange, status, code, message);
 	request_free(request);
 }
 
 /* Responds with the object's status, under field names in TiCDC's style. */
-static void end_with_object(struct request *request, int status, const json_t *object)
+static void finish_with_object(struct request *request, int status, const json_t *object)
 {
 	reply(request->exchange, status,
 	      json_pack("{s:s, s:s, s:s, s:s, s:O*, s:O*}", "capture_id", request->capture,
@@ -73,25 +73,25 @@ static void end_with_object(struct request *request, int status, const json_t *o
 	request_free(request);
 }
 
-static void end_with_kube_error(struct request *request, const struct td_error *err)
+static void finish_with_kube_error(struct request *request, const struct td_error *err)
 {
 	int status = err->http_status;
 
 	if (status == 404)
-		end_with_error(request, 404, "CDC:ErrCaptureNotExist",
-			       "no drain of this capture was asked for");
+		finish_with_error(request, 404, "CDC:ErrCaptureNotExist",
+				  "no drain of this capture was asked for");
 	else if (status == 401 || status == 403)
-		end_with_error(request, status, "", err->text);
+		finish_with_error(request, status, "", err->text);
 	else
-		end_with_error(request, err->code == TD_ERR_INVALID ? 500 : 502, "", err->text);
+		finish_with_error(request, err->code == TD_ERR_INVALID ? 500 : 502, "", err->text);
 }
 
-static void ask_kube(struct request *request, struct td_kube_request *question,
-		     td_kube_done_fn done)
+static void send_as_caller(struct request *request, struct td_kube_request *kube_request,
+			   td_kube_done_fn done)
 {
-	question->resource = &td_drainrequests;
-	question->token = request->token;
-	request->kube_call = td_kube_start(request->context->kube, question, done, request);
+	kube_request->resource = &td_drainrequests;
+	kube_request->token = request->token;
+	request->kube_call = td_kube_start(request->context->kube, kube_request, done, request);
 }
 
 static void on_read(json_t *object, const struct td_error *err, void *userdata)
@@ -100,49 +100,51 @@ static void on_read(json_t *object, const struct td_error *err, void *userdata)
 
 	request->kube_call = NULL;
 	if (err->code == TD_OK)
-		end_with_object(request, request->rehearsed ? 202 : 200, object);
+		finish_with_object(request, request->has_passed_dry_run ? 202 : 200, object);
 	else
-		end_with_kube_error(request, err);
+		finish_with_kube_error(request, err);
 }
 
 static void read_object(struct request *request)
 {
-	ask_kube(request, &(struct td_kube_request){.verb = TD_KUBE_GET, .name = request->name},
-		 on_read);
+	send_as_caller(request,
+		       &(struct td_kube_request){.verb = TD_KUBE_GET, .name = request->name},
+		       on_read);
 }
 
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
 			void *userdata);
 
-static void on_made(json_t *object, const struct td_error *err, void *userdata)
+static void on_created(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct request *request = userdata;
 	const struct td_context *context = request->context;
 
 	request->kube_call = NULL;
 	if (err->http_status == 409) {
-		request->rehearsed = true;
+		request->has_passed_dry_run = true;
 		read_object(request);
 	} else if (err->code != TD_OK) {
-		end_with_kube_error(request, err);
-	} else if (request->rehearsed) {
-		end_with_object(request, 202, object);
+		finish_with_kube_error(request, err);
+	} else if (request->has_passed_dry_run) {
+		finish_with_object(request, 202, object);
 	} else {
-		request->rehearsed = true;
+		request->has_passed_dry_run = true;
 		request->ticdc_call = td_ticdc_get_captures(context->ticdc, &context->process,
 							    on_captures, request);
 	}
 }
 
-static void make_object(struct request *request)
+static void create_object(struct request *request)
 {
 	json_t *body = td_drainrequest_new(request->name, request->capture);
 
-	ask_kube(request,
-		 &(struct td_kube_request){.verb = TD_KUBE_CREATE,
-					   .query = request->rehearsed ? NULL : td_kube_dry_run,
-					   .body = body},
-		 on_made);
+	send_as_caller(request,
+		       &(struct td_kube_request){
+			       .verb = TD_KUBE_CREATE,
+			       .query = request->has_passed_dry_run ? NULL : td_kube_dry_run,
+			       .body = body},
+		       on_created);
 }
 
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
@@ -152,21 +154,22 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 	request->ticdc_call = NULL;
 	if (err->code != TD_OK)
-		end_with_error(request, 502, "", err->text);
+		finish_with_error(request, 502, "", err->text);
 	else if (td_capture_find(captures, count, request->capture))
-		make_object(request);
+		create_object(request);
 	else
-		end_with_error(request, 404, "CDC:ErrCaptureNotExist",
-			       "TiCDC knows no capture of this id");
+		finish_with_error(request, 404, "CDC:ErrCaptureNotExist",
+				  "TiCDC knows no capture of this id");
 }
 
-static void on_gone(void *userdata)
+static void on_disconnected(void *userdata)
 {
 	request_free(userdata);
 }
 
 /* Validates the HTTP request. Returns NULL if it has already been rejected. */
-static struct request *begin(struct td_http_exchange *exchange, const struct td_context *context)
+static struct request *accept_request(struct td_http_exchange *exchange,
+				      const struct td_context *context)
 {
 	const char *authorization = td_http_header(exchange, "Authorization");
 	struct request *request;
@@ -174,8 +177,8 @@ static struct request *begin(struct td_http_exchange *exchange, const struct td_
 	size_t len;
 
 	if (!authorization || strncasecmp(authorization, BEARER, strlen(BEARER)) != 0) {
-		refuse(exchange, 401, "CDC:ErrCredentialNotFound",
-		       "a bearer token of Kubernetes is needed (kubectl create token)");
+		reply_error(exchange, 401, "CDC:ErrCredentialNotFound",
+			    "a bearer token of Kubernetes is needed (kubectl create token)");
 		return NULL;
 	}
 	id = td_http_parameter(exchange, &len);
@@ -185,8 +188,8 @@ static struct request *begin(struct td_http_exchange *exchange, const struct td_
 			  : NULL;
 	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token),
 					 authorization + strlen(BEARER))) {
-		refuse(exchange, 400, "CDC:ErrAPIInvalidParam",
-		       "no capture id, or a token that is too long");
+		reply_error(exchange, 400, "CDC:ErrAPIInvalidParam",
+			    "no capture id, or a token that is too long");
 		free(request);
 		return NULL;
 	}
@@ -194,21 +197,21 @@ static struct request *begin(struct td_http_exchange *exchange, const struct td_
 	request->exchange = exchange;
 	memcpy(request->capture, id, len);
 	(void)snprintf(request->name, sizeof(request->name), "capture-%s", request->capture);
-	td_http_defer(exchange, on_gone, request);
+	td_http_defer(exchange, on_disconnected, request);
 	return request;
 }
 
 static void on_put(struct td_http_exchange *exchange, void *userdata)
 {
-	struct request *request = begin(exchange, userdata);
+	struct request *request = accept_request(exchange, userdata);
 
 	if (request)
-		make_object(request);
+		create_object(request);
 }
 
 static void on_get(struct td_http_exchange *exchange, void *userdata)
 {
-	struct request *request = begin(exchange, userdata);
+	struct request *request = accept_request(exchange, userdata);
 
 	if (request)
 		read_object(request);

@@ -10,9 +10,9 @@
 #define METRICS_MAX 65536
 /* ticdc_drain_stopping shows a stopped pod for this time, which is longer than any scrape
  * interval. */
-#define TOLD_MS 300000
-#define TOLD_MAX 200
-#define SAME " All sidecars report the same value: use max, not sum."
+#define STOPPING_SHOWN_MS 300000
+#define STOPPING_SERIES_MAX 200
+#define SAME_EVERYWHERE " All sidecars report the same value: use max, not sum."
 
 static void reply_text(struct td_http_exchange *exchange, int status, const char *text)
 {
@@ -36,44 +36,44 @@ static void readyz(struct td_http_exchange *exchange, void *userdata)
 		   state.not_ready ? state.not_ready : "ok\n");
 }
 
-static bool append_head(struct td_buf *out, const char *name, const char *type, const char *help)
+static bool append_header(struct td_buf *out, const char *name, const char *type, const char *help)
 {
 	return td_buf_append_format(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-static bool append(struct td_buf *out, const char *name, const char *type, const char *help,
-		   uint64_t value)
+static bool append_metric(struct td_buf *out, const char *name, const char *type, const char *help,
+			  uint64_t value)
 {
-	return append_head(out, name, type, help) &&
+	return append_header(out, name, type, help) &&
 	       td_buf_append_format(out, "%s %llu\n", name, (unsigned long long)value);
 }
 
 static bool append_version(struct td_buf *out, const char *version)
 {
-	return append_head(out, "ticdc_drain_build_info", "gauge",
-			   "1, with the sidecar's version.") &&
+	return append_header(out, "ticdc_drain_build_info", "gauge",
+			     "1, with the sidecar's version.") &&
 	       td_buf_append_format(out, "ticdc_drain_build_info{version=\"%s\"} 1\n", version);
 }
 
 /* Appends a gauge of remaining work. It has no sample until TiCDC was read, because unknown is not
  * 0. */
-static bool append_left(struct td_buf *out, const char *name, const char *help,
-			const struct td_core *core, uint32_t left)
+static bool append_remaining(struct td_buf *out, const char *name, const char *help,
+			     const struct td_core *core, uint32_t remaining)
 {
-	return append_head(out, name, "gauge", help) &&
-	       (!core->initial_known || td_buf_append_format(out, "%s %u\n", name, left));
+	return append_header(out, name, "gauge", help) &&
+	       (!core->initial_known || td_buf_append_format(out, "%s %u\n", name, remaining));
 }
 
 static bool append_state(struct td_buf *out, const struct td_core *core)
 {
-	bool whole = append_head(out, "ticdc_drain_state", "gauge",
-				 "1 for the current state of the drain of this pod's capture.");
+	bool fits = append_header(out, "ticdc_drain_state", "gauge",
+				  "1 for the current state of the drain of this pod's capture.");
 
 	for (int i = 0; i < TD_STATE_COUNT; i++)
-		whole = whole && td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
-						      td_state_name((enum td_core_state)i),
-						      core->state == (enum td_core_state)i);
-	return whole;
+		fits = fits && td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
+						    td_state_name((enum td_core_state)i),
+						    core->state == (enum td_core_state)i);
+	return fits;
 }
 
 /* ---- how pods have stopped ----
@@ -96,7 +96,7 @@ struct stops {
 
 /* Groups the reports in a single pass: there may be thousands, and any client can cause a
  * scrape. */
-static struct stops sum_up(const struct td_informer *drains)
+static struct stops group_reports(const struct td_informer *drains)
 {
 	const struct td_kube_object *object;
 	struct stops stops = {.count = 0};
@@ -126,14 +126,14 @@ static struct stops sum_up(const struct td_informer *drains)
 static bool append_stops(struct td_buf *out, const struct stops *stops, int figure,
 			 const char *name, const char *help)
 {
-	bool whole = append_head(out, name, "gauge", help);
+	bool fits = append_header(out, name, "gauge", help);
 
 	for (size_t i = 0; i < stops->count; i++)
-		whole = whole && td_buf_append_format(out, "%s{phase=\"%s\",reason=\"%s\"} %lld\n",
-						      name, stops->rows[i].first->phase,
-						      stops->rows[i].first->reason,
-						      (long long)stops->rows[i].figures[figure]);
-	return whole;
+		fits = fits && td_buf_append_format(out, "%s{phase=\"%s\",reason=\"%s\"} %lld\n",
+						    name, stops->rows[i].first->phase,
+						    stops->rows[i].first->reason,
+						    (long long)stops->rows[i].figures[figure]);
+	return fits;
 }
 
 /* Appends a series for each pod that stops or has just stopped. A drain may be shorter than the
@@ -142,35 +142,36 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 {
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
 	const struct td_kube_object *object;
-	int told = 0;
-	bool whole = append_head(
-		out, "ticdc_drain_stopping", "gauge",
-		"1 for each pod that stops, or has stopped in the last 5 minutes, and how." SAME);
+	int series = 0;
+	bool fits = append_header(out, "ticdc_drain_stopping", "gauge",
+				  "1 for each pod that stops, or has stopped in the last 5 "
+				  "minutes, and how." SAME_EVERYWHERE);
 
-	for (size_t i = 0; whole && told < TOLD_MAX && (object = td_informer_at(drains, i)); i++) {
+	for (size_t i = 0;
+	     fits && series < STOPPING_SERIES_MAX && (object = td_informer_at(drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
 		if (!drain->report_of[0] ||
 		    (drain->is_finished &&
-		     (!drain->phase[0] || drain->finished_wall_ms < wall_ms - TOLD_MS)) ||
+		     (!drain->phase[0] || drain->finished_wall_ms < wall_ms - STOPPING_SHOWN_MS)) ||
 		    drain->pod[strspn(drain->pod, letters)])
 			continue;
-		told++;
-		whole = td_buf_append_format(
+		series++;
+		fits = td_buf_append_format(
 			out,
 			"ticdc_drain_stopping{report=\"%s\",stopping_pod=\"%s\",phase=\"%s\"} 1\n",
 			object->name, drain->pod, drain->is_finished ? drain->phase : "Draining");
 	}
-	return whole;
+	return fits;
 }
 
 static bool append_protection(struct td_buf *out, const struct td_endpoints_state *state)
 {
 	if (!state->knows_protection)
 		return true;
-	return append(out, "ticdc_drain_protection_lost", "gauge",
-		      "1 while a new TiCDC pod should get a sidecar, and would get none.",
-		      state->protection_lost);
+	return append_metric(out, "ticdc_drain_protection_lost", "gauge",
+			     "1 while a new TiCDC pod should get a sidecar, and would get none.",
+			     state->protection_lost);
 }
 
 static void metrics(struct td_http_exchange *exchange, void *userdata)
@@ -182,34 +183,36 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 
 	td_buf_init(&out, METRICS_MAX);
 	endpoints->get_state(&state, endpoints->userdata);
-	stops = sum_up(state.drains);
+	stops = group_reports(state.drains);
 	/* The response is complete or an error, because a missing line would look like an absent
 	 * metric. */
 	if (append_version(&out, state.version) &&
-	    append(&out, "ticdc_drain_ready", "gauge",
-		   "1 while everything is there that a drain of this pod needs.",
-		   !state.not_drainable) &&
-	    append(&out, "ticdc_drain_hook_waiting", "gauge", "1 while TiCDC's preStop hook waits.",
-		   state.hook_waits) &&
-	    append(&out, "ticdc_drain_settings_ok", "gauge",
-		   "0 while the settings file is wrong, and the previous settings stay in use.",
-		   state.settings_are_valid) &&
+	    append_metric(&out, "ticdc_drain_ready", "gauge",
+			  "1 while everything is there that a drain of this pod needs.",
+			  !state.not_drainable) &&
+	    append_metric(&out, "ticdc_drain_hook_waiting", "gauge",
+			  "1 while TiCDC's preStop hook waits.", state.hook_waits) &&
+	    append_metric(
+		    &out, "ticdc_drain_settings_ok", "gauge",
+		    "0 while the settings file is wrong, and the previous settings stay in use.",
+		    state.settings_are_valid) &&
 	    append_protection(&out, &state) && append_state(&out, state.core) &&
-	    append_left(&out, "ticdc_drain_changefeeds_left",
-			"Changefeeds that this pod's process runs, at its last answer.", state.core,
-			state.core->counts.maintainers) &&
-	    append_left(&out, "ticdc_drain_tables_left",
-			"Tables in this pod's process, at its last answer.", state.core,
-			state.core->counts.dispatchers) &&
-	    append_stops(&out, &stops, PODS, "ticdc_drain_pods_stopped",
-			 "Pods that stopped in the last 7 days, by phase and reason." SAME) &&
+	    append_remaining(&out, "ticdc_drain_changefeeds_left",
+			     "Changefeeds that this pod's process runs, at its last answer.",
+			     state.core, state.core->counts.maintainers) &&
+	    append_remaining(&out, "ticdc_drain_tables_left",
+			     "Tables in this pod's process, at its last answer.", state.core,
+			     state.core->counts.dispatchers) &&
+	    append_stops(
+		    &out, &stops, PODS, "ticdc_drain_pods_stopped",
+		    "Pods that stopped in the last 7 days, by phase and reason." SAME_EVERYWHERE) &&
 	    append_stops(&out, &stops, LAST_S, "ticdc_drain_last_stop_timestamp_seconds",
-			 "When the last of these pods stopped." SAME) &&
+			 "When the last of these pods stopped." SAME_EVERYWHERE) &&
 	    append_stops(&out, &stops, LONGEST_S, "ticdc_drain_longest_seconds",
-			 "Duration of the longest drain of these pods." SAME) &&
+			 "Duration of the longest drain of these pods." SAME_EVERYWHERE) &&
 	    append_stopping(&out, state.drains, state.wall_ms) &&
-	    append(&out, "ticdc_drain_kube_failures_total", "counter",
-		   "Failed lists and watches of the Kubernetes API.", state.kube_failures))
+	    append_metric(&out, "ticdc_drain_kube_failures_total", "counter",
+			  "Failed lists and watches of the Kubernetes API.", state.kube_failures))
 		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",
 			      td_buf_str(&out), out.len);
 	else

@@ -51,7 +51,7 @@ static bool is_drainable(const struct td_pod *pod)
 /* True if the object needs no writer any more. */
 static bool is_closed(const struct td_drainrequest *object)
 {
-	return object->is_finished && !td_drain_is_provisional(object);
+	return object->is_finished && !td_drainrequest_is_provisional(object);
 }
 
 static enum td_help_cause cause_with_helper(const struct td_help_input *input)

@@ -25,31 +25,32 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
 	const char *name = td_json_get_string(ticdc, "name"),
-		   *waits = td_json_get_string(ticdc, "state.waiting.reason");
-	const char *ended = td_json_get_string(ticdc, "state.terminated.reason");
-	const char *said = pod_argument(pod);
+		   *waiting_reason = td_json_get_string(ticdc, "state.waiting.reason");
+	const char *exit_reason = td_json_get_string(ticdc, "state.terminated.reason");
+	const char *pod_name = pod_argument(pod);
 
-	if (!ended && waits && strcmp(waits, "CrashLoopBackOff") == 0)
-		ended = td_json_get_string(ticdc, "lastState.terminated.reason");
-	if (!name || (!waits && !ended))
+	if (!exit_reason && waiting_reason && strcmp(waiting_reason, "CrashLoopBackOff") == 0)
+		exit_reason = td_json_get_string(ticdc, "lastState.terminated.reason");
+	if (!name || (!waiting_reason && !exit_reason))
 		return false;
 	name = td_message_argument(name, "CONTAINER");
-	if (ended)
+	if (exit_reason)
 		(void)snprintf(into, TD_TEXT_MAX,
 			       "container %.63s does not run, it has ended (%.40s): kubectl logs "
 			       "%s -c %.63s --previous",
-			       name, ended, said, name);
-	else if (strcmp(waits, "ErrImagePull") == 0 || strcmp(waits, "ImagePullBackOff") == 0)
+			       name, exit_reason, pod_name, name);
+	else if (strcmp(waiting_reason, "ErrImagePull") == 0 ||
+		 strcmp(waiting_reason, "ImagePullBackOff") == 0)
 		(void)snprintf(into, TD_TEXT_MAX,
 			       "container %.63s does not run, its image cannot be pulled: fix the "
 			       "image, then kubectl "
 			       "delete pod %s",
-			       name, said);
-	else if (!td_waiting_reason_is_startup(waits))
+			       name, pod_name);
+	else if (!td_waiting_reason_is_startup(waiting_reason))
 		(void)snprintf(into, TD_TEXT_MAX,
 			       "container %.63s does not run (%.40s): when that is fixed, kubectl "
 			       "delete pod %s",
-			       name, waits, said);
+			       name, waiting_reason, pod_name);
 	else
 		return false;
 	return true;
@@ -73,13 +74,13 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 	return true;
 }
 
-static bool names_another(const char *word, const char *namespace_, const char *name)
+static bool names_another_pod(const char *argument, const char *namespace_, const char *name)
 {
 	size_t len = strlen(namespace_);
 
-	return strncmp(word, "Pod: ", 5) == 0 &&
-	       (strncmp(word + 5, namespace_, len) != 0 || word[5 + len] != '/' ||
-		(word[6 + len] && strcmp(word + 6 + len, name) != 0));
+	return strncmp(argument, "Pod: ", 5) == 0 &&
+	       (strncmp(argument + 5, namespace_, len) != 0 || argument[5 + len] != '/' ||
+		(argument[6 + len] && strcmp(argument + 6 + len, name) != 0));
 }
 
 /* On the host network the gate's port may be another pod's, and only the header Pod tells the hooks
@@ -88,23 +89,23 @@ bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const char *name = td_json_get_string(pod, "metadata.name"),
 		   *namespace_ = td_json_get_string(pod, "metadata.namespace");
-	const json_t *container, *word;
+	const json_t *container, *argument;
 	size_t i, k;
 
 	if (!name || !namespace_ || !json_is_true(td_json_get_path(pod, "spec.hostNetwork")))
 		return false;
 	json_array_foreach (td_json_get_path(pod, "spec.containers"), i, container) {
 		json_array_foreach (td_json_get_path(container, "lifecycle.preStop.exec.command"),
-				    k, word) {
-			if (!json_is_string(word) ||
-			    !names_another(json_string_value(word), namespace_, name))
+				    k, argument) {
+			if (!json_is_string(argument) ||
+			    !names_another_pod(json_string_value(argument), namespace_, name))
 				continue;
 			(void)snprintf(into, TD_TEXT_MAX,
 				       "the preStop hook of this pod names another one (%.80s), as "
 				       "after a restore, so the "
 				       "sidecar ignores it. Drain the pod with a DrainRequest, "
 				       "then kubectl delete pod %.80s",
-				       json_string_value(word) + 5, pod_argument(pod));
+				       json_string_value(argument) + 5, pod_argument(pod));
 			return true;
 		}
 	}

@@ -21,27 +21,37 @@
 #define RETRY_MS 2000
 /* How often a ready sidecar checks TiCDC's credentials again: half of the time that the alert
  * waits. */
-#define AGAIN_MS 300000
-#define AGAIN_RETRY_MS 30000
+#define RECHECK_MS 300000
+#define RECHECK_RETRY_MS 30000
 /* How often the changefeeds are listed. Parsing 10,000 of them takes most of a second at
  * 100m CPU. */
-#define LOOK_MS 3000
+#define LAG_POLL_MS 3000
 /* Up to so many changefeeds are listed more often during the startup. */
-#define FEW 500
-#define OWN_HOOK "ticdc-drain-sidecar"
+#define FEW_CHANGEFEEDS 500
+#define SIDECAR_HOOK "ticdc-drain-sidecar"
 /* After this time the pod is ready although TiCDC has not joined, or gives no clear response. A
  * process of the new architecture joins only when all older processes have left, so its pod must
  * not block that rollout. */
-#define PATIENCE_MS 60000
+#define TICDC_TIMEOUT_MS 60000
 /* Failures in this time after the start are normal, because all containers start
  * together. */
-#define START_MS 10000
-#define START_RETRY_MS 300
-#define NOBODY "ticdc-drain-probe"
+#define STARTUP_MS 10000
+#define STARTUP_RETRY_MS 300
+#define PROBE_NAME "ticdc-drain-probe"
 /* A pod of the same name that terminated longer ago than this is not this pod's predecessor. */
 #define PREDECESSOR_MS (60 * 60 * 1000)
 
-enum step { SELECTED, HOOK, RIGHTS, ANSWERS, REGISTERED, DRAINABLE, MOVABLE, CAUGHT_UP, READY };
+enum step {
+	CHECK_SELECTOR,
+	CHECK_HOOKS,
+	CHECK_PERMISSIONS,
+	CHECK_TICDC,
+	CHECK_REGISTRATION,
+	CHECK_DRAIN_CALL,
+	CHECK_MOVE_CALL,
+	CHECK_LAG,
+	CHECKS_DONE
+};
 
 struct td_readiness {
 	const struct td_context *context;
@@ -56,50 +66,50 @@ struct td_readiness {
 	enum step step;
 	int64_t began_ms;
 	/* When the TiCDC process first responded. */
-	int64_t answered_ms;
-	struct td_replication_lag catch_up;
+	int64_t responded_ms;
+	struct td_replication_lag lag;
 	char capture[TD_ID_MAX];
 	char missing[TD_TEXT_MAX];
-	bool is_told;
+	bool is_recorded;
 	/* The pod has been ready. Later failures are reported, but do not make it unready. */
-	bool is_again;
+	bool has_been_ready;
 	/* The sidecar's container has restarted. The pod was in service then, so lag must not keep
 	 * it unready. */
 	bool has_restarted;
 };
 
-static void tell(const struct td_readiness *ready, const char *type, const char *reason,
-		 const char *text)
+static void record(const struct td_readiness *readiness, const char *type, const char *reason,
+		   const char *text)
 {
 	td_log(strcmp(type, "Normal") == 0 ? TD_LOG_INFO : TD_LOG_WARN, "readiness", "reason",
 	       reason, "message", text, NULL);
-	td_event_record(ready->context, type, reason, text);
+	td_event_record(readiness->context, type, reason, text);
 }
 
-static bool is_starting(const struct td_readiness *ready)
+static bool is_starting(const struct td_readiness *readiness)
 {
-	return td_loop_now_ms(ready->context->loop) - ready->began_ms < START_MS;
+	return td_loop_now_ms(readiness->context->loop) - readiness->began_ms < STARTUP_MS;
 }
 
 /* Returns the delay before the next try, which is short during the startup. */
-static int64_t soon(const struct td_readiness *ready, int64_t usual_ms)
+static int64_t retry_delay_ms(const struct td_readiness *readiness, int64_t usual_ms)
 {
-	return is_starting(ready) ? START_RETRY_MS : usual_ms;
+	return is_starting(readiness) ? STARTUP_RETRY_MS : usual_ms;
 }
 
 /* Records what is missing, once for each message and not during the startup. */
-static void tell_missing(struct td_readiness *ready, const char *type, const char *reason)
+static void record_missing(struct td_readiness *readiness, const char *type, const char *reason)
 {
-	if (ready->is_told || is_starting(ready))
+	if (readiness->is_recorded || is_starting(readiness))
 		return;
-	tell(ready, type, reason, ready->missing);
-	ready->is_told = true;
+	record(readiness, type, reason, readiness->missing);
+	readiness->is_recorded = true;
 }
 
-static void retry(struct td_readiness *ready, const char *format, ...)
+static void retry(struct td_readiness *readiness, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-static void retry(struct td_readiness *ready, const char *format, ...)
+static void retry(struct td_readiness *readiness, const char *format, ...)
 {
 	char text[TD_TEXT_MAX];
 	va_list args;
@@ -108,236 +118,243 @@ static void retry(struct td_readiness *ready, const char *format, ...)
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	td_message_sanitize(text);
-	if (strcmp(text, ready->missing) != 0)
-		ready->is_told = false;
-	(void)td_strlcpy_utf8(ready->missing, sizeof(ready->missing), text);
-	tell_missing(ready, "Warning", "NotReady");
-	td_timer_arm(ready->timer, ready->is_again ? AGAIN_RETRY_MS : soon(ready, RETRY_MS));
+	if (strcmp(text, readiness->missing) != 0)
+		readiness->is_recorded = false;
+	(void)td_strlcpy_utf8(readiness->missing, sizeof(readiness->missing), text);
+	record_missing(readiness, "Warning", "NotReady");
+	td_timer_arm(readiness->timer, readiness->has_been_ready
+					       ? RECHECK_RETRY_MS
+					       : retry_delay_ms(readiness, RETRY_MS));
 }
 
 /* Marks the pod ready, and schedules the next check: a changed password must be noticed before the
  * pod has to stop. */
-static void rest(struct td_readiness *ready)
+static void become_ready(struct td_readiness *readiness)
 {
-	ready->is_again = true;
-	ready->is_told = false;
-	ready->missing[0] = '\0';
-	if (ready->scope == TD_READY_WHEN_DRAINABLE)
-		td_timer_arm(ready->timer, AGAIN_MS);
+	readiness->has_been_ready = true;
+	readiness->is_recorded = false;
+	readiness->missing[0] = '\0';
+	if (readiness->scope == TD_READY_WHEN_DRAINABLE)
+		td_timer_arm(readiness->timer, RECHECK_MS);
 }
 
-static void go_on(struct td_readiness *ready)
+static void advance(struct td_readiness *readiness)
 {
-	ready->step++;
-	if (ready->step == CAUGHT_UP && (!ready->context->config->replication_wait_seconds ||
-					 ready->has_restarted || ready->is_again))
-		ready->step++;
-	if (ready->step == READY) {
-		*ready->was_ready = true;
-		if (!ready->is_again)
-			td_log(TD_LOG_INFO, "ready", "pod", ready->context->pod_name, NULL);
-		rest(ready);
+	readiness->step++;
+	if (readiness->step == CHECK_LAG &&
+	    (!readiness->context->config->replication_wait_seconds || readiness->has_restarted ||
+	     readiness->has_been_ready))
+		readiness->step++;
+	if (readiness->step == CHECKS_DONE) {
+		*readiness->was_ready = true;
+		if (!readiness->has_been_ready)
+			td_log(TD_LOG_INFO, "ready", "pod", readiness->context->pod_name, NULL);
+		become_ready(readiness);
 	} else {
-		td_timer_arm(ready->timer, 0);
+		td_timer_arm(readiness->timer, 0);
 	}
 }
 
-static void skip_remaining_checks(struct td_readiness *ready)
+static void skip_remaining_checks(struct td_readiness *readiness)
 {
-	ready->step = READY - 1;
-	go_on(ready);
+	readiness->step = CHECKS_DONE - 1;
+	advance(readiness);
 }
 
 /* ---- the pod, and the daemon's permissions ---- */
 
-static void retry_listing(struct td_readiness *ready, const struct td_error *why)
+static void retry_listing(struct td_readiness *readiness, const struct td_error *err)
 {
 	/* The API server's keys were replaced, or the Secret belongs to another release. */
-	if (why->http_status == 401)
-		retry(ready,
+	if (err->http_status == 401)
+		retry(readiness,
 		      "pods cannot be listed: the Kubernetes API does not accept the sidecar's "
 		      "token. Delete its Secret, "
 		      "and "
 		      "apply the release's objects again: %s",
-		      why->text);
-	else if (why->http_status)
-		retry(ready, "pods cannot be listed (a missing right?): %s", why->text);
+		      err->text);
+	else if (err->http_status)
+		retry(readiness, "pods cannot be listed (a missing right?): %s", err->text);
 	else
-		retry(ready, "pods cannot be listed: the Kubernetes API does not answer (a "
-			     "NetworkPolicy?)");
+		retry(readiness, "pods cannot be listed: the Kubernetes API does not answer (a "
+				 "NetworkPolicy?)");
 }
 
-static void check_selected(struct td_readiness *ready)
+static void check_selector(struct td_readiness *readiness)
 {
-	const struct td_context *o = ready->context;
+	const struct td_context *context = readiness->context;
 
-	if (td_informer_staleness_ms(o->pods) < 0) {
-		retry_listing(ready, td_informer_last_error(o->pods));
+	if (td_informer_staleness_ms(context->pods) < 0) {
+		retry_listing(readiness, td_informer_last_error(context->pods));
 		return;
 	}
-	if (ready->scope == TD_READY_WHEN_PODS_LISTED)
-		skip_remaining_checks(ready);
-	else if (td_informer_get(o->pods, o->pod_name))
-		go_on(ready);
+	if (readiness->scope == TD_READY_WHEN_PODS_LISTED)
+		skip_remaining_checks(readiness);
+	else if (td_informer_get(context->pods, context->pod_name))
+		advance(readiness);
 	else
-		retry(ready,
+		retry(readiness,
 		      "podSelector %s does not select this pod: set it to labels that all TiCDC "
 		      "pods have",
-		      o->config->pod_selector);
+		      context->config->pod_selector);
 }
 
 /* Warns of a short grace period. The pod still becomes ready, and is drained as far as the time
  * allows. */
-static void advise_on_grace(const struct td_readiness *ready, const json_t *pod)
+static void warn_of_short_grace_period(const struct td_readiness *readiness, const json_t *pod)
 {
 	char text[TD_TEXT_MAX];
 
-	if (td_check_grace_period(pod, ready->context->config->shutdown_reserve_seconds, text))
-		tell(ready, "Warning", "ShortGracePeriod", text);
+	if (td_check_grace_period(pod, readiness->context->config->shutdown_reserve_seconds, text))
+		record(readiness, "Warning", "ShortGracePeriod", text);
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_readiness *ready = userdata;
+	struct td_readiness *readiness = userdata;
 	char text[TD_TEXT_MAX];
 
-	ready->kube_call = NULL;
-	ready->has_restarted = td_pod_sidecar_restarts(object) > 0;
+	readiness->kube_call = NULL;
+	readiness->has_restarted = td_pod_sidecar_restarts(object) > 0;
 	if (err->code != TD_OK)
-		retry(ready,
+		retry(readiness,
 		      "this pod cannot be read (kubectl ticdc-drain check names a missing right): "
 		      "%s",
 		      err->text);
-	else if (!td_pod_has_hook(object, "spec.containers", OWN_HOOK) &&
-		 !td_pod_has_hook(object, "spec.initContainers", OWN_HOOK))
-		retry(ready, "the sidecar's own container has no preStop hook (" OWN_HOOK
-			     " wait): a node that shuts down would "
-			     "not be noticed");
-	else if (!td_pod_has_hook(object, "spec.containers", ready->hook))
-		retry(ready,
+	else if (!td_pod_has_hook(object, "spec.containers", SIDECAR_HOOK) &&
+		 !td_pod_has_hook(object, "spec.initContainers", SIDECAR_HOOK))
+		retry(readiness, "the sidecar's own container has no preStop hook (" SIDECAR_HOOK
+				 " wait): a node that shuts down would "
+				 "not be noticed");
+	else if (!td_pod_has_hook(object, "spec.containers", readiness->hook))
+		retry(readiness,
 		      "no container has a preStop hook that waits at http://localhost%s: fix the "
 		      "pod template, then delete "
 		      "this pod",
-		      ready->hook);
+		      readiness->hook);
 	else if (td_check_hook_pod_name(object, text))
-		retry(ready, "%s", text);
+		retry(readiness, "%s", text);
 	else {
-		advise_on_grace(ready, object);
-		go_on(ready);
+		warn_of_short_grace_period(readiness, object);
+		advance(readiness);
 	}
 }
 
 /* Handles the dry run of a report. An admission policy may reject it with any status. A webhook
  * that does not support dry runs is no rejection, and only the error's text tells that case. */
-static void on_rehearsed(json_t *object, const struct td_error *err, void *userdata)
+static void on_report_dry_run(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_readiness *ready = userdata;
+	struct td_readiness *readiness = userdata;
 
 	(void)object;
-	ready->kube_call = NULL;
+	readiness->kube_call = NULL;
 	if (err->code == TD_OK || err->http_status == 409 ||
 	    strstr(err->text, "does not support dry run"))
-		go_on(ready);
+		advance(readiness);
 	else
-		retry(ready,
+		retry(readiness,
 		      "this pod's drain could not be reported (kubectl ticdc-drain check names a "
 		      "missing right or CRD): %s",
 		      err->text);
 }
 
-static void rehearse(struct td_readiness *ready)
+static void dry_run_report(struct td_readiness *readiness)
 {
-	const struct td_context *o = ready->context;
+	const struct td_context *context = readiness->context;
 	const struct td_kube_request request = {
 		.verb = TD_KUBE_CREATE,
 		.resource = &td_drainrequests,
 		.query = td_kube_dry_run,
-		.body = td_drainrequest_new_report(o->pod_name, o->pod_name, o->pod_uid)};
+		.body = td_drainrequest_new_report(context->pod_name, context->pod_name,
+						   context->pod_uid)};
 
-	ready->kube_call = td_kube_start(o->kube, &request, on_rehearsed, ready);
+	readiness->kube_call = td_kube_start(context->kube, &request, on_report_dry_run, readiness);
 }
 
-static void read_my_pod(struct td_readiness *ready, td_kube_done_fn done)
+static void read_pod(struct td_readiness *readiness, td_kube_done_fn done)
 {
 	const struct td_kube_request request = {
-		.verb = TD_KUBE_GET, .resource = &td_pods, .name = ready->context->pod_name};
+		.verb = TD_KUBE_GET, .resource = &td_pods, .name = readiness->context->pod_name};
 
-	ready->kube_call = td_kube_start(ready->context->kube, &request, done, ready);
+	readiness->kube_call = td_kube_start(readiness->context->kube, &request, done, readiness);
 }
 
 /* ---- the local capture ---- */
 
-static bool lacks_file(struct td_readiness *ready)
+static bool retry_if_file_missing(struct td_readiness *readiness)
 {
 	struct td_error err;
 
-	if (td_config_validate_files(ready->context->config, &err) == TD_OK)
+	if (td_config_validate_files(readiness->context->config, &err) == TD_OK)
 		return false;
-	retry(ready, "TiCDC cannot be asked (is the Secret there?): %s", err.text);
+	retry(readiness, "TiCDC cannot be asked (is the Secret there?): %s", err.text);
 	return true;
 }
 
-static void on_down(json_t *object, const struct td_error *err, void *userdata)
+static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_readiness *ready = userdata;
+	struct td_readiness *readiness = userdata;
 	char text[TD_TEXT_MAX];
 
 	/* After an error the object is NULL, and the general message is used. */
 	(void)err;
-	ready->kube_call = NULL;
-	retry(ready, "%s",
+	readiness->kube_call = NULL;
+	retry(readiness, "%s",
 	      td_check_ticdc_container(object, text) ? text
 						     : "TiCDC has not started in this pod yet");
 }
 
-static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
 {
-	struct td_readiness *ready = userdata;
-	const struct td_context *o = ready->context;
-	const struct td_kube_object *mine = td_pod_find(o->pods, o->pod_name, o->pod_uid);
+	struct td_readiness *readiness = userdata;
+	const struct td_context *context = readiness->context;
+	const struct td_kube_object *pod =
+		td_pod_find(context->pods, context->pod_name, context->pod_uid);
 
-	ready->ticdc_call = NULL;
-	if (err->code != TD_OK && mine && td_pod_of(mine)->is_down && !is_starting(ready)) {
-		read_my_pod(ready, on_down);
+	readiness->ticdc_call = NULL;
+	if (err->code != TD_OK && pod && td_pod_of(pod)->is_down && !is_starting(readiness)) {
+		read_pod(readiness, on_pod_of_stopped_ticdc);
 		return;
 	}
 	if (err->code != TD_OK) {
-		retry(ready, "no TiCDC in this pod (are ticdc.port and ticdc.tls right?): %s",
+		retry(readiness, "no TiCDC in this pod (are ticdc.port and ticdc.tls right?): %s",
 		      err->text);
 		return;
 	}
-	(void)td_strlcpy_utf8(ready->capture, sizeof(ready->capture), answer->status.id);
-	if (!ready->answered_ms)
-		ready->answered_ms = td_loop_now_ms(ready->context->loop);
-	go_on(ready);
+	(void)td_strlcpy_utf8(readiness->capture, sizeof(readiness->capture), response->status.id);
+	if (!readiness->responded_ms)
+		readiness->responded_ms = td_loop_now_ms(readiness->context->loop);
+	advance(readiness);
 }
 
-static bool has_patience(const struct td_readiness *ready)
+static bool is_within_timeout(const struct td_readiness *readiness)
 {
-	return td_loop_now_ms(ready->context->loop) - ready->answered_ms < PATIENCE_MS;
+	return td_loop_now_ms(readiness->context->loop) - readiness->responded_ms <
+	       TICDC_TIMEOUT_MS;
 }
 
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
 			void *userdata)
 {
-	struct td_readiness *ready = userdata;
+	struct td_readiness *readiness = userdata;
 
 	/* After an error the list is empty. */
 	(void)err;
-	ready->ticdc_call = NULL;
-	if (td_capture_find(captures, count, ready->capture)) {
-		go_on(ready);
-	} else if (has_patience(ready)) {
+	readiness->ticdc_call = NULL;
+	if (td_capture_find(captures, count, readiness->capture)) {
+		advance(readiness);
+	} else if (is_within_timeout(readiness)) {
 		/* The capture may have a new ID by now. */
-		ready->step = ANSWERS;
-		retry(ready, "TiCDC has not joined its cluster yet");
+		readiness->step = CHECK_TICDC;
+		retry(readiness, "TiCDC has not joined its cluster yet");
 	} else {
-		tell(ready, "Warning", "NotRegistered",
-		     "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
-		     "ones may have to leave "
-		     "first");
+		record(readiness, "Warning", "NotRegistered",
+		       "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
+		       "ones may have to leave "
+		       "first");
 		/* A process that has not joined cannot be asked about the cluster. */
-		skip_remaining_checks(ready);
+		skip_remaining_checks(readiness);
 	}
 }
 
@@ -345,131 +362,139 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 /* True if TiCDC has rejected the credentials, and then schedules a retry. Some families require a
  * user for a drain, and all require it for a move, so both requests are probed. */
-static bool refuses_user(struct td_readiness *ready, const struct td_error *err)
+static bool retry_if_unauthorized(struct td_readiness *readiness, const struct td_error *err)
 {
-	const struct td_config *config = ready->context->config;
+	const struct td_config *config = readiness->context->config;
 
 	if (err->http_status != 401)
 		return false;
 	if (!config->ticdc_user[0] && !config->ticdc_user_file[0])
-		retry(ready,
+		retry(readiness,
 		      "TiCDC requires a user, and this sidecar has none "
 		      "(ticdc.basicAuth.secretName, then a rollout): %s",
 		      err->text);
 	else
-		retry(ready,
+		retry(readiness,
 		      "TiCDC refuses the sidecar's user or password (ticdc.basicAuth.secretName, "
 		      "or that Secret): %s",
 		      err->text);
 	return true;
 }
 
-static void on_family(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_family(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
 {
-	struct td_readiness *ready = userdata;
+	struct td_readiness *readiness = userdata;
 
-	ready->ticdc_call = NULL;
+	readiness->ticdc_call = NULL;
 	if (err->code == TD_OK)
-		*ready->family = answer->family;
-	if (refuses_user(ready, err))
+		*readiness->family = response->family;
+	if (retry_if_unauthorized(readiness, err))
 		return;
-	if (err->code != TD_OK && has_patience(ready))
-		retry(ready, "TiCDC does not say whether it can be drained: %s", err->text);
+	if (err->code != TD_OK && is_within_timeout(readiness))
+		retry(readiness, "TiCDC does not say whether it can be drained: %s", err->text);
 	else
-		go_on(ready);
+		advance(readiness);
 }
 
-static void on_moved(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
 {
-	struct td_readiness *ready = userdata;
+	struct td_readiness *readiness = userdata;
 
-	(void)answer;
-	ready->ticdc_call = NULL;
-	if (!refuses_user(ready, err))
-		go_on(ready);
+	(void)response;
+	readiness->ticdc_call = NULL;
+	if (!retry_if_unauthorized(readiness, err))
+		advance(readiness);
 }
 
 static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
 			   const struct td_error *err, void *userdata)
 {
-	struct td_readiness *ready = userdata;
-	struct td_loop *loop = ready->context->loop;
-	bool is_over = td_replication_lag_wait_is_over(&ready->catch_up, changefeeds, count, err,
+	struct td_readiness *readiness = userdata;
+	struct td_loop *loop = readiness->context->loop;
+	bool is_over = td_replication_lag_wait_is_over(&readiness->lag, changefeeds, count, err,
 						       td_loop_now_ms(loop), td_loop_wall_ms(loop),
-						       ready->missing);
+						       readiness->missing);
 
-	ready->ticdc_call = NULL;
-	td_message_sanitize(ready->missing);
+	readiness->ticdc_call = NULL;
+	td_message_sanitize(readiness->missing);
 	if (!is_over) {
-		tell_missing(ready, "Normal", "CatchingUp");
-		td_timer_arm(ready->timer, count > FEW ? LOOK_MS : soon(ready, LOOK_MS));
+		record_missing(readiness, "Normal", "CatchingUp");
+		td_timer_arm(readiness->timer, count > FEW_CHANGEFEEDS
+						       ? LAG_POLL_MS
+						       : retry_delay_ms(readiness, LAG_POLL_MS));
 		return;
 	}
-	if (ready->missing[0])
-		tell(ready, "Warning", "NotCaughtUp", ready->missing);
-	go_on(ready);
+	if (readiness->missing[0])
+		record(readiness, "Warning", "NotCaughtUp", readiness->missing);
+	advance(readiness);
 }
 
-static void begin_to_wait(struct td_readiness *ready)
+static void begin_lag_wait(struct td_readiness *readiness)
 {
-	const struct td_context *o = ready->context;
-	int64_t now_ms = td_loop_now_ms(o->loop),
-		began_wall_ms = td_loop_wall_ms(o->loop) - now_ms + ready->began_ms;
-	int64_t left_wall_ms =
-		td_drainrequest_previous_pod_deleted_wall_ms(o->drains, o->pod_name, o->pod_uid);
+	const struct td_context *context = readiness->context;
+	int64_t now_ms = td_loop_now_ms(context->loop),
+		began_wall_ms = td_loop_wall_ms(context->loop) - now_ms + readiness->began_ms;
+	int64_t predecessor_wall_ms = td_drainrequest_previous_pod_deleted_wall_ms(
+		context->drains, context->pod_name, context->pod_uid);
 
-	ready->catch_up = (struct td_replication_lag){
-		.left_wall_ms = left_wall_ms > began_wall_ms - PREDECESSOR_MS ? left_wall_ms
-									      : began_wall_ms,
-		.lag_ms = o->config->replication_lag_seconds * 1000,
-		.until_ms = now_ms + o->config->replication_wait_seconds * 1000,
-		.started_ms = ready->began_ms,
-		.lap_ms = ready->began_ms,
+	readiness->lag = (struct td_replication_lag){
+		.predecessor_wall_ms = predecessor_wall_ms > began_wall_ms - PREDECESSOR_MS
+					       ? predecessor_wall_ms
+					       : began_wall_ms,
+		.lag_ms = context->config->replication_lag_seconds * 1000,
+		.until_ms = now_ms + context->config->replication_wait_seconds * 1000,
+		.started_ms = readiness->began_ms,
+		.lap_ms = readiness->began_ms,
 		.last_lap_ms = INT64_MAX};
-	ready->is_told = false;
+	readiness->is_recorded = false;
 }
 
-static void step(void *userdata)
+static void run_check(void *userdata)
 {
-	struct td_readiness *ready = userdata;
-	const struct td_context *o = ready->context;
+	struct td_readiness *readiness = userdata;
+	const struct td_context *context = readiness->context;
 
-	if (ready->step == READY)
-		ready->step = DRAINABLE;
-	if ((ready->step == ANSWERS || ready->step == DRAINABLE) && lacks_file(ready))
+	if (readiness->step == CHECKS_DONE)
+		readiness->step = CHECK_DRAIN_CALL;
+	if ((readiness->step == CHECK_TICDC || readiness->step == CHECK_DRAIN_CALL) &&
+	    retry_if_file_missing(readiness))
 		return;
-	switch (ready->step) {
-	case SELECTED:
-		check_selected(ready);
+	switch (readiness->step) {
+	case CHECK_SELECTOR:
+		check_selector(readiness);
 		break;
-	case HOOK:
-		read_my_pod(ready, on_pod);
+	case CHECK_HOOKS:
+		read_pod(readiness, on_pod);
 		break;
-	case RIGHTS:
-		rehearse(ready);
+	case CHECK_PERMISSIONS:
+		dry_run_report(readiness);
 		break;
-	case ANSWERS:
-		ready->ticdc_call = td_ticdc_get_status(o->ticdc, &o->process, on_status, ready);
+	case CHECK_TICDC:
+		readiness->ticdc_call = td_ticdc_get_status(context->ticdc, &context->process,
+							    on_status, readiness);
 		break;
-	case REGISTERED:
-		ready->ticdc_call =
-			td_ticdc_get_captures(o->ticdc, &o->process, on_captures, ready);
+	case CHECK_REGISTRATION:
+		readiness->ticdc_call = td_ticdc_get_captures(context->ticdc, &context->process,
+							      on_captures, readiness);
 		break;
-	case DRAINABLE:
-		ready->ticdc_call = td_ticdc_detect_family(o->ticdc, &o->process, on_family, ready);
+	case CHECK_DRAIN_CALL:
+		readiness->ticdc_call = td_ticdc_detect_family(context->ticdc, &context->process,
+							       on_family, readiness);
 		break;
-	case MOVABLE:
-		ready->ticdc_call = td_ticdc_post_move_table(
-			o->ticdc, *ready->family, &o->process, "default/" NOBODY,
-			(struct td_table){1, 0}, NOBODY, on_moved, ready);
+	case CHECK_MOVE_CALL:
+		readiness->ticdc_call = td_ticdc_post_move_table(
+			context->ticdc, *readiness->family, &context->process,
+			"default/" PROBE_NAME, (struct td_table){1, 0}, PROBE_NAME, on_moved,
+			readiness);
 		break;
-	case CAUGHT_UP:
-		if (!ready->catch_up.until_ms)
-			begin_to_wait(ready);
-		ready->ticdc_call = td_ticdc_list_normal_changefeeds(o->ticdc, &o->process,
-								     on_changefeeds, ready);
+	case CHECK_LAG:
+		if (!readiness->lag.until_ms)
+			begin_lag_wait(readiness);
+		readiness->ticdc_call = td_ticdc_list_normal_changefeeds(
+			context->ticdc, &context->process, on_changefeeds, readiness);
 		break;
-	case READY:
+	case CHECKS_DONE:
 		return;
 	}
 }
@@ -478,45 +503,45 @@ struct td_readiness *td_readiness_new(const struct td_context *context,
 				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family)
 {
-	struct td_readiness *ready = td_alloc(sizeof(*ready));
+	struct td_readiness *readiness = td_alloc(sizeof(*readiness));
 
-	*ready = (struct td_readiness){.context = context,
-				       .scope = scope,
-				       .was_ready = was_ready,
-				       .family = family,
-				       .began_ms = td_loop_now_ms(context->loop),
-				       .step = *was_ready ? READY : SELECTED,
-				       .missing = "the API server has not answered yet"};
-	(void)snprintf(ready->hook, sizeof(ready->hook), ":%lld/stop",
+	*readiness = (struct td_readiness){.context = context,
+					   .scope = scope,
+					   .was_ready = was_ready,
+					   .family = family,
+					   .began_ms = td_loop_now_ms(context->loop),
+					   .step = *was_ready ? CHECKS_DONE : CHECK_SELECTOR,
+					   .missing = "the API server has not answered yet"};
+	(void)snprintf(readiness->hook, sizeof(readiness->hook), ":%lld/stop",
 		       (long long)context->config->gate_port);
-	ready->timer = td_timer_new(context->loop, step, ready);
-	if (ready->step == READY)
-		rest(ready);
+	readiness->timer = td_timer_new(context->loop, run_check, readiness);
+	if (readiness->step == CHECKS_DONE)
+		become_ready(readiness);
 	else
-		td_timer_arm(ready->timer, 0);
-	return ready;
+		td_timer_arm(readiness->timer, 0);
+	return readiness;
 }
 
-struct td_readiness *td_readiness_free(struct td_readiness *ready)
+struct td_readiness *td_readiness_free(struct td_readiness *readiness)
 {
-	td_kube_cancel(ready->kube_call);
-	td_ticdc_cancel(ready->ticdc_call);
-	td_timer_free(ready->timer);
-	free(ready);
+	td_kube_cancel(readiness->kube_call);
+	td_ticdc_cancel(readiness->ticdc_call);
+	td_timer_free(readiness->timer);
+	free(readiness);
 	return NULL;
 }
 
-const char *td_readiness_not_ready_reason(const struct td_readiness *ready)
+const char *td_readiness_not_ready_reason(const struct td_readiness *readiness)
 {
-	return ready->is_again ? NULL : ready->missing;
+	return readiness->has_been_ready ? NULL : readiness->missing;
 }
 
-bool td_readiness_ticdc_responds(const struct td_readiness *ready)
+bool td_readiness_ticdc_responds(const struct td_readiness *readiness)
 {
-	return ready->step > ANSWERS;
+	return readiness->step > CHECK_TICDC;
 }
 
-const char *td_readiness_not_drainable_reason(const struct td_readiness *ready)
+const char *td_readiness_not_drainable_reason(const struct td_readiness *readiness)
 {
-	return ready->is_again && !ready->missing[0] ? NULL : ready->missing;
+	return readiness->has_been_ready && !readiness->missing[0] ? NULL : readiness->missing;
 }

@@ -21,16 +21,16 @@ enum td_readiness_scope {
 struct td_readiness *td_readiness_new(const struct td_context *context,
 				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family);
-struct td_readiness *td_readiness_free(struct td_readiness *ready);
+struct td_readiness *td_readiness_free(struct td_readiness *readiness);
 
 /* Returns what is missing and what to do about it, or NULL if the pod is ready. */
-const char *td_readiness_not_ready_reason(const struct td_readiness *ready);
+const char *td_readiness_not_ready_reason(const struct td_readiness *readiness);
 
 /* True once the local TiCDC process has responded. */
-bool td_readiness_ticdc_responds(const struct td_readiness *ready);
+bool td_readiness_ticdc_responds(const struct td_readiness *readiness);
 
 /* Returns what a drain would lack now, or NULL. It is for the alert: a ready sidecar checks every 5
  * minutes whether TiCDC still accepts its credentials. */
-const char *td_readiness_not_drainable_reason(const struct td_readiness *ready);
+const char *td_readiness_not_drainable_reason(const struct td_readiness *readiness);
 
 #endif

@@ -62,7 +62,7 @@ struct entry {
 	struct td_sidecar_probe *probe;
 
 	struct help help;
-	struct td_termination ending;
+	struct td_termination termination;
 	char ended_capture[TD_ID_MAX]; /* a process that no longer runs in the pod */
 	bool is_gone;		       /* by a live read */
 	bool needs_report;	       /* TiCDC ran while the pod terminated */
@@ -436,10 +436,10 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 		stop_help(entry, change, RESTART_MS);
 		return;
 	}
-	td_termination_update(&entry->ending, pod, INT64_MAX, INT64_MAX,
+	td_termination_update(&entry->termination, pod, INT64_MAX, INT64_MAX,
 			      entry->remote->context->config, now(entry));
-	td_target_reconcile(target, &entry->ending, false);
-	if (entry->ending.is_terminating &&
+	td_target_reconcile(target, &entry->termination, false);
+	if (entry->termination.is_terminating &&
 	    (core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state)))
 		finality = TD_PROVISIONAL;
 	td_target_sync_status(target, finality);
@@ -462,7 +462,7 @@ static void finish_stopping(struct entry *entry)
 
 static void begin_closing(struct entry *entry)
 {
-	if (entry->state != HELPING || !entry->ending.is_terminating)
+	if (entry->state != HELPING || !entry->termination.is_terminating)
 		free_target(entry);
 	entry->read = td_live_read_cancel(entry->read);
 	entry->probe = td_sidecar_probe_free(entry->probe);

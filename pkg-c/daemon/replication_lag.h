@@ -15,7 +15,7 @@
 
 struct td_replication_lag {
 	/* When the predecessor began to terminate. */
-	int64_t left_wall_ms;
+	int64_t predecessor_wall_ms;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
 	/* When this pod started. */
@@ -31,7 +31,7 @@ struct td_replication_lag {
 /* Judges one list of the changefeeds that should run, and returns true if the wait is over. text is
  * set to what is behind or why that is not known, or to "". now_ms and wall_ms are the same
  * moment. */
-bool td_replication_lag_wait_is_over(struct td_replication_lag *catch_up,
+bool td_replication_lag_wait_is_over(struct td_replication_lag *lag,
 				     const struct td_changefeed *changefeeds, size_t count,
 				     const struct td_error *err, int64_t now_ms, int64_t wall_ms,
 				     char text[TD_TEXT_MAX]);

@@ -21,13 +21,13 @@ struct td_sidecar_probe {
 	void *userdata;
 };
 
-static void on_response(const struct td_response *answer, const struct td_error *err,
+static void on_response(const struct td_response *response, const struct td_error *err,
 			void *userdata)
 {
 	struct td_sidecar_probe *probe = userdata;
 	enum td_sidecar_port before = td_sidecar_probe_port(probe);
 
-	(void)answer;
+	(void)response;
 	probe->call = NULL;
 	probe->refuses = err->sys_errno == ECONNREFUSED;
 	if (!probe->refuses && err->code != TD_ERR_TIMEOUT)

@@ -9,13 +9,13 @@
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
 
-#define say(summary, ...)                                                                          \
-	td_snprintf_utf8((summary)->message, sizeof((summary)->message), __VA_ARGS__)
-#define append(summary, format, ...) say(summary, "%s" format, (summary)->message, __VA_ARGS__)
+#define set_message(status, ...)                                                                   \
+	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
+#define append(status, format, ...) set_message(status, "%s" format, (status)->message, __VA_ARGS__)
 
-static bool has_phase(const struct td_drain_status *summary, const char *phase)
+static bool has_phase(const struct td_drain_status *status, const char *phase)
 {
-	return strcmp(summary->phase, phase) == 0;
+	return strcmp(status->phase, phase) == 0;
 }
 
 static bool has_counts(const struct td_core *core)
@@ -79,46 +79,47 @@ static bool keeps_previous_proof(const struct td_outcome_input *input)
 	       input->is_gone;
 }
 
-static void say_capture_gone(const char *pod, const char *more, struct td_drain_status *summary)
+static void describe_capture_gone(const char *pod, const char *more, struct td_drain_status *status)
 {
-	*summary = (struct td_drain_status){
+	*status = (struct td_drain_status){
 		.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
-	say(summary, "%s stops UNDRAINED: its capture has ended before it was drained%s", pod,
-	    more);
+	set_message(status, "%s stops UNDRAINED: its capture has ended before it was drained%s",
+		    pod, more);
 }
 
 /* No other port or certificate would help here, so the message does not suggest them. */
-static void say_not_running(const struct td_outcome_input *input, struct td_drain_status *summary)
+static void describe_not_running(const struct td_outcome_input *input,
+				 struct td_drain_status *status)
 {
 	const char *argument = td_message_argument(input->pod_name, "POD");
 
-	summary->reason = "NotRunning";
+	status->reason = "NotRunning";
 	if (input->core->desired.dry_run)
-		say(summary, "could not look at %s", input->pod_name);
+		set_message(status, "could not look at %s", input->pod_name);
 	else
-		say(summary, "%s was NOT drained", input->pod_name);
-	append(summary, ": its TiCDC does not run (kubectl describe pod %s)", argument);
+		set_message(status, "%s was NOT drained", input->pod_name);
+	append(status, ": its TiCDC does not run (kubectl describe pod %s)", argument);
 }
 
-static void correct_verdict(const struct td_outcome_input *input, struct td_drain_status *summary)
+static void correct_verdict(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	const struct td_core *core = input->core;
 	bool is_overdue =
 		input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
 
 	if (keeps_previous_proof(input)) {
-		*summary = (struct td_drain_status){.phase = "Drained", .reason = "ProvenEmpty"};
-		say(summary, "%s was empty at its last report", input->pod_name);
+		*status = (struct td_drain_status){.phase = "Drained", .reason = "ProvenEmpty"};
+		set_message(status, "%s was empty at its last report", input->pod_name);
 	} else if (has_vanished(input)) {
-		say_capture_gone(input->pod_name, "", summary);
+		describe_capture_gone(input->pod_name, "", status);
 	} else if (input->is_gone) {
-		td_drain_status_for_deleted_pod(core, input->pod_name, summary);
+		td_drain_status_for_deleted_pod(core, input->pod_name, status);
 	} else if (core->state == TD_STATE_UNRESPONSIVE && !is_terminating(input) &&
 		   input->pod->is_down) {
-		say_not_running(input, summary);
+		describe_not_running(input, status);
 	} else if (is_overdue && !td_state_is_terminal(core->state) &&
-		   !has_phase(summary, "Drained")) {
-		summary->reason = "TimedOut";
+		   !has_phase(status, "Drained")) {
+		status->reason = "TimedOut";
 	}
 }
 
@@ -131,66 +132,65 @@ static void keep_replaced_process(const struct td_outcome_input *input, struct t
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
 	outcome->core.initial_known = false;
 	if (has_phase(&outcome->status, "Drained"))
-		say_capture_gone(input->pod_name, ". No work is left in the pod now",
-				 &outcome->status);
+		describe_capture_gone(input->pod_name, ". No work is left in the pod now",
+				      &outcome->status);
 }
 
 /* ---- advice ---- */
 
-static void advise_more_time(const struct td_outcome_input *input, struct td_drain_status *summary)
+static void advise_more_time(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	long long grace_s = input->termination->grace_ms / 1000;
 
 	if (!is_terminating(input))
-		append(summary, ". Set a longer %s", "timeoutSeconds");
+		append(status, ". Set a longer %s", "timeoutSeconds");
 	else if (input->pod->is_grace_cut)
-		append(summary,
+		append(status,
 		       ". The pod was deleted with a grace period of %lld s, which is shorter than "
 		       "its own",
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
-		append(summary,
+		append(status,
 		       ". A node that shuts down gives the pod %lld s (nodeShutdownSeconds)",
 		       grace_s);
 	else
-		append(summary, ". Set a longer %s", "terminationGracePeriodSeconds");
+		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
 /* Only a pod that a DrainRequest has drained is kept empty. An operator that has drained a pod may
  * let it get work again. */
-static void advise_on_slot_pod(const struct td_outcome_input *input,
-			       struct td_drain_status *summary)
+static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_was_requested)
-		append(summary, ": kubectl delete pod %s (it is empty)",
+		append(status, ": kubectl delete pod %s (it is empty)",
 		       td_message_argument(input->core->peers.slot_pod, "POD"));
 }
 
-static void name_lost_node(const struct td_outcome_input *input, struct td_drain_status *summary)
+static void name_lost_node(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	const char *node = td_message_argument(input->pod->lost_node, "NODE");
 
 	if (input->is_gone)
-		append(summary,
+		append(status,
 		       ". Its node %s was lost (the taint " OUT_OF_SERVICE
 		       " removes the pods of such a node)",
 		       node);
 	else
-		append(summary,
+		append(status,
 		       ". Its node %s is lost, so Kubernetes cannot stop the pod. If the node is "
 		       "off, give it the "
 		       "taint " OUT_OF_SERVICE "=nodeshutdown:NoExecute",
 		       node);
 }
 
-static void add_advice(const struct td_outcome_input *input, struct td_drain_status *summary)
+static void add_advice(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->pod->is_node_lost)
-		name_lost_node(input, summary);
-	else if (summary->obstacle == TD_OBSTACLE_TIME)
-		advise_more_time(input, summary);
-	else if (summary->obstacle == TD_OBSTACLE_SLOT_POD)
-		advise_on_slot_pod(input, summary);
+		name_lost_node(input, status);
+	else if (status->obstacle == TD_OBSTACLE_TIME)
+		advise_more_time(input, status);
+	else if (status->obstacle == TD_OBSTACLE_SLOT_POD)
+		advise_on_slot_pod(input, status);
 }
 
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)

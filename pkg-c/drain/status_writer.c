@@ -20,7 +20,7 @@ enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMA
 
 /* What decides whether two updates say the same. */
 struct content {
-	struct td_drain_status summary;
+	struct td_drain_status status;
 	enum td_finality finality;
 	char capture[TD_ID_MAX];
 	struct td_work_counts counts, initial;
@@ -181,7 +181,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 
 static struct content content_of(const struct td_status_update *update)
 {
-	struct content content = {.summary = *update->status, .finality = update->finality};
+	struct content content = {.status = *update->status, .finality = update->finality};
 
 	if (update->core) {
 		memcpy(content.capture, update->core->status.id, sizeof(content.capture));
@@ -194,9 +194,9 @@ static struct content content_of(const struct td_status_update *update)
 
 static bool is_same_phase(const struct content *a, const struct content *b)
 {
-	if (a->finality != b->finality || a->summary.wants_help != b->summary.wants_help)
+	if (a->finality != b->finality || a->status.wants_help != b->status.wants_help)
 		return false;
-	return strcmp(a->summary.phase, b->summary.phase) == 0;
+	return strcmp(a->status.phase, b->status.phase) == 0;
 }
 
 static bool is_same_work(const struct td_work_counts *a, const struct td_work_counts *b)
@@ -213,9 +213,9 @@ static bool is_written(const struct selection *selected, const struct content *c
 	    !td_drainrequest_has_same_status(&selected->copy, &selected->after_write))
 		return false;
 	if (!is_same_phase(sent, content) ||
-	    strcmp(sent->summary.reason, content->summary.reason) != 0)
+	    strcmp(sent->status.reason, content->status.reason) != 0)
 		return false;
-	if (strcmp(sent->summary.message, content->summary.message) != 0 ||
+	if (strcmp(sent->status.message, content->status.message) != 0 ||
 	    strcmp(sent->capture, content->capture) != 0)
 		return false;
 	if (!is_same_work(&sent->counts, &content->counts) ||
@@ -257,7 +257,7 @@ static int64_t pause_ms(const struct selection *selected, const struct content *
 static json_t *new_status_patch(const struct td_context *context,
 				const struct td_status_update *update)
 {
-	const struct td_drainrequest_status_input facts = {
+	const struct td_drainrequest_status_input input = {
 		.namespace_ = context->namespace_,
 		.pod = context->pod_name,
 		.pod_uid = context->pod_uid,
@@ -270,7 +270,7 @@ static json_t *new_status_patch(const struct td_context *context,
 		.now_ms = td_loop_now_ms(context->loop),
 		.wall_ms = td_loop_wall_ms(context->loop)};
 
-	return td_drainrequest_status_patch(&facts);
+	return td_drainrequest_status_patch(&input);
 }
 
 static void send_step(struct td_status_writer *writer, const struct td_status_update *update)
@@ -295,7 +295,7 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 		selected->owes_mark = update->finality == TD_FINAL;
 	} else {
 		request.body = td_drainrequest_finished_patch(
-			selected->step == STEP_MARK ? selected->sent.summary.phase : NULL);
+			selected->step == STEP_MARK ? selected->sent.status.phase : NULL);
 	}
 	if (request.verb == TD_KUBE_MERGE_PATCH)
 		td_drainrequest_require_version(request.body, selected->version);

@@ -37,7 +37,7 @@ struct td_target {
 	struct td_status_writer *report, *request, *duplicate;
 	struct active_request active;
 
-	struct td_termination ending;
+	struct td_termination termination;
 	struct td_pod pod; /* as it was seen last; zeros before that */
 	enum presence presence;
 	int64_t restarts; /* of TiCDC's container; -1 if unknown */
@@ -143,69 +143,69 @@ static bool is_report_outdated(const struct td_target *target)
 /* Returns what the main object says about this drain so far, or NULL. */
 static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
-	if (!target->ending.is_terminating)
+	if (!target->termination.is_terminating)
 		return open_request(target);
 	return is_report_outdated(target) ? NULL : td_status_writer_object(target->report);
 }
 
 /* ---- the goal ---- */
 
-static void add_request_to_goal(const struct td_target *target, struct td_desired *goal)
+static void add_request_to_desired(const struct td_target *target, struct td_desired *desired)
 {
 	const struct td_drainrequest *request = open_request(target);
 	bool was_drained = target->active.drained_capture[0] != '\0';
 	bool is_identified = td_target_core(target)->status.id[0] != '\0';
 
-	if (!request || goal->pod_terminating)
+	if (!request || desired->pod_terminating)
 		return;
-	goal->dry_run = request->dry_run;
-	goal->since_ms = target->active.since_ms;
+	desired->dry_run = request->dry_run;
+	desired->since_ms = target->active.since_ms;
 	/* Work that comes back to a drained pod is moved without a deadline. */
-	goal->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
+	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
 	/* A request that has drained a process waits until it is known whether that process still
 	 * runs. */
 	if (request->dry_run || (was_drained && !is_identified))
 		return;
-	goal->requested = !has_outlived_its_process(target, request);
+	desired->requested = !has_outlived_its_process(target, request);
 }
 
 /* True if the kubelet says that TiCDC's container does not run. The container status can be stale:
  * an end counts only if it is after TiCDC's last response, and a container that has never run only
  * if TiCDC has not responded since the pod began to terminate. */
-static bool kubelet_says_down(const struct td_target *target, int64_t now_ms)
+static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
-	int64_t answered_ms = td_target_core(target)->responded_ms;
+	int64_t responded_ms = td_target_core(target)->responded_ms;
 
 	if (!pod->deletion_deadline_wall_ms || !pod->is_down)
 		return false;
-	if (answered_ms == INT64_MIN)
+	if (responded_ms == INT64_MIN)
 		return true;
 	if (!pod->ended_wall_ms)
-		return answered_ms < target->ending.since_ms;
+		return responded_ms < target->termination.since_ms;
 	return pod->ended_wall_ms + 1000 >
-	       td_loop_wall_ms(target->context->loop) - (now_ms - answered_ms);
+	       td_loop_wall_ms(target->context->loop) - (now_ms - responded_ms);
 }
 
 /* The kubelet reports nothing new about a terminating pod until all of its containers have ended.
  * But TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
-static void add_process_to_goal(const struct td_target *target, int64_t now_ms,
-				struct td_desired *goal)
+static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
+				   struct td_desired *desired)
 {
 	const struct td_pod *pod = &target->pod;
-	const struct td_termination *ending = &target->ending;
+	const struct td_termination *termination = &target->termination;
 
-	if (!ending->is_terminating)
+	if (!termination->is_terminating)
 		return;
-	if (kubelet_says_down(target, now_ms)) {
-		goal->is_down = true;
+	if (kubelet_reports_down(target, now_ms)) {
+		desired->is_down = true;
 		/* A process that ended before the deletion has already lost its work to other
 		 * captures. */
-		goal->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
-	} else if (ending->sidecar_hook_alone_ms &&
-		   now_ms - ending->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
-		goal->is_down = true;
-		goal->has_ended = !pod->is_down;
+		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
+	} else if (termination->sidecar_hook_alone_ms &&
+		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
+		desired->is_down = true;
+		desired->has_ended = !pod->is_down;
 	}
 }
 
@@ -220,30 +220,30 @@ static void observe_pod(struct td_target *target, const struct td_pod *pod)
 	target->restarts = pod->restarts;
 }
 
-static void set_goal(struct td_target *target, bool hook_waits)
+static void set_desired(struct td_target *target, bool hook_waits)
 {
 	const struct td_context *context = target->context;
 	const struct td_core *core = td_target_core(target);
 	const struct td_drainrequest *previous = previous_status(target);
 	bool is_announced = previous && previous->has_status;
 	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_finished;
-	struct td_desired goal = {
-		.pod_terminating = target->ending.is_terminating,
-		.hook_waits = target->ending.is_terminating && hook_waits,
+	struct td_desired desired = {
+		.pod_terminating = target->termination.is_terminating,
+		.hook_waits = target->termination.is_terminating && hook_waits,
 		.namespace_terminating = td_status_writer_namespace_terminating(target->report),
 		.drained_remotely = has_helper && !context->is_remote,
-		.since_ms = target->ending.since_ms,
-		.deadline_ms = target->ending.until_ms,
+		.since_ms = target->termination.since_ms,
+		.deadline_ms = target->termination.until_ms,
 		.peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};
 
-	add_process_to_goal(target, td_loop_now_ms(context->loop), &goal);
-	add_request_to_goal(target, &goal);
-	if (goal.pod_terminating && !core->desired.pod_terminating && !is_announced)
+	add_process_to_desired(target, td_loop_now_ms(context->loop), &desired);
+	add_request_to_desired(target, &desired);
+	if (desired.pod_terminating && !core->desired.pod_terminating && !is_announced)
 		td_event_record(context, "Normal", "Draining",
 				"TiCDC's work moves to other pods before this one stops: kubectl "
 				"get drains");
-	if (!td_desired_equal(&goal, &core->desired))
-		td_driver_set_desired(target->driver, &goal);
+	if (!td_desired_equal(&desired, &core->desired))
+		td_driver_set_desired(target->driver, &desired);
 }
 
 static void compute_outcome(struct td_target *target, bool is_gone)
@@ -253,7 +253,7 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 	const struct td_core *core = td_target_core(target);
 	const struct td_outcome_input input = {
 		.core = core,
-		.termination = &target->ending,
+		.termination = &target->termination,
 		.pod_name = context->pod_name,
 		.pod = &target->pod,
 		.previous = previous_status(target),
@@ -280,22 +280,22 @@ static void log_state(struct td_target *target)
 	       target->outcome.status.message, NULL);
 }
 
-void td_target_reconcile(struct td_target *target, const struct td_termination *ending,
+void td_target_reconcile(struct td_target *target, const struct td_termination *termination,
 			 bool hook_waits)
 {
 	const struct td_context *context = target->context;
 	const struct td_kube_object *pod =
 		td_pod_find(context->pods, context->pod_name, context->pod_uid);
 
-	target->ending = *ending;
+	target->termination = *termination;
 	if (pod)
 		observe_pod(target, td_pod_of(pod));
 	else if (target->presence == POD_PRESENT)
 		target->presence = POD_REMOVED;
-	if (ending->is_terminating)
+	if (termination->is_terminating)
 		select_report(target);
 	select_request(target);
-	set_goal(target, hook_waits);
+	set_desired(target, hook_waits);
 	compute_outcome(target, false);
 	log_state(target);
 }
@@ -319,7 +319,7 @@ static enum td_access shown_access(const struct td_target *target)
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
 	/* The loss of the node is worth a report even before TiCDC has had time to respond. */
-	if (access == TD_ACCESS_UNKNOWN && target->ending.is_terminating &&
+	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
 	return access;
@@ -330,7 +330,7 @@ static enum td_write sync_object(struct td_target *target, struct td_status_writ
 				 struct td_write_input input, struct td_status_update update)
 {
 	const struct td_context *context = target->context;
-	struct td_drain_status summary = *update.status;
+	struct td_drain_status status = *update.status;
 	enum td_write decision;
 
 	input.object = td_status_writer_object(writer);
@@ -340,8 +340,8 @@ static enum td_write sync_object(struct td_target *target, struct td_status_writ
 	input.is_pod_gone = target->presence == POD_REMOVED;
 	decision = td_write_decide(&input);
 
-	summary.wants_help = decision == TD_WRITE_HELP_WANTED;
-	update.status = &summary;
+	status.wants_help = decision == TD_WRITE_HELP_WANTED;
+	update.status = &status;
 	update.is_new_process = input.is_outdated;
 	if (input.object && update.core && update.core->status.id[0])
 		update.is_new_process |= strcmp(input.object->process, update.core->status.id) != 0;
@@ -371,7 +371,7 @@ static bool has_news_for_request(const struct td_target *target)
 	if (target->shown.core.state == TD_STATE_IDLE)
 		return false; /* it is not known yet which process runs in the pod */
 	/* A drained pod that stops is only proven once more. */
-	return !target->ending.is_terminating || !target->active.drained_capture[0];
+	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
 /* may_take_over: this daemon is the writer of the pod's report. */
@@ -383,8 +383,8 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 						       is_unchanged(target, target->request)};
 	struct td_status_update update = {.core = &target->shown.core,
 					  .status = &target->shown.status};
-	bool has_core_ended =
-		!target->ending.is_terminating && td_state_is_terminal(target->shown.core.state);
+	bool has_core_ended = !target->termination.is_terminating &&
+			      td_state_is_terminal(target->shown.core.state);
 	struct td_drain_status restarted;
 
 	if (request && has_outlived_its_process(target, request)) {
@@ -422,37 +422,37 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 static void sync_duplicate(struct td_target *target, bool is_writer)
 {
 	const struct td_kube_object *duplicate = is_writer ? find_duplicate(target) : NULL;
-	struct td_drain_status summary = {.phase = "Failed", .reason = "Duplicate"};
+	struct td_drain_status status = {.phase = "Failed", .reason = "Duplicate"};
 
 	if (!duplicate ||
 	    !td_status_writer_select(target->duplicate, duplicate->name, duplicate->uid)) {
 		td_status_writer_sync(target->duplicate, NULL);
 		return;
 	}
-	td_snprintf_utf8(summary.message, sizeof(summary.message), "%s already drains %s",
+	td_snprintf_utf8(status.message, sizeof(status.message), "%s already drains %s",
 			 target->active.name, target->context->pod_name);
 	(void)sync_object(target, target->duplicate,
 			  (struct td_write_input){.access = TD_ACCESS_WORKS, .is_unchanged = true},
-			  (struct td_status_update){.status = &summary, .finality = TD_FINAL});
+			  (struct td_status_update){.status = &status, .finality = TD_FINAL});
 }
 
 /* Records how the pod's stop has ended. A helper first waits until the API server has accepted it
  * as the writer. */
 static void record_end(struct td_target *target)
 {
-	const struct td_drain_status *summary = &target->shown.status;
+	const struct td_drain_status *status = &target->shown.status;
 
 	if (target->finality == TD_IN_PROGRESS) {
 		target->recorded_phase = "";
 		return;
 	}
-	if (strcmp(target->recorded_phase, summary->phase) == 0)
+	if (strcmp(target->recorded_phase, status->phase) == 0)
 		return;
 	if (target->context->is_remote && !td_status_writer_has_written(target->report))
 		return;
-	target->recorded_phase = summary->phase;
-	td_event_record(target->context, summary->is_fault ? "Warning" : "Normal", summary->phase,
-			summary->message);
+	target->recorded_phase = status->phase;
+	td_event_record(target->context, status->is_fault ? "Warning" : "Normal", status->phase,
+			status->message);
 }
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
@@ -462,7 +462,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 	if (finality != TD_FINAL || target->finality != TD_FINAL)
 		target->shown = target->outcome;
 	target->finality = finality;
-	if (!target->ending.is_terminating) {
+	if (!target->termination.is_terminating) {
 		td_status_writer_sync(target->report, NULL);
 		decision = sync_request(target, false);
 	} else {
@@ -501,7 +501,7 @@ void td_target_take_over(struct td_target *target, const struct td_kube_object *
 	td_status_writer_observe(writer, object);
 	(void)td_strlcpy_utf8(target->takeover_version, sizeof(target->takeover_version),
 			      object->version);
-	if (td_drain_is_provisional(td_drainrequest_of(object)) &&
+	if (td_drainrequest_is_provisional(td_drainrequest_of(object)) &&
 	    td_drainrequest_of(object)->is_drained)
 		target->recorded_phase = "Drained";
 }
@@ -532,7 +532,7 @@ void td_target_close(struct td_target *target, const struct td_pod *pod)
 	/* The pod's address may belong to another capture by now. */
 	stop_driver(target);
 	target->pod = *pod;
-	target->ending.is_terminating = true;
+	target->termination.is_terminating = true;
 	select_report(target);
 	compute_outcome(target, true);
 	td_target_sync_status(target, TD_FINAL);

@@ -22,7 +22,7 @@ struct td_target *td_target_free(struct td_target *target);
 
 /* Gives the core what the pod's termination and its open request want now. hook_waits: TiCDC's
  * preStop hook waits at the gate. */
-void td_target_reconcile(struct td_target *target, const struct td_termination *ending,
+void td_target_reconcile(struct td_target *target, const struct td_termination *termination,
 			 bool hook_waits);
 
 /* Brings the report and the requests up to the last reconcile. finality is that of the pod's stop.

@@ -42,7 +42,7 @@ struct td_termination {
 
 /* Updates the termination. pod is NULL if the cache does not have it. The hook times say since when
  * each hook waits, and are INT64_MAX if it does not. config has the defaults for an unseen pod. */
-void td_termination_update(struct td_termination *ending, const struct td_kube_object *mine,
+void td_termination_update(struct td_termination *termination, const struct td_kube_object *pod,
 			   int64_t ticdc_hook_ms, int64_t sidecar_hook_ms,
 			   const struct td_config *config, int64_t now_ms);
 

@@ -110,14 +110,14 @@ static enum td_access works_if(bool condition)
 	return condition ? TD_ACCESS_WORKS : TD_ACCESS_UNPROVEN;
 }
 
-enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *summary,
+enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *status,
 			    int64_t now_ms)
 {
 	const struct td_poll *drain_call = &core->polls[TD_REQUEST_DRAIN];
 	bool has_counts = core->polls[TD_REQUEST_COUNTS].fresh_ms != 0;
 	bool is_failing = drain_call->failing_ms != INT64_MAX;
 
-	if (summary->wants_help)
+	if (status->wants_help)
 		return TD_ACCESS_REFUSED;
 	if (core->state == TD_STATE_IDLE)
 		return TD_ACCESS_UNKNOWN;

@@ -63,7 +63,7 @@ enum td_write {
 enum td_write td_write_decide(const struct td_write_input *input);
 
 /* summary: the summary of this core. */
-enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *summary,
+enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *status,
 			    int64_t now_ms);
 
 #endif

@@ -86,17 +86,17 @@ static void record_restart(const struct td_local_drain *drain)
 
 static void release_ticdc_hook(struct td_local_drain *drain)
 {
-	const struct td_drain_status *summary = td_target_status(drain->target);
+	const struct td_drain_status *status = td_target_status(drain->target);
 
 	if (!drain->options.termination->is_terminating) {
 		record_restart(drain);
 		td_gate_release(drain->options.gate, TD_HOOK_TICDC, RESTARTS);
 		return;
 	}
-	td_log(summary->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod",
-	       drain->options.context->pod_name, "phase", summary->phase, "reason", summary->reason,
-	       "message", summary->message, NULL);
-	td_gate_release(drain->options.gate, TD_HOOK_TICDC, summary->message);
+	td_log(status->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod",
+	       drain->options.context->pod_name, "phase", status->phase, "reason", status->reason,
+	       "message", status->message, NULL);
+	td_gate_release(drain->options.gate, TD_HOOK_TICDC, status->message);
 }
 
 /* Releases the hooks that are due, and writes the status between them. Returns when to call

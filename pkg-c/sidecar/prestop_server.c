@@ -12,12 +12,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TELL_MS 2000
+#define PROGRESS_MS 2000
 #define TEXT_MAX 1024
 
 /* The connection of a waiting hook. */
-struct visitor {
-	struct visitor *next;
+struct waiter {
+	struct waiter *next;
 	struct td_gate *gate;
 	enum td_hook hook;
 	struct td_http_exchange *exchange;
@@ -27,7 +27,7 @@ struct td_gate {
 	struct td_loop *loop;
 	struct td_http_server *server;
 	struct td_timer *timer;
-	struct visitor *visitors;
+	struct waiter *waiters;
 	int64_t since_ms[TD_HOOK_COUNT];
 	const char *namespace_, *pod_name;
 	const enum td_network *network;
@@ -36,59 +36,59 @@ struct td_gate {
 	void *userdata;
 };
 
-static void remove_visitor(struct visitor *visitor)
+static void remove_waiter(struct waiter *waiter)
 {
-	struct td_gate *gate = visitor->gate;
-	struct visitor **link = &gate->visitors;
-	bool last = true;
+	struct td_gate *gate = waiter->gate;
+	struct waiter **link = &gate->waiters;
+	bool is_last = true;
 
-	while (*link != visitor)
+	while (*link != waiter)
 		link = &(*link)->next;
-	*link = visitor->next;
-	for (const struct visitor *other = gate->visitors; other; other = other->next)
-		last = last && other->hook != visitor->hook;
-	if (last)
-		gate->since_ms[visitor->hook] = INT64_MAX;
-	free(visitor);
+	*link = waiter->next;
+	for (const struct waiter *other = gate->waiters; other; other = other->next)
+		is_last = is_last && other->hook != waiter->hook;
+	if (is_last)
+		gate->since_ms[waiter->hook] = INT64_MAX;
+	free(waiter);
 }
 
-static void on_gone(void *userdata)
+static void on_disconnected(void *userdata)
 {
-	struct visitor *visitor = userdata;
-	struct td_gate *gate = visitor->gate;
+	struct waiter *waiter = userdata;
+	struct td_gate *gate = waiter->gate;
 
-	remove_visitor(visitor);
+	remove_waiter(waiter);
 	gate->changed(gate->userdata);
 }
 
-static void tell(struct visitor *visitor, const char *text)
+static void send_line(struct waiter *waiter, const char *text)
 {
 	char line[TEXT_MAX + 1];
 
 	(void)snprintf(line, sizeof(line), "%s\n", text);
-	td_http_stream_send(visitor->exchange, line);
+	td_http_stream_send(waiter->exchange, line);
 }
 
-static void admit(struct td_http_exchange *exchange, struct td_gate *gate, enum td_hook hook)
+static void add_waiter(struct td_http_exchange *exchange, struct td_gate *gate, enum td_hook hook)
 {
-	struct visitor *visitor = td_alloc(sizeof(*visitor));
+	struct waiter *waiter = td_alloc(sizeof(*waiter));
 
 	/* Only the first hook arms the timer. A hook that keeps reconnecting must not delay the
 	 * others' progress. */
-	if (!gate->visitors)
-		td_timer_arm(gate->timer, TELL_MS);
-	*visitor = (struct visitor){
-		.next = gate->visitors, .gate = gate, .hook = hook, .exchange = exchange};
-	gate->visitors = visitor;
-	td_http_stream_begin(exchange, 200, "text/plain; charset=utf-8", on_gone, visitor);
-	tell(visitor, gate->text);
+	if (!gate->waiters)
+		td_timer_arm(gate->timer, PROGRESS_MS);
+	*waiter = (struct waiter){
+		.next = gate->waiters, .gate = gate, .hook = hook, .exchange = exchange};
+	gate->waiters = waiter;
+	td_http_stream_begin(exchange, 200, "text/plain; charset=utf-8", on_disconnected, waiter);
+	send_line(waiter, gate->text);
 	if (gate->since_ms[hook] == INT64_MAX)
 		gate->since_ms[hook] = td_loop_now_ms(gate->loop);
 	gate->changed(gate->userdata);
 }
 
 /* True if the hook names this pod, or names no pod. */
-static bool names_me(const struct td_http_exchange *exchange, const struct td_gate *gate)
+static bool names_this_pod(const struct td_http_exchange *exchange, const struct td_gate *gate)
 {
 	const char *pod = td_http_header(exchange, "Pod");
 	size_t len = strlen(gate->namespace_);
@@ -116,10 +116,10 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 	static const char unknown[] = "this hook names another pod, and the sidecar cannot check "
 				      "that until the API server answers\n";
 	enum td_network network =
-		names_me(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
+		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 
 	if (network == TD_NETWORK_POD)
-		admit(exchange, userdata, TD_HOOK_TICDC);
+		add_waiter(exchange, userdata, TD_HOOK_TICDC);
 	else if (network == TD_NETWORK_HOST)
 		td_http_reply(exchange, 409, "text/plain", taken, strlen(taken));
 	else
@@ -128,19 +128,19 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 
 static void on_sidecar(struct td_http_exchange *exchange, void *userdata)
 {
-	admit(exchange, userdata, TD_HOOK_SIDECAR);
+	add_waiter(exchange, userdata, TD_HOOK_SIDECAR);
 }
 
-static void tell_all(void *userdata)
+static void send_progress(void *userdata)
 {
 	struct td_gate *gate = userdata;
 
-	for (struct visitor *visitor = gate->visitors, *next; visitor; visitor = next) {
-		next = visitor->next;
-		tell(visitor, gate->text);
+	for (struct waiter *waiter = gate->waiters, *next; waiter; waiter = next) {
+		next = waiter->next;
+		send_line(waiter, gate->text);
 	}
-	if (gate->visitors)
-		td_timer_arm(gate->timer, TELL_MS);
+	if (gate->waiters)
+		td_timer_arm(gate->timer, PROGRESS_MS);
 }
 
 struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
@@ -157,7 +157,7 @@ struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const 
 				 .userdata = userdata,
 				 .text = "asking TiCDC"};
 	gate->since_ms[TD_HOOK_TICDC] = gate->since_ms[TD_HOOK_SIDECAR] = INT64_MAX;
-	gate->timer = td_timer_new(loop, tell_all, gate);
+	gate->timer = td_timer_new(loop, send_progress, gate);
 	return gate;
 }
 
@@ -182,9 +182,9 @@ struct td_gate *td_gate_free(struct td_gate *gate)
 {
 	if (!gate)
 		return NULL;
-	while (gate->visitors) {
-		td_http_stream_abort(gate->visitors->exchange);
-		remove_visitor(gate->visitors);
+	while (gate->waiters) {
+		td_http_stream_abort(gate->waiters->exchange);
+		remove_waiter(gate->waiters);
 	}
 	td_http_server_free(gate->server);
 	td_timer_free(gate->timer);
@@ -202,17 +202,17 @@ void td_gate_set_progress(struct td_gate *gate, const char *text)
 	if (strcmp(gate->text, text) == 0)
 		return;
 	(void)td_strlcpy_utf8(gate->text, sizeof(gate->text), text);
-	tell_all(gate);
+	send_progress(gate);
 }
 
 void td_gate_release(struct td_gate *gate, enum td_hook hook, const char *text)
 {
-	for (struct visitor *visitor = gate->visitors, *next; visitor; visitor = next) {
-		next = visitor->next;
-		if (visitor->hook != hook)
+	for (struct waiter *waiter = gate->waiters, *next; waiter; waiter = next) {
+		next = waiter->next;
+		if (waiter->hook != hook)
 			continue;
-		tell(visitor, text);
-		td_http_stream_end(visitor->exchange);
-		remove_visitor(visitor);
+		send_line(waiter, text);
+		td_http_stream_end(waiter->exchange);
+		remove_waiter(waiter);
 	}
 }

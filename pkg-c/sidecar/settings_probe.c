@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AGAIN_MS 5000
+#define RETRY_MS 5000
 /* The pause after rejected credentials. A database may lock an account that fails too often. */
-#define REFUSED_MS 60000
-#define NOBODY "ticdc-drain-probe"
+#define UNAUTHORIZED_RETRY_MS 60000
+#define PROBE_NAME "ticdc-drain-probe"
 
 struct td_settings_probe {
 	const struct td_context *context;
@@ -22,112 +22,116 @@ struct td_settings_probe {
 	void *userdata;
 };
 
-static void end(struct td_settings_probe *trial, const struct td_error *err)
+static void finish(struct td_settings_probe *probe, const struct td_error *err)
 {
 	if (err->code != TD_OK)
-		td_timer_arm(trial->timer, err->http_status == 401 ? REFUSED_MS : AGAIN_MS);
-	trial->done(err, trial->userdata);
+		td_timer_arm(probe->timer,
+			     err->http_status == 401 ? UNAUTHORIZED_RETRY_MS : RETRY_MS);
+	probe->done(err, probe->userdata);
 }
 
 /* ---- TiCDC's user ---- */
 
 /* True if TiCDC has rejected the credentials, and then ends the probe. The probe names a capture
  * that does not exist, so it always fails. Only 401 means that the credentials are wrong. */
-static bool refuses_user(struct td_settings_probe *trial, const struct td_error *err)
+static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct td_error *err)
 {
-	struct td_error why = *err;
+	struct td_error wrapped = *err;
 
 	if (err->http_status != 401)
 		return false;
-	td_error_wrap(&why, "TiCDC refuses ticdc-user \"%s\"", trial->context->config->ticdc_user);
-	end(trial, &why);
+	td_error_wrap(&wrapped, "TiCDC refuses ticdc-user \"%s\"",
+		      probe->context->config->ticdc_user);
+	finish(probe, &wrapped);
 	return true;
 }
 
-static void on_moved(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
 {
-	struct td_settings_probe *trial = userdata;
+	struct td_settings_probe *probe = userdata;
 
-	(void)answer;
-	if (!refuses_user(trial, err))
-		end(trial, &(struct td_error){.code = TD_OK});
+	(void)response;
+	if (!finish_if_unauthorized(probe, err))
+		finish(probe, &(struct td_error){.code = TD_OK});
 }
 
 /* Some families require a user for a drain, and all require it for a move. So the move is probed
  * also if the family stays unknown, as in a cluster of one capture. */
-static void on_family(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_family(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
 {
-	struct td_settings_probe *trial = userdata;
-	const struct td_context *o = trial->context;
+	struct td_settings_probe *probe = userdata;
+	const struct td_context *context = probe->context;
 
-	if (refuses_user(trial, err))
+	if (finish_if_unauthorized(probe, err))
 		return;
 	if (err->code != TD_OK && !err->http_status)
-		end(trial, err);
+		finish(probe, err);
 	else
-		(void)td_ticdc_post_move_table(o->ticdc, answer->family, &o->process,
-					       "default/" NOBODY, (struct td_table){1, 0}, NOBODY,
-					       on_moved, trial);
+		(void)td_ticdc_post_move_table(context->ticdc, response->family, &context->process,
+					       "default/" PROBE_NAME, (struct td_table){1, 0},
+					       PROBE_NAME, on_moved, probe);
 }
 
 /* ---- TiCDC's address ---- */
 
-static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
 {
-	struct td_settings_probe *trial = userdata;
-	const struct td_context *o = trial->context;
-	struct td_error why = *err;
+	struct td_settings_probe *probe = userdata;
+	const struct td_context *context = probe->context;
+	struct td_error wrapped = *err;
 
-	(void)answer;
+	(void)response;
 	if (err->code != TD_OK) {
-		td_error_wrap(&why, "no TiCDC of this pod answers at ticdc-address %s",
-			      o->config->ticdc_address);
-		end(trial, &why);
-	} else if (strcmp(o->config->ticdc_user, trial->in_use->ticdc_user) != 0) {
-		(void)td_ticdc_detect_family(o->ticdc, &o->process, on_family, trial);
+		td_error_wrap(&wrapped, "no TiCDC of this pod answers at ticdc-address %s",
+			      context->config->ticdc_address);
+		finish(probe, &wrapped);
+	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {
+		(void)td_ticdc_detect_family(context->ticdc, &context->process, on_family, probe);
 	} else {
-		end(trial, err);
+		finish(probe, err);
 	}
 }
 
-static void ask_ticdc(struct td_settings_probe *trial)
+static void probe_ticdc(struct td_settings_probe *probe)
 {
-	const struct td_context *o = trial->context;
+	const struct td_context *context = probe->context;
 
-	(void)td_ticdc_get_status(o->ticdc, &o->process, on_status, trial);
+	(void)td_ticdc_get_status(context->ticdc, &context->process, on_status, probe);
 }
 
 /* ---- the pod selector ---- */
 
 static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_settings_probe *trial = userdata;
-	struct td_error why = *err;
+	struct td_settings_probe *probe = userdata;
+	struct td_error wrapped = *err;
 
 	if (err->code == TD_OK && json_array_size(td_json_get_path(object, "items")) == 0)
-		(void)td_error_set(&why, TD_ERR_INVALID, "it does not select this pod");
-	if (why.code == TD_OK) {
-		ask_ticdc(trial);
+		(void)td_error_set(&wrapped, TD_ERR_INVALID, "it does not select this pod");
+	if (wrapped.code == TD_OK) {
+		probe_ticdc(probe);
 		return;
 	}
-	td_error_wrap(&why, "pod-selector %s", trial->context->config->pod_selector);
-	end(trial, &why);
+	td_error_wrap(&wrapped, "pod-selector %s", probe->context->config->pod_selector);
+	finish(probe, &wrapped);
 }
 
-static void begin(void *userdata)
+static void start_probe(void *userdata)
 {
-	struct td_settings_probe *trial = userdata;
-	const struct td_context *o = trial->context;
-	char *name = td_asprintf("metadata.name=%s", o->pod_name);
-	const char *const query[] = {"labelSelector", o->config->pod_selector, "fieldSelector",
-				     name, NULL};
+	struct td_settings_probe *probe = userdata;
+	const struct td_context *context = probe->context;
+	char *name = td_asprintf("metadata.name=%s", context->pod_name);
+	const char *const query[] = {"labelSelector", context->config->pod_selector,
+				     "fieldSelector", name, NULL};
 	const struct td_kube_request pods = {
 		.verb = TD_KUBE_LIST, .resource = &td_pods, .query = query};
 
-	if (strcmp(o->config->pod_selector, trial->in_use->pod_selector) == 0)
-		ask_ticdc(trial);
+	if (strcmp(context->config->pod_selector, probe->in_use->pod_selector) == 0)
+		probe_ticdc(probe);
 	else
-		(void)td_kube_start(o->kube, &pods, on_pods, trial);
+		(void)td_kube_start(context->kube, &pods, on_pods, probe);
 	free(name);
 }
 
@@ -135,11 +139,11 @@ struct td_settings_probe *
 td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
 		      void (*done)(const struct td_error *err, void *userdata), void *userdata)
 {
-	struct td_settings_probe *trial = td_alloc(sizeof(*trial));
+	struct td_settings_probe *probe = td_alloc(sizeof(*probe));
 
-	*trial = (struct td_settings_probe){
+	*probe = (struct td_settings_probe){
 		.context = context, .in_use = in_use, .done = done, .userdata = userdata};
-	trial->timer = td_timer_new(context->loop, begin, trial);
-	td_timer_arm(trial->timer, 0);
-	return trial;
+	probe->timer = td_timer_new(context->loop, start_probe, probe);
+	td_timer_arm(probe->timer, 0);
+	return probe;
 }

@@ -14,7 +14,7 @@ struct test {
 
 static struct test begin(void)
 {
-	return (struct test){.catch_up = {.left_wall_ms = (WALL_S - 20) * 1000LL,
+	return (struct test){.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL,
 					  .lag_ms = 10000,
 					  .until_ms = 300000,
 					  .last_lap_ms = INT64_MAX}};
