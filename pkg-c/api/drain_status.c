@@ -11,25 +11,42 @@
 #include <string.h>
 
 static const struct {
-	const char *phase, *reason;
+	enum td_phase phase;
+	const char *reason;
 } states[TD_STATE_COUNT] = {
-	[TD_STATE_IDLE] = {"Pending", "Idle"},
-	[TD_STATE_IDENTIFYING] = {"Pending", "Identifying"},
-	[TD_STATE_MOVING_OWNERSHIP] = {"Pending", "MovingOwnership"},
-	[TD_STATE_ASKING] = {"Pending", "WaitingForTiCDC"},
-	[TD_STATE_MOVING] = {"Draining", "MovingTables"},
-	[TD_STATE_PROVING] = {"Draining", "Verifying"},
-	[TD_STATE_EMPTY] = {"Drained", "ProvenEmpty"},
-	[TD_STATE_DRAINED] = {"Drained", "ProvenEmpty"},
-	[TD_STATE_HANDING_OFF] = {"Draining", "HandingOff"},
-	[TD_STATE_DRY_RUN] = {"DryRun", "DryRun"},
-	[TD_STATE_GONE] = {"Drained", "NotRegistered"},
-	[TD_STATE_DIED] = {"Undrained", "CaptureGone"},
-	[TD_STATE_NOWHERE_TO_GO] = {"Undrained", "NoOtherCapture"},
-	[TD_STATE_UNDRAINABLE] = {"Undrained", "Undrainable"},
-	[TD_STATE_UNRESPONSIVE] = {"Undrained", "NoAnswer"},
-	[TD_STATE_TIMED_OUT] = {"Undrained", "TimedOut"},
+	[TD_STATE_IDLE] = {TD_PHASE_PENDING, "Idle"},
+	[TD_STATE_IDENTIFYING] = {TD_PHASE_PENDING, "Identifying"},
+	[TD_STATE_MOVING_OWNERSHIP] = {TD_PHASE_PENDING, "MovingOwnership"},
+	[TD_STATE_ASKING] = {TD_PHASE_PENDING, "WaitingForTiCDC"},
+	[TD_STATE_MOVING] = {TD_PHASE_DRAINING, "MovingTables"},
+	[TD_STATE_PROVING] = {TD_PHASE_DRAINING, "Verifying"},
+	[TD_STATE_EMPTY] = {TD_PHASE_DRAINED, "ProvenEmpty"},
+	[TD_STATE_DRAINED] = {TD_PHASE_DRAINED, "ProvenEmpty"},
+	[TD_STATE_HANDING_OFF] = {TD_PHASE_DRAINING, "HandingOff"},
+	[TD_STATE_DRY_RUN] = {TD_PHASE_DRY_RUN, "DryRun"},
+	[TD_STATE_GONE] = {TD_PHASE_DRAINED, "NotRegistered"},
+	[TD_STATE_DIED] = {TD_PHASE_UNDRAINED, "CaptureGone"},
+	[TD_STATE_NOWHERE_TO_GO] = {TD_PHASE_UNDRAINED, "NoOtherCapture"},
+	[TD_STATE_UNDRAINABLE] = {TD_PHASE_UNDRAINED, "Undrainable"},
+	[TD_STATE_UNRESPONSIVE] = {TD_PHASE_UNDRAINED, "NoAnswer"},
+	[TD_STATE_TIMED_OUT] = {TD_PHASE_UNDRAINED, "TimedOut"},
 };
+
+const char *td_phase_name(enum td_phase phase)
+{
+	static const char *const names[TD_PHASE_COUNT] = {
+		[TD_PHASE_PENDING] = "Pending", [TD_PHASE_DRAINING] = "Draining",
+		[TD_PHASE_DRAINED] = "Drained", [TD_PHASE_UNDRAINED] = "Undrained",
+		[TD_PHASE_DRY_RUN] = "DryRun",	[TD_PHASE_FAILED] = "Failed",
+	};
+
+	return names[phase];
+}
+
+bool td_phase_is_progressing(enum td_phase phase)
+{
+	return phase == TD_PHASE_PENDING || phase == TD_PHASE_DRAINING;
+}
 
 #define set_message(status, ...)                                                                   \
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
@@ -206,7 +223,7 @@ static void describe_undrained(const struct td_core *core, const char *pod, int6
 static void describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
 				    struct td_drain_status *ret)
 {
-	ret->phase = "Failed";
+	ret->phase = TD_PHASE_FAILED;
 	ret->is_fault = true;
 	if (core->state == TD_STATE_GONE)
 		set_message(ret, "could not look at %s: TiCDC has no capture in this pod", pod);
@@ -264,35 +281,103 @@ static void describe_no_other_capture(const struct td_core *core, const char *po
 			    : ", so the pod keeps it");
 }
 
+static void describe_identifying(const struct td_core *core, const char *pod,
+				 struct td_drain_status *ret)
+{
+	if (core->no_destination_ms != INT64_MAX)
+		describe_no_destination(core, pod, ret);
+	else if (ret->wants_help)
+		set_message(ret, "the TiCDC of %s cannot be asked: %s", pod, core->last_error);
+	else
+		set_message(ret, "looking at TiCDC");
+}
+
+static void describe_moving(const struct td_core *core, const char *pod,
+			    struct td_drain_status *ret)
+{
+	char remaining[64], initial[64];
+
+	if (!core->initial_known)
+		set_message(ret, "TiCDC moves the work of %s; the amount is not known yet", pod);
+	else
+		set_message(ret, "left to move: %s, of %s",
+			    format_work(core->family, &core->counts, remaining),
+			    format_work(core->family, &core->initial, initial));
+}
+
+static void describe_drained(const struct td_core *core, const char *pod,
+			     struct td_drain_status *ret)
+{
+	/* A request that was deleted in the middle of its drain has proven nothing. */
+	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
+	char initial[64];
+
+	if (!core->desired.pod_terminating)
+		set_message(ret,
+			    "%s %s. TiCDC makes full use of it again only after a restart: kubectl "
+			    "delete pod %s",
+			    pod, progress, td_message_argument(pod, "POD"));
+	else if (core->initial.maintainers || core->initial.dispatchers)
+		set_message(ret, "%s is empty: %s were moved", pod,
+			    format_work(core->family, &core->initial, initial));
+	else
+		set_message(ret, "%s is empty", pod);
+}
+
+static void describe_dry_run(const struct td_core *core, const char *pod,
+			     struct td_drain_status *ret)
+{
+	char work[64];
+
+	(void)format_work(core->family, &core->counts, work);
+	if (!td_work_counts_nonzero(&core->counts))
+		set_message(ret, "%s holds no work: a drain would move nothing", pod);
+	else if (core->family == TD_FAMILY_UNDRAINABLE)
+		set_message(ret, "this version of TiCDC cannot be drained: %s would be left in %s",
+			    work, pod);
+	else if (!core->peers.available)
+		set_message(ret, "no other TiCDC capture could take the %s of %s", work, pod);
+	else
+		set_message(ret, "a drain would move %s off %s; nothing was moved", work, pod);
+}
+
+static void describe_unregistered(const struct td_core *core, const char *pod,
+				  struct td_drain_status *ret)
+{
+	char unmoved[96];
+
+	if (holds_work(core))
+		set_message(ret, "%s stops UNDRAINED: TiCDC treats its capture as lost, %s", pod,
+			    format_unmoved(core, unmoved));
+	else
+		set_message(ret, "TiCDC has no capture in %s: there is nothing to move", pod);
+}
+
+static bool is_failed_dry_run(const struct td_core *core)
+{
+	if (!core->desired.dry_run || core->state == TD_STATE_DRY_RUN)
+		return false;
+	return td_state_is_terminal(core->state);
+}
+
 void td_drain_status_compute(const struct td_core *core, const char *pod,
 			     const char *const *changefeeds, int64_t now_ms,
 			     struct td_drain_status *ret)
 {
-	char work[64], initial[64], unmoved[96];
-
 	*ret = (struct td_drain_status){.phase = states[core->state].phase,
 					.reason = states[core->state].reason};
-	if (core->desired.dry_run && td_state_is_terminal(core->state) &&
-	    core->state != TD_STATE_DRY_RUN) {
+	if (is_failed_dry_run(core)) {
 		describe_failed_dry_run(core, pod, now_ms, ret);
 		return;
 	}
-	ret->wants_help = is_refused(core) && strcmp(ret->phase, "Drained") != 0 &&
-			  !td_state_is_terminal(core->state);
 	if (core->state == TD_STATE_GONE && holds_work(core))
-		ret->phase = "Undrained";
-	ret->is_fault =
-		strcmp(ret->phase, "Undrained") == 0 && core->state != TD_STATE_NOWHERE_TO_GO;
+		ret->phase = TD_PHASE_UNDRAINED;
+	ret->wants_help = td_phase_is_progressing(ret->phase) && is_refused(core);
+	ret->is_fault = ret->phase == TD_PHASE_UNDRAINED && core->state != TD_STATE_NOWHERE_TO_GO;
 	switch (core->state) {
 	case TD_STATE_IDLE:
 	case TD_STATE_IDENTIFYING:
-		if (core->no_destination_ms != INT64_MAX)
-			describe_no_destination(core, pod, ret);
-		else if (ret->wants_help)
-			set_message(ret, "the TiCDC of %s cannot be asked: %s", pod,
-				    core->last_error);
-		else
-			set_message(ret, "looking at TiCDC");
+		describe_identifying(core, pod, ret);
 		break;
 	case TD_STATE_MOVING_OWNERSHIP:
 		set_message(ret, "%s coordinates TiCDC: another capture takes over first", pod);
@@ -302,13 +387,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		break;
 	case TD_STATE_MOVING:
 	case TD_STATE_HANDING_OFF:
-		if (!core->initial_known)
-			set_message(ret, "TiCDC moves the work of %s; the amount is not known yet",
-				    pod);
-		else
-			set_message(ret, "left to move: %s, of %s",
-				    format_work(core->family, &core->counts, work),
-				    format_work(core->family, &core->initial, initial));
+		describe_moving(core, pod, ret);
 		break;
 	case TD_STATE_PROVING:
 		set_message(ret, "%s looks empty; TiCDC is asked once more before it may stop",
@@ -316,42 +395,13 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		break;
 	case TD_STATE_EMPTY:
 	case TD_STATE_DRAINED:
-		if (!core->desired.pod_terminating)
-			set_message(ret,
-				    "%s %s. TiCDC makes full use of it again only after a restart: "
-				    "kubectl "
-				    "delete pod %s",
-				    pod,
-				    core->desired.requested ? "is empty" : "has begun to drain",
-				    td_message_argument(pod, "POD"));
-		else if (core->initial.maintainers || core->initial.dispatchers)
-			set_message(ret, "%s is empty: %s were moved", pod,
-				    format_work(core->family, &core->initial, initial));
-		else
-			set_message(ret, "%s is empty", pod);
+		describe_drained(core, pod, ret);
 		break;
 	case TD_STATE_DRY_RUN:
-		if (!td_work_counts_nonzero(&core->counts))
-			set_message(ret, "%s holds no work: a drain would move nothing", pod);
-		else if (core->family == TD_FAMILY_UNDRAINABLE)
-			set_message(
-				ret,
-				"this version of TiCDC cannot be drained: %s would be left in %s",
-				format_work(core->family, &core->counts, work), pod);
-		else if (!core->peers.available)
-			set_message(ret, "no other TiCDC capture could take the %s of %s",
-				    format_work(core->family, &core->counts, work), pod);
-		else
-			set_message(ret, "a drain would move %s off %s; nothing was moved",
-				    format_work(core->family, &core->counts, work), pod);
+		describe_dry_run(core, pod, ret);
 		break;
 	case TD_STATE_GONE:
-		if (holds_work(core))
-			set_message(ret, "%s stops UNDRAINED: TiCDC treats its capture as lost, %s",
-				    pod, format_unmoved(core, unmoved));
-		else
-			set_message(ret, "TiCDC has no capture in %s: there is nothing to move",
-				    pod);
+		describe_unregistered(core, pod, ret);
 		break;
 	case TD_STATE_NOWHERE_TO_GO:
 		describe_no_other_capture(core, pod, ret);
@@ -374,10 +424,10 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 {
 	char work[96];
 
-	if (strcmp(ret->phase, "Pending") != 0 && strcmp(ret->phase, "Draining") != 0)
+	if (!td_phase_is_progressing(ret->phase))
 		return;
 	*ret = (struct td_drain_status){
-		.phase = "Undrained", .reason = "SidecarLost", .is_fault = true};
+		.phase = TD_PHASE_UNDRAINED, .reason = "SidecarLost", .is_fault = true};
 	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		set_message(ret,
 			    "%s stopped without a last report, and no other sidecar could read its "
@@ -405,16 +455,16 @@ void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 {
 	*ret = (struct td_drain_status){.reason = "CaptureGone"};
 	if (is_dry_run) {
-		ret->phase = "Failed";
+		ret->phase = TD_PHASE_FAILED;
 		set_message(ret, "TiCDC restarted before the dry run had an answer");
 	} else if (was_drained) {
-		ret->phase = "Drained";
+		ret->phase = TD_PHASE_DRAINED;
 		set_message(
 			ret,
 			"TiCDC was drained, and has restarted since. The new process in the pod "
 			"takes work again");
 	} else {
-		ret->phase = "Undrained";
+		ret->phase = TD_PHASE_UNDRAINED;
 		set_message(
 			ret,
 			"TiCDC restarted before it was drained. The new process in the pod takes "

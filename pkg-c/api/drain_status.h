@@ -5,17 +5,36 @@
 
 #include "coordinator/core.h"
 
-#define TD_MESSAGE_MAX 1000 /* bytes; an Event holds 1,024 */
+/* The size of a message in bytes. It fits into an Event. */
+#define TD_MESSAGE_MAX 1000
+
+enum td_phase {
+	TD_PHASE_PENDING,
+	TD_PHASE_DRAINING,
+	TD_PHASE_DRAINED,
+	TD_PHASE_UNDRAINED,
+	TD_PHASE_DRY_RUN,
+	TD_PHASE_FAILED,
+	TD_PHASE_COUNT
+};
+
+/* Returns the value of status.phase, such as "Drained". */
+const char *td_phase_name(enum td_phase phase);
+
+/* True if the drain has no result yet. */
+bool td_phase_is_progressing(enum td_phase phase);
 
 /* What the user could change. The right advice for it depends on more than the core knows. */
 enum td_obstacle {
 	TD_OBSTACLE_NONE,
-	TD_OBSTACLE_TIME,     /* the drain needed more time */
-	TD_OBSTACLE_SLOT_POD, /* a drained pod that stays is in the way */
+	/* The drain needed more time. */
+	TD_OBSTACLE_TIME,
+	/* A drained pod that is not terminating is in the way. */
+	TD_OBSTACLE_SLOT_POD,
 };
 
 struct td_drain_status {
-	const char *phase;
+	enum td_phase phase;
 	/* The reason for the phase, as one word in CamelCase. */
 	const char *reason;
 	/* True if work was left behind that other captures could have taken. */
@@ -38,7 +57,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod,
 				     struct td_drain_status *ret);
 
-/* The same for a request about a process that has since been replaced by another process. */
+/* Computes the final status of a request whose process has been replaced by another process. */
 void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 					   struct td_drain_status *ret);
 

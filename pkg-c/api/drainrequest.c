@@ -101,7 +101,7 @@ static void read_word(const json_t *object, const char *path, char *into, size_t
 		memcpy(into, text, len + 1);
 }
 
-/* FNV-1a. */
+/* The hash is FNV-1a. */
 uint64_t td_hash_string(const char *text)
 {
 	uint64_t hash = 0xcbf29ce484222325;
@@ -114,8 +114,8 @@ uint64_t td_hash_string(const char *text)
 /* Returns the total of a progress field: 40 for "24/40", and 0 if it cannot be read. */
 static uint32_t read_total(const json_t *object, const char *path)
 {
-	const char *text = td_json_get_string(object, path),
-		   *slash = text ? strchr(text, '/') : NULL;
+	const char *text = td_json_get_string(object, path);
+	const char *slash = text ? strchr(text, '/') : NULL;
 	int64_t total = 0;
 
 	if (slash)
@@ -234,17 +234,19 @@ static bool is_open_request_for(const struct td_drainrequest *drain, const char 
 		return false;
 	if (drain->taken_by[0])
 		return strcmp(drain->taken_by, pod_uid) == 0;
-	return drain->pod[0] ? strcmp(drain->pod, pod) == 0
-			     : capture[0] && strcmp(drain->capture, capture) == 0;
+	if (drain->pod[0])
+		return strcmp(drain->pod, pod) == 0;
+	return capture[0] && strcmp(drain->capture, capture) == 0;
 }
 
 static bool comes_before(const struct td_drainrequest *a, const struct td_drainrequest *b)
 {
 	if (a->dry_run != b->dry_run)
 		return b->dry_run;
+	if (a->created_wall_ms != b->created_wall_ms)
+		return a->created_wall_ms < b->created_wall_ms;
 	/* Among requests of the same second, a request that is already being served comes first. */
-	return a->created_wall_ms != b->created_wall_ms ? a->created_wall_ms < b->created_wall_ms
-							: a->taken_by[0] && !b->taken_by[0];
+	return a->taken_by[0] && !b->taken_by[0];
 }
 
 const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_informer *drains,
@@ -263,7 +265,8 @@ const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_info
 			*ret_other = object;
 			continue;
 		}
-		*ret_other = chosen ? chosen : *ret_other;
+		if (chosen)
+			*ret_other = chosen;
 		chosen = object;
 	}
 	return chosen;
@@ -309,8 +312,9 @@ int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *d
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
-		if (drain->report_of[0] && strcmp(drain->report_of, pod_uid) != 0 &&
-		    strcmp(drain->pod, pod) == 0 && drain->began_wall_ms > last_ms)
+		if (!drain->report_of[0] || strcmp(drain->report_of, pod_uid) == 0)
+			continue;
+		if (strcmp(drain->pod, pod) == 0 && drain->began_wall_ms > last_ms)
 			last_ms = drain->began_wall_ms;
 	}
 	return last_ms;
@@ -383,17 +387,12 @@ static json_t *format_date(const struct td_drainrequest_status_input *input, int
 	return json_string(text);
 }
 
-static bool is_progressing(const struct td_drain_status *status)
-{
-	return strcmp(status->phase, "Pending") == 0 || strcmp(status->phase, "Draining") == 0;
-}
-
 /* Builds a condition. Its lastTransitionTime is the start of the drain until the drain ends. */
 static json_t *new_condition(const struct td_drainrequest_status_input *input, const char *type,
 			     bool is_true, const char *message)
 {
-	bool has_begun =
-		is_progressing(input->status) && input->core && input->core->desired.since_ms;
+	bool has_begun = td_phase_is_progressing(input->status->phase) && input->core &&
+			 input->core->desired.since_ms;
 
 	return json_pack(
 		"{s:s, s:s, s:s, s:o, s:o}", "type", type, "status", is_true ? "True" : "False",
@@ -442,10 +441,10 @@ static void add_capture_fields(json_t *fields, const struct td_drainrequest_stat
 static json_t *new_conditions(const struct td_drainrequest_status_input *input)
 {
 	const struct td_drain_status *status = input->status;
-	json_t *progressing =
-		new_condition(input, "Progressing", is_progressing(status), status->message);
-	json_t *drained = new_condition(input, "Drained", strcmp(status->phase, "Drained") == 0,
-					status->message);
+	json_t *progressing = new_condition(
+		input, "Progressing", td_phase_is_progressing(status->phase), status->message);
+	json_t *drained =
+		new_condition(input, "Drained", status->phase == TD_PHASE_DRAINED, status->message);
 
 	return json_pack("[o, o, o*]", progressing, drained, helped_condition(input));
 }
@@ -455,7 +454,7 @@ json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *
 	const struct td_drain_status *status = input->status;
 	json_t *fields = json_object();
 
-	set_field(fields, "phase", json_string(status->phase));
+	set_field(fields, "phase", json_string(td_phase_name(status->phase)));
 	set_field(fields, "reason", json_string(status->reason));
 	set_field(fields, "message", td_message_with_namespace(status->message, input->namespace_));
 	if (input->pod[0])

@@ -48,7 +48,8 @@ struct td_drainrequest {
 	/* True if the reason is NoAnswer. */
 	bool is_unresponsive;
 	bool is_finished;
-	bool has_finished_annotation; /* see td_drainrequest_finished_patch() */
+	/* The object has the annotation drain.ticdc.dev/ended, the end mark. */
+	bool has_finished_annotation;
 	enum td_remote_drain_state help;
 	/* The hash of the name of the helper's pod. */
 	uint64_t helper;
@@ -135,7 +136,8 @@ struct td_drainrequest_status_input {
 	const struct td_core *core;
 	const struct td_drain_status *status;
 	bool is_finished;
-	bool is_new_process; /* erase what the status says about another process */
+	/* The patch erases what the status says about an earlier process. */
+	bool is_new_process;
 	/* The name of the helper's pod, or NULL if the pod's own sidecar writes. */
 	const char *helper;
 	/* The current time on both clocks, to turn the core's times into dates. */
@@ -145,8 +147,8 @@ struct td_drainrequest_status_input {
 /* Returns a new merge patch for the status. */
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input);
 
-/* The same for an annotation that outlives the status in a backup: the request has ended and does
- * not run again. A phase of NULL removes it from a report that is reopened. */
+/* Returns a new merge patch for the end mark. This annotation outlives the status in a backup, so
+ * that a restored request does not run again. A phase of NULL removes the mark. */
 json_t *td_drainrequest_finished_patch(const char *phase);
 
 /* Makes the API server reject this patch unless the object has this resourceVersion. */

@@ -297,12 +297,14 @@ void td_pod_endpoint(const struct td_config *config, const struct td_kube_object
 	const char *local_pod = strstr(name, config->pod_name);
 
 	td_pod_address(td_pod_of(pod)->ip, config->ticdc_address, ret_address);
-	if (local_pod) /* each pod has a certificate for its own name */
+	/* If the configured name contains the local pod's name, each pod has its own
+	 * certificate. */
+	if (local_pod)
 		(void)snprintf(ret_name, TD_ADDRESS_MAX, "%.*s%s%s", (int)(local_pod - name), name,
 			       pod->name, local_pod + strlen(config->pod_name));
 	else if (name[0])
 		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, name);
-	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0) /* made for loopback */
+	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0)
 		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, config->ticdc_address);
 	else
 		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, ret_address);
@@ -340,8 +342,9 @@ bool td_pod_has_address(const struct td_kube_object *pod, const char *address, c
 	}
 	if (ip[0] && strlen(ip) == host && memcmp(ip, address, host) == 0)
 		return true;
-	return host >= name && memcmp(pod->name, address, name) == 0 &&
-	       (host == name || address[name] == '.') && is_same_domain(address, own);
+	if (host < name || memcmp(pod->name, address, name) != 0)
+		return false;
+	return (host == name || address[name] == '.') && is_same_domain(address, own);
 }
 
 const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address,
@@ -378,8 +381,8 @@ unsigned td_pod_count_terminating(const struct td_informer *pods, const char *ui
 
 bool td_pod_deadline_before(const struct td_kube_object *a, const struct td_kube_object *b)
 {
-	int64_t a_ms = td_pod_of(a)->deletion_deadline_wall_ms,
-		b_ms = td_pod_of(b)->deletion_deadline_wall_ms;
+	int64_t a_ms = td_pod_of(a)->deletion_deadline_wall_ms;
+	int64_t b_ms = td_pod_of(b)->deletion_deadline_wall_ms;
 
 	return a_ms != b_ms ? a_ms < b_ms : strcmp(a->name, b->name) < 0;
 }

@@ -37,7 +37,8 @@ struct td_pod {
 	bool ready;
 	/* The kubelet reports that TiCDC's container does not run. */
 	bool is_down;
-	int64_t ended_wall_ms; /* when that container ended, by its node's clock, or 0 */
+	/* When TiCDC's container ended, by its node's clock, or 0. */
+	int64_t ended_wall_ms;
 	bool on_host_network;
 	enum td_sidecar_state sidecar;
 	/* The pod's IP address. It is "" before the pod has an address, and once the pod has

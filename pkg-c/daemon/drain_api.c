@@ -167,6 +167,14 @@ static void on_disconnected(void *userdata)
 	request_free(userdata);
 }
 
+/* True if the ID can be a capture's, and can end the name of an object. */
+static bool is_capture_id(const char *id, size_t len)
+{
+	if (len == 0 || len >= TD_ID_MAX)
+		return false;
+	return strspn(id, "0123456789abcdef-") >= len && id[len - 1] != '-';
+}
+
 /* Validates the HTTP request. Returns NULL if it has already been rejected. */
 static struct request *accept_request(struct td_http_exchange *exchange,
 				      const struct td_context *context)
@@ -182,10 +190,7 @@ static struct request *accept_request(struct td_http_exchange *exchange,
 		return NULL;
 	}
 	id = td_http_parameter(exchange, &len);
-	request = len && len < TD_ID_MAX && strspn(id, "0123456789abcdef-") >= len &&
-				  id[len - 1] != '-'
-			  ? td_alloc(sizeof(*request))
-			  : NULL;
+	request = is_capture_id(id, len) ? td_alloc(sizeof(*request)) : NULL;
 	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token),
 					 authorization + strlen(BEARER))) {
 		reply_error(exchange, 400, "CDC:ErrAPIInvalidParam",

@@ -94,6 +94,32 @@ struct stops {
 	size_t count;
 };
 
+static bool has_same_result(const struct td_drainrequest *a, const struct td_drainrequest *b)
+{
+	return strcmp(a->phase, b->phase) == 0 && strcmp(a->reason, b->reason) == 0;
+}
+
+static void count_report(struct stops *stops, const struct td_drainrequest *report)
+{
+	int64_t finished_s = report->finished_wall_ms / 1000;
+	int64_t duration_s = finished_s - report->created_wall_ms / 1000;
+	int64_t *figures;
+	size_t row = 0;
+
+	while (row < stops->count && !has_same_result(report, stops->rows[row].first))
+		row++;
+	if (row == sizeof(stops->rows) / sizeof(stops->rows[0]))
+		return;
+	if (row == stops->count)
+		stops->rows[stops->count++].first = report;
+	figures = stops->rows[row].figures;
+	figures[PODS]++;
+	if (finished_s > figures[LAST_S])
+		figures[LAST_S] = finished_s;
+	if (duration_s > figures[LONGEST_S])
+		figures[LONGEST_S] = duration_s;
+}
+
 /* Groups the reports in a single pass: there may be thousands, and any client can cause a
  * scrape. */
 static struct stops group_reports(const struct td_informer *drains)
@@ -101,25 +127,9 @@ static struct stops group_reports(const struct td_informer *drains)
 	const struct td_kube_object *object;
 	struct stops stops = {.count = 0};
 
-	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		const struct td_drainrequest *drain = td_drainrequest_of(object);
-		int64_t last_s = drain->finished_wall_ms / 1000,
-			took_s = last_s - drain->created_wall_ms / 1000, *figures;
-		size_t row = 0;
-
-		while (row < stops.count &&
-		       (strcmp(drain->phase, stops.rows[row].first->phase) != 0 ||
-			strcmp(drain->reason, stops.rows[row].first->reason) != 0))
-			row++;
-		if (!drain->phase[0] || row == sizeof(stops.rows) / sizeof(stops.rows[0]))
-			continue;
-		if (row == stops.count)
-			stops.rows[stops.count++].first = drain;
-		figures = stops.rows[row].figures;
-		figures[PODS]++;
-		figures[LAST_S] = last_s > figures[LAST_S] ? last_s : figures[LAST_S];
-		figures[LONGEST_S] = took_s > figures[LONGEST_S] ? took_s : figures[LONGEST_S];
-	}
+	for (size_t i = 0; (object = td_informer_at(drains, i)); i++)
+		if (td_drainrequest_of(object)->phase[0])
+			count_report(&stops, td_drainrequest_of(object));
 	return stops;
 }
 
@@ -136,11 +146,23 @@ static bool append_stops(struct td_buf *out, const struct stops *stops, int figu
 	return fits;
 }
 
+/* True if this is the report of a pod that stops or has just stopped, and is safe to use in labels.
+ */
+static bool is_recent_stop(const struct td_drainrequest *drain, int64_t wall_ms)
+{
+	static const char name_characters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
+
+	if (!drain->report_of[0] || drain->pod[strspn(drain->pod, name_characters)] != '\0')
+		return false;
+	if (!drain->is_finished)
+		return true;
+	return drain->phase[0] && drain->finished_wall_ms >= wall_ms - STOPPING_SHOWN_MS;
+}
+
 /* Appends a series for each pod that stops or has just stopped. A drain may be shorter than the
  * scrape interval. */
 static bool append_stopping(struct td_buf *out, const struct td_informer *drains, int64_t wall_ms)
 {
-	static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
 	const struct td_kube_object *object;
 	int series = 0;
 	bool fits = append_header(out, "ticdc_drain_stopping", "gauge",
@@ -151,10 +173,7 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 	     fits && series < STOPPING_SERIES_MAX && (object = td_informer_at(drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 
-		if (!drain->report_of[0] ||
-		    (drain->is_finished &&
-		     (!drain->phase[0] || drain->finished_wall_ms < wall_ms - STOPPING_SHOWN_MS)) ||
-		    drain->pod[strspn(drain->pod, letters)])
+		if (!is_recent_stop(drain, wall_ms))
 			continue;
 		series++;
 		fits = td_buf_append_format(

@@ -9,7 +9,8 @@
 
 enum td_help_cause {
 	TD_CAUSE_NONE,
-	TD_CAUSE_RESUME, /* the object names this daemon */
+	/* The object already names this daemon as its writer. */
+	TD_CAUSE_RESUME,
 	TD_CAUSE_HELPER_LOST,
 	TD_CAUSE_NO_SIDECAR,
 	TD_CAUSE_HELP_WANTED,

@@ -20,7 +20,7 @@ typedef void (*td_live_read_fn)(const struct td_live_objects *objects, void *use
 struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod,
 					const char *request, td_live_read_fn done, void *userdata);
 
-/* NULL is fine; returns NULL. */
+/* Returns the state of the port. Without a probe it counts as open. */
 struct td_live_read *td_live_read_cancel(struct td_live_read *read);
 
 #endif

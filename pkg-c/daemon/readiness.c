@@ -138,12 +138,18 @@ static void become_ready(struct td_readiness *readiness)
 		td_timer_arm(readiness->timer, RECHECK_MS);
 }
 
+/* True if the pod is new, and has to wait for the changefeeds to catch up. */
+static bool waits_for_replication(const struct td_readiness *readiness)
+{
+	if (readiness->has_restarted || readiness->has_been_ready)
+		return false;
+	return readiness->context->config->replication_wait_seconds != 0;
+}
+
 static void advance(struct td_readiness *readiness)
 {
 	readiness->step++;
-	if (readiness->step == CHECK_LAG &&
-	    (!readiness->context->config->replication_wait_seconds || readiness->has_restarted ||
-	     readiness->has_been_ready))
+	if (readiness->step == CHECK_LAG && !waits_for_replication(readiness))
 		readiness->step++;
 	if (readiness->step == CHECKS_DONE) {
 		*readiness->was_ready = true;
@@ -433,8 +439,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 static void begin_lag_wait(struct td_readiness *readiness)
 {
 	const struct td_context *context = readiness->context;
-	int64_t now_ms = td_loop_now_ms(context->loop),
-		began_wall_ms = td_loop_wall_ms(context->loop) - now_ms + readiness->began_ms;
+	int64_t now_ms = td_loop_now_ms(context->loop);
+	int64_t began_wall_ms = td_loop_wall_ms(context->loop) - now_ms + readiness->began_ms;
 	int64_t predecessor_wall_ms = td_drainrequest_previous_pod_deleted_wall_ms(
 		context->drains, context->pod_name, context->pod_uid);
 

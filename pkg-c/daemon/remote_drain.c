@@ -19,20 +19,28 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#define RANK_DELAY_MS 10000 /* each daemon gets this time before the next daemon tries, too */
-#define FRESH_MS 10000	    /* so long a live read, or a failure, counts as current */
-#define RESTART_MS 1000	    /* between two stays in HELPING */
-#define JOIN_MS 5000	    /* between two checks of a process that has not joined */
-#define RETRY_MS 3000	    /* after a live read that has failed */
-#define BACKOFF_MS 10000    /* after a suspicion that was wrong */
-#define CLOSING_MS 300000   /* so long a final status is retried */
+/* Each daemon gets this time before the daemon of the next rank tries, too. */
+#define RANK_DELAY_MS 10000
+/* A live read, or a failed drain, counts as current for this time. */
+#define FRESH_MS 10000
+/* The pause before help begins again, after its object, address or process has changed. */
+#define RESTART_MS 1000
+/* The pause between two checks of a process that has not joined TiCDC. */
+#define JOIN_MS 5000
+/* The pause after a live read has failed. */
+#define RETRY_MS 3000
+/* The pause after a suspicion has turned out wrong. */
+#define BACKOFF_MS 10000
+/* A final status is retried for this time. */
+#define CLOSING_MS 300000
 
 enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 
 /* A reason to help. A write to the object is a sign of life, so it makes this another suspicion. */
 struct suspicion {
 	enum td_help_cause cause;
-	uint64_t object; /* td_hash_string() of its name */
+	/* The hash of the DrainRequest's name. */
+	uint64_t object;
 	char version[TD_REFLECTOR_VERSION_MAX];
 };
 
@@ -43,7 +51,8 @@ struct help {
 	char server_name[TD_ADDRESS_MAX], address[TD_ADDRESS_MAX];
 	char ip[sizeof(((struct td_pod *)0)->ip)];
 	char object[TD_NAME_MAX], object_uid[TD_UID_MAX];
-	char capture[TD_ID_MAX]; /* "" until TiCDC has named it */
+	/* The process that is drained, or "" until TiCDC has responded. */
+	char capture[TD_ID_MAX];
 	int64_t began_ms;
 	bool is_failure_written;
 };
@@ -52,20 +61,26 @@ struct entry {
 	LIST_ENTRY(entry) link;
 	struct td_remote_drain *remote;
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
-	struct td_pod pod; /* as it was seen last */
+	/* The pod as it was last seen. */
+	struct td_pod pod;
 	enum state state;
 
-	struct suspicion cached, live; /* by the caches, and by the last live read */
-	int64_t since_ms;	       /* when the cached suspicion arose, or CLOSING began */
+	/* The suspicion according to the caches, and according to the last live read. */
+	struct suspicion cached, live;
+	/* When the cached suspicion arose, or when CLOSING began. */
+	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
 	struct td_sidecar_probe *probe;
 
 	struct help help;
 	struct td_termination termination;
-	char ended_capture[TD_ID_MAX]; /* a process that no longer runs in the pod */
-	bool is_gone;		       /* by a live read */
-	bool needs_report;	       /* TiCDC ran while the pod terminated */
+	/* The ID of a process that no longer runs in the pod. */
+	char ended_capture[TD_ID_MAX];
+	/* A live read has found the pod gone, although the cache may still have it. */
+	bool is_gone;
+	/* TiCDC ran while the pod was terminating, so the pod should have a report. */
+	bool needs_report;
 	bool has_report;
 };
 
@@ -73,7 +88,8 @@ struct td_remote_drain {
 	const struct td_context *context;
 	struct td_remote_drain_options options;
 	struct td_timer *timer;
-	int64_t wake_ms; /* collected during a reconcile */
+	/* The earliest time at which an entry wants the next reconcile. */
+	int64_t wake_ms;
 	LIST_HEAD(entries, entry) entries;
 };
 
@@ -282,7 +298,8 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 
 	if (drain && drain->taken_by[0] && !drain->report_of[0] &&
 	    strcmp(drain->taken_by, entry->uid) != 0)
-		return false; /* it belongs to an earlier pod of this name */
+		/* The request belongs to an earlier pod of the same name. */
+		return false;
 	if (strcmp(td_pod_of(live->pod)->ip, entry->pod.ip) != 0)
 		return false;
 	if (entry->pod.deletion_deadline_wall_ms)

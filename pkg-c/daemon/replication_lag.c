@@ -43,6 +43,12 @@ static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 	return is_steady;
 }
 
+/* True if a retry would not list the changefeeds either. */
+static bool is_permanent(const struct td_error *err)
+{
+	return err->http_status / 100 == 4 || err->code == TD_ERR_TOO_LARGE;
+}
+
 bool td_replication_lag_wait_is_over(struct td_replication_lag *lag,
 				     const struct td_changefeed *changefeeds, size_t count,
 				     const struct td_error *err, int64_t now_ms, int64_t wall_ms,
@@ -55,8 +61,7 @@ bool td_replication_lag_wait_is_over(struct td_replication_lag *lag,
 	text[0] = '\0';
 	if (err->code != TD_OK) {
 		(void)td_strlcpy_utf8(text, TD_TEXT_MAX, err->text);
-		return now_ms >= lag->until_ms || err->http_status / 100 == 4 ||
-		       err->code == TD_ERR_TOO_LARGE;
+		return now_ms >= lag->until_ms || is_permanent(err);
 	}
 	if (!behind.count)
 		return true;

@@ -27,6 +27,7 @@
  * yet. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
+/* A helper's provisional proof is replaced only within this time. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -62,6 +63,9 @@ struct action {
 	struct td_drain_status status;
 };
 
+#define set_message(action, ...)                                                                   \
+	td_snprintf_utf8((action)->status.message, TD_MESSAGE_MAX, __VA_ARGS__)
+
 /* Returns until when a daemon has time to write the object's first status. */
 static int64_t first_status_due_ms(const struct td_request_gc *gc,
 				   const struct td_drainrequest *drain)
@@ -88,32 +92,53 @@ static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainr
 				       age_ms < PROVISIONAL_MS);
 }
 
+/* Plans to close the object now, with this phase and reason. */
+static void plan_closing(const struct td_request_gc *gc, const struct td_drainrequest *drain,
+			 enum td_phase phase, const char *reason, struct action *ret)
+{
+	*ret = (struct action){.due_wall_ms = td_loop_wall_ms(gc->context->loop),
+			       .must_read_pod = td_is_dns_name(drain->pod),
+			       .status = {.phase = phase, .reason = reason}};
+}
+
+static void plan_deletion(int64_t due_wall_ms, struct action *ret)
+{
+	ret->due_wall_ms = due_wall_ms;
+	ret->deletes = true;
+}
+
+static void plan_for_report_without_pod(const struct td_request_gc *gc,
+					const struct td_drainrequest *drain, struct action *ret)
+{
+	if (!drain->has_status) {
+		plan_deletion(first_status_due_ms(gc, drain), ret);
+		ret->must_read_pod = td_is_dns_name(drain->pod);
+	} else if (drain->is_drained) {
+		plan_closing(gc, drain, TD_PHASE_DRAINED, "ProvenEmpty", ret);
+		set_message(ret, "%.150s was empty at its last report, and has stopped",
+			    drain->pod);
+	} else {
+		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "SidecarLost", ret);
+		set_message(ret,
+			    "%.150s stopped without a last report: its sidecar was killed (out of "
+			    "memory? --force?), its node was lost, or the Kubernetes API did not "
+			    "accept it. It may have stopped undrained",
+			    drain->pod);
+	}
+}
+
 /* Plans for a report. A closed report is deleted after a week. If the pod is gone, an open report
  * is closed, and a report without a status is deleted. */
 static void plan_for_report(const struct td_request_gc *gc, const struct td_drainrequest *drain,
-			    int64_t wall_ms, struct action *ret)
+			    struct action *ret)
 {
-	if (!is_unfinished(gc, drain)) {
-		*ret = (struct action){.due_wall_ms = drain->created_wall_ms + gc->clock_ahead_ms +
-						      TD_DRAINREQUEST_TTL_S * 1000LL,
-				       .deletes = true};
-	} else if (is_of_this_cluster(gc, drain) &&
-		   !td_pod_find(gc->context->pods, drain->pod, drain->report_of)) {
-		*ret = (struct action){
-			.due_wall_ms = drain->has_status ? wall_ms : first_status_due_ms(gc, drain),
-			.must_read_pod = td_is_dns_name(drain->pod),
-			.deletes = !drain->has_status,
-			.status = {.phase = drain->is_drained ? "Drained" : "Undrained",
-				   .reason = drain->is_drained ? "ProvenEmpty" : "SidecarLost"}};
-		(void)snprintf(ret->status.message, sizeof(ret->status.message), "%.150s %s",
-			       drain->pod,
-			       drain->is_drained ? "was empty at its last report, and has stopped"
-						 : "stopped without a last report: its sidecar was "
-						   "killed (out of memory? "
-						   "--force?), its node was lost, or "
-						   "the Kubernetes API did not accept it. It may "
-						   "have stopped undrained");
-	}
+	int64_t created_wall_ms = drain->created_wall_ms + gc->clock_ahead_ms;
+
+	if (!is_unfinished(gc, drain))
+		plan_deletion(created_wall_ms + TD_DRAINREQUEST_TTL_S * 1000LL, ret);
+	else if (is_of_this_cluster(gc, drain) &&
+		 !td_pod_find(gc->context->pods, drain->pod, drain->report_of))
+		plan_for_report_without_pod(gc, drain, ret);
 }
 
 static bool is_ticdc_pod(const struct td_request_gc *gc, const char *name)
@@ -123,45 +148,54 @@ static bool is_ticdc_pod(const struct td_request_gc *gc, const char *name)
 	return pod && !td_pod_of(pod)->is_meant_to_end;
 }
 
+static void plan_for_request_without_pod(const struct td_request_gc *gc,
+					 const struct td_drainrequest *drain, struct action *ret)
+{
+	if (drain->is_drained) {
+		plan_closing(gc, drain, TD_PHASE_DRAINED, "PodGone", ret);
+		set_message(ret, "the pod was drained, and is gone");
+	} else if (drain->dry_run) {
+		plan_closing(gc, drain, TD_PHASE_FAILED, "PodGone", ret);
+		set_message(ret, "the pod was gone before it could be checked");
+	} else {
+		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "PodGone", ret);
+		set_message(ret, "the pod was gone before it was drained");
+	}
+}
+
+static void plan_for_unserved_request(const struct td_request_gc *gc,
+				      const struct td_drainrequest *drain, struct action *ret)
+{
+	plan_closing(gc, drain, TD_PHASE_FAILED, "NotFound", ret);
+	ret->due_wall_ms = first_status_due_ms(gc, drain);
+	if (drain->pod[0]) {
+		set_message(ret, "spec.podName \"%s\": no TiCDC pod has this name", drain->pod);
+		return;
+	}
+	/* Only the capture's own sidecar knows its ID, and that sidecar may hang until it is
+	 * restarted. */
+	ret->due_wall_ms += TD_WATCHDOG_TIMEOUT_MS;
+	set_message(ret, "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture",
+		    drain->capture);
+}
+
 /* Plans for a request. It is deleted after its TTL, and closed if it is invalid or has no pod. */
 static void plan_for_request(const struct td_request_gc *gc, const struct td_drainrequest *drain,
-			     int64_t wall_ms, struct action *ret)
+			     struct action *ret)
 {
 	if (drain->is_finished) {
 		if (drain->ttl_s >= 0)
-			*ret = (struct action){.due_wall_ms = drain->finished_wall_ms +
-							      drain->ttl_s * 1000,
-					       .deletes = true};
+			plan_deletion(drain->finished_wall_ms + drain->ttl_s * 1000, ret);
 	} else if (drain->invalid[0]) {
-		*ret = (struct action){.due_wall_ms = wall_ms,
-				       .status = {.phase = "Failed", .reason = "InvalidRequest"}};
-		(void)snprintf(ret->status.message, sizeof(ret->status.message), "%s",
-			       drain->invalid);
+		plan_closing(gc, drain, TD_PHASE_FAILED, "InvalidRequest", ret);
+		ret->must_read_pod = false;
+		set_message(ret, "%s", drain->invalid);
 	} else if (drain->taken_by[0]) {
-		if (!is_of_this_cluster(gc, drain) ||
-		    td_pod_exists(gc->context->pods, drain->taken_by))
-			return;
-		*ret = (struct action){.due_wall_ms = wall_ms,
-				       .must_read_pod = td_is_dns_name(drain->pod),
-				       .status = {.phase = drain->is_drained ? "Drained"
-							   : drain->dry_run  ? "Failed"
-									     : "Undrained",
-						  .reason = "PodGone"}};
-		(void)snprintf(ret->status.message, sizeof(ret->status.message), "%s",
-			       drain->is_drained ? "the pod was drained, and is gone"
-			       : drain->dry_run	 ? "the pod was gone before it could be checked"
-						 : "the pod was gone before it was drained");
+		if (is_of_this_cluster(gc, drain) &&
+		    !td_pod_exists(gc->context->pods, drain->taken_by))
+			plan_for_request_without_pod(gc, drain, ret);
 	} else if (!drain->has_status && !is_ticdc_pod(gc, drain->pod)) {
-		*ret = (struct action){.due_wall_ms = first_status_due_ms(gc, drain) +
-						      (drain->pod[0] ? 0 : TD_WATCHDOG_TIMEOUT_MS),
-				       .must_read_pod = td_is_dns_name(drain->pod),
-				       .status = {.phase = "Failed", .reason = "NotFound"}};
-		(void)snprintf(ret->status.message, sizeof(ret->status.message),
-			       "%s \"%s\": no TiCDC pod %s",
-			       drain->pod[0] ? "spec.podName" : "spec.captureID",
-			       drain->pod[0] ? drain->pod : drain->capture,
-			       drain->pod[0] ? "has this name"
-					     : "with a sidecar runs this capture");
+		plan_for_unserved_request(gc, drain, ret);
 	}
 }
 
@@ -185,10 +219,10 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_request_gc *gc = userdata;
 	const struct td_kube_object *drain = td_informer_get(gc->context->drains, gc->pod_read_for);
+	bool is_other_pod = object && drain && !is_about_pod(gc, td_drainrequest_of(drain), object);
 
 	gc->call = NULL;
-	if (err->http_status == 404 ||
-	    (object && drain && !is_about_pod(gc, td_drainrequest_of(drain), object)))
+	if (err->http_status == 404 || is_other_pod)
 		(void)td_strlcpy_utf8(gc->pod_missing_for, sizeof(gc->pod_missing_for),
 				      gc->pod_read_for);
 	else
@@ -261,7 +295,8 @@ static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *
 					  const struct td_drainrequest *drain)
 {
 	const struct td_context *context = gc->context;
-	int64_t now_ms = td_loop_now_ms(context->loop), remaining_ms;
+	int64_t now_ms = td_loop_now_ms(context->loop);
+	int64_t remaining_ms;
 	bool awaits_helper = is_unfinished(gc, drain) && drain->help != TD_HELP_NONE;
 	int64_t rank = td_pod_rank(context->pods, context->pod_name) + awaits_helper;
 
@@ -275,24 +310,37 @@ static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *
 	return remaining_ms <= 0;
 }
 
+static void estimate_clock(struct td_request_gc *gc, int64_t wall_ms)
+{
+	const struct td_kube_object *object;
+
+	for (size_t i = 0; (object = td_informer_at(gc->context->drains, i)); i++) {
+		int64_t age_ms = wall_ms - td_drainrequest_of(object)->created_wall_ms;
+
+		if (age_ms < gc->clock_ahead_ms)
+			gc->clock_ahead_ms = age_ms;
+	}
+}
+
 static void reconcile(void *userdata)
 {
 	struct td_request_gc *gc = userdata;
-	int64_t wall_ms = td_loop_wall_ms(gc->context->loop), next_ms = NEVER;
+	int64_t wall_ms = td_loop_wall_ms(gc->context->loop);
+	int64_t next_ms = NEVER;
 	const struct td_kube_object *object;
 
 	if (gc->call || td_informer_staleness_ms(gc->context->pods) < 0 ||
 	    td_informer_staleness_ms(gc->context->drains) < 0)
 		return;
-	for (size_t i = 0; (object = td_informer_at(gc->context->drains, i)); i++)
-		if (wall_ms - td_drainrequest_of(object)->created_wall_ms < gc->clock_ahead_ms)
-			gc->clock_ahead_ms = wall_ms - td_drainrequest_of(object)->created_wall_ms;
+	estimate_clock(gc, wall_ms);
 	for (size_t i = 0; (object = td_informer_at(gc->context->drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);
 		struct action action = {.due_wall_ms = NEVER};
 
-		(drain->report_of[0] ? plan_for_report : plan_for_request)(gc, drain, wall_ms,
-									   &action);
+		if (drain->report_of[0])
+			plan_for_report(gc, drain, &action);
+		else
+			plan_for_request(gc, drain, &action);
 		if (action.due_wall_ms <= wall_ms && strcmp(object->name, gc->last_tried) > 0) {
 			if (!rank_delay_elapsed_or_requeue(gc, object->name, drain))
 				return;

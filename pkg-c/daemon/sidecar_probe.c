@@ -55,7 +55,8 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 	probe->context = context;
 	probe->changed = changed;
 	probe->userdata = userdata;
-	probe->was_open = pod->ready; /* the kubelet's readiness probe uses the same port */
+	/* The kubelet's readiness probe uses the same port. */
+	probe->was_open = pod->ready;
 	(void)snprintf(port, sizeof(port), ":%u", pod->sidecar_port);
 	td_pod_address(pod->ip, pod->sidecar_port ? port : context->config->listen, probe->address);
 	probe->timer = td_timer_new(context->loop, send_probe, probe);

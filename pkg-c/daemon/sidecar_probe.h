@@ -9,9 +9,11 @@
 struct td_sidecar_probe;
 
 enum td_sidecar_port {
-	TD_PORT_OPEN, /* or it is not known: only a refusal counts against a sidecar */
+	/* The port accepts connections, or its state is unknown. */
+	TD_PORT_OPEN,
 	TD_PORT_CLOSED,
-	TD_PORT_NEVER_OPEN, /* it refuses, and no probe has ever reached it */
+	/* The port refuses connections, and no probe has ever reached it. */
+	TD_PORT_NEVER_OPEN,
 };
 
 /* changed is called when the state of the port has changed. */
@@ -20,6 +22,7 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 					      void (*changed)(void *userdata), void *userdata);
 struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe);
 
-enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe); /* NULL is fine */
+/* Returns the state of the port. Without a probe it counts as open. */
+enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe);
 
 #endif

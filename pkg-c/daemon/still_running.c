@@ -22,7 +22,8 @@ struct lingering_pod {
 	struct td_still_running *watch;
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	int64_t since_ms;
-	int64_t due_ms; /* INT64_MAX while the pod is read, and after that */
+	/* When the pod is to be read. It is INT64_MAX once that has begun. */
+	int64_t due_ms;
 	struct td_kube_call *call;
 };
 

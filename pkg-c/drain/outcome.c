@@ -13,11 +13,6 @@
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
 #define append(status, format, ...) set_message(status, "%s" format, (status)->message, __VA_ARGS__)
 
-static bool has_phase(const struct td_drain_status *status, const char *phase)
-{
-	return strcmp(status->phase, phase) == 0;
-}
-
 static bool has_counts(const struct td_core *core)
 {
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms != 0;
@@ -82,7 +77,7 @@ static bool keeps_previous_proof(const struct td_outcome_input *input)
 static void describe_capture_gone(const char *pod, const char *more, struct td_drain_status *status)
 {
 	*status = (struct td_drain_status){
-		.phase = "Undrained", .reason = "CaptureGone", .is_fault = true};
+		.phase = TD_PHASE_UNDRAINED, .reason = "CaptureGone", .is_fault = true};
 	set_message(status, "%s stops UNDRAINED: its capture has ended before it was drained%s",
 		    pod, more);
 }
@@ -108,7 +103,8 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 		input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
 
 	if (keeps_previous_proof(input)) {
-		*status = (struct td_drain_status){.phase = "Drained", .reason = "ProvenEmpty"};
+		*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED,
+						   .reason = "ProvenEmpty"};
 		set_message(status, "%s was empty at its last report", input->pod_name);
 	} else if (has_vanished(input)) {
 		describe_capture_gone(input->pod_name, "", status);
@@ -118,7 +114,7 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 		   input->pod->is_down) {
 		describe_not_running(input, status);
 	} else if (is_overdue && !td_state_is_terminal(core->state) &&
-		   !has_phase(status, "Drained")) {
+		   status->phase != TD_PHASE_DRAINED) {
 		status->reason = "TimedOut";
 	}
 }
@@ -127,11 +123,11 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
  * keeps that process's ID and totals, unless the successor loses work, too. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
-	if (has_phase(&outcome->status, "Undrained") && has_counts(input->core))
+	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
 		return;
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
 	outcome->core.initial_known = false;
-	if (has_phase(&outcome->status, "Drained"))
+	if (outcome->status.phase == TD_PHASE_DRAINED)
 		describe_capture_gone(input->pod_name, ". No work is left in the pod now",
 				      &outcome->status);
 }

@@ -10,17 +10,22 @@ struct td_outcome_input {
 	const struct td_core *core;
 	const struct td_termination *termination;
 	const char *pod_name;
-	const struct td_pod *pod; /* as it was seen last; zeros if it never was */
-	const struct td_drainrequest
-		*previous;		/* what the object says about this drain so far, or NULL */
-	const char *const *changefeeds; /* see td_drain_status_compute() */
-	bool is_gone;			/* all containers of the pod have ended */
-	bool slot_pod_was_requested;	/* a DrainRequest has drained core->others.slot_pod */
+	/* The pod as it was last seen. It is zeroed if it was never seen. */
+	const struct td_pod *pod;
+	/* What the DrainRequest says about this drain so far, or NULL. */
+	const struct td_drainrequest *previous;
+	/* The changefeeds that have tables in the pod, NULL-terminated. */
+	const char *const *changefeeds;
+	/* All containers of the pod have ended. */
+	bool is_gone;
+	/* A DrainRequest has drained the pod that holds TiCDC's drain slot. */
+	bool slot_pod_was_requested;
 	int64_t now_ms;
 };
 
 struct td_outcome {
-	struct td_core core; /* with the totals that earlier writers have reported */
+	/* A copy of the core, with the totals that earlier writers have reported. */
+	struct td_core core;
 	struct td_drain_status status;
 };
 

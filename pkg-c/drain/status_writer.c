@@ -12,9 +12,11 @@
 #include <string.h>
 
 #define PACE_MS 1000
-#define FINAL_TRIES 5 /* after so many failures a final status is retried slowly */
+/* After so many failures a final status is retried slowly. */
+#define FINAL_TRIES 5
 #define SLOW_PACE_MS 10000
-#define FREE_CONFLICTS 2 /* so many conflicts in a row are resolved without a pause */
+/* So many conflicts in a row are resolved without a pause. */
+#define FREE_CONFLICTS 2
 
 enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMARK };
 
@@ -35,20 +37,27 @@ struct selection {
 	bool exists;
 	bool must_read;
 	struct td_drainrequest copy;
-	char version[TD_REFLECTOR_VERSION_MAX];	       /* of the copy */
-	char cached_version[TD_REFLECTOR_VERSION_MAX]; /* that the informer had last */
+	/* The resourceVersion of the copy. */
+	char version[TD_REFLECTOR_VERSION_MAX];
+	/* The resourceVersion that the cache last had. */
+	char cached_version[TD_REFLECTOR_VERSION_MAX];
 
 	struct content sent;
-	bool is_accepted;		    /* the API server has stored the sent content */
-	struct td_drainrequest after_write; /* the copy right after that */
+	/* The API server has stored the content that was last sent. */
+	bool is_accepted;
+	/* The copy as it was right after the last successful write. */
+	struct td_drainrequest after_write;
 	bool has_written;
 	bool owes_mark;
 
-	enum td_finality finality; /* of the last update */
-	enum step step;		   /* that is under way or due */
+	/* The finality of the last update. */
+	enum td_finality finality;
+	/* The request that is in flight or due. */
+	enum step step;
 	int64_t sent_ms;
 	bool must_pause;
-	int failures, conflicts; /* since the last successful write */
+	/* Failures and conflicts are counted since the last successful write. */
+	int failures, conflicts;
 };
 
 struct td_status_writer {
@@ -117,7 +126,7 @@ static void handle_success(struct selection *selected, const json_t *object)
 {
 	observe_response(selected, object);
 	if (selected->step == STEP_READ && !(selected->exists && selected->copy.is_finished))
-		selected->owes_mark = false; /* the final status was lost on its way */
+		selected->owes_mark = false;
 	if (selected->step == STEP_READ || selected->step == STEP_CREATE)
 		return;
 	memcpy(&selected->after_write, &selected->copy, sizeof(selected->after_write));
@@ -196,7 +205,7 @@ static bool is_same_phase(const struct content *a, const struct content *b)
 {
 	if (a->finality != b->finality || a->status.wants_help != b->status.wants_help)
 		return false;
-	return strcmp(a->status.phase, b->status.phase) == 0;
+	return a->status.phase == b->status.phase;
 }
 
 static bool is_same_work(const struct td_work_counts *a, const struct td_work_counts *b)
@@ -295,7 +304,8 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 		selected->owes_mark = update->finality == TD_FINAL;
 	} else {
 		request.body = td_drainrequest_finished_patch(
-			selected->step == STEP_MARK ? selected->sent.status.phase : NULL);
+			selected->step == STEP_MARK ? td_phase_name(selected->sent.status.phase)
+						    : NULL);
 	}
 	if (request.verb == TD_KUBE_MERGE_PATCH)
 		td_drainrequest_require_version(request.body, selected->version);
@@ -315,7 +325,7 @@ void td_status_writer_sync(struct td_status_writer *writer, const struct td_stat
 		wanted = content_of(update);
 		content = &wanted;
 		if (update->finality != selected->finality)
-			selected->failures = 0; /* a final status gets all of its tries */
+			selected->failures = 0;
 		selected->finality = update->finality;
 	}
 	if (writer->call)

@@ -12,16 +12,19 @@
 struct td_status_writer;
 
 struct td_status_update {
-	const struct td_core *core; /* NULL keeps what the object says about the capture */
+	/* If core is NULL, the object keeps what it says about the capture. */
+	const struct td_core *core;
 	const struct td_drain_status *status;
 	enum td_finality finality;
-	bool is_new_process; /* erase what the object says about another process */
+	/* The update erases what the object says about an earlier process. */
+	bool is_new_process;
 };
 
 /* Ordered from worst to best. */
 enum td_flush {
 	TD_FLUSH_PENDING,
-	TD_FLUSH_FAILING, /* it has failed so often that a stopping pod should not wait for it */
+	/* The write has failed so often that a stopping pod should not wait for it. */
+	TD_FLUSH_FAILING,
 	TD_FLUSH_DONE,
 };
 

@@ -22,34 +22,46 @@
 
 /* The request that the target serves. */
 struct active_request {
-	char name[TD_NAME_MAX], uid[TD_UID_MAX]; /* "" if there is none */
-	int64_t since_ms;			 /* when its first writer took it up */
-	int64_t deadline_ms;			 /* 0 if there is none */
-	char drained_capture[TD_ID_MAX];	 /* the process that it has drained, or "" */
+	/* The request's name and uid are "" if there is no request. */
+	char name[TD_NAME_MAX], uid[TD_UID_MAX];
+	/* When the request's first writer took it up. */
+	int64_t since_ms;
+	/* When the request times out, or 0. */
+	int64_t deadline_ms;
+	/* The process that the request has drained, or "". */
+	char drained_capture[TD_ID_MAX];
 };
 
 enum presence { POD_NEVER_SEEN, POD_PRESENT, POD_REMOVED };
 
 struct td_target {
 	const struct td_context *context;
-	struct td_driver *driver; /* NULL once the target is stopped */
-	struct td_core last_core; /* of that driver */
+	/* The driver is NULL once the target is stopped. */
+	struct td_driver *driver;
+	/* The core as it was when the target was stopped. */
+	struct td_core last_core;
 	struct td_status_writer *report, *request, *duplicate;
 	struct active_request active;
 
 	struct td_termination termination;
-	struct td_pod pod; /* as it was seen last; zeros before that */
+	/* The pod as it was last seen. It is zeroed before that. */
+	struct td_pod pod;
 	enum presence presence;
-	int64_t restarts; /* of TiCDC's container; -1 if unknown */
+	/* The restart count of TiCDC's container, or -1 if it is not known. */
+	int64_t restarts;
 
-	struct td_outcome outcome; /* as of the last reconcile */
-	struct td_outcome shown;   /* what the objects are to say */
-	enum td_finality finality; /* of the shown outcome */
+	/* The outcome as of the last reconcile. */
+	struct td_outcome outcome;
+	/* The outcome that the DrainRequests are to show. */
+	struct td_outcome shown;
+	/* The finality of the shown outcome. */
+	enum td_finality finality;
 
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
 	bool must_step_back;
 	enum td_core_state logged_state;
-	const char *recorded_phase; /* of the last Event about the pod's stop, or "" */
+	/* The phase of the last Event about the end of the pod's stop, or TD_PHASE_PENDING. */
+	enum td_phase recorded_phase;
 };
 
 /* ---- the objects ---- */
@@ -422,7 +434,7 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 static void sync_duplicate(struct td_target *target, bool is_writer)
 {
 	const struct td_kube_object *duplicate = is_writer ? find_duplicate(target) : NULL;
-	struct td_drain_status status = {.phase = "Failed", .reason = "Duplicate"};
+	struct td_drain_status status = {.phase = TD_PHASE_FAILED, .reason = "Duplicate"};
 
 	if (!duplicate ||
 	    !td_status_writer_select(target->duplicate, duplicate->name, duplicate->uid)) {
@@ -443,16 +455,16 @@ static void record_end(struct td_target *target)
 	const struct td_drain_status *status = &target->shown.status;
 
 	if (target->finality == TD_IN_PROGRESS) {
-		target->recorded_phase = "";
+		target->recorded_phase = TD_PHASE_PENDING;
 		return;
 	}
-	if (strcmp(target->recorded_phase, status->phase) == 0)
+	if (target->recorded_phase == status->phase)
 		return;
 	if (target->context->is_remote && !td_status_writer_has_written(target->report))
 		return;
 	target->recorded_phase = status->phase;
-	td_event_record(target->context, status->is_fault ? "Warning" : "Normal", status->phase,
-			status->message);
+	td_event_record(target->context, status->is_fault ? "Warning" : "Normal",
+			td_phase_name(status->phase), status->message);
 }
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
@@ -503,7 +515,7 @@ void td_target_take_over(struct td_target *target, const struct td_kube_object *
 			      object->version);
 	if (td_drainrequest_is_provisional(td_drainrequest_of(object)) &&
 	    td_drainrequest_of(object)->is_drained)
-		target->recorded_phase = "Drained";
+		target->recorded_phase = TD_PHASE_DRAINED;
 }
 
 bool td_target_must_step_back(const struct td_target *target)
@@ -568,7 +580,6 @@ struct td_target *td_target_new(const struct td_context *context,
 	target->duplicate = td_status_writer_new(context, changed, userdata);
 	target->restarts = -1;
 	target->logged_state = TD_STATE_COUNT;
-	target->recorded_phase = "";
 	return target;
 }
 

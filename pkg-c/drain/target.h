@@ -52,8 +52,8 @@ bool td_target_must_step_back(const struct td_target *target);
  * change while td_target_flush() is pending. The target must not be reconciled any more. */
 void td_target_stop(struct td_target *target);
 
-/* The same for a pod whose containers have all ended: writes what became of its work. pod: as it
- * was seen last. */
+/* Stops the target of a pod whose containers have all ended, and writes the final status. pod is
+ * the pod as it was last seen. Call it again after each change until the target is flushed. */
 void td_target_close(struct td_target *target, const struct td_pod *pod);
 
 #endif

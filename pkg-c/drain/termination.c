@@ -4,66 +4,144 @@
 
 #include <strings.h>
 
-#define PROOF_MS 10000
+/* A hook that arrives late still gets this time for a proof. */
+#define LATE_PROOF_MS 10000
 
-static int64_t deadline(int64_t now_ms, int64_t grace_ms, int64_t reserve_ms)
+/* What one update sees. */
+struct observed {
+	/* NULL if the cache does not have the pod. */
+	const struct td_kube_object *pod;
+	int64_t ticdc_hook_ms, sidecar_hook_ms;
+	const struct td_config *config;
+	int64_t now_ms;
+};
+
+static int64_t min_ms(int64_t a_ms, int64_t b_ms)
 {
-	return now_ms + grace_ms - (reserve_ms < grace_ms / 4 ? reserve_ms : grace_ms / 4);
+	return a_ms < b_ms ? a_ms : b_ms;
+}
+
+static bool waits(int64_t hook_ms)
+{
+	return hook_ms != INT64_MAX;
+}
+
+static bool is_deleted(const struct observed *observed)
+{
+	return observed->pod && td_pod_is_terminating(observed->pod);
 }
 
 /* True if the whole pod is terminating. For a pod that the API server has never shown, TiCDC's hook
  * alone is enough, because a deletion would go unseen. */
-static bool is_ending(const struct td_kube_object *pod, int64_t ticdc_hook_ms,
-		      int64_t sidecar_hook_ms, int64_t now_ms)
+static bool is_terminating(const struct observed *observed)
 {
-	if (pod && td_pod_is_terminating(pod))
+	if (is_deleted(observed))
 		return true;
-	return ticdc_hook_ms != INT64_MAX && (sidecar_hook_ms != INT64_MAX ||
-					      (!pod && now_ms - ticdc_hook_ms >= TD_HOOK_ALONE_MS));
+	if (!waits(observed->ticdc_hook_ms))
+		return false;
+	if (waits(observed->sidecar_hook_ms))
+		return true;
+	return !observed->pod && observed->now_ms - observed->ticdc_hook_ms >= TD_HOOK_ALONE_MS;
+}
+
+/* Returns the pod's grace period: as it is now, as it was last seen, or as it is configured. */
+static int64_t known_grace_ms(const struct td_termination *termination,
+			      const struct observed *observed)
+{
+	if (observed->pod)
+		return td_pod_of(observed->pod)->grace_ms;
+	if (termination->grace_ms)
+		return termination->grace_ms;
+	return observed->config->grace_seconds * 1000;
+}
+
+/* At most a quarter of the grace period is reserved for TiCDC's own shutdown. */
+static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int64_t grace_ms)
+{
+	return since_ms + grace_ms - min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
+}
+
+/* Begins the termination if there is a sign of it. An assumed termination keeps its start. */
+static void detect(struct td_termination *termination, const struct observed *observed)
+{
+	int64_t grace_ms = known_grace_ms(termination, observed);
+	int64_t node_shutdown_ms = observed->config->node_shutdown_seconds * 1000;
+	int64_t since_ms = termination->is_assumed ? termination->since_ms : observed->now_ms;
+
+	if (!is_terminating(observed)) {
+		*termination = (struct td_termination){
+			.grace_ms = observed->pod ? grace_ms : termination->grace_ms};
+		return;
+	}
+	if (!is_deleted(observed) && node_shutdown_ms)
+		grace_ms = min_ms(grace_ms, node_shutdown_ms);
+	*termination = (struct td_termination){
+		.is_terminating = true,
+		.is_assumed = !observed->pod && !waits(observed->sidecar_hook_ms),
+		.since_ms = since_ms,
+		.grace_ms = grace_ms,
+		.deadline_ms = deadline_ms(observed->config, since_ms, grace_ms)};
+}
+
+/* A shorter grace period counts from now, as it does for the kubelet. */
+static void follow_grace_period(struct td_termination *termination, const struct observed *observed)
+{
+	int64_t grace_ms = known_grace_ms(termination, observed);
+	int64_t new_deadline_ms = deadline_ms(observed->config, observed->now_ms, grace_ms);
+
+	if (grace_ms >= termination->grace_ms)
+		return;
+	termination->grace_ms = grace_ms;
+	termination->is_grace_shortened = true;
+	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
+}
+
+/* A kubelet that was away runs the hook again, with a new grace period. So there is time for a
+ * proof. */
+static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
+{
+	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);
+
+	if (termination->deadline_ms < ticdc_hook_ms + proof_ms)
+		termination->deadline_ms = ticdc_hook_ms + proof_ms;
+}
+
+static void track_lone_hook(struct td_termination *termination, const struct observed *observed)
+{
+	if (!waits(observed->sidecar_hook_ms) || waits(observed->ticdc_hook_ms))
+		termination->sidecar_hook_alone_ms = 0;
+	else if (!termination->sidecar_hook_alone_ms)
+		termination->sidecar_hook_alone_ms = observed->now_ms;
+}
+
+static void apply_timeout_policy(struct td_termination *termination, const struct td_config *config)
+{
+	bool wants_hold = strcasecmp(config->on_timeout, "Hold") == 0;
+	int64_t last_report_ms = termination->since_ms + termination->grace_ms - TD_LAST_REPORT_MS;
+
+	termination->holds_gate = wants_hold && !termination->is_grace_shortened;
+	termination->until_ms = termination->deadline_ms;
+	if (termination->holds_gate && last_report_ms > termination->deadline_ms)
+		termination->until_ms = last_report_ms;
 }
 
 void td_termination_update(struct td_termination *termination, const struct td_kube_object *pod,
 			   int64_t ticdc_hook_ms, int64_t sidecar_hook_ms,
 			   const struct td_config *config, int64_t now_ms)
 {
-	int64_t known_ms =
-		termination->grace_ms ? termination->grace_ms : config->grace_seconds * 1000;
-	int64_t grace_ms = pod ? td_pod_of(pod)->grace_ms : known_ms, late_ms;
-	int64_t reserve_ms = config->shutdown_reserve_seconds * 1000,
-		shutdown_ms = config->node_shutdown_seconds * 1000;
-	int64_t since_ms = termination->is_assumed ? termination->since_ms : now_ms;
+	const struct observed observed = {.pod = pod,
+					  .ticdc_hook_ms = ticdc_hook_ms,
+					  .sidecar_hook_ms = sidecar_hook_ms,
+					  .config = config,
+					  .now_ms = now_ms};
+	bool can_check_assumption = termination->is_assumed && pod;
 
-	if (!termination->is_terminating || (termination->is_assumed && pod)) {
-		*termination =
-			(struct td_termination){.grace_ms = pod ? grace_ms : termination->grace_ms};
-		if (!(pod && td_pod_is_terminating(pod)) && shutdown_ms && shutdown_ms < grace_ms)
-			grace_ms = shutdown_ms;
-		if (is_ending(pod, ticdc_hook_ms, sidecar_hook_ms, now_ms))
-			*termination = (struct td_termination){
-				.is_terminating = true,
-				.is_assumed = !pod && sidecar_hook_ms == INT64_MAX,
-				.since_ms = since_ms,
-				.grace_ms = grace_ms,
-				.deadline_ms = deadline(since_ms, grace_ms, reserve_ms)};
-	} else if (grace_ms < termination->grace_ms) {
-		int64_t sooner = deadline(now_ms, grace_ms, reserve_ms);
-
-		termination->grace_ms = grace_ms;
-		termination->is_grace_shortened = true;
-		if (sooner < termination->deadline_ms)
-			termination->deadline_ms = sooner;
-	}
-	late_ms = termination->grace_ms / 2 < PROOF_MS ? termination->grace_ms / 2 : PROOF_MS;
-	if (termination->is_terminating && ticdc_hook_ms != INT64_MAX &&
-	    termination->deadline_ms < ticdc_hook_ms + late_ms)
-		termination->deadline_ms = ticdc_hook_ms + late_ms;
-	if (sidecar_hook_ms == INT64_MAX || ticdc_hook_ms != INT64_MAX)
-		termination->sidecar_hook_alone_ms = 0;
-	else if (!termination->sidecar_hook_alone_ms)
-		termination->sidecar_hook_alone_ms = now_ms;
-	termination->holds_gate =
-		!termination->is_grace_shortened && strcasecmp(config->on_timeout, "Hold") == 0;
-	termination->until_ms = termination->since_ms + termination->grace_ms - TD_LAST_REPORT_MS;
-	if (!termination->holds_gate || termination->until_ms < termination->deadline_ms)
-		termination->until_ms = termination->deadline_ms;
+	if (!termination->is_terminating || can_check_assumption)
+		detect(termination, &observed);
+	else
+		follow_grace_period(termination, &observed);
+	if (termination->is_terminating && waits(ticdc_hook_ms))
+		allow_late_proof(termination, ticdc_hook_ms);
+	track_lone_hook(termination, &observed);
+	apply_timeout_policy(termination, config);
 }

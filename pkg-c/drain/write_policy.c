@@ -6,7 +6,8 @@
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
-	WRITER_NONE, /* there is no status, or none about this stop of the pod */
+	/* The object has no status, or its status is about an earlier stop of the pod. */
+	WRITER_NONE,
 	WRITER_SIDECAR,
 	WRITER_WANTED,
 	WRITER_THIS_HELPER,

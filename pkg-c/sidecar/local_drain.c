@@ -15,7 +15,8 @@
 
 /* What TiCDC holds while its container is about to restart without a drain. */
 struct restart {
-	int64_t hook_ms; /* the arrival of the hook for which TiCDC was read */
+	/* The arrival time of the hook for which TiCDC was read. */
+	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;
 	struct td_work_counts counts;
@@ -94,8 +95,8 @@ static void release_ticdc_hook(struct td_local_drain *drain)
 		return;
 	}
 	td_log(status->is_fault ? TD_LOG_WARN : TD_LOG_INFO, "gate_opened", "pod",
-	       drain->options.context->pod_name, "phase", status->phase, "reason", status->reason,
-	       "message", status->message, NULL);
+	       drain->options.context->pod_name, "phase", td_phase_name(status->phase), "reason",
+	       status->reason, "message", status->message, NULL);
 	td_gate_release(drain->options.gate, TD_HOOK_TICDC, status->message);
 }
 

@@ -14,12 +14,14 @@ struct td_local_drain_options {
 	struct td_gate *gate;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
-	enum td_network *network;     /* is set once the pod has been seen */
-	const enum td_family *family; /* as the readiness check has found it */
+	/* *network is set once the pod has been seen. */
+	enum td_network *network;
+	/* TiCDC's family, as the readiness check has found it. */
+	const enum td_family *family;
 };
 
 struct td_local_drain *td_local_drain_new(const struct td_local_drain_options *options);
-struct td_local_drain *td_local_drain_free(struct td_local_drain *drain); /* returns NULL */
+struct td_local_drain *td_local_drain_free(struct td_local_drain *drain);
 
 /* Call it when a pod, a DrainRequest or a hook has changed. */
 void td_local_drain_enqueue(struct td_local_drain *drain);

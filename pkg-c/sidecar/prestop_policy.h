@@ -24,14 +24,17 @@ struct td_prestop {
 struct td_prestop_input {
 	const struct td_core *core;
 	const struct td_termination *termination;
-	int64_t waiting_since_ms[TD_HOOK_COUNT]; /* INT64_MAX if the hook does not wait */
-	int64_t probe_grace_ms;			 /* see struct td_pod */
+	/* Since when each hook waits, or INT64_MAX. */
+	int64_t waiting_since_ms[TD_HOOK_COUNT];
+	/* The grace period after a failed probe of TiCDC's container, or 0. */
+	int64_t probe_grace_ms;
 	int64_t now_ms;
 };
 
 struct td_prestop_decision {
 	bool release;
-	int64_t wake_ms; /* when to decide again; INT64_MAX: only after a change */
+	/* When to decide again, or INT64_MAX if only a change can matter. */
+	int64_t wake_ms;
 };
 
 struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop,

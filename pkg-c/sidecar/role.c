@@ -12,7 +12,7 @@ struct sidecar {
 	struct td_daemon daemon;
 	/* The settings in use. Their connection settings are the last that have worked. */
 	struct td_config config;
-	/* The same with the newest connection settings, which are being probed. */
+	/* The settings with the newest connection settings, which are being probed. */
 	struct td_config candidate;
 	struct td_context candidate_context;
 	/* Why the candidate does not work. The code is TD_OK if nothing is known against it. */

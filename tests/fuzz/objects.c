@@ -9,7 +9,7 @@
 static void answer(const struct td_drainrequest *drain)
 {
 	static const struct td_core core;
-	struct td_drain_status summary = {.phase = "Failed", .reason = "InvalidRequest"};
+	struct td_drain_status summary = {.phase = TD_PHASE_FAILED, .reason = "InvalidRequest"};
 	const struct td_drainrequest_status_input facts = {.namespace_ = "db",
 							   .pod = drain->pod,
 							   .pod_uid = drain->taken_by,

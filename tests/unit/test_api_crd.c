@@ -178,7 +178,7 @@ static void people_find_every_phase_and_reason(void **state)
 
 		td_drain_status_compute(&core, "ticdc-1", (const char *const[]){NULL}, 0, &summary);
 		(void)snprintf(reason, sizeof(reason), "`%s`", summary.reason);
-		(void)snprintf(phase, sizeof(phase), "| %s |", summary.phase);
+		(void)snprintf(phase, sizeof(phase), "| %s |", td_phase_name(summary.phase));
 		if (!strstr(guide, reason) || !strstr(guide, phase))
 			fail_msg("docs/operations.md does not explain %s%s", phase, reason);
 	}

@@ -52,10 +52,10 @@ static void every_state_has_words_and_all_that_concern_the_pod_name_it(void **st
 		struct td_drain_status summary = words_for(&core, POD);
 		bool known = false;
 
-		assert_non_null(summary.phase);
+		assert_non_null(td_phase_name(summary.phase));
 		assert_non_null(summary.reason);
 		for (size_t p = 0; p < COUNT(phases); p++)
-			known = known || strcmp(summary.phase, phases[p]) == 0;
+			known = known || strcmp(td_phase_name(summary.phase), phases[p]) == 0;
 		assert_true(known && summary.reason[0] && summary.message[0]);
 		/* Counts that go down stand beside the pod's name already. */
 		if (i != TD_STATE_IDLE && i != TD_STATE_IDENTIFYING && i != TD_STATE_MOVING && i != TD_STATE_HANDING_OFF &&
@@ -166,9 +166,9 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 	struct td_core core = core_in(TD_STATE_GONE);
 
 	(void)state;
-	assert_string_equal(words_for(&core, POD).phase, "Drained"); /* nothing runs there */
+	assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Drained"); /* nothing runs there */
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	assert_string_equal(words_for(&core, POD).phase, "Undrained");
+	assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Undrained");
 	assert_says(&core,
 		    "ticdc-1 stops UNDRAINED: TiCDC treats its capture as lost, 0 changefeeds and 3 tables were not moved");
 	core = core_in(TD_STATE_DIED);
@@ -195,7 +195,7 @@ static void a_pod_that_has_gone_is_drained_or_it_is_not(void **state)
 		struct td_drain_status summary = words_for(&core, POD);
 
 		td_drain_status_for_deleted_pod(&core, POD, &summary);
-		assert_string_equal(summary.phase, cases[i].phase);
+		assert_string_equal(td_phase_name(summary.phase), cases[i].phase);
 		assert_string_equal(summary.reason, cases[i].reason);
 	}
 }
@@ -260,7 +260,7 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 		core.counts = (struct td_work_counts){0};
 		assert_says(&core, cases[i].message);
-		assert_string_equal(words_for(&core, POD).phase, "Undrained"); /* it is still no proof */
+		assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Undrained"); /* it is still no proof */
 	}
 }
 
@@ -274,7 +274,7 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_work_counts){0};
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
-	assert_string_equal(summary.phase, "Undrained");
+	assert_string_equal(td_phase_name(summary.phase), "Undrained");
 	assert_string_equal(summary.message, "ticdc-1 has stopped, and its own sidecar wrote no last report. It looked "
 					     "empty to another pod's sidecar, which had no time to prove that");
 	core.counts.dispatchers = 3;
@@ -425,7 +425,7 @@ static void a_dry_run_without_an_answer_has_failed(void **state)
 
 		core.desired.dry_run = true;
 		core.desired.since_ms = 30000;
-		assert_string_equal(words_for(&core, POD).phase, "Failed");
+		assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Failed");
 		assert_string_equal(words_for(&core, POD).reason, cases[i].reason);
 		assert_says(&core, cases[i].message);
 	}

@@ -171,8 +171,9 @@ static void a_status_turns_our_times_into_dates_and_counts_what_has_moved(void *
 				     .initial_known = true,
 				     .initial = {.maintainers = 2, .dispatchers = 40},
 				     .counts = {.maintainers = 3, .dispatchers = 16}};
-	const struct td_drain_status summary = {
-		.phase = "Draining", .reason = "MovingTables", .message = "kubectl logs a, then kubectl -n other get b"};
+	const struct td_drain_status summary = {.phase = TD_PHASE_DRAINING,
+						.reason = "MovingTables",
+						.message = "kubectl logs a, then kubectl -n other get b"};
 	const struct td_drainrequest_status_input facts = {.namespace_ = "db",
 							   .pod = "ticdc-1",
 							   .pod_uid = "u-1",
@@ -201,7 +202,7 @@ static void a_classic_capture_has_no_changefeeds_to_count(void **state)
 				     .family = TD_FAMILY_CLASSIC,
 				     .initial_known = true,
 				     .initial = {.dispatchers = 40}};
-	const struct td_drain_status summary = {.phase = "Draining", .reason = "MovingTables", .message = "m"};
+	const struct td_drain_status summary = {.phase = TD_PHASE_DRAINING, .reason = "MovingTables", .message = "m"};
 	const struct td_drainrequest_status_input facts = {
 		.pod = "ticdc-1", .pod_uid = "u-1", .selector = "app=ticdc", .core = &core, .status = &summary};
 	json_t *patch = td_drainrequest_status_patch(&facts);
@@ -225,7 +226,7 @@ static void who_wants_help_and_who_gives_it_can_be_read(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct td_drain_status summary = {
-			.phase = "Pending", .reason = "R", .message = "m", .wants_help = cases[i].wants_help};
+			.phase = TD_PHASE_PENDING, .reason = "R", .message = "m", .wants_help = cases[i].wants_help};
 		const struct td_drainrequest_status_input facts = {.pod = "ticdc-1",
 								   .pod_uid = "u-1",
 								   .selector = "s",
@@ -356,7 +357,7 @@ static void a_predecessor_left_when_the_last_report_of_my_pods_name_says(void **
 static void an_unknown_capture_id_leaves_the_one_that_was_told(void **state)
 {
 	const struct td_core core = {.state = TD_STATE_IDENTIFYING};
-	const struct td_drain_status summary = {.phase = "Pending", .reason = "Identifying"};
+	const struct td_drain_status summary = {.phase = TD_PHASE_PENDING, .reason = "Identifying"};
 	json_t *patch = td_drainrequest_status_patch(&(struct td_drainrequest_status_input){
 		.pod = "p", .pod_uid = "u", .selector = "s", .core = &core, .status = &summary});
 

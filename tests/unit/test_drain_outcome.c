@@ -91,15 +91,15 @@ static void an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_d
 	start(&test, TD_STATE_DRAINED);
 	read_tables(&test, 0, 0);
 	test.previous = (struct td_drainrequest){.process = "c-0", .initial.dispatchers = 200};
-	assert_string_equal(summary(&test)->phase, "Undrained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 	assert_string_equal(summary(&test)->reason, "CaptureGone");
 	assert_string_equal(test.outcome.core.status.id, "c-0");
 	assert_false(test.outcome.core.initial_known);
 	test.core.state = TD_STATE_PROVING; /* the pod still waits for the successor */
-	assert_string_equal(summary(&test)->phase, "Draining");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Draining");
 	test.core.state = TD_STATE_DRAINED;
 	test.previous.initial.dispatchers = 0; /* it had restarted before the drain began */
-	assert_string_equal(summary(&test)->phase, "Drained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
 	assert_string_equal(test.outcome.core.status.id, "c-1");
 }
 
@@ -122,11 +122,11 @@ static void an_earlier_proof_stands_until_something_newer_is_read(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_UNRESPONSIVE);
-	assert_string_equal(summary(&test)->phase, "Undrained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 	test.previous.is_drained = true;
-	assert_string_equal(summary(&test)->phase, "Drained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
 	read_tables(&test, 3, 3);
-	assert_string_equal(summary(&test)->phase, "Undrained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
 
 static void a_capture_that_vanished_with_work_is_not_called_drained(void **state)
@@ -135,12 +135,12 @@ static void a_capture_that_vanished_with_work_is_not_called_drained(void **state
 
 	(void)state;
 	start(&test, TD_STATE_GONE);
-	assert_string_equal(summary(&test)->phase, "Drained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
 	test.pod.is_node_lost = true;
-	assert_string_equal(summary(&test)->phase, "Undrained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 	test.pod.is_node_lost = false;
 	test.previous = (struct td_drainrequest){.process = "c-1", .initial.dispatchers = 40};
-	assert_string_equal(summary(&test)->phase, "Undrained");
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
 
 static void a_pod_that_is_held_says_that_its_time_is_over(void **state)

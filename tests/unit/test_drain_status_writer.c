@@ -30,7 +30,7 @@ static void reconcile(void *userdata)
 		td_status_writer_sync(test->writer, &test->update);
 }
 
-static void show(struct test *test, const char *phase, const char *message, enum td_finality finality)
+static void show(struct test *test, enum td_phase phase, const char *message, enum td_finality finality)
 {
 	test->summary = (struct td_drain_status){.phase = phase, .reason = "R"};
 	(void)snprintf(test->summary.message, sizeof(test->summary.message), "%s", message);
@@ -68,15 +68,15 @@ static void a_phase_is_written_at_once_and_progress_once_a_second(void **state)
 
 	(void)state;
 	start(&test, "", NULL);
-	show(&test, "Pending", "waits", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_PENDING, "waits", TD_IN_PROGRESS);
 	assert_written(&test, 100, "new; Pending waits; ");
-	show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "3 left", TD_IN_PROGRESS);
 	assert_written(&test, 100, "Draining 3 left; ");
-	show(&test, "Draining", "2 left", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "2 left", TD_IN_PROGRESS);
 	assert_written(&test, 100, "");
-	show(&test, "Draining", "1 left", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "1 left", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "Draining 1 left; ");
-	show(&test, "Drained", "done", TD_FINAL);
+	show(&test, TD_PHASE_DRAINED, "done", TD_FINAL);
 	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_PENDING);
 	assert_written(&test, 100, "Drained done, over; mark Drained; ");
 	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_DONE);
@@ -91,10 +91,10 @@ static void new_numbers_are_written_under_the_same_message(void **state)
 	(void)state;
 	start(&test, "", NULL);
 	test.core = (struct td_core){.initial_known = true, .initial.dispatchers = 148, .counts.dispatchers = 148};
-	show(&test, "Pending", "waits", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_PENDING, "waits", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "new; Pending waits; ");
 	test.core.initial.dispatchers = test.core.counts.dispatchers = 300;
-	show(&test, "Pending", "waits", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_PENDING, "waits", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "Pending waits; ");
 	assert_string_equal(cluster_field(&test.cluster, NAME, "status.tables"), "0/300");
 	stop(&test);
@@ -106,8 +106,8 @@ static void an_end_that_comes_during_a_write_follows_it(void **state)
 
 	(void)state;
 	start(&test, OBJECT("r", ""), "r");
-	show(&test, "Drained", "done", TD_IN_PROGRESS);
-	show(&test, "Drained", "done", TD_FINAL);
+	show(&test, TD_PHASE_DRAINED, "done", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINED, "done", TD_FINAL);
 	assert_written(&test, 100, "Drained done; Drained done, over; mark Drained; ");
 	stop(&test);
 }
@@ -118,11 +118,11 @@ static void only_a_final_status_has_the_end_mark(void **state)
 
 	(void)state;
 	start(&test, "", NULL);
-	show(&test, "Drained", "done", TD_PROVISIONAL);
+	show(&test, TD_PHASE_DRAINED, "done", TD_PROVISIONAL);
 	assert_written(&test, 5000, "new; Drained done, over; ");
-	show(&test, "Drained", "done", TD_FINAL);
+	show(&test, TD_PHASE_DRAINED, "done", TD_FINAL);
 	assert_written(&test, 5000, "Drained done, over; mark Drained; ");
-	show(&test, "Draining", "again", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "again", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "Draining again; mark removed; ");
 	stop(&test);
 }
@@ -137,7 +137,7 @@ static void after_a_conflict_the_owner_decides_on_the_real_object(void **state)
 		test.yields = yields;
 		cluster_put(&test.cluster, test.cluster.drains,
 			    OBJECT("r", "'phase':'Drained','completionTime':'2026-01-01T00:00:00Z'"));
-		show(&test, "Undrained", "late", TD_FINAL);
+		show(&test, TD_PHASE_UNDRAINED, "late", TD_FINAL);
 		assert_written(&test, 100, yields ? "" : "Undrained late, over; mark Undrained; ");
 		assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_DONE);
 		stop(&test);
@@ -151,9 +151,9 @@ static void a_final_status_is_retried_until_it_is_written(void **state)
 	(void)state;
 	start(&test, OBJECT("r", ""), "r");
 	test.cluster.api_status = 503;
-	show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "3 left", TD_IN_PROGRESS);
 	assert_int_equal(requests_in(&test, 10500), 11);
-	show(&test, "Drained", "done", TD_FINAL);
+	show(&test, TD_PHASE_DRAINED, "done", TD_FINAL);
 	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_PENDING);
 	assert_int_equal(requests_in(&test, 5000), 5);
 	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_FAILING);
@@ -173,7 +173,7 @@ static void no_kind_of_failure_causes_a_flood(void **state)
 
 		start(&test, "", NULL);
 		test.cluster.api_status = statuses[i];
-		show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+		show(&test, TD_PHASE_DRAINING, "3 left", TD_IN_PROGRESS);
 		assert_in_range(requests_in(&test, 9500), 10, 12);
 		stop(&test);
 	}
@@ -186,7 +186,7 @@ static void a_deleted_report_is_created_again(void **state)
 	(void)state;
 	start(&test, OBJECT("r", ""), NULL);
 	json_object_clear(test.cluster.drains);
-	show(&test, "Draining", "2 left", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "2 left", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "new; Draining 2 left; ");
 	stop(&test);
 }
@@ -202,7 +202,7 @@ static void a_request_that_was_deleted_or_replaced_is_not_written(void **state)
 		start(&test, OBJECT("r", ""), "r");
 		json_object_clear(test.cluster.drains);
 		cluster_put(&test.cluster, test.cluster.drains, replacements[i]);
-		show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+		show(&test, TD_PHASE_DRAINING, "3 left", TD_IN_PROGRESS);
 		assert_written(&test, 5000, "");
 		assert_null(td_status_writer_object(test.writer));
 		stop(&test);
@@ -216,7 +216,7 @@ static void only_a_namespace_that_is_deleted_counts_as_terminating(void **state)
 	(void)state;
 	start(&test, "", NULL);
 	test.cluster.api_status = 403;
-	show(&test, "Draining", "3 left", TD_IN_PROGRESS);
+	show(&test, TD_PHASE_DRAINING, "3 left", TD_IN_PROGRESS);
 	assert_written(&test, 2000, "");
 	assert_false(td_status_writer_namespace_terminating(test.writer));
 	test.cluster.api_refusal = "unable to create new content in namespace ns because it is being terminated";
