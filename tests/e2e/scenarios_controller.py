@@ -186,3 +186,14 @@ def scenario_controller_reports_lost_protection():
         cluster.kube("DELETE", f"{TEMPLATES}/ticdc-drain")
         wait_gauge(1)
         wait_for("there is an Event", lambda: "Pod" in warnings(cluster, "ProtectionLost"))
+
+
+def scenario_controller_reports_sidecars_outside_its_selector():
+    """A pod has the release's sidecar, and no longer its labels."""
+    with rollout_of(pods=3, first={"rollout": "AllPods"}) as cluster:
+        cluster.release(rollout="AllPods")
+        cluster.wait_reason("Complete")
+        cluster.kube("PATCH", f"{PODS}/ticdc-2", {"metadata": {"labels": {"app": "other"}}})
+        wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"), 30)
+        wait_for("the condition names the cure", lambda: "podSelector" in (
+            condition(status_of(cluster), "NewPodsProtected")[1] or ""), 30)
