@@ -10,15 +10,15 @@
 struct td_pod_history {
 	char uid[TD_UID_MAX];
 
-	bool ready;
 	int64_t ready_since_ms;
 	/* The lastTransitionTime of Ready, as last seen. */
 	int64_t ready_changed_wall_ms;
 	/* How often ready has changed since the pod was last Ready for 10 s. */
 	unsigned ready_changes;
-	struct td_streak terminating;
+	bool ready;
 	/* True if the pod's eviction has succeeded. The watch may not show that yet. */
 	bool evicted;
+	struct td_streak terminating;
 
 	struct td_streak image_update;
 	unsigned image_updates;

@@ -1,5 +1,5 @@
-/* The inside of prechecks.h. prechecks.c decides which results are valid and which checks are due,
- * check_requests.c gets the answers, and check_findings.c turns them into conditions. */
+/* The inside of prechecks.h. prechecks.c decides which checks are due, check_requests.c gets the
+ * answers, check_findings.c turns them into conditions, and check_keys.c says which are valid. */
 #ifndef TD_CONTROLLER_PRECHECKS_INTERNAL_H
 #define TD_CONTROLLER_PRECHECKS_INTERNAL_H
 
@@ -95,7 +95,7 @@ static inline uint64_t version_key(const char *uid, const char *version)
 	return td_key_add_text(td_key_add_text(0, uid), version);
 }
 
-/* ---- prechecks.c ---- */
+/* ---- check_keys.c ---- */
 
 /* Identifies all that the check's result depends on. */
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);

@@ -121,9 +121,9 @@ struct td_check_snapshot {
 	int64_t age_ms;
 	/* True if a LIST has shown the same pods as the watch, and how long ago that was. */
 	bool watch_matches;
-	int64_t watch_age_ms;
 	/* True if the LISTs have differed from the watch for a while. */
 	bool watch_lags;
+	int64_t watch_age_ms;
 	/* Pods outside the selector that have this release's sidecar. If no pod is selected, those
 	 * with TiCDC's container count, too. */
 	int64_t stray_pods;
