@@ -464,20 +464,30 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dr
 
 /* ---- EvictionAllowed, PeersFound, SidecarsAuthorized ---- */
 
+/* Quotes the API server's sentences, without the request and the HTTP status before them. */
+static void describe_budget_refusal(struct td_condition *ret, const struct td_error *err)
+{
+	const char *sentences = strstr(err->text, "Cannot evict");
+	const char *text = sentences ? sentences : err->text;
+	bool has_full_stop = text[strlen(text) - 1] == '.';
+
+	td_condition_set(ret, TD_STATUS_FALSE, "Refused", "%s%s", text, has_full_stop ? "" : ".");
+	td_cure(ret, "To let the budget allow one disruption: kubectl edit poddisruptionbudgets");
+}
+
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err)
 {
 	if (err->code == TD_OK) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Allowed",
 				 "no PodDisruptionBudget forbids it");
-		return;
+	} else if (is_budget_refusal(err)) {
+		describe_budget_refusal(ret, err);
+	} else {
+		describe_error(ret, err);
+		if (has_several_budgets(err))
+			td_cure(ret, "Let only one of them select the pod: kubectl get "
+				     "poddisruptionbudgets");
 	}
-	describe_error(ret, err);
-	if (is_budget_refusal(err))
-		td_cure(ret, "To let the budget allow one disruption: kubectl edit "
-			     "poddisruptionbudgets");
-	else if (has_several_budgets(err))
-		td_cure(ret,
-			"Let only one of them select the pod: kubectl get poddisruptionbudgets");
 }
 
 void td_condition_peers_found(struct td_condition *ret, const json_t *service,

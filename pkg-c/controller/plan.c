@@ -319,6 +319,11 @@ static bool is_outdated(const struct td_pod_snapshot *pod)
 	return pod->drift != TD_DRIFT_NONE;
 }
 
+static bool keeps_changed_image(const struct td_pod_snapshot *pod)
+{
+	return is_included(pod) && is_outdated(pod) && pod->image_was_changed;
+}
+
 static bool keeps_sidecar(const struct td_pod_snapshot *pod)
 {
 	return is_outdated(pod) || pod->is_merged;
@@ -380,6 +385,7 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 	const struct td_pod_snapshot *unsettled = find_unsettled_pod(snapshot);
 	const struct td_pod_snapshot *outdated = find_pod(snapshot, is_outdated);
 	const struct td_pod_snapshot *keeper = find_pod(snapshot, keeps_sidecar);
+	const struct td_pod_snapshot *changed = find_pod(snapshot, keeps_changed_image);
 	const struct td_condition *fault = find_injection_fault(snapshot);
 
 	if (unsettled)
@@ -398,6 +404,8 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 		return report(TD_SITUATION_SIDECARS_UNSELECTED, NULL);
 	if (fault)
 		return report_failed_check(fault, NULL);
+	if (snapshot->mode == TD_ROLLOUT_ALL_PODS && changed)
+		return report(TD_SITUATION_IMAGE_CHANGED, changed);
 	return rest(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
 }
 

@@ -49,6 +49,7 @@ static const struct {
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY},
 	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED},
+	[TD_SITUATION_IMAGE_CHANGED] = {"Refused", TD_HEALTH_STALLED},
 	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY},
 	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY},
 };
@@ -134,25 +135,24 @@ static void describe_refusal(const struct td_pod_snapshot *pod, const char *caus
 		append(message, "%s stays as it is: %s", pod->name, cause);
 }
 
+/* For a drained pod the command comes first, because kubectl's columns cut the end off. */
 static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan,
 				  char *message)
 {
+	const struct td_pod_snapshot *pod = plan->pod;
 	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
 	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
+	bool is_started = pod && td_replacement_started(pod);
 
-	describe_refusal(plan->pod, plan->check->message, message);
-	if (plan->pod && is_budget && td_pod_is_broken(plan->pod) &&
-	    !td_replacement_started(plan->pod))
+	if (is_started && would_be_recreated)
+		append(message, "to let %s take work again: kubectl delete pod %s. ", pod->name,
+		       pod->name);
+	if (is_started && td_only_restart_helps(snapshot, pod))
+		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
+	describe_refusal(pod, plan->check->message, message);
+	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
 		append(message, ". To replace this broken pod undrained: kubectl delete pod %s",
-		       plan->pod->name);
-	if (!plan->pod || !td_replacement_started(plan->pod))
-		return;
-	if (td_only_restart_helps(snapshot, plan->pod))
-		append(message, ". TiCDC has no coordinator until this pod restarts");
-	if (would_be_recreated)
-		append(message,
-		       ". To restart it now, so that it takes work again: kubectl delete pod %s",
-		       plan->pod->name);
+		       pod->name);
 }
 
 static void describe_stuck_pod(const struct td_pod_snapshot *pod, char *message)
@@ -276,9 +276,6 @@ static void describe_only_new_pods(const struct td_snapshot *snapshot, char *mes
 		       "the pods of %s match the SidecarTemplate. Other pods change when they are "
 		       "next created",
 		       snapshot->only);
-	else if (snapshot->mode != TD_ROLLOUT_NEW_PODS)
-		append(message, "some pods do not match the SidecarTemplate, and replacing them "
-				"would not help");
 	else
 		append(message, "pods get the current sidecar when they are next created. To "
 				"replace the running pods, set rollout to AllPods");
@@ -468,6 +465,11 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		break;
 	case TD_SITUATION_NOT_REMOVED:
 		describe_kept_sidecar(pod, into);
+		break;
+	case TD_SITUATION_IMAGE_CHANGED:
+		append(into, "another client has changed the sidecar's image in %s, ", pod->name);
+		append(into, "and the pod keeps that image: %s. ", pod->image_refusal);
+		append(into, "When that client has stopped: kubectl delete pod %s", pod->name);
 		break;
 	case TD_SITUATION_ONLY_NEW_PODS:
 		describe_only_new_pods(snapshot, into);

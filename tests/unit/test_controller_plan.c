@@ -388,7 +388,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"an image changes in place", ALL, "old-image | -", "", "NewImage", IMAGE, "ticdc-0"},
 		{"also with an older spec", NEW, "old old-image | -", "", "NewImage", IMAGE, ""},
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
-		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "OnlyNewPods+", WAIT, "keeps its image"},
+		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "another client"},
 		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "keeps its image: a policy"},
 		{"changefeeds must move", ALL, "bare | -", "stuck", "WaitingForPod", WAIT, ""},
 		{"and are named", ALL, "bare | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
