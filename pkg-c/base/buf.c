@@ -1,4 +1,4 @@
-/* See buf.h. */
+/* The byte buffer. Its capacity doubles as it grows, up to the buffer's limit. */
 #include "base/buf.h"
 
 #include "base/memory.h"
@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define INITIAL_CAP 64
 
 void td_buf_init(struct td_buf *buf, size_t max)
 {
@@ -26,21 +28,21 @@ void td_buf_clear(struct td_buf *buf)
 		buf->data[0] = '\0';
 }
 
-/* Makes room for extra bytes and the terminator. */
+/* Makes room for extra bytes and the terminator. False if they would exceed the limit. */
 static bool reserve(struct td_buf *buf, size_t extra)
 {
-	size_t need, cap;
+	size_t needed, cap;
 
 	if (extra > buf->max - buf->len)
 		return false;
-	need = buf->len + extra + 1;
-	if (need <= buf->cap)
+	needed = buf->len + extra + 1;
+	if (needed <= buf->cap)
 		return true;
-	cap = buf->cap ? buf->cap * 2 : 64;
+	cap = buf->cap ? buf->cap * 2 : INITIAL_CAP;
 	if (cap > buf->max + 1)
 		cap = buf->max + 1;
-	if (cap < need)
-		cap = need;
+	if (cap < needed)
+		cap = needed;
 	buf->data = td_realloc(buf->data, cap);
 	buf->cap = cap;
 	return true;

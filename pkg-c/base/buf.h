@@ -1,4 +1,4 @@
-/* A growable byte buffer that cannot be made without a limit. */
+/* A growable byte buffer with a mandatory size limit, so that no input can exhaust memory. */
 #ifndef TD_BASE_BUF_H
 #define TD_BASE_BUF_H
 
@@ -6,19 +6,24 @@
 #include <stddef.h>
 
 struct td_buf {
-	char *data; /* always terminated by a 0 that len does not count; NULL while empty and never
-		       used */
+	/* NUL-terminated. NULL until the first append. */
+	char *data;
+	/* The length of the content, without the terminator. */
 	size_t len;
 	size_t cap;
-	size_t max; /* bytes of content; an append beyond it fails and changes nothing */
+	/* The limit for len. */
+	size_t max;
 };
 
 void td_buf_init(struct td_buf *buf, size_t max);
-void td_buf_done(
-	struct td_buf *buf); /* frees; NULL-safe fields; the buffer may be initialised again */
+
+/* Frees the content. The buffer keeps its limit, and can be used again. */
+void td_buf_done(struct td_buf *buf);
+
+/* Empties the buffer, but keeps its memory. */
 void td_buf_clear(struct td_buf *buf);
 
-/* Each append returns false when the limit is reached. */
+/* An append that would exceed the limit returns false and changes nothing. */
 bool td_buf_append(struct td_buf *buf, const void *bytes, size_t len);
 bool td_buf_append_str(struct td_buf *buf, const char *text);
 bool td_buf_append_format(struct td_buf *buf, const char *format, ...)
@@ -27,8 +32,8 @@ bool td_buf_append_format(struct td_buf *buf, const char *format, ...)
 /* The content as a C string, never NULL. Borrowed: valid until the next change. */
 const char *td_buf_str(const struct td_buf *buf);
 
-/* Hands the content to the caller, who frees it; the buffer is empty afterwards. NULL when nothing
- * was ever added. */
+/* Returns the content, which the caller must free, and leaves the buffer empty. NULL if nothing
+ * has been appended. */
 char *td_buf_take(struct td_buf *buf);
 
 #endif

@@ -1,11 +1,11 @@
-/* See date.h. Everything here is total: any input gives a defined answer, nothing is allocated. */
+/* Formats and parses RFC 3339 timestamps in UTC. Any input is safe, and nothing is allocated. */
 #include "base/date.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-/* The wall second that contains wall_ms, also before 1970. Returns the milliseconds within it. */
+/* Converts wall_ms, which may be negative, to a date. Returns the remaining milliseconds. */
 static int split_ms(int64_t wall_ms, struct tm *tm)
 {
 	int64_t ms = wall_ms % 1000;
@@ -15,9 +15,9 @@ static int split_ms(int64_t wall_ms, struct tm *tm)
 		ms += 1000;
 		second--;
 	}
+	/* gmtime_r() fails if the year does not fit an int. */
 	if (!gmtime_r(&second, tm))
-		*tm = (struct tm){.tm_year = 70,
-				  .tm_mday = 1}; /* a year that does not fit an int */
+		*tm = (struct tm){.tm_year = 70, .tm_mday = 1};
 	return (int)ms;
 }
 
@@ -42,16 +42,16 @@ bool td_time_parse(const char *text, int64_t *ret_wall_ms)
 {
 	struct tm tm = {0};
 	const char *end = text ? strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) : NULL;
-	char again[TD_TIME_TEXT_MAX];
+	char canonical[TD_TIME_TEXT_MAX];
 	int64_t wall_ms;
 
 	if (!end)
 		return false;
 	wall_ms = (int64_t)timegm(&tm) * 1000;
-	td_time_format(wall_ms, again);
-	if (strcmp(text, again) != 0)
-		return false; /* such as the 30th of February, of which timegm made a day of March
-			       */
+	/* timegm() turns February 30 into a day of March. Formatting the result reveals that. */
+	td_time_format(wall_ms, canonical);
+	if (strcmp(text, canonical) != 0)
+		return false;
 	*ret_wall_ms = wall_ms;
 	return true;
 }

@@ -1,4 +1,4 @@
-/* Dates as Kubernetes writes them. */
+/* Timestamps in Kubernetes' formats. A wall_ms is Unix time in milliseconds. */
 #ifndef TD_BASE_DATE_H
 #define TD_BASE_DATE_H
 
@@ -7,12 +7,13 @@
 
 #define TD_TIME_TEXT_MAX 32
 
-/* Wall clock in unix milliseconds to metav1.Time ("2026-11-23T13:18:38Z") or MicroTime
- * ("...:38.123000Z"). */
+/* Formats a metav1.Time: "2026-11-23T13:18:38Z". */
 void td_time_format(int64_t wall_ms, char into[TD_TIME_TEXT_MAX]);
+
+/* Formats a metav1.MicroTime: "2026-11-23T13:18:38.123000Z". */
 void td_time_format_micro(int64_t wall_ms, char into[TD_TIME_TEXT_MAX]);
 
-/* Reads a metav1.Time, and nothing else. */
+/* Parses a metav1.Time. False if text is NULL or has any other format. */
 bool td_time_parse(const char *text, int64_t *ret_wall_ms);
 
 #endif

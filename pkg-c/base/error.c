@@ -1,4 +1,4 @@
-/* See error.h. */
+/* Builds and wraps error messages within the fixed buffer of struct td_error. */
 #include "base/error.h"
 
 #include "base/text.h"
@@ -35,18 +35,18 @@ void td_error_clear(struct td_error *err)
 enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format,
 				...)
 {
-	if (err) {
-		char text[sizeof(err->text) +
-			  1]; /* one more than fits: then it is cut between two characters */
-		va_list args;
+	/* One spare byte lets td_strlcpy_utf8() truncate the text, at a character boundary. */
+	char text[TD_ERROR_TEXT_MAX + 1];
+	va_list args;
 
-		td_error_clear(err);
-		err->code = code;
-		va_start(args, format);
-		(void)vsnprintf(text, sizeof(text), format, args);
-		va_end(args);
-		(void)td_strlcpy_utf8(err->text, sizeof(err->text), text);
-	}
+	if (!err)
+		return code;
+	td_error_clear(err);
+	err->code = code;
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	(void)td_strlcpy_utf8(err->text, sizeof(err->text), text);
 	return code;
 }
 

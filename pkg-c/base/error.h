@@ -1,6 +1,6 @@
-/* The one error type. An error is a value: it is copied, wrapped once per level on the way up, and
- * logged once at the top. Reporting an error cannot fail: the text is bounded and cut, never
- * allocated. */
+/* The error type of the whole program. An error is a value: each layer adds its context, and the
+ * top layer logs it. Reporting an error cannot fail, because a long message is truncated and
+ * nothing is allocated. */
 #ifndef TD_BASE_ERROR_H
 #define TD_BASE_ERROR_H
 
@@ -9,25 +9,40 @@
 
 enum td_error_code {
 	TD_OK = 0,
-	TD_ERR_INVALID,	  /* bad input: a flag, a file, an object of a user */
-	TD_ERR_SYSTEM,	  /* a system call failed; see sys_errno */
-	TD_ERR_CONNECT,	  /* the request never reached the other side */
-	TD_ERR_TIMEOUT,	  /* a deadline passed: the request may or may not have taken effect */
-	TD_ERR_TRANSPORT, /* the connection broke half way: the request may or may not have taken
-			     effect */
-	TD_ERR_TOO_LARGE, /* a limit of ours was reached */
-	TD_ERR_PROTOCOL,  /* the answer makes no sense: bad JSON, wrong type, missing field */
-	TD_ERR_HTTP,	  /* an answer with a status that is not success; see http_status */
-	TD_ERR_CANCELLED, /* given up by ourselves */
+	/* Invalid input, such as an option, a file or a user's object. */
+	TD_ERR_INVALID,
+	/* A system call failed. See sys_errno. */
+	TD_ERR_SYSTEM,
+	/* The request did not reach the server. */
+	TD_ERR_CONNECT,
+	/* A deadline passed. The request may have taken effect. */
+	TD_ERR_TIMEOUT,
+	/* The connection broke. The request may have taken effect. */
+	TD_ERR_TRANSPORT,
+	/* The input exceeds a size limit of this program. */
+	TD_ERR_TOO_LARGE,
+	/* The response is malformed: invalid JSON, a wrong type or a missing field. */
+	TD_ERR_PROTOCOL,
+	/* The response has an HTTP error status. See http_status. */
+	TD_ERR_HTTP,
+	/* This process has aborted the request. */
+	TD_ERR_CANCELLED,
 	TD_ERR_COUNT
 };
 
+/* The size of an error message. An "exceeded quota" error must fit. */
+#define TD_ERROR_TEXT_MAX 1024
+
 struct td_error {
 	enum td_error_code code;
-	int http_status;	/* 0 when there was no HTTP answer */
-	int sys_errno;		/* 0 when no system call failed */
-	int64_t retry_after_ms; /* -1 when the other side did not ask for a pause */
-	char text[1024]; /* for people; always terminated. The words of a full quota are long */
+	/* 0 if there was no HTTP response. */
+	int http_status;
+	/* 0 if no system call has failed. */
+	int sys_errno;
+	/* The server's Retry-After. -1 if it has sent none. */
+	int64_t retry_after_ms;
+	/* The message for the user. */
+	char text[TD_ERROR_TEXT_MAX];
 };
 
 /* The name of a code in logs and metrics, for example "timeout". */
@@ -39,8 +54,8 @@ void td_error_clear(struct td_error *err);
 enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format,
 				...) __attribute__((format(printf, 3, 4)));
 
-/* Puts context in front of the text: "get pod a/b: connection refused". Keeps everything else. NULL
- * is fine. */
+/* Prefixes the message with context, as in "get pod a/b: connection refused". The other fields do
+ * not change. err may be NULL. */
 void td_error_wrap(struct td_error *err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

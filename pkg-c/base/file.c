@@ -1,4 +1,5 @@
-/* See file.h. */
+/* Reads a file and converts it to UTF-8. A file may hold a secret, so the buffers that are used on
+ * the way are zeroed. */
 #include "base/file.h"
 
 #include "base/buf.h"
@@ -13,6 +14,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#define UTF16_LE_BOM "\xFF\xFE"
+#define UTF16_BE_BOM "\xFE\xFF"
+#define UTF16_BOM_LEN 2
+
 void td_secret_free(char *text)
 {
 	if (text)
@@ -20,8 +25,8 @@ void td_secret_free(char *text)
 	free(text);
 }
 
-/* It may be a secret. */
-static void free_string(json_t *string)
+/* Zeroes and releases a JSON string, which may be NULL. The union removes the const. */
+static void free_secret_string(json_t *string)
 {
 	union {
 		const char *text;
@@ -33,82 +38,93 @@ static void free_string(json_t *string)
 	json_decref(string);
 }
 
-/* jansson knows which halves of characters belong together. NULL: none do, or there is a 0. */
-static char *from_utf16(const unsigned char *bytes, size_t len, bool is_little)
+/* Converts UTF-16 to UTF-8 by parsing it as a JSON string of escapes, so that jansson joins the
+ * surrogate pairs. NULL if the input is invalid or contains a NUL. */
+static char *from_utf16(const unsigned char *bytes, size_t len, bool is_little_endian)
 {
-	size_t size = len / 2 * strlen("\\uFFFF") + 3, used = 1;
-	char *quoted = td_alloc(size), *text;
+	size_t size = len / 2 * strlen("\\uFFFF") + sizeof("\"\"");
+	size_t used = 1;
+	char *quoted = td_alloc(size);
+	char *text;
 	json_t *string;
 
 	quoted[0] = '"';
-	for (size_t i = 0; i + 1 < len; i += 2)
-		used += (size_t)snprintf(quoted + used, size - used, "\\u%02X%02X",
-					 bytes[i + is_little], bytes[i + !is_little]);
+	for (size_t i = 0; i + 1 < len; i += 2) {
+		unsigned char high = bytes[is_little_endian ? i + 1 : i];
+		unsigned char low = bytes[is_little_endian ? i : i + 1];
+
+		used += (size_t)snprintf(quoted + used, size - used, "\\u%02X%02X", high, low);
+	}
 	quoted[used] = '"';
 	string = len % 2 == 0 ? json_loads(quoted, JSON_DECODE_ANY, NULL) : NULL;
 	text = td_strdup(json_string_value(string));
-	free_string(string);
+	free_secret_string(string);
 	td_secret_free(quoted);
 	return text;
 }
 
-/* Editors on Windows begin a text with a byte order mark, and PowerShell writes UTF-16 after it. */
+/* Returns the bytes as a string without a byte order mark, or NULL if they are not text. Editors on
+ * Windows write that mark, and PowerShell writes UTF-16. */
 static char *decode(const struct td_buf *bytes)
 {
 	const char *text = td_buf_str(bytes);
+	bool is_little_endian = strncmp(text, UTF16_LE_BOM, UTF16_BOM_LEN) == 0;
+	bool is_big_endian = strncmp(text, UTF16_BE_BOM, UTF16_BOM_LEN) == 0;
 
-	if (bytes->len >= 2 && memcmp(text, "\xFF\xFE", 2) == 0)
-		return from_utf16((const unsigned char *)text + 2, bytes->len - 2, true);
-	if (bytes->len >= 2 && memcmp(text, "\xFE\xFF", 2) == 0)
-		return from_utf16((const unsigned char *)text + 2, bytes->len - 2, false);
-	return strlen(text) == bytes->len ? td_strdup(td_skip_bom(text)) : NULL;
+	if (is_little_endian || is_big_endian)
+		return from_utf16((const unsigned char *)text + UTF16_BOM_LEN,
+				  bytes->len - UTF16_BOM_LEN, is_little_endian);
+	if (strlen(text) != bytes->len)
+		return NULL;
+	return td_strdup(td_skip_bom(text));
 }
 
-/* The kubelet replaces files by rename: one that is open is whole. Returns 0 or an errno. */
+/* Reads the file into *ret, and returns 0 or an errno. The kubelet updates mounted files by rename,
+ * so an open file is never half written. */
 static int read_bytes(struct td_buf *ret, const char *path)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), failure = 0;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int read_errno = 0;
 	char bytes[TD_FILE_MAX];
-	ssize_t got = 1;
+	ssize_t read_len = 1;
 
 	if (fd < 0)
 		return errno;
-	while (got > 0 && failure == 0) {
-		got = read(fd, bytes, sizeof(bytes));
-		if (got < 0)
-			failure = errno;
-		else if (!td_buf_append(ret, bytes, (size_t)got))
-			failure = EFBIG;
+	while (read_len > 0 && read_errno == 0) {
+		read_len = read(fd, bytes, sizeof(bytes));
+		if (read_len < 0)
+			read_errno = errno;
+		else if (!td_buf_append(ret, bytes, (size_t)read_len))
+			read_errno = EFBIG;
 	}
 	(void)close(fd);
 	explicit_bzero(bytes, sizeof(bytes));
-	return failure;
+	return read_errno;
 }
 
-static char *refuse(const char *path, struct td_error *err)
+static void set_encoding_error(const char *path, struct td_error *err)
 {
 	(void)td_error_set(err, TD_ERR_INVALID, "%s: not a text: save it as UTF-8", path);
-	return NULL;
 }
 
 char *td_file_read(const char *path, size_t max, struct td_error *err)
 {
 	struct td_buf bytes;
 	char *text = NULL;
-	int failure;
+	int read_errno;
 
 	td_buf_init(&bytes, max);
-	failure = read_bytes(&bytes, path);
-	if (failure == 0) {
+	read_errno = read_bytes(&bytes, path);
+	if (read_errno == 0) {
 		text = decode(&bytes);
 		if (!text)
-			(void)refuse(path, err);
-	} else if (failure == EFBIG) {
+			set_encoding_error(path, err);
+	} else if (read_errno == EFBIG) {
 		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %zu bytes", path, max);
 	} else {
-		(void)td_error_set(err, TD_ERR_SYSTEM, "%s: %s", path, strerror(failure));
+		(void)td_error_set(err, TD_ERR_SYSTEM, "%s: %s", path, strerror(read_errno));
 		if (err)
-			err->sys_errno = failure;
+			err->sys_errno = read_errno;
 	}
 	if (bytes.data)
 		explicit_bzero(bytes.data, bytes.len);
@@ -120,13 +136,15 @@ char *td_file_read_trimmed(const char *path, struct td_error *err)
 {
 	char *text = td_file_read(path, TD_FILE_MAX, err);
 	size_t len = text ? strlen(text) : 0;
-	json_t *string = json_string(text); /* NULL: not UTF-8 */
+	/* json_string() validates UTF-8. */
+	json_t *string = json_string(text);
 
 	if (text && !string) {
 		td_secret_free(text);
-		return refuse(path, err);
+		set_encoding_error(path, err);
+		return NULL;
 	}
-	free_string(string);
+	free_secret_string(string);
 	while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r'))
 		text[--len] = '\0';
 	return text;
@@ -136,9 +154,12 @@ bool td_file_has_bom(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	unsigned char first = 0;
-	bool is_marked = fd >= 0 && read(fd, &first, 1) == 1 && (first == 0xEF || first >= 0xFE);
+	ssize_t read_len;
 
-	if (fd >= 0)
-		(void)close(fd);
-	return is_marked;
+	if (fd < 0)
+		return false;
+	read_len = read(fd, &first, 1);
+	(void)close(fd);
+	/* The mark begins with 0xEF in UTF-8, and with 0xFE or 0xFF in UTF-16. */
+	return read_len == 1 && (first == 0xEF || first >= 0xFE);
 }

@@ -1,4 +1,5 @@
-/* See json.h. */
+/* Accessors for jansson's trees, and jansson's allocator. The allocator limits the memory of a
+ * parse, because a short text can expand into a huge tree. */
 #include "base/json.h"
 
 #include "base/memory.h"
@@ -6,66 +7,71 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TREE_MAX ((size_t)32 * 1024 * 1024) /* a list of 20,000 changefeeds */
+/* The memory limit of one parsed tree. It is enough for a list of 20,000 changefeeds. */
+#define TREE_MAX ((size_t)32 * 1024 * 1024)
+/* About what malloc() adds to each allocation, in bytes. */
+#define MALLOC_OVERHEAD 16
+#define UNLIMITED SIZE_MAX
 
-/* What the parse under way may still take; SIZE_MAX: there is none. jansson's allocator is global,
- * and so is this: one thread. */
-static size_t room = SIZE_MAX;
-static bool is_too_large;
+/* The bytes that the current parse may still allocate. UNLIMITED outside a parse. This is global
+ * because jansson's allocator has no context, and safe because the program has one thread. */
+static size_t budget = UNLIMITED;
+static bool budget_exceeded;
 
 static void *allocate(size_t size)
 {
-	size_t cost = room == SIZE_MAX ? 0 : size + 16; /* about what malloc takes besides */
+	size_t cost = budget == UNLIMITED ? 0 : size + MALLOC_OVERHEAD;
 
-	is_too_large = is_too_large || cost > room;
-	if (is_too_large)
+	if (cost > budget)
+		budget_exceeded = true;
+	if (budget_exceeded)
 		return NULL;
-	room -= cost;
+	budget -= cost;
 	return td_realloc(NULL, size);
 }
 
-__attribute__((constructor)) static void share_memory(void)
+__attribute__((constructor)) static void install_allocator(void)
 {
 	json_set_alloc_funcs(allocate, free);
 }
 
-/* Where its memory ends, jansson 2.14's lexer may lose a byte of a key or a number, and the parse
- * succeed. */
 json_t *td_json_parse(const char *text, size_t len, size_t flags, struct td_error *err)
 {
-	json_error_t why;
+	json_error_t parse_error;
 	json_t *root;
-	bool failed;
+	bool is_too_large;
 
-	room = TREE_MAX;
-	root = json_loadb(text, len, flags, &why);
-	failed = is_too_large;
-	room = SIZE_MAX;
-	is_too_large = false;
-	if (root && !failed)
+	budget = TREE_MAX;
+	root = json_loadb(text, len, flags, &parse_error);
+	is_too_large = budget_exceeded;
+	budget = UNLIMITED;
+	budget_exceeded = false;
+	/* After a failed allocation, jansson 2.14 may drop a byte of a key or a number and still
+	 * return a tree. Such a tree must not be used. */
+	if (root && !is_too_large)
 		return root;
 	json_decref(root);
-	if (failed)
+	if (is_too_large)
 		(void)td_error_set(err, TD_ERR_TOO_LARGE, "JSON that needs more than 32 MiB");
 	else
-		(void)td_error_set(err, TD_ERR_PROTOCOL, "bad JSON at byte %d: %s", why.position,
-				   why.text);
+		(void)td_error_set(err, TD_ERR_PROTOCOL, "bad JSON at byte %d: %s",
+				   parse_error.position, parse_error.text);
 	return NULL;
 }
 
 json_t *td_json_string(const char *text)
 {
 	json_t *string = json_string(text);
-	char *plain;
+	char *ascii;
 
 	if (string)
 		return string;
-	plain = td_strdup(text);
-	for (char *c = plain; *c; c++)
+	ascii = td_strdup(text);
+	for (char *c = ascii; *c; c++)
 		if (*c & 0x80)
 			*c = '?';
-	string = json_string(plain);
-	free(plain);
+	string = json_string(ascii);
+	free(ascii);
 	return string;
 }
 
@@ -92,11 +98,11 @@ const char *td_json_get_map_value(const json_t *root, const char *path, const ch
 	return json_string_value(json_object_get(td_json_get_path(root, path), key));
 }
 
-const char *td_json_get_string_or(const json_t *root, const char *path, const char *otherwise)
+const char *td_json_get_string_or(const json_t *root, const char *path, const char *fallback)
 {
 	const char *text = td_json_get_string(root, path);
 
-	return text ? text : otherwise;
+	return text ? text : fallback;
 }
 
 bool td_json_string_equals(const json_t *root, const char *path, const char *wanted)

@@ -1,5 +1,5 @@
-/* Reading foreign JSON without believing it: a missing member, a wrong type and an out-of-range
- * number are told apart from every value. Thin over jansson; the tree is always borrowed. */
+/* Reads untrusted JSON with jansson. A missing member or a wrong type is never mistaken for a
+ * value. The accessors accept a NULL root, and return pointers that are borrowed from the tree. */
 #ifndef TD_BASE_JSON_H
 #define TD_BASE_JSON_H
 
@@ -9,34 +9,34 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* One whole JSON value. flags: jansson's decoding flags. NULL with *err set: TD_ERR_PROTOCOL with
- * the place and the reason, or TD_ERR_TOO_LARGE: the text may be short, and its tree need 32 MiB
- * all the same. */
+/* Parses one JSON value, with jansson's decoding flags, and returns a new reference. On failure it
+ * returns NULL and sets *err: TD_ERR_PROTOCOL if the JSON is invalid, or TD_ERR_TOO_LARGE if the
+ * tree needs more than 32 MiB. */
 json_t *td_json_parse(const char *text, size_t len, size_t flags, struct td_error *err);
 
-/* A string of any bytes: what is not UTF-8 loses all but its ASCII. */
+/* Creates a JSON string. If text is not valid UTF-8, each non-ASCII byte becomes '?'. */
 json_t *td_json_string(const char *text);
 
-/* Walks a dotted path of object members ("metadata.deletionTimestamp"). NULL when a step is missing
- * or no object. A JSON null counts as missing. */
+/* The node at a dotted path such as "metadata.deletionTimestamp". NULL if it is missing or null. */
 json_t *td_json_get_path(const json_t *root, const char *path);
 
-/* The string at path, or NULL when missing or not a string. Borrowed. */
+/* The string at path. If it is missing or has another type: NULL, or the fallback. */
 const char *td_json_get_string(const json_t *root, const char *path);
-const char *td_json_get_string_or(const json_t *root, const char *path, const char *otherwise);
-bool td_json_string_equals(const json_t *root, const char *path,
-			   const char *wanted); /* never when one of them is missing */
+const char *td_json_get_string_or(const json_t *root, const char *path, const char *fallback);
 
-/* The same for a key that has dots itself: that of a label or an annotation in the object at path.
- */
+/* True if the string at path equals wanted. False if it is missing, or wanted is NULL. */
+bool td_json_string_equals(const json_t *root, const char *path, const char *wanted);
+
+/* The string under key in the map at path. The key may contain dots, as that of a label does. */
 const char *td_json_get_map_value(const json_t *root, const char *path, const char *key);
 
-/* The first item of a list that has this text at path, or this "name"; NULL: there is none.
- * Borrowed. */
+/* The first item of list whose string at path equals wanted. NULL if there is none. */
 json_t *td_json_find(const json_t *list, const char *path, const char *wanted);
+
+/* The first item of list whose member "name" equals name. NULL if there is none. */
 json_t *td_json_find_by_name(const json_t *list, const char *name);
 
-/* False, and *ret untouched, when missing or of another type. */
+/* If the node is missing or has another type, these return false and leave *ret unchanged. */
 bool td_json_get_int(const json_t *root, const char *path, int64_t *ret);
 bool td_json_get_bool(const json_t *root, const char *path, bool *ret);
 

@@ -1,8 +1,7 @@
-/* See log.h. What does not fit into one line is left out by whole pairs, and the line then says
- * "cut":true.
+/* Writes log lines without blocking, because a drain must not wait for the log's reader.
  *
- * A drain must not wait for whoever reads the log. A pipe that takes anything takes a whole line of
- * PIPE_BUF; where it takes nothing, the line is lost. */
+ * A line has at most PIPE_BUF bytes, so a writable pipe accepts all of it. If the pipe is full, the
+ * line is dropped. A key-value pair that does not fit is omitted, and the line gets "cut":true. */
 #include "base/log.h"
 
 #include "base/date.h"
@@ -16,7 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ROOM (PIPE_BUF - sizeof(",\"cut\":true\n"))
+/* The size that a line may reach before the "cut" marker and the newline are added. */
+#define FIELDS_MAX (PIPE_BUF - sizeof(",\"cut\":true\n"))
 
 static const char *const level_names[] = {
 	[TD_LOG_DEBUG] = "debug",
@@ -27,11 +27,11 @@ static const char *const level_names[] = {
 static_assert(sizeof(level_names) / sizeof(level_names[0]) == TD_LOG_LEVEL_COUNT,
 	      "a name for every level");
 
-static enum td_log_level lowest = TD_LOG_INFO;
+static enum td_log_level min_level = TD_LOG_INFO;
 
 void td_log_set_level(enum td_log_level level)
 {
-	lowest = level;
+	min_level = level;
 }
 
 int td_log_level_from_text(const char *text)
@@ -53,6 +53,18 @@ static json_t *begin_line(enum td_log_level level, const char *event)
 	return json_pack("{s:s, s:s, s:s}", "ts", now, "level", level_names[level], "event", event);
 }
 
+static void write_unless_blocked(const char *text, size_t len)
+{
+	struct pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT};
+	ssize_t written;
+
+	if (poll(&output, 1, 0) != 1)
+		return;
+	written = write(STDERR_FILENO, text, len);
+	/* A failed write to standard error cannot be reported anywhere. */
+	(void)written;
+}
+
 void td_log(enum td_log_level level, const char *event, ...)
 {
 	char text[PIPE_BUF];
@@ -61,7 +73,7 @@ void td_log(enum td_log_level level, const char *event, ...)
 	va_list args;
 	size_t len;
 
-	if (level < lowest)
+	if (level < min_level)
 		return;
 	line = begin_line(level, event);
 	va_start(args, event);
@@ -69,7 +81,7 @@ void td_log(enum td_log_level level, const char *event, ...)
 		const char *value = va_arg(args, const char *);
 
 		(void)json_object_set_new(line, key, value ? td_json_string(value) : json_null());
-		if (json_dumpb(line, NULL, 0, JSON_COMPACT) <= ROOM)
+		if (json_dumpb(line, NULL, 0, JSON_COMPACT) <= FIELDS_MAX)
 			continue;
 		(void)json_object_del(line, key);
 		(void)json_object_set_new(line, "cut", json_true());
@@ -78,8 +90,5 @@ void td_log(enum td_log_level level, const char *event, ...)
 	len = json_dumpb(line, text, sizeof(text) - 1, JSON_COMPACT);
 	json_decref(line);
 	text[len++] = '\n';
-	/* When standard error is gone there is nowhere left to complain. */
-	if (poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, 0) == 1 &&
-	    write(STDERR_FILENO, text, len) < 0)
-		return;
+	write_unless_blocked(text, len);
 }

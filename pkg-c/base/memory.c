@@ -1,4 +1,4 @@
-/* See memory.h. */
+/* Wrappers of libc's allocators that exit instead of returning NULL. */
 #include "base/memory.h"
 
 #include <stdarg.h>
@@ -12,7 +12,7 @@ void td_oom(void)
 	_exit(TD_EXIT_OOM);
 }
 
-static void *need(void *memory)
+static void *exit_if_null(void *memory)
 {
 	if (!memory)
 		td_oom();
@@ -21,17 +21,17 @@ static void *need(void *memory)
 
 void *td_alloc(size_t size)
 {
-	return need(calloc(1, size ? size : 1));
+	return exit_if_null(calloc(1, size ? size : 1));
 }
 
 void *td_realloc(void *memory, size_t size)
 {
-	return need(realloc(memory, size ? size : 1));
+	return exit_if_null(realloc(memory, size ? size : 1));
 }
 
 char *td_strdup(const char *text)
 {
-	return text ? need(strdup(text)) : NULL;
+	return text ? exit_if_null(strdup(text)) : NULL;
 }
 
 char *td_asprintf(const char *format, ...)

@@ -1,4 +1,4 @@
-/* See text.h. Everything here is total: any input gives a defined answer. */
+/* String helpers. They truncate only between UTF-8 characters, because JSON needs valid UTF-8. */
 #include "base/text.h"
 
 #include "base/memory.h"
@@ -10,6 +10,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The size of the largest buffer that td_snprintf_utf8() can fill. */
+#define FORMATTED_MAX 2048
+#define UTF8_BOM "\xEF\xBB\xBF"
+
+static bool is_utf8_continuation(char byte)
+{
+	return ((unsigned char)byte & 0xC0) == 0x80;
+}
+
 bool td_strlcpy_utf8(char *into, size_t size, const char *text)
 {
 	size_t len = text ? strlen(text) : 0;
@@ -18,9 +27,8 @@ bool td_strlcpy_utf8(char *into, size_t size, const char *text)
 	assert(size > 0);
 	if (!fits) {
 		len = size - 1;
-		while (len > 0 && ((unsigned char)text[len] & 0xC0) == 0x80)
-			len--; /* half a UTF-8 character would make the whole text invalid JSON
-				  later */
+		while (len > 0 && is_utf8_continuation(text[len]))
+			len--;
 	}
 	if (len)
 		memcpy(into, text, len);
@@ -30,7 +38,7 @@ bool td_strlcpy_utf8(char *into, size_t size, const char *text)
 
 void td_snprintf_utf8(char *into, size_t size, const char *format, ...)
 {
-	char text[2048]; /* more than any of ours */
+	char text[FORMATTED_MAX];
 	va_list args;
 
 	va_start(args, format);
@@ -39,14 +47,18 @@ void td_snprintf_utf8(char *into, size_t size, const char *format, ...)
 	(void)td_strlcpy_utf8(into, size, text);
 }
 
-static bool is_digit(char c)
+static bool starts_with_number(const char *text)
 {
-	return c >= '0' && c <= '9';
+	const char *digits = text[0] == '-' ? text + 1 : text;
+
+	return digits[0] >= '0' && digits[0] <= '9';
 }
 
 const char *td_skip_bom(const char *text)
 {
-	return strncmp(text, "\xEF\xBB\xBF", 3) == 0 ? text + 3 : text;
+	size_t len = strlen(UTF8_BOM);
+
+	return strncmp(text, UTF8_BOM, len) == 0 ? text + len : text;
 }
 
 bool td_parse_int64(const char *text, int64_t min, int64_t max, int64_t *ret)
@@ -54,8 +66,8 @@ bool td_parse_int64(const char *text, int64_t min, int64_t max, int64_t *ret)
 	long long value;
 	char *end;
 
-	/* strtoll alone would take leading spaces and a plus. */
-	if (!text || !is_digit(text[text[0] == '-']))
+	/* strtoll() would also accept leading spaces and a plus sign. */
+	if (!text || !starts_with_number(text))
 		return false;
 	errno = 0;
 	value = strtoll(text, &end, 10);
@@ -65,34 +77,34 @@ bool td_parse_int64(const char *text, int64_t min, int64_t max, int64_t *ret)
 	return true;
 }
 
-void td_strv_add(struct td_strv *texts, const char *const *others, size_t count)
+void td_strv_add(struct td_strv *strv, const char *const *strings, size_t count)
 {
-	texts->at = td_realloc(texts->at, (texts->count + count + 1) * sizeof(*texts->at));
+	strv->at = td_realloc(strv->at, (strv->count + count + 1) * sizeof(*strv->at));
 	for (size_t i = 0; i < count; i++)
-		texts->at[texts->count++] = td_strdup(others[i]);
-	texts->at[texts->count] = NULL;
+		strv->at[strv->count++] = td_strdup(strings[i]);
+	strv->at[strv->count] = NULL;
 }
 
-void td_strv_done(struct td_strv *texts)
+void td_strv_done(struct td_strv *strv)
 {
-	for (size_t i = 0; i < texts->count; i++)
-		free(texts->at[i]);
-	free(texts->at);
-	*texts = (struct td_strv){0};
+	for (size_t i = 0; i < strv->count; i++)
+		free(strv->at[i]);
+	free(strv->at);
+	*strv = (struct td_strv){0};
 }
 
-static int by_bytes(const void *a, const void *b)
+static int compare_strings(const void *a, const void *b)
 {
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-void td_strv_sort(void *texts, size_t count)
+void td_strv_sort(void *strings, size_t count)
 {
 	if (count)
-		qsort(texts, count, sizeof(char *), by_bytes);
+		qsort(strings, count, sizeof(char *), compare_strings);
 }
 
 bool td_strv_contains(const char *const *sorted, size_t count, const char *text)
 {
-	return count && bsearch(&text, sorted, count, sizeof(char *), by_bytes);
+	return count && bsearch(&text, sorted, count, sizeof(char *), compare_strings);
 }

@@ -1,4 +1,4 @@
-/* Bounded strings. */
+/* Strings: copying into fixed buffers, strict parsing of numbers, and string vectors. */
 #ifndef TD_BASE_TEXT_H
 #define TD_BASE_TEXT_H
 
@@ -6,32 +6,37 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Copies text into into[size]. False when it did not fit: then into holds the cut text, terminated.
- * NULL copies "". */
+/* Copies text into a buffer of size bytes, and terminates it. If text does not fit, it is truncated
+ * at a UTF-8 character boundary, and the result is false. A NULL text counts as "". */
 bool td_strlcpy_utf8(char *into, size_t size, const char *text);
 
-/* The same with a format: what is too long is cut between two characters, or no JSON could carry
- * it. */
+/* Like snprintf(), but truncates at a UTF-8 character boundary. The limit is 2047 bytes. */
 void td_snprintf_utf8(char *into, size_t size, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Behind the byte order mark that editors on Windows put first. */
+/* Returns text without the UTF-8 byte order mark that editors on Windows put at its start. */
 const char *td_skip_bom(const char *text);
 
-/* A whole decimal number from min to max, nothing around it. False otherwise, and *ret is
- * untouched. */
+/* Parses a decimal integer from min to max. Returns false and leaves *ret unchanged if text
+ * contains anything else, even a space. */
 bool td_parse_int64(const char *text, int64_t min, int64_t max, int64_t *ret);
 
-/* Copies of texts, ended by NULL. Starts as {0}. */
+/* A growable, NULL-terminated vector of strings, which it owns. Initialize it with {0}. */
 struct td_strv {
 	char **at;
 	size_t count;
 };
-void td_strv_add(struct td_strv *texts, const char *const *others, size_t count);
-void td_strv_done(struct td_strv *texts); /* leaves it empty and usable */
 
-/* Sorts an array of pointers to texts; and is one among them then? */
-void td_strv_sort(void *texts, size_t count);
+/* Appends copies of the strings to the vector. */
+void td_strv_add(struct td_strv *strv, const char *const *strings, size_t count);
+
+/* Frees the vector's strings. The vector is then empty, and can be used again. */
+void td_strv_done(struct td_strv *strv);
+
+/* Sorts an array of string pointers with strcmp(). */
+void td_strv_sort(void *strings, size_t count);
+
+/* True if text is in an array that td_strv_sort() has sorted. */
 bool td_strv_contains(const char *const *sorted, size_t count, const char *text);
 
 #endif

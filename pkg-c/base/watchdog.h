@@ -1,5 +1,5 @@
-/* The daemon counts a beat, and the container's first process restarts a daemon whose beats have
- * stopped. */
+/* The timing of the watchdog. The daemon increments a heartbeat counter, and the supervisor
+ * restarts the daemon if that counter stops changing. */
 #ifndef TD_BASE_WATCHDOG_H
 #define TD_BASE_WATCHDOG_H
 

@@ -1,10 +1,8 @@
-/* REST calls: one HTTP request each, JSON in, JSON out.
+/* Turns a td_kube_request into one HTTP request, and its response into a JSON tree or an error.
+ * There are no retries, rate limits or redirects at this level.
  *
- * A call knows in words what it is for ("get pods ns/name"), so that every error says it. It lives
- * from td_kube_start until its done returns, or until it is cancelled; done runs last, when the
- * call is gone already, so that it may cancel others, start new ones, and free the client.
- *
- * What is not done here: retries, rate limits, redirects. */
+ * A call is freed before its done callback runs, so the callback may start or cancel other calls,
+ * and may free the client. */
 #include "kube/client.h"
 
 #include "base/buf.h"
@@ -18,9 +16,14 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#define CONNECT_MS 3000
+#define CONNECT_TIMEOUT_MS 3000
 #define BODY_MAX (4u << 20)
-#define URL_MAX 16384 /* selectors are long; servers take about this much */
+/* Label selectors can make a URL long. Servers accept about this many bytes. */
+#define URL_MAX 16384
+
+#define CONTENT_JSON "Content-Type: application/json"
+#define CONTENT_MERGE_PATCH "Content-Type: application/merge-patch+json"
+#define CONTENT_STRATEGIC_PATCH "Content-Type: application/strategic-merge-patch+json"
 
 const char *const td_kube_dry_run[] = {"dryRun", "All", NULL};
 
@@ -37,24 +40,29 @@ struct td_kube_call {
 	td_http_data_fn on_data;
 	td_kube_done_fn done;
 	void *userdata;
-	char what[224];
+	/* The prefix of the call's errors, such as "get pods ns/name". */
+	char description[224];
 };
 
-static const struct {
-	const char *method, *word, *content_type;
-	int64_t total_ms, idle_ms;
-} verbs[] = {
+struct verb {
+	const char *method;
+	/* The verb's name in RBAC rules and in error messages. */
+	const char *name;
+	const char *content_type;
+	int64_t total_timeout_ms;
+	int64_t idle_timeout_ms;
+};
+
+static const struct verb verbs[] = {
 	[TD_KUBE_GET] = {"GET", "get", NULL, 10000, 10000},
-	[TD_KUBE_LIST] = {"GET", "list", NULL, 60000,
-			  30000}, /* before the first byte of a large one there is silence */
-	[TD_KUBE_WATCH] = {"GET", "watch", NULL, 0, 90000}, /* bookmarks come every minute */
-	[TD_KUBE_CREATE] = {"POST", "create", "Content-Type: application/json", 10000, 10000},
-	[TD_KUBE_MERGE_PATCH] = {"PATCH", "patch", "Content-Type: application/merge-patch+json",
-				 10000, 10000},
-	[TD_KUBE_STRATEGIC_MERGE_PATCH] = {"PATCH", "patch",
-					   "Content-Type: application/strategic-merge-patch+json",
-					   10000, 10000},
-	[TD_KUBE_DELETE] = {"DELETE", "delete", "Content-Type: application/json", 10000, 10000},
+	/* The API server can take long to send the first byte of a large list. */
+	[TD_KUBE_LIST] = {"GET", "list", NULL, 60000, 30000},
+	/* A healthy watch gets a bookmark every minute. */
+	[TD_KUBE_WATCH] = {"GET", "watch", NULL, 0, 90000},
+	[TD_KUBE_CREATE] = {"POST", "create", CONTENT_JSON, 10000, 10000},
+	[TD_KUBE_MERGE_PATCH] = {"PATCH", "patch", CONTENT_MERGE_PATCH, 10000, 10000},
+	[TD_KUBE_STRATEGIC_MERGE_PATCH] = {"PATCH", "patch", CONTENT_STRATEGIC_PATCH, 10000, 10000},
+	[TD_KUBE_DELETE] = {"DELETE", "delete", CONTENT_JSON, 10000, 10000},
 };
 
 struct td_kube_client *td_kube_client_new(struct td_http_client *http,
@@ -87,10 +95,9 @@ struct td_kube_client *td_kube_client_free(struct td_kube_client *client)
 	return NULL;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
-/* An answer with a status that is not success. */
-static void refuse(const struct td_http_response *response, struct td_error *err)
+static void set_http_error(const struct td_http_response *response, struct td_error *err)
 {
 	json_t *status = td_kube_parse(response->body, response->body_len, NULL);
 
@@ -100,14 +107,14 @@ static void refuse(const struct td_http_response *response, struct td_error *err
 		err->retry_after_ms = response->retry_after_ms;
 }
 
-/* The object of the answer, or NULL with *err set; for a stream always NULL. */
-static json_t *take_answer(const struct td_kube_call *call, const struct td_http_response *response,
-			   struct td_error *err)
+/* Returns the response's object, or NULL with *err set. A streamed response has no object. */
+static json_t *parse_response(const struct td_kube_call *call,
+			      const struct td_http_response *response, struct td_error *err)
 {
 	json_t *object;
 
 	if (response->status < 200 || response->status > 299) {
-		refuse(response, err);
+		set_http_error(response, err);
 		return NULL;
 	}
 	if (call->on_data)
@@ -133,9 +140,9 @@ static void on_http_done(const struct td_http_response *response, const struct t
 	json_t *object = NULL;
 
 	if (result.code == TD_OK)
-		object = take_answer(call, response, &result);
+		object = parse_response(call, response, &result);
 	if (result.code != TD_OK)
-		td_error_wrap(&result, "%s", call->what);
+		td_error_wrap(&result, "%s", call->description);
 	LIST_REMOVE(call, link);
 	free(call);
 	done(object, &result, done_userdata);
@@ -151,91 +158,127 @@ static bool on_http_data(const char *bytes, size_t len, void *userdata)
 
 /* ---- the request ---- */
 
-/* "patch drainrequests/status ns/name", "list pods in ns" */
+/* Describes the request for errors: "patch drainrequests/status ns/name" or "list pods in ns". */
 static void describe(char *into, size_t size, const struct td_kube_request *request)
 {
-	const char *word = verbs[request->verb].word, *plural = request->resource->plural;
-	const char *sub = request->subresource ? request->subresource : "";
+	const char *verb = verbs[request->verb].name;
+	const char *plural = request->resource->plural;
+	const char *subresource = request->subresource ? request->subresource : "";
+	const char *slash = subresource[0] ? "/" : "";
 
 	if (request->name)
-		(void)snprintf(into, size, "%s %s%s%s %.64s/%.64s", word, plural, *sub ? "/" : "",
-			       sub, request->namespace_, request->name);
+		(void)snprintf(into, size, "%s %s%s%s %.64s/%.64s", verb, plural, slash,
+			       subresource, request->namespace_, request->name);
 	else
-		(void)snprintf(into, size, "%s %s in %.64s", word, plural, request->namespace_);
+		(void)snprintf(into, size, "%s %s in %.64s", verb, plural, request->namespace_);
 }
 
-static bool append(struct td_buf *url, const char *before, const char *text)
+static bool append_escaped(struct td_buf *url, const char *prefix, const char *text)
 {
-	return td_buf_append_str(url, before) && td_http_append_escaped(url, text, strlen(text));
+	return td_buf_append_str(url, prefix) && td_http_append_escaped(url, text, strlen(text));
 }
 
-/* What a URL parser would treat as a step: a name out of an object must not lead a request
- * elsewhere. */
-static bool is_step(const char *name)
-{
-	return name && (!*name || !strcmp(name, ".") || !strcmp(name, ".."));
-}
-
-/* /api/v1/... for the core group, /apis/<group>/<version>/... for the others. NULL with *err set;
- * the caller frees. */
-static char *make_url(const char *server, const struct td_kube_request *request,
-		      struct td_error *err)
+/* Appends the request's path to url. False if the URL would be too long. */
+static bool append_path(struct td_buf *url, const struct td_kube_request *request)
 {
 	const struct td_kube_resource *resource = request->resource;
-	struct td_buf url;
-	bool ok;
+	const char *root = resource->group[0] ? "/apis/" : "/api";
 
-	if (is_step(request->namespace_) || is_step(request->name)) {
+	if (!td_buf_append_format(url, "%s%s/%s", root, resource->group, resource->version))
+		return false;
+	if (!append_escaped(url, "/namespaces/", request->namespace_))
+		return false;
+	if (!append_escaped(url, "/", resource->plural))
+		return false;
+	if (request->name && !append_escaped(url, "/", request->name))
+		return false;
+	return !request->subresource || append_escaped(url, "/", request->subresource);
+}
+
+/* Appends the query parameters, if any, to url. False if the URL would be too long. */
+static bool append_query(struct td_buf *url, const char *const *query)
+{
+	for (size_t i = 0; query && query[i]; i += 2) {
+		const char *separator = i == 0 ? "?" : "&";
+
+		if (!append_escaped(url, separator, query[i]))
+			return false;
+		if (!append_escaped(url, "=", query[i + 1]))
+			return false;
+	}
+	return true;
+}
+
+/* True for "", "." and "..". Names come from objects, and these would change the URL's path. */
+static bool is_unsafe_segment(const char *name)
+{
+	if (!name)
+		return false;
+	return name[0] == '\0' || strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+/* Returns the request's URL, which the caller must free, or NULL with *err set. */
+static char *build_url(const char *server, const struct td_kube_request *request,
+		       struct td_error *err)
+{
+	struct td_buf url;
+	bool fits;
+
+	if (is_unsafe_segment(request->namespace_) || is_unsafe_segment(request->name)) {
 		(void)td_error_set(err, TD_ERR_INVALID, "not the name of an object or namespace");
 		return NULL;
 	}
 	td_buf_init(&url, URL_MAX);
-	ok = td_buf_append_format(&url, "%s/%s%s/%s", server, *resource->group ? "apis/" : "api",
-				  resource->group, resource->version) &&
-	     append(&url, "/namespaces/", request->namespace_) &&
-	     append(&url, "/", resource->plural) &&
-	     (!request->name || append(&url, "/", request->name)) &&
-	     (!request->subresource || append(&url, "/", request->subresource));
-	for (const char *const *query = request->query; ok && query && *query; query += 2)
-		ok = append(&url, query == request->query ? "?" : "&", query[0]) &&
-		     append(&url, "=", query[1]);
-	if (ok)
+	fits = td_buf_append_str(&url, server) && append_path(&url, request) &&
+	       append_query(&url, request->query);
+	if (fits)
 		return td_buf_take(&url);
 	td_buf_done(&url);
 	(void)td_error_set(err, TD_ERR_TOO_LARGE, "the URL is longer than %d bytes", URL_MAX);
 	return NULL;
 }
 
+static int64_t min_ms(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms < b_ms ? a_ms : b_ms;
+}
+
 static void send_request(struct td_kube_client *client, struct td_kube_call *call,
 			 const struct td_kube_request *request, const char *url,
 			 const char *token_header)
 {
-	int64_t total_ms =
-		request->timeout_ms ? request->timeout_ms : verbs[request->verb].total_ms;
-	int64_t idle_ms = verbs[request->verb].idle_ms;
+	const struct verb *verb = &verbs[request->verb];
+	int64_t total_ms = request->timeout_ms ? request->timeout_ms : verb->total_timeout_ms;
 	char *body = request->body ? json_dumps(request->body, JSON_COMPACT) : NULL;
 	const char *headers[5] = {"Accept: application/json", client->user_agent};
 	size_t count = 2;
 	struct td_http_request http = {
-		.method = verbs[request->verb].method,
+		.method = verb->method,
 		.url = url,
 		.headers = headers,
 		.body = body,
 		.body_len = body ? strlen(body) : 0,
 		.tls = {.ca_file = client->config->ca_file},
-		.connect_timeout_ms = total_ms < CONNECT_MS ? total_ms : CONNECT_MS,
+		.connect_timeout_ms = min_ms(total_ms, CONNECT_TIMEOUT_MS),
 		.total_timeout_ms = total_ms,
-		.idle_timeout_ms = total_ms < idle_ms ? total_ms : idle_ms,
+		.idle_timeout_ms = min_ms(total_ms, verb->idle_timeout_ms),
 		.body_max = BODY_MAX,
 	};
 
 	if (token_header)
 		headers[count++] = token_header;
 	if (body)
-		headers[count++] = verbs[request->verb].content_type;
+		headers[count++] = verb->content_type;
 	call->http = td_http_start(client->http, &http, call->on_data ? on_http_data : NULL,
 				   on_http_done, call);
 	free(body);
+}
+
+static inline bool addresses_collection(const struct td_kube_request *request)
+{
+	if (request->verb == TD_KUBE_CREATE)
+		return !request->subresource;
+	return request->verb == TD_KUBE_LIST || request->verb == TD_KUBE_WATCH;
 }
 
 struct td_kube_call *td_kube_start(struct td_kube_client *client,
@@ -243,24 +286,27 @@ struct td_kube_call *td_kube_start(struct td_kube_client *client,
 				   void *userdata)
 {
 	struct td_kube_call *call = td_alloc(sizeof(*call));
-	struct td_kube_request whole = *request;
-	char *token = td_strdup(request->token), *header, *url;
+	struct td_kube_request resolved = *request;
+	char *token = td_strdup(request->token);
+	char *header = NULL;
+	char *url = NULL;
 	struct td_error err = {.code = TD_OK};
 
-	assert((request->verb == TD_KUBE_LIST || request->verb == TD_KUBE_WATCH ||
-		(request->verb == TD_KUBE_CREATE && !request->subresource)) == !request->name);
-	if (!whole.namespace_)
-		whole.namespace_ = client->config->namespace_;
+	assert(addresses_collection(request) == !request->name);
+	if (!resolved.namespace_)
+		resolved.namespace_ = client->config->namespace_;
 	*call = (struct td_kube_call){
 		.on_data = request->on_data, .done = done, .userdata = userdata};
 	LIST_INSERT_HEAD(&client->calls, call, link);
-	describe(call->what, sizeof(call->what), &whole);
+	describe(call->description, sizeof(call->description), &resolved);
 	if (!token && client->config->token_file)
 		token = td_file_read_trimmed(client->config->token_file, &err);
-	header = token ? td_kube_token_header(token, &err) : NULL;
-	url = err.code == TD_OK ? make_url(client->config->server, &whole, &err) : NULL;
+	if (token)
+		header = td_kube_token_header(token, &err);
+	if (err.code == TD_OK)
+		url = build_url(client->config->server, &resolved, &err);
 	if (url)
-		send_request(client, call, &whole, url, header);
+		send_request(client, call, &resolved, url, header);
 	else
 		call->http = td_http_fail(client->http, &err, on_http_done, call);
 	free(url);

@@ -1,7 +1,6 @@
-/* REST calls to the API server. Bodies are JSON trees, so that nothing unknown is lost.
- * An answer that is not success becomes an error whose text holds the server's own message:
- * "patch drainrequests/status ns/name: 409 Conflict: the object has been modified", with
- * http_status and retry_after_ms. */
+/* An asynchronous REST client for the API server. Bodies are JSON trees, so unknown fields are
+ * preserved. A failed call reports its request and the server's message, for example
+ * "patch drainrequests/status ns/name: 409 Conflict: the object has been modified". */
 #ifndef TD_KUBE_CLIENT_H
 #define TD_KUBE_CLIENT_H
 
@@ -10,69 +9,78 @@
 
 #include <jansson.h>
 
-/* A kind of object. All strings outlive every use: declare these as static const. */
+/* An API resource. Its strings must outlive all requests, so declare it as static const. */
 struct td_kube_resource {
-	const char *group;   /* "" for the core group */
-	const char *version; /* "v1" */
-	const char *plural;  /* "pods" */
+	/* "" for the core group. */
+	const char *group;
+	const char *version;
+	/* The resource's name in URLs, such as "pods". */
+	const char *plural;
 };
 
 struct td_kube_client;
 struct td_kube_call;
 
-/* On success err->code is TD_OK and object is the parsed answer (borrowed; json_incref to keep),
- * NULL with on_data. Otherwise object is NULL. May start and cancel other calls and free the
- * client. */
+/* Receives the result of a call. object is the parsed response, and is borrowed: use json_incref()
+ * to keep it. It is NULL after an error, and for a request with on_data. The callback may start and
+ * cancel other calls, and may free the client. */
 typedef void (*td_kube_done_fn)(json_t *object, const struct td_error *err, void *userdata);
 
-/* All is borrowed and must outlive the client. user_agent: the whole header, "User-Agent: ...". */
+/* The arguments must outlive the client. user_agent is a complete header: "User-Agent: ...". */
 struct td_kube_client *td_kube_client_new(struct td_http_client *http,
 					  const struct td_kube_config *config,
 					  const char *user_agent);
-struct td_kube_client *
-td_kube_client_free(struct td_kube_client *client); /* cancels without callbacks; returns NULL */
+
+/* Cancels all calls without running their callbacks, and frees the client. Returns NULL. */
+struct td_kube_client *td_kube_client_free(struct td_kube_client *client);
 
 enum td_kube_verb {
 	TD_KUBE_GET,
 	TD_KUBE_LIST,
-	TD_KUBE_WATCH, /* a list whose query has watch=1 */
+	/* The caller must put watch=1 into the query, and set timeout_ms. */
+	TD_KUBE_WATCH,
 	TD_KUBE_CREATE,
-	TD_KUBE_MERGE_PATCH,	       /* JSON merge patch */
-	TD_KUBE_STRATEGIC_MERGE_PATCH, /* strategic merge patch, for built-in kinds: it finds items
-					  of a list by their name */
+	/* A JSON merge patch, which replaces a list as a whole. */
+	TD_KUBE_MERGE_PATCH,
+	/* A patch that merges the items of a list by their key. Only built-in kinds support it. */
+	TD_KUBE_STRATEGIC_MERGE_PATCH,
 	TD_KUBE_DELETE
 };
 
-/* Borrowed for the time of td_kube_start, but for the body. */
+/* A request and its strings only need to live until td_kube_start() returns. */
 struct td_kube_request {
 	enum td_kube_verb verb;
 	const struct td_kube_resource *resource;
-	const char *namespace_; /* NULL: our own */
-	const char *name; /* NULL for list, watch and create, and only for them; a subresource is
-			     created with one */
-	const char *subresource;  /* "status", "eviction" or NULL */
-	const char *const *query; /* names and values by turns, ended by NULL; may be NULL */
-	json_t *body;		  /* is taken; may be NULL */
-	int64_t timeout_ms;	  /* total; 0: 10 s, a minute for a list */
-
-	/* Somebody else's bearer token: the request is made with his rights alone, neither our
-	 * token nor our certificate goes with it. NULL: ours. */
+	/* NULL: the namespace of this pod. */
+	const char *namespace_;
+	/* The object's name. NULL for a list, a watch, and a create without a subresource. */
+	const char *name;
+	/* "status", "eviction" or NULL. */
+	const char *subresource;
+	/* The query parameters as {name, value, ..., NULL}. May be NULL. */
+	const char *const *query;
+	/* td_kube_start() takes over this reference. May be NULL. */
+	json_t *body;
+	/* The timeout of the whole call. 0: 60 s for a list, and 10 s for a single object. */
+	int64_t timeout_ms;
+	/* A bearer token to send instead of the token of this pod's ServiceAccount. May be NULL. */
 	const char *token;
-
-	/* Gets a 2xx answer in pieces, as it comes, instead of done; with the userdata of done.
-	 * Return false to end the request with TD_ERR_CANCELLED. NULL: the answer is collected, 4
-	 * MiB at most. */
+	/* If set, it receives the body of a 2xx response in chunks, with the call's userdata. If it
+	 * returns false, the call ends with TD_ERR_CANCELLED. If NULL, the body is buffered, up to
+	 * 4 MiB. */
 	td_http_data_fn on_data;
 };
 
-extern const char *const td_kube_dry_run[]; /* the query of a request that shall have no effect */
+/* The query for a server-side dry run. */
+extern const char *const td_kube_dry_run[];
 
-/* done is called exactly once, later, never from inside: also when the request makes no sense, or
- * there is no token. */
+/* Starts a call. Unless it is cancelled, done runs exactly once, and never before this function has
+ * returned. An invalid name or a missing token is reported through done, too. */
 struct td_kube_call *td_kube_start(struct td_kube_client *client,
 				   const struct td_kube_request *request, td_kube_done_fn done,
 				   void *userdata);
-struct td_kube_call *
-td_kube_cancel(struct td_kube_call *call); /* no callback follows. NULL is fine; returns NULL */
+
+/* Cancels a call, which may be NULL. Its callback does not run. Returns NULL. */
+struct td_kube_call *td_kube_cancel(struct td_kube_call *call);
 
 #endif

@@ -1,4 +1,4 @@
-/* See config.h. */
+/* Reads the in-cluster configuration from the environment and the ServiceAccount's files. */
 #include "kube/config.h"
 
 #include "base/file.h"
@@ -19,18 +19,25 @@ void td_kube_config_done(struct td_kube_config *config)
 	*config = (struct td_kube_config){0};
 }
 
+static bool is_ipv6_address(const char *host)
+{
+	return strchr(host, ':') != NULL;
+}
+
 enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder,
 				       char namespace_[TD_NAMESPACE_MAX], struct td_error *err)
 {
-	const char *host = getenv("KUBERNETES_SERVICE_HOST"),
-		   *port = getenv("KUBERNETES_SERVICE_PORT");
+	const char *host = getenv("KUBERNETES_SERVICE_HOST");
+	const char *port = getenv("KUBERNETES_SERVICE_PORT");
 
 	*ret = (struct td_kube_config){.namespace_ = namespace_};
 	if (!host || !*host || !port || !*port)
 		return td_error_set(err, TD_ERR_INVALID,
 				    "KUBERNETES_SERVICE_HOST or _PORT is not set: this is no pod");
-	ret->server =
-		td_asprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
+	if (is_ipv6_address(host))
+		ret->server = td_asprintf("https://[%s]:%s", host, port);
+	else
+		ret->server = td_asprintf("https://%s:%s", host, port);
 	ret->ca_file = td_asprintf("%s/ca.crt", folder);
 	ret->token_file = td_asprintf("%s/token", folder);
 	ret->namespace_file = td_asprintf("%s/namespace", folder);
@@ -69,17 +76,25 @@ enum td_error_code td_kube_config_check_service_account(struct td_kube_config *c
 	return err->code;
 }
 
-/* It goes into a header, so one with anything but visible ASCII is refused rather than sent. */
+static bool is_visible_ascii(const char *text)
+{
+	for (const char *c = text; *c; c++)
+		if (*c <= ' ' || *c > '~')
+			return false;
+	return true;
+}
+
 char *td_kube_token_header(const char *token, struct td_error *err)
 {
-	for (const char *c = token; *c; c++)
-		if (*c <= ' ' || *c > '~') {
-			(void)td_error_set(err, TD_ERR_INVALID,
-					   "the token holds a character that no token has");
-			return NULL;
-		}
-	if (*token)
-		return td_asprintf("Authorization: Bearer %s", token);
-	(void)td_error_set(err, TD_ERR_INVALID, "the token is empty");
-	return NULL;
+	if (!token[0]) {
+		(void)td_error_set(err, TD_ERR_INVALID, "the token is empty");
+		return NULL;
+	}
+	/* A newline in the token would start another header. */
+	if (!is_visible_ascii(token)) {
+		(void)td_error_set(err, TD_ERR_INVALID,
+				   "the token holds a character that no token has");
+		return NULL;
+	}
+	return td_asprintf("Authorization: Bearer %s", token);
 }

@@ -1,36 +1,38 @@
-/* Where the API server is and who we are, from what the kubelet gives each pod. */
+/* The in-cluster configuration: the API server's address, and the pod's ServiceAccount. */
 #ifndef TD_KUBE_CONFIG_H
 #define TD_KUBE_CONFIG_H
 
 #include "base/error.h"
 
-#define TD_NAMESPACE_MAX 64 /* with its 0 */
+/* The size of a buffer for a namespace's name, including the terminator. */
+#define TD_NAMESPACE_MAX 64
 
 struct td_kube_config {
-	char *server;	  /* "https://10.0.0.1:443", no slash at the end */
-	char *namespace_; /* ours; "" until the account's files have said it. TD_NAMESPACE_MAX
-			     bytes, borrowed */
+	/* The API server's URL without a trailing slash, such as "https://10.0.0.1:443". */
+	char *server;
+	/* This pod's namespace, or "" until it is known. The buffer is borrowed. */
+	char *namespace_;
 	char *ca_file;
-	char *token_file; /* read for each request, so that rotation needs no restart; NULL: no
-			     token is shown */
+	/* The token is read for each request, so it can be rotated. NULL: no token is sent. */
+	char *token_file;
 	char *namespace_file;
 };
 
-/* From KUBERNETES_SERVICE_HOST and _PORT, and the folder in which the kubelet mounts the service
- * account's files: these may come later. namespace_: "", or as it was found before. *ret must be
- * freed with td_kube_config_done in any case. */
+/* Builds the configuration from KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT. folder is
+ * where the kubelet mounts the ServiceAccount's files, which need not exist yet. namespace_ holds
+ * "" or the known namespace, and must outlive *ret. Always call td_kube_config_done(). */
 enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder,
 				       char namespace_[TD_NAMESPACE_MAX], struct td_error *err);
 
-/* Reads the namespace, unless it is known. TD_OK: the account's other files are there, too, and
- * make sense; else the error names the file. */
+/* Reads the namespace if it is not known yet, and checks that the CA file is readable and the token
+ * is well-formed. An error names the file that is at fault. */
 enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config,
 							struct td_error *err);
 
 void td_kube_config_done(struct td_kube_config *config);
 
-/* The header for a token: "Authorization: Bearer ...". NULL with *err set: no token looks like
- * that. Free with td_secret_free. */
+/* Returns the header "Authorization: Bearer TOKEN", or NULL with *err set if the token is
+ * malformed. Free the header with td_secret_free(). */
 char *td_kube_token_header(const char *token, struct td_error *err);
 
 #endif

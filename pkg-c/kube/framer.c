@@ -1,15 +1,14 @@
-/* The framer is what stands between the socket and the JSON parser of the informer. It knows
- * strings and nesting, no more: the parser judges what it cuts out, and the caller what is left of
- * a list.
- *
- * Each byte is looked at once and copied once, whatever the split. A newline within an event is the
- * sign of a torn one: the API server writes none there. Without that, half an event would swallow
- * all that follow. */
+/* Finds the boundaries of JSON objects by tracking only strings and nesting. The JSON parser
+ * validates each object later. Each byte is scanned once and copied once, however the input is
+ * split into chunks. */
 #include "kube/framer.h"
 
 #include <ctype.h>
 
+/* The size limit of a list without its items. */
 #define REST_MAX 65536
+/* A list's items are nested in the list object and in its array. */
+#define ITEMS_DEPTH 2
 
 void td_framer_init(struct td_framer *framer, enum td_framer_kind kind, size_t object_max)
 {
@@ -24,13 +23,13 @@ void td_framer_done(struct td_framer *framer)
 	td_buf_done(&framer->rest);
 }
 
-static void look_at(struct td_framer *framer, char byte)
+static void track_nesting(struct td_framer *framer, char byte)
 {
-	if (framer->is_string) {
-		framer->is_string = byte != '"' || framer->is_escaped;
-		framer->is_escaped = byte == '\\' && !framer->is_escaped;
+	if (framer->in_string) {
+		framer->in_string = byte != '"' || framer->after_backslash;
+		framer->after_backslash = byte == '\\' && !framer->after_backslash;
 	} else if (byte == '"') {
-		framer->is_string = true;
+		framer->in_string = true;
 	} else if (byte == '{' || byte == '[') {
 		framer->depth++;
 	} else if (byte == '}' || byte == ']') {
@@ -38,55 +37,72 @@ static void look_at(struct td_framer *framer, char byte)
 	}
 }
 
-static enum td_error_code keep(struct td_buf *buf, const char *bytes, size_t len)
+static enum td_error_code append(struct td_buf *buf, const char *bytes, size_t len)
 {
 	return td_buf_append(buf, bytes, len) ? TD_OK : TD_ERR_TOO_LARGE;
 }
 
-/* A byte between the objects. */
-static enum td_error_code keep_rest(struct td_framer *framer, char byte)
+/* Handles a byte that is not part of an event or an item. */
+static enum td_error_code handle_outer_byte(struct td_framer *framer, char byte)
 {
-	bool is_separator = isspace((unsigned char)byte) != 0;
+	bool is_space = isspace((unsigned char)byte) != 0;
+	bool is_between_items = framer->depth == ITEMS_DEPTH && framer->in_array;
 
 	if (framer->kind == TD_FRAMER_EVENTS)
-		return is_separator ? TD_OK : TD_ERR_PROTOCOL;
-	if (framer->depth == 2 && framer->is_array && (is_separator || byte == ','))
+		return is_space ? TD_OK : TD_ERR_PROTOCOL;
+	if (is_between_items && (is_space || byte == ','))
 		return TD_OK;
-	return framer->depth < 0 ? TD_ERR_PROTOCOL : keep(&framer->rest, &byte, 1);
+	if (framer->depth < 0)
+		return TD_ERR_PROTOCOL;
+	return append(&framer->rest, &byte, 1);
+}
+
+/* Appends the last bytes of the current object, and passes the object to on_object. */
+static enum td_error_code emit_object(struct td_framer *framer, const char *bytes, size_t len,
+				      td_framer_fn on_object, void *userdata)
+{
+	enum td_error_code code = append(&framer->object, bytes, len);
+
+	if (code == TD_OK)
+		code = on_object(framer->object.data, framer->object.len, userdata);
+	td_buf_done(&framer->object);
+	framer->in_object = false;
+	return code;
 }
 
 enum td_error_code td_framer_feed(struct td_framer *framer, const char *bytes, size_t len,
 				  td_framer_fn on_object, void *userdata)
 {
-	const int outside = framer->kind == TD_FRAMER_EVENTS ? 0 : 2;
-	const char *start = bytes, *end = bytes + len;
+	const bool is_watch = framer->kind == TD_FRAMER_EVENTS;
+	const int outer_depth = is_watch ? 0 : ITEMS_DEPTH;
 	enum td_error_code code = TD_OK;
+	size_t start = 0;
 
-	for (; bytes < end && code == TD_OK; bytes++) {
-		int before = framer->depth;
+	for (size_t i = 0; i < len && code == TD_OK; i++) {
+		int old_depth = framer->depth;
+		bool opens, starts_object;
 
-		look_at(framer, *bytes);
-		if (framer->is_inside) {
-			if (*bytes == '\n' && framer->kind == TD_FRAMER_EVENTS)
+		track_nesting(framer, bytes[i]);
+		opens = framer->depth > old_depth;
+		starts_object = opens && old_depth == outer_depth && (is_watch || framer->in_array);
+		if (framer->in_object) {
+			/* The API server writes no newline within an event, so this event is
+			 * truncated. It would otherwise swallow all later events. */
+			if (is_watch && bytes[i] == '\n')
 				return TD_ERR_PROTOCOL;
-			if (framer->depth > outside)
-				continue;
-			code = keep(&framer->object, start, (size_t)(bytes + 1 - start));
-			if (code == TD_OK)
-				code = on_object(framer->object.data, framer->object.len, userdata);
-			td_buf_done(&framer->object);
-			framer->is_inside = false;
-		} else if (framer->depth > before && before == outside &&
-			   (framer->is_array || !outside)) {
-			framer->is_inside = true;
-			start = bytes;
+			if (framer->depth <= outer_depth)
+				code = emit_object(framer, bytes + start, i + 1 - start, on_object,
+						   userdata);
+		} else if (starts_object) {
+			framer->in_object = true;
+			start = i;
 		} else {
-			if (framer->depth > before && framer->depth == outside)
-				framer->is_array = *bytes == '[';
-			code = keep_rest(framer, *bytes);
+			if (opens && framer->depth == outer_depth)
+				framer->in_array = bytes[i] == '[';
+			code = handle_outer_byte(framer, bytes[i]);
 		}
 	}
-	return code == TD_OK && framer->is_inside
-		       ? keep(&framer->object, start, (size_t)(end - start))
-		       : code;
+	if (code == TD_OK && framer->in_object)
+		return append(&framer->object, bytes + start, len - start);
+	return code;
 }

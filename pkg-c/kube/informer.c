@@ -1,11 +1,10 @@
-/* The informer joins the reflector (when to list and watch), the framer (where an object ends) and
- * the store to the API server and the clock. One call at a time, a list or a watch; after each
- * answer pump() asks the reflector what is next.
+/* Connects the reflector, the framer and the store to the API server. One list or watch is in
+ * flight at a time. When it ends, advance() asks the reflector for the next action.
  *
- * A list is collected beside the store and takes its place when it is whole, so that the copy never
- * mixes two states. What a watch brings is applied at once. Either way the reflector hears of it
- * only after the store has it: what could not be kept (no room, no sense in it) ends the call with
- * an error in why, and comes again. */
+ * A list is collected in a second store, which replaces the cache only when the list is complete.
+ * So the cache never mixes two states. A watch event is applied immediately. The reflector gets a
+ * resourceVersion only after the cache has its data, so data that could not be stored is fetched
+ * again. */
 #include "kube/informer.h"
 
 #include "base/json.h"
@@ -17,10 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WATCH_GRACE_MS                                                                             \
-	30000 /* after timeoutSeconds the server ends the watch itself; we only if it does not */
-#define OBJECT_MAX (4u << 20) /* etcd refuses objects of more than 1.5 MiB */
-#define STORE_MAX (18u << 20) /* there is room for two, as a new list needs */
+/* The server ends a watch after timeoutSeconds. The client waits this much longer for that. */
+#define WATCH_GRACE_MS 30000
+/* The size limit of an object's JSON. By default, etcd rejects objects above 1.5 MiB. */
+#define OBJECT_MAX (4u << 20)
+/* The size limit of a store. During a list the informer has two stores. */
+#define STORE_MAX (18u << 20)
 
 struct td_informer {
 	struct td_loop *loop;
@@ -30,13 +31,15 @@ struct td_informer {
 	struct td_reflector reflector;
 	struct td_framer framer;
 	struct td_store store;
-	struct td_store fresh; /* a list so far */
+	/* The items that the list in flight has delivered so far. */
+	struct td_store pending_list;
 	struct td_kube_call *call;
 	struct td_timer *timer;
-	struct td_error why; /* we ended the call */
+	/* Why the current or the last call has failed. Each new call clears it. */
+	struct td_error error;
 };
 
-static void pump(void *userdata);
+static void advance(void *userdata);
 
 struct td_informer *td_informer_free(struct td_informer *informer)
 {
@@ -44,55 +47,61 @@ struct td_informer *td_informer_free(struct td_informer *informer)
 	td_timer_free(informer->timer);
 	td_framer_done(&informer->framer);
 	td_store_done(&informer->store);
-	td_store_done(&informer->fresh);
+	td_store_done(&informer->pending_list);
 	free(informer);
 	return NULL;
 }
 
-/* ---- what comes ---- */
+/* ---- list items and watch events ---- */
 
-static bool is_same(const struct td_kube_object *a, const struct td_kube_object *b,
-		    size_t value_size)
+/* True if two versions of an object look the same to the informer's user. Either may be NULL. */
+static bool objects_equal(const struct td_kube_object *a, const struct td_kube_object *b,
+			  size_t value_size)
 {
-	return a && b ? strcmp(a->uid, b->uid) == 0 && memcmp(a->value, b->value, value_size) == 0
-		      : a == b;
+	if (!a || !b)
+		return a == b;
+	return strcmp(a->uid, b->uid) == 0 && memcmp(a->value, b->value, value_size) == 0;
 }
 
-static enum td_error_code fail(struct td_informer *informer, const char *why)
+static enum td_error_code protocol_error(struct td_informer *informer, const char *message)
 {
-	return td_error_set(&informer->why, TD_ERR_PROTOCOL, "%s", why);
+	return td_error_set(&informer->error, TD_ERR_PROTOCOL, "%s", message);
 }
 
-/* An item of a list (type NULL), or what an event is about. */
-static enum td_error_code take_object(struct td_informer *informer, const char *type,
-				      const json_t *json)
+enum change { CHANGE_LISTED, CHANGE_UPDATED, CHANGE_DELETED };
+
+/* Applies a list item to the pending list, or the object of a watch event to the cache. */
+static enum td_error_code apply_change(struct td_informer *informer, enum change change,
+				       const json_t *json)
 {
-	const struct td_informer_options *o = &informer->options;
-	struct td_kube_object *after = td_kube_object_new(json, o->value_size, &informer->why),
-			      *before = NULL;
-	struct td_store *store = type ? &informer->store : &informer->fresh;
+	const struct td_informer_options *options = &informer->options;
+	bool is_event = change != CHANGE_LISTED;
+	struct td_store *store = is_event ? &informer->store : &informer->pending_list;
+	struct td_kube_object *after =
+		td_kube_object_new(json, options->value_size, &informer->error);
+	struct td_kube_object *before;
 
 	if (!after)
-		return informer->why.code;
-	o->transform(json, after->value);
-	if (type && !strcmp(type, "DELETED")) {
+		return informer->error.code;
+	options->transform(json, after->value);
+	if (change == CHANGE_DELETED) {
 		before = td_store_take(store, after->name);
 		free(after);
 		after = NULL;
 	} else if (store->bytes >= STORE_MAX) {
 		free(after);
-		return td_error_set(&informer->why, TD_ERR_TOO_LARGE, "more than %zu objects",
+		return td_error_set(&informer->error, TD_ERR_TOO_LARGE, "more than %zu objects",
 				    store->count);
 	} else {
 		before = td_store_put(store, after);
 	}
-	if (type && !is_same(before, after, o->value_size))
-		o->changed(o->userdata);
+	if (is_event && !objects_equal(before, after, options->value_size))
+		options->changed(options->userdata);
 	free(before);
 	return TD_OK;
 }
 
-static enum td_error_code take_event(struct td_informer *informer, const json_t *event)
+static enum td_error_code handle_event(struct td_informer *informer, const json_t *event)
 {
 	const char *type = td_json_get_string(event, "type");
 	const json_t *object = json_object_get(event, "object");
@@ -100,29 +109,35 @@ static enum td_error_code take_event(struct td_informer *informer, const json_t 
 	enum td_error_code code = TD_OK;
 
 	if (!type || !json_is_object(object))
-		return fail(informer, "an event without type or object");
-	if (!strcmp(type, "ERROR"))
-		return td_kube_error_from_event(&informer->why, object);
-	if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED") || !strcmp(type, "DELETED"))
-		code = take_object(informer, type, object);
+		return protocol_error(informer, "an event without type or object");
+	if (strcmp(type, "ERROR") == 0)
+		return td_kube_error_from_event(&informer->error, object);
+	if (strcmp(type, "ADDED") == 0 || strcmp(type, "MODIFIED") == 0)
+		code = apply_change(informer, CHANGE_UPDATED, object);
+	else if (strcmp(type, "DELETED") == 0)
+		code = apply_change(informer, CHANGE_DELETED, object);
 	else if (strcmp(type, "BOOKMARK") != 0)
-		return fail(informer, "an event of unknown type");
-	if (code == TD_OK && td_reflector_event(&informer->reflector, version,
-						td_loop_now_ms(informer->loop)) != TD_OK)
-		return fail(informer, "an event without a usable resourceVersion");
-	return code;
+		return protocol_error(informer, "an event of unknown type");
+	if (code != TD_OK)
+		return code;
+	code = td_reflector_event(&informer->reflector, version, td_loop_now_ms(informer->loop));
+	if (code != TD_OK)
+		return protocol_error(informer, "an event without a usable resourceVersion");
+	return TD_OK;
 }
 
 static enum td_error_code on_object(const char *text, size_t len, void *userdata)
 {
 	struct td_informer *informer = userdata;
-	json_t *json = td_kube_parse(text, len, &informer->why);
+	json_t *json = td_kube_parse(text, len, &informer->error);
 	enum td_error_code code;
 
 	if (!json)
-		return informer->why.code;
-	code = informer->reflector.state == TD_REFLECTOR_LISTING ? take_object(informer, NULL, json)
-								 : take_event(informer, json);
+		return informer->error.code;
+	if (informer->reflector.state == TD_REFLECTOR_LISTING)
+		code = apply_change(informer, CHANGE_LISTED, json);
+	else
+		code = handle_event(informer, json);
 	json_decref(json);
 	return code;
 }
@@ -133,53 +148,67 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	enum td_error_code code;
 
 	code = td_framer_feed(&informer->framer, bytes, len, on_object, informer);
-	if (code != TD_OK && informer->why.code == TD_OK)
-		(void)td_error_set(&informer->why, code, "%s",
-				   code == TD_ERR_TOO_LARGE ? "an object over 4 MiB"
-							    : "not the JSON that was expected");
-	return code == TD_OK;
+	if (code == TD_OK)
+		return true;
+	/* If on_object() has failed, it has set a more precise error. */
+	if (informer->error.code != TD_OK)
+		return false;
+	if (code == TD_ERR_TOO_LARGE)
+		(void)td_error_set(&informer->error, code, "an object over 4 MiB");
+	else
+		(void)td_error_set(&informer->error, code, "not the JSON that was expected");
+	return false;
 }
 
-/* All items are there, and what stands around them. */
+/* True if the framer has removed all of a list's items. It leaves those that are no objects. */
+static bool has_no_items_left(const json_t *list)
+{
+	const json_t *items = json_object_get(list, "items");
+
+	return json_is_null(items) || (json_is_array(items) && json_array_size(items) == 0);
+}
+
+/* Validates the list's envelope. If it is valid, the pending list becomes the cache. */
 static void finish_list(struct td_informer *informer)
 {
-	const struct td_informer_options *o = &informer->options;
-	json_t *list = td_kube_parse(td_buf_str(&informer->framer.rest), informer->framer.rest.len,
-				     &informer->why);
-	const json_t *items = json_object_get(list, "items");
+	const struct td_informer_options *options = &informer->options;
+	const struct td_buf *envelope = &informer->framer.rest;
+	json_t *list = td_kube_parse(td_buf_str(envelope), envelope->len, &informer->error);
 	const char *version = td_json_get_string(list, "metadata.resourceVersion");
+	int64_t now_ms = td_loop_now_ms(informer->loop);
 
-	if (list && !json_is_null(items) && !(json_is_array(items) && !json_array_size(items))) {
-		(void)fail(informer, "items is no array of objects");
-	} else if (list && td_reflector_listed(&informer->reflector, version,
-					       td_loop_now_ms(informer->loop)) != TD_OK) {
-		(void)fail(informer, "a list without a usable resourceVersion");
-	} else if (list) {
+	if (!list)
+		return;
+	if (!has_no_items_left(list)) {
+		(void)protocol_error(informer, "items is no array of objects");
+	} else if (td_reflector_listed(&informer->reflector, version, now_ms) != TD_OK) {
+		(void)protocol_error(informer, "a list without a usable resourceVersion");
+	} else {
 		td_store_done(&informer->store);
-		informer->store = informer->fresh;
-		informer->fresh = (struct td_store){0};
-		o->changed(o->userdata);
+		informer->store = informer->pending_list;
+		informer->pending_list = (struct td_store){0};
+		options->changed(options->userdata);
 	}
 	json_decref(list);
 }
 
 /* ---- calls ---- */
 
-/* What is under way failed or is over, for the reason in why. */
+/* Reports the end of a watch or a failed list to the reflector, and any failure to the user. */
 static void end_call(struct td_informer *informer)
 {
-	const struct td_informer_options *o = &informer->options;
+	const struct td_informer_options *options = &informer->options;
 	enum td_reflector_state state = informer->reflector.state;
+	int64_t now_ms = td_loop_now_ms(informer->loop);
 	bool is_failure = true;
 
 	if (state == TD_REFLECTOR_LISTING || state == TD_REFLECTOR_WATCHING)
-		is_failure = td_reflector_ended(&informer->reflector, &informer->why,
-						td_loop_now_ms(informer->loop));
-	if (!is_failure || informer->why.code == TD_OK)
+		is_failure = td_reflector_ended(&informer->reflector, &informer->error, now_ms);
+	if (!is_failure || informer->error.code == TD_OK)
 		return;
-	td_store_done(&informer->fresh); /* a list that has failed begins anew: its part would only
-					    take memory */
-	o->failed(&informer->why, o->userdata);
+	/* A failed list is not resumed, so its items need no memory during the backoff. */
+	td_store_done(&informer->pending_list);
+	options->failed(&informer->error, options->userdata);
 }
 
 static void on_done(json_t *object, const struct td_error *err, void *userdata)
@@ -191,52 +220,52 @@ static void on_done(json_t *object, const struct td_error *err, void *userdata)
 	informer->call = NULL;
 	if (is_list && err->code == TD_OK)
 		finish_list(informer);
-	if (informer->why.code == TD_OK)
-		informer->why = *err;
+	if (informer->error.code == TD_OK)
+		informer->error = *err;
 	else
-		td_error_wrap(&informer->why, "%s %s in %s", is_list ? "list" : "watch",
+		td_error_wrap(&informer->error, "%s %s in %s", is_list ? "list" : "watch",
 			      informer->options.resource->plural, informer->options.namespace_);
 	end_call(informer);
-	pump(informer);
+	advance(informer);
 }
 
-static void start(struct td_informer *informer, const struct td_reflector_action *action)
+static void start_call(struct td_informer *informer, const struct td_reflector_action *action)
 {
-	const struct td_informer_options *o = &informer->options;
+	const struct td_informer_options *options = &informer->options;
 	bool is_watch = action->kind == TD_REFLECT_WATCH;
-	const char *selector = o->label_selector ? o->label_selector : "",
-		   *watch = is_watch ? "watch" : NULL; /* NULL ends it */
+	const char *selector = options->label_selector ? options->label_selector : "";
 	char timeout_s[16];
-	const char *query[] = {"labelSelector",
-			       selector,
-			       watch,
-			       "1",
-			       "allowWatchBookmarks",
-			       "true",
-			       "resourceVersion",
-			       action->version,
-			       "timeoutSeconds",
-			       timeout_s,
-			       NULL};
+	const char *list_query[] = {"labelSelector", selector, NULL};
+	/* clang-format off */
+	const char *watch_query[] = {
+		"labelSelector", selector,
+		"watch", "1",
+		"allowWatchBookmarks", "true",
+		"resourceVersion", action->version,
+		"timeoutSeconds", timeout_s,
+		NULL,
+	};
+	/* clang-format on */
 	struct td_kube_request request = {
 		.verb = is_watch ? TD_KUBE_WATCH : TD_KUBE_LIST,
-		.resource = o->resource,
-		.namespace_ = o->namespace_,
-		.query = query,
+		.resource = options->resource,
+		.namespace_ = options->namespace_,
+		.query = is_watch ? watch_query : list_query,
 		.timeout_ms = is_watch ? action->timeout_s * 1000 + WATCH_GRACE_MS : 0,
-		.on_data = on_data};
+		.on_data = on_data,
+	};
 
 	(void)snprintf(timeout_s, sizeof(timeout_s), "%d", action->timeout_s);
 	td_framer_done(&informer->framer);
 	td_framer_init(&informer->framer, is_watch ? TD_FRAMER_EVENTS : TD_FRAMER_ITEMS,
 		       OBJECT_MAX);
-	td_store_done(&informer->fresh);
-	td_error_clear(&informer->why);
+	td_store_done(&informer->pending_list);
+	td_error_clear(&informer->error);
 	informer->call = td_kube_start(informer->client, &request, on_done, informer);
 }
 
-/* Performs what is due. */
-static void pump(void *userdata)
+/* Starts the next list or watch, or arms the timer if the reflector is in a backoff. */
+static void advance(void *userdata)
 {
 	struct td_informer *informer = userdata;
 	int64_t now_ms = td_loop_now_ms(informer->loop);
@@ -245,22 +274,23 @@ static void pump(void *userdata)
 	if (action.kind == TD_REFLECT_WAIT)
 		td_timer_arm(informer->timer, action.until_ms - now_ms);
 	else
-		start(informer, &action);
+		start_call(informer, &action);
 }
 
 struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client *client,
 				    const struct td_informer_options *options)
 {
 	struct td_informer *informer = td_alloc(sizeof(*informer));
+	/* The seed only has to give different informers different jitter. */
+	uint64_t seed = (uint64_t)td_loop_wall_ms(loop) ^ (uint64_t)(uintptr_t)informer;
 
 	informer->loop = loop;
 	informer->client = client;
 	informer->options = *options;
-	/* Only the jitter depends on the seed: two processes must differ, nothing more. */
-	td_reflector_init(&informer->reflector,
-			  (uint64_t)td_loop_wall_ms(loop) ^ (uint64_t)(uintptr_t)informer);
-	informer->timer = td_timer_new(loop, pump, informer);
-	td_timer_arm(informer->timer, 0); /* not from here: no handler is called before we return */
+	td_reflector_init(&informer->reflector, seed);
+	informer->timer = td_timer_new(loop, advance, informer);
+	/* The timer starts the first list, so no callback runs before this function returns. */
+	td_timer_arm(informer->timer, 0);
 	return informer;
 }
 
@@ -273,7 +303,7 @@ int64_t td_informer_staleness_ms(const struct td_informer *informer)
 
 const struct td_error *td_informer_last_error(const struct td_informer *informer)
 {
-	return &informer->why;
+	return &informer->error;
 }
 
 const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name)

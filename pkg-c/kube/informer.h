@@ -1,16 +1,14 @@
-/* A live copy of what matters about the objects of one kind in one namespace: list, then watch from
- * there, for ever.
+/* A cache of the objects of one resource in one namespace, kept current by list and watch.
  *
- * Of each object the user keeps one small struct of his own, which project() fills; with name, uid
- * and resourceVersion that is all that stays in memory, 18 MiB at most. During a list, however
- * long, one object is there as JSON at a time.
+ * For each object the cache holds the name, the uid, the resourceVersion, and a small struct that
+ * the user's transform() fills in. It is limited to 18 MiB. Lists are streamed, so only one object
+ * is in memory as JSON at a time.
  *
- * changed() says that the copy is another one: after each whole list, and after each event that
- * changes a struct or a uid. It does not say what has changed: users look at everything, so nothing
- * depends on which event came first.
+ * Notifications are level-triggered: changed() does not say what has changed. Users reconcile the
+ * whole cache, so they do not depend on the order of events.
  *
- * Failures are followed by waits of 0.8 to 30 s (Retry-After respected) for as long as it takes;
- * the copy stays, and td_informer_staleness_ms says how old it is. */
+ * A failed list or watch is retried indefinitely, with a backoff of 0.8 to 30 s, or after the
+ * server's Retry-After. Meanwhile the cache stays, and td_informer_staleness_ms() gives its age. */
 #ifndef TD_KUBE_INFORMER_H
 #define TD_KUBE_INFORMER_H
 
@@ -19,41 +17,47 @@
 
 struct td_informer;
 
-/* What it points to must outlive the informer. */
+/* Everything that the options point to must outlive the informer. */
 struct td_informer_options {
 	const struct td_kube_resource *resource;
 	const char *namespace_;
-	const char *label_selector; /* NULL or "": all */
+	/* NULL or "" selects all objects. */
+	const char *label_selector;
 
-	/* Takes what matters out of an object into a struct of value_size bytes. They begin as
-	 * zeros. No pointers, and filled member by member: two structs are the same when all their
-	 * bytes are. */
+	/* The size of the struct that transform() fills in. */
 	size_t value_size;
+	/* Copies the relevant fields of object into value, which starts zeroed. Values are compared
+	 * with memcmp(), so they must contain no pointers, and must be set member by member. */
 	void (*transform)(const json_t *object, void *value);
 
+	/* Called after each complete list, and each event that changes a value, a uid, or the set
+	 * of objects. */
 	void (*changed)(void *userdata);
-	void (*failed)(const struct td_error *err, void *userdata); /* each failed list or watch */
+	/* Called after each failed list or watch. */
+	void (*failed)(const struct td_error *err, void *userdata);
 	void *userdata;
 };
 
-/* Starts by itself; nothing is called from inside. */
+/* Creates and starts an informer. No callback runs before this function has returned. */
 struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client *client,
 				    const struct td_informer_options *options);
-struct td_informer *
-td_informer_free(struct td_informer *informer); /* not from a handler; returns NULL */
 
-/* Milliseconds since the server last confirmed the copy (the start of a list, an event, a
- * bookmark); -1 before the first list is complete. Healthy, it stays below 75 s: bookmarks come
- * every minute. Where they do not, lists keep it below three minutes. */
+/* Frees the informer, and returns NULL. Its own callbacks must not call this. */
+struct td_informer *td_informer_free(struct td_informer *informer);
+
+/* The time since the API server last confirmed the cache, by a list, an event or a bookmark. -1
+ * until the first list is complete. Bookmarks normally keep it below 75 s. If they do not arrive,
+ * repeated lists keep it below three minutes. */
 int64_t td_informer_staleness_ms(const struct td_informer *informer);
 
-/* Why the last list or watch ended; code TD_OK: it has not failed. Borrowed for as long as the
- * informer lives. */
+/* The error of the last list or watch, or TD_OK. The next attempt clears it. The pointer is valid
+ * for as long as the informer exists. */
 const struct td_error *td_informer_last_error(const struct td_informer *informer);
 
-/* Borrowed until the loop's next turn. NULL: not there. */
+/* The cached object with this name, or NULL. It is valid until the event loop runs again. */
 const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name);
-const struct td_kube_object *td_informer_at(const struct td_informer *informer,
-					    size_t index); /* in order of name, from 0 */
+
+/* The cached object at this index, in order of name. NULL if index is past the last object. */
+const struct td_kube_object *td_informer_at(const struct td_informer *informer, size_t index);
 
 #endif

@@ -1,24 +1,23 @@
-/* client-go's reflector (tools/cache/reflector.go) without its goroutines.
+/* The logic of client-go's reflector (tools/cache/reflector.go), as a state machine:
  *
  *   LIST_DUE -> LISTING -> WATCH_DUE -> WATCHING -> WATCH_DUE or LIST_DUE
  *
- * How a watch ends decides what follows:
- *   never reached the server, or 429      -> watch again from the last version after a wait
- *   the stream ended, broke or fell silent:
- *     the copy was confirmed of late      -> watch again from the last version, at once (after a
- * wait if it was short) it was not                          -> list after a wait 410 as status or
- * in an ERROR event, and anything else -> list after a wait
+ * The way in which a watch ends decides the next step:
  *
- * Where we differ from client-go, on purpose: every list is a consistent read (no resourceVersion),
- * because one out of the API server's cache can be older than what this process has seen already.
- * And where watches bring nothing, not even the bookmarks of each minute, because something on the
- * way swallows them, lists keep the copy from growing old.
+ *   no connection, or 429                  resume the watch after a backoff
+ *   closed, broken or timed out
+ *     and the cache is fresh               resume the watch; after a backoff if it was short
+ *     and the cache is stale               list after a backoff
+ *   410, or any other error                list after a backoff
  *
- * Waits: 0.8 s doubling, each stretched by up to 100 % at random, 30 s at most; from the start
- * again when the last wait began more than 2 minutes ago. Retry-After prolongs a wait.
+ * There are two deliberate differences from client-go. Every list is a consistent read, without a
+ * resourceVersion, because the API server's cache may be older than what this process has seen. And
+ * if a proxy swallows all events and bookmarks, repeated lists keep the cache current.
  *
- * Invariants: set_state alone writes the state; version moves only forward through what the caller
- * has applied. Wrong order of calls is a bug of the caller and asserts. */
+ * The backoff starts at 0.8 s and doubles. With up to 100 % of jitter it reaches at most 30 s. It
+ * is reset after 2 minutes without a backoff. A longer Retry-After takes precedence.
+ *
+ * The stored resourceVersion is always that of data which the caller has applied. */
 #include "kube/reflector.h"
 
 #include "base/text.h"
@@ -27,6 +26,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A watch that ends sooner than this has failed. Resuming it immediately could be a busy loop. */
 #define SHORT_WATCH_MS 1000
 
 static void set_state(struct td_reflector *reflector, enum td_reflector_state state, int64_t due_ms)
@@ -43,23 +43,31 @@ void td_reflector_init(struct td_reflector *reflector, uint64_t seed)
 	set_state(reflector, TD_REFLECTOR_LIST_DUE, INT64_MIN);
 }
 
-/* When the wait that starts now ends. */
+static int64_t min_ms(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* A random number from min to max, inclusive. */
+static int64_t random_between(struct td_reflector *reflector, int64_t min, int64_t max)
+{
+	return min + nrand48(reflector->random) % (max - min + 1);
+}
+
+/* Starts a backoff, and returns the time at which it ends. */
 static int64_t back_off(struct td_reflector *reflector, int64_t retry_after_ms, int64_t now_ms)
 {
-	int64_t base, wait;
+	int64_t requested_ms = min_ms(retry_after_ms, TD_REFLECTOR_RETRY_AFTER_MAX_MS);
+	int64_t base_ms, wait_ms;
 
 	if (now_ms - reflector->backed_off_ms > TD_REFLECTOR_BACKOFF_RESET_MS)
 		reflector->backoff_ms = TD_REFLECTOR_BACKOFF_MIN_MS;
 	reflector->backed_off_ms = now_ms;
-	base = reflector->backoff_ms;
-	/* Doubling stops at half the maximum, so that the jitter never vanishes. */
-	reflector->backoff_ms = base * 2 < TD_REFLECTOR_BACKOFF_MAX_MS / 2
-					? base * 2
-					: TD_REFLECTOR_BACKOFF_MAX_MS / 2;
-	wait = base + nrand48(reflector->random) % (base + 1);
-	if (retry_after_ms > TD_REFLECTOR_RETRY_AFTER_MAX_MS)
-		retry_after_ms = TD_REFLECTOR_RETRY_AFTER_MAX_MS;
-	return now_ms + (wait > retry_after_ms ? wait : retry_after_ms);
+	base_ms = reflector->backoff_ms;
+	/* The base stops at half the maximum, which leaves room for the jitter. */
+	reflector->backoff_ms = min_ms(2 * base_ms, TD_REFLECTOR_BACKOFF_MAX_MS / 2);
+	wait_ms = random_between(reflector, base_ms, 2 * base_ms);
+	return now_ms + (wait_ms > requested_ms ? wait_ms : requested_ms);
 }
 
 struct td_reflector_action td_reflector_next(struct td_reflector *reflector, int64_t now_ms)
@@ -76,9 +84,8 @@ struct td_reflector_action td_reflector_next(struct td_reflector *reflector, int
 	} else {
 		action.kind = TD_REFLECT_WATCH;
 		action.version = reflector->version;
-		action.timeout_s = TD_REFLECTOR_WATCH_MIN_S +
-				   (int)(nrand48(reflector->random) %
-					 (TD_REFLECTOR_WATCH_MAX_S - TD_REFLECTOR_WATCH_MIN_S + 1));
+		action.timeout_s = (int)random_between(reflector, TD_REFLECTOR_WATCH_MIN_S,
+						       TD_REFLECTOR_WATCH_MAX_S);
 		set_state(reflector, TD_REFLECTOR_WATCHING, INT64_MAX);
 	}
 	return action;
@@ -118,23 +125,20 @@ enum td_error_code td_reflector_event(struct td_reflector *reflector, const char
 	return code;
 }
 
-bool td_reflector_ended(struct td_reflector *reflector, const struct td_error *how, int64_t now_ms)
+bool td_reflector_ended(struct td_reflector *reflector, const struct td_error *err, int64_t now_ms)
 {
 	bool is_watch = reflector->state == TD_REFLECTOR_WATCHING;
-	bool is_refused = how->code == TD_ERR_CONNECT || how->http_status == 429;
-	bool is_stream =
-		how->code == TD_OK || how->code == TD_ERR_TRANSPORT || how->code == TD_ERR_TIMEOUT;
-	bool is_fresh = now_ms - reflector->confirmed_ms < TD_REFLECTOR_FRESH_MS;
-	bool is_short = now_ms - reflector->started_ms < SHORT_WATCH_MS;
+	bool was_refused = err->code == TD_ERR_CONNECT || err->http_status == 429;
+	bool stream_ended =
+		err->code == TD_OK || err->code == TD_ERR_TRANSPORT || err->code == TD_ERR_TIMEOUT;
+	bool cache_is_fresh = now_ms - reflector->confirmed_ms < TD_REFLECTOR_FRESH_MS;
+	bool was_short = now_ms - reflector->started_ms < SHORT_WATCH_MS;
+	bool can_resume = is_watch && (was_refused || (stream_ended && cache_is_fresh));
+	int64_t due_ms = now_ms;
 
 	assert(is_watch || reflector->state == TD_REFLECTOR_LISTING);
-	if (!is_watch || !(is_refused || (is_stream && is_fresh)))
-		set_state(reflector, TD_REFLECTOR_LIST_DUE,
-			  back_off(reflector, how->retry_after_ms, now_ms));
-	else if (is_refused || is_short)
-		set_state(reflector, TD_REFLECTOR_WATCH_DUE,
-			  back_off(reflector, how->retry_after_ms, now_ms));
-	else
-		set_state(reflector, TD_REFLECTOR_WATCH_DUE, now_ms);
-	return !is_watch || !is_stream || is_short;
+	if (!can_resume || was_refused || was_short)
+		due_ms = back_off(reflector, err->retry_after_ms, now_ms);
+	set_state(reflector, can_resume ? TD_REFLECTOR_WATCH_DUE : TD_REFLECTOR_LIST_DUE, due_ms);
+	return !is_watch || !stream_ended || was_short;
 }

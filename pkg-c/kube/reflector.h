@@ -1,68 +1,86 @@
-/* When to list and when to watch: client-go's reflector as a pure machine. The caller asks for the
- * next action, performs it, and says what came of it. */
+/* Decides when an informer lists and when it watches. The reflector does no I/O: the caller asks
+ * for the next action, performs it, and reports the result. */
 #ifndef TD_KUBE_REFLECTOR_H
 #define TD_KUBE_REFLECTOR_H
 
 #include "base/error.h"
 
-#define TD_REFLECTOR_VERSION_MAX                                                                   \
-	64 /* bytes of a resourceVersion with its terminator (etcd's have 20 digits at most) */
-#define TD_REFLECTOR_BACKOFF_MIN_MS                                                                \
-	800 /* waits lie between these two; Retry-After can ask for more */
+/* The size of a buffer for a resourceVersion. Those of etcd have at most 20 digits. */
+#define TD_REFLECTOR_VERSION_MAX 64
+/* The range of the backoff. A Retry-After can exceed it. */
+#define TD_REFLECTOR_BACKOFF_MIN_MS 800
 #define TD_REFLECTOR_BACKOFF_MAX_MS 30000
 #define TD_REFLECTOR_BACKOFF_RESET_MS 120000
 #define TD_REFLECTOR_RETRY_AFTER_MAX_MS 300000
-#define TD_REFLECTOR_FRESH_MS 80000 /* bookmarks come every minute */
+/* The cache is fresh for this long after a confirmation. Bookmarks arrive every minute. */
+#define TD_REFLECTOR_FRESH_MS 80000
+/* The range of a watch's random timeoutSeconds. */
 #define TD_REFLECTOR_WATCH_MIN_S 300
 #define TD_REFLECTOR_WATCH_MAX_S 600
 
 enum td_reflector_state {
-	TD_REFLECTOR_LIST_DUE,	/* to list as soon as due_ms is reached */
-	TD_REFLECTOR_LISTING,	/* a list is on its way */
-	TD_REFLECTOR_WATCH_DUE, /* to watch as soon as due_ms is reached */
-	TD_REFLECTOR_WATCHING,	/* a watch is on its way or open */
+	/* A list starts at due_ms. */
+	TD_REFLECTOR_LIST_DUE,
+	TD_REFLECTOR_LISTING,
+	/* A watch starts at due_ms. */
+	TD_REFLECTOR_WATCH_DUE,
+	TD_REFLECTOR_WATCHING,
 };
 
 struct td_reflector {
 	enum td_reflector_state state;
 	int64_t due_ms;
-	char version[TD_REFLECTOR_VERSION_MAX]; /* seen last; "" before the first list */
-	int64_t started_ms;			/* the list or watch */
-	int64_t confirmed_ms;	  /* when the server last confirmed the copy; -1: never */
-	int64_t backoff_ms;	  /* the next wait, before jitter */
-	int64_t backed_off_ms;	  /* when the last wait began */
-	unsigned short random[3]; /* nrand48's */
+	/* The last resourceVersion that was applied. "" before the first list. */
+	char version[TD_REFLECTOR_VERSION_MAX];
+	/* When the current list or watch started. */
+	int64_t started_ms;
+	/* When the API server last confirmed the cache. -1: never. */
+	int64_t confirmed_ms;
+	/* The length of the next backoff, without jitter. */
+	int64_t backoff_ms;
+	/* When the last backoff began. */
+	int64_t backed_off_ms;
+	/* The state of nrand48(). */
+	unsigned short random[3];
 };
 
 enum td_reflector_action_kind {
-	TD_REFLECT_WAIT,  /* until until_ms or an answer, whichever is first */
-	TD_REFLECT_LIST,  /* answer: td_reflector_listed or _ended */
-	TD_REFLECT_WATCH, /* answer: any number of td_reflector_event, then one _ended */
+	/* Wait until until_ms, or until the call in flight ends. */
+	TD_REFLECT_WAIT,
+	/* Start a list. Report its result with td_reflector_listed() or td_reflector_ended(). */
+	TD_REFLECT_LIST,
+	/* Start a watch. Report it with td_reflector_event(), and finally td_reflector_ended(). */
+	TD_REFLECT_WATCH,
 };
 
 struct td_reflector_action {
 	enum td_reflector_action_kind kind;
-	int64_t until_ms;    /* WAIT; INT64_MAX: only for an answer */
-	const char *version; /* WATCH: borrowed until the next call */
-	int timeout_s;	     /* WATCH */
+	/* The end of a wait. INT64_MAX while a list or a watch is in flight. */
+	int64_t until_ms;
+	/* The resourceVersion at which a watch starts. It is valid until the reflector changes. */
+	const char *version;
+	/* The timeoutSeconds of a watch. */
+	int timeout_s;
 };
 
 void td_reflector_init(struct td_reflector *reflector, uint64_t seed);
 
-/* What to do now. LIST and WATCH are said once. */
+/* Returns the next action. A list or a watch is returned once, and then counts as started. */
 struct td_reflector_action td_reflector_next(struct td_reflector *reflector, int64_t now_ms);
 
-/* A whole list came and was applied; or an event or a bookmark. TD_ERR_PROTOCOL: no usable version.
- * Nothing has changed then: end what is under way. */
+/* These functions record that a complete list, or an event or bookmark, has been applied. If
+ * version is unusable, they change nothing and return TD_ERR_PROTOCOL. The caller must then end the
+ * call. */
 enum td_error_code td_reflector_listed(struct td_reflector *reflector, const char *version,
 				       int64_t now_ms);
 enum td_error_code td_reflector_event(struct td_reflector *reflector, const char *version,
 				      int64_t now_ms);
 
-/* The list failed, or the watch is over. how->code: TD_OK for the regular end of a watch; an ERROR
- * event or a refusal as TD_ERR_HTTP with its status; else what happened. False: it was no failure.
- * Load balancers cut what is idle, and some API servers are silent for minutes: where nobody can be
- * reached any more, the next list or watch fails, too. */
-bool td_reflector_ended(struct td_reflector *reflector, const struct td_error *how, int64_t now_ms);
+/* Records that a list has failed, or that a watch has ended. err is TD_OK if the server has closed
+ * the watch normally, and TD_ERR_HTTP for an error response or an ERROR event.
+ *
+ * Returns true if this counts as a failure. A watch that breaks or times out after a while does not
+ * count, because load balancers close idle connections. In a real outage the next call fails. */
+bool td_reflector_ended(struct td_reflector *reflector, const struct td_error *err, int64_t now_ms);
 
 #endif

@@ -1,6 +1,5 @@
-/* Errors out of Status objects (metav1.Status): code, reason, message, details.retryAfterSeconds.
- * Something between us and the API server (a proxy, a load balancer) may answer with anything; then
- * the HTTP status alone is told, never the body. */
+/* Builds error messages from metav1.Status objects. A proxy or a load balancer may respond with any
+ * other body. In that case the error has only the HTTP status, and never that body. */
 #include "kube/status.h"
 
 #include "base/json.h"
@@ -11,35 +10,45 @@
 
 json_t *td_kube_parse(const char *text, size_t len, struct td_error *err)
 {
-	/* Annotations may hold a NUL; without the flag one such pod would end the whole watch. */
+	/* An annotation may contain a NUL. Without this flag, such a pod would break the watch. */
 	return td_json_parse(text, len, JSON_ALLOW_NUL, err);
+}
+
+static void describe_status(struct td_error *err, int http_status, const json_t *status)
+{
+	const char *reason = td_json_get_string_or(status, "reason", "");
+	const char *message = td_json_get_string_or(status, "message", "");
+	/* Only the cause names the PodDisruptionBudget that has refused an eviction. */
+	const json_t *causes = td_json_get_path(status, "details.causes");
+	const char *cause = td_json_get_string_or(json_array_get(causes, 0), "message", "");
+
+	if (!message[0])
+		message = "no message";
+	if (strstr(message, cause))
+		cause = "";
+	(void)td_error_set(err, TD_ERR_HTTP, "%d%s%s: %s%s%s", http_status, reason[0] ? " " : "",
+			   reason, message, cause[0] ? " " : "", cause);
+}
+
+static void describe_other_body(struct td_error *err, int http_status)
+{
+	const char *hint = "";
+
+	/* A missing object gets a Status. A 404 without a Status means that the path is unknown. */
+	if (http_status == 404)
+		hint = ": no such resource; is its CustomResourceDefinition installed?";
+	(void)td_error_set(err, TD_ERR_HTTP, "%d without a Status%s", http_status, hint);
 }
 
 enum td_error_code td_kube_error_from_status(struct td_error *err, int http_status,
 					     const json_t *status)
 {
-	const char *reason = td_json_get_string_or(status, "reason", ""),
-		   *message = td_json_get_string(status, "message");
-	const char *cause = td_json_get_string(
-		json_array_get(td_json_get_path(status, "details.causes"), 0), "message");
 	int64_t seconds;
 
-	if (!message || !*message)
-		message = "no message";
-	if (!cause ||
-	    strstr(message,
-		   cause)) /* only there stands which PodDisruptionBudget refuses an eviction */
-		cause = "";
 	if (td_json_string_equals(status, "kind", "Status"))
-		(void)td_error_set(err, TD_ERR_HTTP, "%d%s%s: %s%s%s", http_status,
-				   *reason ? " " : "", reason, message, *cause ? " " : "", cause);
-	else /* A 404 of this kind is about the path: seen where a CustomResourceDefinition was
-		missing. */
-		(void)td_error_set(
-			err, TD_ERR_HTTP, "%d without a Status%s", http_status,
-			http_status == 404
-				? ": no such resource; is its CustomResourceDefinition installed?"
-				: "");
+		describe_status(err, http_status, status);
+	else
+		describe_other_body(err, http_status);
 	err->http_status = http_status;
 	if (td_json_get_int(status, "details.retryAfterSeconds", &seconds) && seconds > 0)
 		err->retry_after_ms =

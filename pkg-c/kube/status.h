@@ -1,4 +1,4 @@
-/* What the API server says when it says no, and reading its JSON. */
+/* Parses the API server's JSON, and converts its Status objects into errors. */
 #ifndef TD_KUBE_STATUS_H
 #define TD_KUBE_STATUS_H
 
@@ -6,18 +6,17 @@
 
 #include <jansson.h>
 
-/* A whole JSON text to a tree (new reference). NULL with *err set to TD_ERR_PROTOCOL or
- * TD_ERR_TOO_LARGE. */
+/* Parses a complete JSON text, and returns a new reference. On failure it returns NULL and sets
+ * *err to TD_ERR_PROTOCOL or TD_ERR_TOO_LARGE. */
 json_t *td_kube_parse(const char *text, size_t len, struct td_error *err);
 
-/* Sets *err to TD_ERR_HTTP with http_status and retry_after_ms. status: a Status object, or NULL or
- * anything else when the answer was none. "409 Conflict: the object has been modified". Returns
- * TD_ERR_HTTP. */
+/* Fills in *err for an error response, with a message such as "409 Conflict: the object has been
+ * modified". status is the parsed body, which may be NULL or no Status. Returns TD_ERR_HTTP. */
 enum td_error_code td_kube_error_from_status(struct td_error *err, int http_status,
 					     const json_t *status);
 
-/* The same for an ERROR event of a watch: the status is in the object. Reasons Expired and Gone
- * become 410. */
+/* Fills in *err from the Status in a watch's ERROR event. The reasons Expired and Gone become the
+ * HTTP status 410. Returns TD_ERR_HTTP. */
 enum td_error_code td_kube_error_from_event(struct td_error *err, const json_t *status);
 
 #endif

@@ -1,8 +1,8 @@
-/* A sorted array of pointers, searched by halves. For 10,000 objects that is 80 KB, and an insert
- * moves at most that; a tree would cost more memory than it saves time. A list comes from the API
- * server in order of name: then nothing is moved.
+/* The store is a sorted array of pointers with binary search. For 10,000 objects an insert moves at
+ * most 80 KB, so a tree would not be worth its memory. The API server lists objects in order of
+ * name, so filling the store from a list moves nothing.
  *
- * resourceVersions are opaque and never ordered: what is put last counts. */
+ * The store does not compare resourceVersions: the last put wins. */
 #include "kube/store.h"
 
 #include "base/json.h"
@@ -14,17 +14,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define INITIAL_CAP 8
+
 static_assert(sizeof(struct td_kube_object) % alignof(max_align_t) == 0,
-	      "a value behind it is aligned for everything");
+	      "the value that follows the struct must be aligned for any type");
 
 struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
 					  struct td_error *err)
 {
-	const char *name = td_json_get_string_or(json, "metadata.name", ""),
-		   *uid = td_json_get_string_or(json, "metadata.uid", "");
+	const char *name = td_json_get_string_or(json, "metadata.name", "");
+	const char *uid = td_json_get_string_or(json, "metadata.uid", "");
 	const char *version = td_json_get_string_or(json, "metadata.resourceVersion", "");
-	size_t name_size = strlen(name) + 1, uid_size = strlen(uid) + 1,
-	       version_size = strlen(version) + 1;
+	size_t name_size = strlen(name) + 1;
+	size_t uid_size = strlen(uid) + 1;
+	size_t version_size = strlen(version) + 1;
 	struct td_kube_object *object;
 	char *text;
 
@@ -32,13 +35,15 @@ struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
 		(void)td_error_set(err, TD_ERR_PROTOCOL, "an object without a name");
 		return NULL;
 	}
+	/* The allocation holds the struct, then the value, then the three strings. */
 	object = td_alloc(sizeof(*object) + value_size + name_size + uid_size + version_size);
 	text = (char *)(object + 1) + value_size;
 	*object = (struct td_kube_object){
 		.name = memcpy(text, name, name_size),
 		.uid = memcpy(text + name_size, uid, uid_size),
 		.version = memcpy(text + name_size + uid_size, version, version_size),
-		.value = object + 1};
+		.value = object + 1,
+	};
 	return object;
 }
 
@@ -50,8 +55,8 @@ void td_store_done(struct td_store *store)
 	*store = (struct td_store){0};
 }
 
-/* The index of name, or of where it belongs. */
-static size_t position(const struct td_store *store, const char *name, bool *ret_found)
+/* The index of the object with this name, or the index at which it would be inserted. */
+static size_t find_index(const struct td_store *store, const char *name, bool *ret_found)
 {
 	size_t low = 0, high = store->count;
 
@@ -63,36 +68,45 @@ static size_t position(const struct td_store *store, const char *name, bool *ret
 		else
 			high = middle;
 	}
-	*ret_found = low < store->count && !strcmp(store->objects[low]->name, name);
+	*ret_found = low < store->count && strcmp(store->objects[low]->name, name) == 0;
 	return low;
 }
 
 struct td_kube_object *td_store_get(const struct td_store *store, const char *name)
 {
 	bool found;
-	size_t at = position(store, name, &found);
+	size_t at = find_index(store, name, &found);
 
 	return found ? store->objects[at] : NULL;
 }
 
+/* Opens a gap at this index of the array. */
+static void insert_slot(struct td_store *store, size_t at)
+{
+	const size_t slot_size = sizeof(store->objects[0]);
+
+	if (store->count == store->cap) {
+		store->cap = store->cap ? store->cap * 2 : INITIAL_CAP;
+		store->objects = td_realloc(store->objects, store->cap * slot_size);
+	}
+	memmove(&store->objects[at + 1], &store->objects[at], (store->count - at) * slot_size);
+	store->count++;
+}
+
 struct td_kube_object *td_store_put(struct td_store *store, struct td_kube_object *object)
 {
-	struct td_kube_object *old;
+	struct td_kube_object *old = NULL;
 	bool found;
-	size_t at = position(store, object->name, &found);
+	size_t at = find_index(store, object->name, &found);
 
-	if (!found && store->count == store->cap) {
-		size_t cap = store->cap ? store->cap * 2 : 8;
-
-		store->objects = td_realloc(store->objects, cap * sizeof(store->objects[0]));
-		store->cap = cap;
+	if (found) {
+		old = store->objects[at];
+		store->bytes -= malloc_usable_size(old);
+	} else {
+		insert_slot(store, at);
 	}
-	old = found ? store->objects[at] : NULL;
-	if (!found)
-		memmove(&store->objects[at + 1], &store->objects[at],
-			(store->count++ - at) * sizeof(store->objects[0]));
 	store->objects[at] = object;
-	store->bytes += malloc_usable_size(object) - (old ? malloc_usable_size(old) : 0);
+	store->bytes += malloc_usable_size(object);
 	return old;
 }
 
@@ -100,13 +114,14 @@ struct td_kube_object *td_store_take(struct td_store *store, const char *name)
 {
 	struct td_kube_object *object;
 	bool found;
-	size_t at = position(store, name, &found);
+	size_t at = find_index(store, name, &found);
 
 	if (!found)
 		return NULL;
 	object = store->objects[at];
 	store->bytes -= malloc_usable_size(object);
+	store->count--;
 	memmove(&store->objects[at], &store->objects[at + 1],
-		(--store->count - at) * sizeof(store->objects[0]));
+		(store->count - at) * sizeof(store->objects[0]));
 	return object;
 }

@@ -1,4 +1,4 @@
-/* What is kept of objects of one kind: compact, in order of name. Pure. */
+/* The storage of an informer's cache: compact objects with unique names, sorted by name. */
 #ifndef TD_KUBE_STORE_H
 #define TD_KUBE_STORE_H
 
@@ -7,32 +7,41 @@
 #include <jansson.h>
 #include <stddef.h>
 
-/* One allocation with all that it points to; free() frees it. */
+/* A cached object. Its strings and its value share its allocation, so free() frees them all. */
 struct td_kube_object {
-	const char *name, *uid,
-		*version; /* metadata's, version: the resourceVersion; "" when absent */
-	void *value;	  /* the user's, see informer.h */
+	const char *name;
+	/* metadata.uid, or "" if the object has none. */
+	const char *uid;
+	/* metadata.resourceVersion, or "" if the object has none. */
+	const char *version;
+	/* The struct that the informer's transform() has filled in. */
+	void *value;
 };
 
-/* Its value is value_size bytes of 0. NULL with *err set to TD_ERR_PROTOCOL: no name. */
+/* Creates an object from the metadata in json, with a zeroed value of value_size bytes. Returns
+ * NULL and sets *err to TD_ERR_PROTOCOL if json has no name. */
 struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
 					  struct td_error *err);
 
-/* Starts as {0}. Names are unique. The objects are owned. */
+/* A store owns its objects. Initialize it with {0}. */
 struct td_store {
 	struct td_kube_object **objects;
-	size_t count, cap, bytes; /* that the objects take */
+	size_t count;
+	size_t cap;
+	/* The memory that the objects occupy. */
+	size_t bytes;
 };
 
-void td_store_done(struct td_store *store); /* leaves it empty and usable */
+/* Frees all objects. The store is then empty, and can be used again. */
+void td_store_done(struct td_store *store);
 
-struct td_kube_object *td_store_get(const struct td_store *store,
-				    const char *name); /* borrowed; NULL: not there */
+/* The object with this name, or NULL. The store still owns it. */
+struct td_kube_object *td_store_get(const struct td_store *store, const char *name);
 
-/* Takes the object, and returns the one that had its name before, or NULL. */
+/* Takes ownership of object. Returns the replaced object for the caller to free, or NULL. */
 struct td_kube_object *td_store_put(struct td_store *store, struct td_kube_object *object);
 
-/* Gives the object to the caller. NULL: not there. */
+/* Removes the object with this name. Returns it for the caller to free, or NULL. */
 struct td_kube_object *td_store_take(struct td_store *store, const char *name);
 
 #endif
