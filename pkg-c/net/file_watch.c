@@ -1,5 +1,5 @@
-/* See file_watch.h. It fires once, so what has changed is never read: whoever looks at the file
- * again makes a new watch first, and misses nothing. */
+/* Watches a directory with inotify. A watch fires only once, so its events are never read. The
+ * owner creates a new watch before it reads the file again, and therefore misses no change. */
 #include "net/file_watch.h"
 
 #include "base/memory.h"
@@ -12,7 +12,8 @@
 #include <sys/inotify.h>
 #include <unistd.h>
 
-#define CHANGES (IN_CREATE | IN_CLOSE_WRITE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
+#define CHANGE_EVENTS                                                                              \
+	(IN_CREATE | IN_CLOSE_WRITE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
 
 struct td_file_watch {
 	int fd;
@@ -34,16 +35,18 @@ struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path,
 					void (*changed)(void *userdata), void *userdata)
 {
 	struct td_file_watch *watch = td_alloc(sizeof(*watch));
-	char folder[PATH_MAX];
+	char directory[PATH_MAX];
 
 	*watch = (struct td_file_watch){.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC),
 					.changed = changed,
 					.userdata = userdata};
-	(void)td_strlcpy_utf8(folder, sizeof(folder), path);
-	if (watch->fd < 0 || inotify_add_watch(watch->fd, dirname(folder), CHANGES) < 0)
+	(void)td_strlcpy_utf8(directory, sizeof(directory), path);
+	if (watch->fd < 0 || inotify_add_watch(watch->fd, dirname(directory), CHANGE_EVENTS) < 0)
 		return td_file_watch_free(watch);
 	watch->event = event_new(td_loop_event_base(loop), watch->fd, EV_READ, on_readable, watch);
-	return event_add(watch->event, NULL) == 0 ? watch : td_file_watch_free(watch);
+	if (event_add(watch->event, NULL) != 0)
+		return td_file_watch_free(watch);
+	return watch;
 }
 
 struct td_file_watch *td_file_watch_free(struct td_file_watch *watch)

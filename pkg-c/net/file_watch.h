@@ -1,5 +1,5 @@
-/* A watch on a file: by the folder that it is in, because the kubelet changes a mounted file by
- * changing a link beside it. */
+/* Notifies its owner when a file may have changed. It watches the file's directory, because the
+ * kubelet updates a mounted file by replacing a symbolic link next to it. */
 #ifndef TD_NET_FILE_WATCH_H
 #define TD_NET_FILE_WATCH_H
 
@@ -7,11 +7,12 @@
 
 struct td_file_watch;
 
-/* Calls changed once, in the loop, after something has changed in the folder. NULL: it cannot be
- * watched now; a node's watches are limited. */
+/* Calls changed once, from the loop, after the first change in the directory of path. Returns NULL
+ * if the directory cannot be watched, for example because the node has no inotify watches left. */
 struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path,
 					void (*changed)(void *userdata), void *userdata);
-struct td_file_watch *
-td_file_watch_free(struct td_file_watch *watch); /* NULL is fine; returns NULL */
+
+/* Accepts NULL. Returns NULL. */
+struct td_file_watch *td_file_watch_free(struct td_file_watch *watch);
 
 #endif

@@ -1,10 +1,11 @@
-/* One HTTP call, see http_call.h.
+/* Translates a request into libcurl's options, and libcurl's result into a response or an error.
  *
- * The line between "certainly not acted on" and "unknown" is on_before_send, which libcurl calls
- * when a connection stands (TLS included), before the first byte of a request: what fails earlier
- * is TD_ERR_CONNECT. libcurl would also silently send a request again when a kept connection turns
- * out dead: that is refused for everything but GET, because the first copy may have been acted on.
- */
+ * Callers must know whether the server may have acted on a failed request. libcurl calls
+ * on_before_send() when the connection is established, TLS included, and before it sends the first
+ * byte. A failure before that is TD_ERR_CONNECT: the server has certainly not acted.
+ *
+ * libcurl silently sends a request again if a reused connection turns out to be dead.
+ * on_before_send() allows that only for GET, because the server may have acted already. */
 #include "net/http_call.h"
 
 #include "base/file.h"
@@ -18,18 +19,29 @@
 
 #define HEADER_BYTES_MAX 65536
 #define RETRY_AFTER_S_MAX 86400
-#define DNS_CACHE_S 5L /* a restarted pod keeps its name and changes its address */
-#define CONNECTION_S_MAX                                                                           \
-	300L /* then a new one is made: rotated certificates come into use also when never idle */
+/* DNS results expire quickly, because a recreated pod keeps its name and gets a new address. */
+#define DNS_CACHE_S 5L
+/* An older connection is not reused, so that a busy client also picks up rotated certificates. */
+#define CONNECTION_AGE_S_MAX 300L
 
-/* ---- what libcurl calls back ---- */
+/* ---- libcurl's callbacks ---- */
 
-static int status_of(CURL *easy)
+static int response_status(CURL *easy)
 {
 	long status = 0;
 
 	(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
 	return (int)status;
+}
+
+/* True if the request may be sent on this connection. A connection to a local address has that same
+ * address as its source. */
+static bool is_allowed_peer(const struct td_http_call *call, const char *remote_ip,
+			    const char *local_ip)
+{
+	if (!call->require_local_ip)
+		return true;
+	return strcmp(remote_ip, local_ip) == 0 || strcmp(remote_ip, call->require_local_ip) == 0;
 }
 
 static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int remote_port,
@@ -41,21 +53,32 @@ static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int r
 	(void)local_port;
 	if (call->state != TD_CALL_RUNNING)
 		return CURL_PREREQFUNC_ABORT;
-	/* To an address of its own the kernel speaks from that same address. */
-	if (call->require_local_ip && strcmp(remote_ip, local_ip) != 0 &&
-	    strcmp(remote_ip, call->require_local_ip) != 0) {
-		(void)td_error_set(&call->stop, TD_ERR_CONNECT, "%s is not an address of this pod",
-				   remote_ip);
+	if (!is_allowed_peer(call, remote_ip, local_ip)) {
+		(void)td_error_set(&call->abort_error, TD_ERR_CONNECT,
+				   "%s is not an address of this pod", remote_ip);
 		return CURL_PREREQFUNC_ABORT;
 	}
-	if (call->sent && !call->may_resend) {
-		(void)td_error_set(&call->stop, TD_ERR_TRANSPORT,
+	if (call->is_sent && !call->may_resend) {
+		(void)td_error_set(&call->abort_error, TD_ERR_TRANSPORT,
 				   "the connection closed before an answer");
 		return CURL_PREREQFUNC_ABORT;
 	}
-	call->sent = true;
+	call->is_sent = true;
 	td_timer_arm(call->timer, call->idle_timeout_ms);
 	return CURL_PREREQFUNC_OK;
+}
+
+static bool is_status_line(const char *line, size_t len)
+{
+	return len >= 5 && memcmp(line, "HTTP/", 5) == 0;
+}
+
+/* True for the empty line that ends the headers. libcurl can also deliver an unterminated line. */
+static bool is_empty_line(const char *line, size_t len)
+{
+	if (len == 0 || line[len - 1] != '\n')
+		return false;
+	return len == 1 || line[0] == '\r';
 }
 
 static size_t on_header(char *bytes, size_t size, size_t count, void *userdata)
@@ -65,15 +88,15 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *userdata)
 
 	if (call->state != TD_CALL_RUNNING)
 		return 0;
-	if (len >= 5 && memcmp(bytes, "HTTP/", 5) == 0)
-		call->headers_whole = false; /* of the next answer: the one before was a 100 */
-	else if (len > 0 && bytes[len - 1] == '\n' &&
-		 (len == 1 || bytes[0] == '\r')) /* libcurl may hand over a half line, too */
-		call->headers_whole = true;
+	/* A second status line follows an interim response, such as 100 Continue. */
+	if (is_status_line(bytes, len))
+		call->has_all_headers = false;
+	else if (is_empty_line(bytes, len))
+		call->has_all_headers = true;
 	td_timer_arm(call->timer, call->idle_timeout_ms);
 	call->header_bytes += len;
 	if (call->header_bytes > HEADER_BYTES_MAX) {
-		(void)td_error_set(&call->stop, TD_ERR_TOO_LARGE, "headers of over %d bytes",
+		(void)td_error_set(&call->abort_error, TD_ERR_TOO_LARGE, "headers of over %d bytes",
 				   HEADER_BYTES_MAX);
 		return 0;
 	}
@@ -88,55 +111,67 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 	if (call->state != TD_CALL_RUNNING)
 		return 0;
 	td_timer_arm(call->timer, call->idle_timeout_ms);
-	if (call->on_data && status_of(call->easy) / 100 == 2) {
+	if (call->on_data && response_status(call->easy) / 100 == 2) {
 		if (!call->on_data(bytes, len, call->userdata))
-			(void)td_error_set(&call->stop, TD_ERR_CANCELLED, "ended by the receiver");
-		return call->state == TD_CALL_RUNNING && call->stop.code == TD_OK ? len : 0;
+			(void)td_error_set(&call->abort_error, TD_ERR_CANCELLED,
+					   "ended by the receiver");
+		return call->state == TD_CALL_RUNNING && call->abort_error.code == TD_OK ? len : 0;
 	}
 	if (len > call->body.max - call->body.len)
-		(void)td_error_set(&call->stop, TD_ERR_TOO_LARGE, "an answer of over %zu bytes",
-				   call->body.max);
+		(void)td_error_set(&call->abort_error, TD_ERR_TOO_LARGE,
+				   "an answer of over %zu bytes", call->body.max);
 	else
 		(void)td_buf_append(&call->body, bytes, len);
-	return call->stop.code == TD_OK ? len : 0;
+	return call->abort_error.code == TD_OK ? len : 0;
 }
 
-/* ---- what came of it ---- */
+/* ---- the result ---- */
+
+/* Returns libcurl's detailed message if it is useful. For a failed connection and for a timeout it
+ * contains the elapsed milliseconds, which would make every such error look like a new error. */
+static const char *describe_failure(const struct td_http_call *call, CURLcode code)
+{
+	bool has_elapsed_time = code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT;
+
+	if (has_elapsed_time || !call->curl_message[0])
+		return curl_easy_strerror(code);
+	return call->curl_message;
+}
+
+/* Adds the errno of a failed connection to the error, if libcurl has recorded it. */
+static void add_errno(CURL *easy, struct td_error *err)
+{
+	size_t used = strlen(err->text);
+	long sys_errno = 0;
+
+	if (curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &sys_errno) != CURLE_OK || sys_errno == 0)
+		return;
+	err->sys_errno = (int)sys_errno;
+	(void)snprintf(err->text + used, sizeof(err->text) - used, ": %s",
+		       strerror(err->sys_errno));
+}
 
 void td_http_call_error(const struct td_http_call *call, CURLcode code, struct td_error *err)
 {
-	bool is_plain = !call->reason[0] || code == CURLE_COULDNT_CONNECT ||
-			code == CURLE_OPERATION_TIMEDOUT;
-	const char *reason = is_plain ? curl_easy_strerror(code)
-				      : call->reason; /* those two count milliseconds */
-	long sys_errno = 0;
+	const char *reason = describe_failure(call, code);
 
-	if (call->stop.code != TD_OK) {
-		*err = call->stop;
+	if (call->abort_error.code != TD_OK) {
+		*err = call->abort_error;
 		return;
 	}
 	td_error_clear(err);
 	if (code == CURLE_OK) {
-		/* To libcurl, a connection closed between two header lines ends the headers. */
-		if (!call->headers_whole)
+		/* libcurl reports success if the connection closes between two header lines. */
+		if (!call->has_all_headers)
 			(void)td_error_set(err, TD_ERR_TRANSPORT,
 					   "the connection closed within the headers");
-		return;
-	}
-	if (!call->sent)
+	} else if (!call->is_sent) {
 		(void)td_error_set(err, TD_ERR_CONNECT, "%s", reason);
-	else if (code == CURLE_OPERATION_TIMEDOUT)
+		add_errno(call->easy, err);
+	} else if (code == CURLE_OPERATION_TIMEDOUT) {
 		(void)td_error_set(err, TD_ERR_TIMEOUT, "%s", reason);
-	else
+	} else {
 		(void)td_error_set(err, TD_ERR_TRANSPORT, "%s", reason);
-	if (!call->sent &&
-	    curl_easy_getinfo(call->easy, CURLINFO_OS_ERRNO, &sys_errno) == CURLE_OK &&
-	    sys_errno != 0) {
-		size_t used = strlen(err->text);
-
-		err->sys_errno = (int)sys_errno;
-		(void)snprintf(err->text + used, sizeof(err->text) - used, ": %s",
-			       strerror(err->sys_errno));
 	}
 }
 
@@ -155,34 +190,41 @@ struct td_http_response td_http_call_response(const struct td_http_call *call)
 	const char *type = NULL;
 
 	(void)curl_easy_getinfo(call->easy, CURLINFO_CONTENT_TYPE, &type);
-	return (struct td_http_response){.status = status_of(call->easy),
+	return (struct td_http_response){.status = response_status(call->easy),
 					 .content_type = type ? type : "",
 					 .retry_after_ms = retry_after_ms(call->easy),
 					 .body = td_buf_str(&call->body),
 					 .body_len = call->body.len};
 }
 
-/* ---- what is asked for ---- */
+/* ---- the request's options ---- */
 
-/* libcurl writes method and headers as they are: a line break inside would start a header, or a
- * request, of its own. */
+/* True if the text has no line break. libcurl sends the method and the headers unescaped, so a line
+ * break in them would inject a header or a request. */
 static bool is_one_line(const char *text)
 {
 	return text[strcspn(text, "\r\n")] == '\0';
 }
 
-static enum td_error_code check(const struct td_http_request *request, struct td_error *err)
+static bool is_http_url(const char *url)
 {
-	assert(request->connect_timeout_ms > 0 && request->total_timeout_ms >= 0 &&
-	       request->idle_timeout_ms > 0);
-	if (strncasecmp(request->url, "http://", 7) != 0 &&
-	    strncasecmp(request->url, "https://", 8) != 0)
+	return strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0;
+}
+
+static enum td_error_code validate_request(const struct td_http_request *request,
+					   struct td_error *err)
+{
+	assert(request->connect_timeout_ms > 0);
+	assert(request->total_timeout_ms >= 0);
+	assert(request->idle_timeout_ms > 0);
+	if (!is_http_url(request->url))
 		return td_error_set(err, TD_ERR_INVALID, "not an http or https URL: %s",
 				    request->url);
 	if (!is_one_line(request->method))
 		return td_error_set(err, TD_ERR_INVALID, "a line break in the method");
 	for (const char *const *header = request->headers; header && *header; header++) {
-		if (!is_one_line(*header)) /* the header may be a token: not shown */
+		/* The message does not quote the header, which may contain a token. */
+		if (!is_one_line(*header))
 			return td_error_set(err, TD_ERR_INVALID, "a line break in header %d",
 					    (int)(header - request->headers));
 	}
@@ -191,27 +233,40 @@ static enum td_error_code check(const struct td_http_request *request, struct td
 
 static void set_headers(struct td_http_call *call, const struct td_http_request *request)
 {
-	bool typed = false;
+	bool has_content_type = false;
 
-	/* "Name:" without a value keeps libcurl from sending its own: no wait for 100-continue, no
-	 * form type. */
+	/* A header without a value suppresses libcurl's default for it. Otherwise libcurl would
+	 * wait for 100 Continue, and would declare a body to be a form. */
 	call->headers = curl_slist_append(NULL, "Expect:");
 	for (const char *const *header = request->headers; header && *header; header++) {
-		typed = typed || strncasecmp(*header, "Content-Type:", 13) == 0;
+		if (strncasecmp(*header, "Content-Type:", 13) == 0)
+			has_content_type = true;
 		(void)curl_slist_append(call->headers, *header);
 	}
-	if (!typed)
+	if (!has_content_type)
 		(void)curl_slist_append(call->headers, "Content-Type:");
 }
 
-#define SET(option, value)                                                                         \
-	(call->lacks_option = curl_easy_setopt(call->easy, (option), (value)) != CURLE_OK ||       \
-			      call->lacks_option)
+static void note_setopt_result(struct td_http_call *call, CURLcode code)
+{
+	if (code != CURLE_OK)
+		call->lacks_option = true;
+}
+
+/* Sets a libcurl option of the variable `call`, and records a failure in it. */
+#define SET(option, value) note_setopt_result(call, curl_easy_setopt(call->easy, (option), (value)))
+
+/* True if the request is sent with a body. A POST or PUT always has a body, which may be empty. */
+static bool has_body(const struct td_http_request *request)
+{
+	return request->body || strcmp(request->method, "POST") == 0 ||
+	       strcmp(request->method, "PUT") == 0;
+}
 
 static void set_request(struct td_http_call *call, const struct td_http_request *request)
 {
 	call->may_resend = strcmp(request->method, "GET") == 0;
-	if (request->body || !strcmp(request->method, "POST") || !strcmp(request->method, "PUT")) {
+	if (has_body(request)) {
 		SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body_len);
 		SET(CURLOPT_COPYPOSTFIELDS, request->body ? request->body : "");
 	}
@@ -239,14 +294,13 @@ static void set_connection(struct td_http_call *call, const struct td_http_reque
 	SET(CURLOPT_CONNECTTIMEOUT_MS, (long)request->connect_timeout_ms);
 	SET(CURLOPT_TIMEOUT_MS, (long)request->total_timeout_ms);
 	SET(CURLOPT_DNS_CACHE_TIMEOUT, DNS_CACHE_S);
-	SET(CURLOPT_MAXLIFETIME_CONN, CONNECTION_S_MAX);
-	/* Else giving up a request whose name is being resolved blocks the loop until the resolver
-	 * answers. */
+	SET(CURLOPT_MAXLIFETIME_CONN, CONNECTION_AGE_S_MAX);
+	/* Without this option, cancelling a request would block until its DNS lookup has ended. */
 	SET(CURLOPT_QUICK_EXIT, 1L);
 }
 
-/* libcurl reads files as they are. One that begins with a byte order mark makes no sense to it, so
- * it gets the text. */
+/* Gives libcurl a PEM file by its path. libcurl cannot parse a file that begins with a byte order
+ * mark, so such a file is passed as text, without the mark. */
 static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by_text,
 		    const char *path)
 {
@@ -262,13 +316,12 @@ static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by
 
 static void set_tls(struct td_http_call *call, const struct td_http_tls *tls)
 {
-	/* No stored sessions and no cached store: a resumed or cached one would outlive the files
-	 * it was checked with. */
 	SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	/* Cached TLS sessions and CA stores would stay in use after their files were rotated. */
 	SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
 	SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
-	/* With a CA of its own the request must trust nothing else. To some versions of libcurl no
-	 * directory means their own. */
+	/* A request with its own CA must trust no other CA. Some versions of libcurl fall back to
+	 * their built-in CA directory if CURLOPT_CAPATH is NULL, so it is set to /dev/null. */
 	if (tls->ca_file) {
 		set_pem(call, CURLOPT_CAINFO, CURLOPT_CAINFO_BLOB, tls->ca_file);
 		SET(CURLOPT_CAPATH, "/dev/null");
@@ -282,7 +335,7 @@ static void set_tls(struct td_http_call *call, const struct td_http_tls *tls)
 static void set_callbacks(struct td_http_call *call)
 {
 	SET(CURLOPT_PRIVATE, call);
-	SET(CURLOPT_ERRORBUFFER, call->reason);
+	SET(CURLOPT_ERRORBUFFER, call->curl_message);
 	SET(CURLOPT_PREREQFUNCTION, on_before_send);
 	SET(CURLOPT_PREREQDATA, call);
 	SET(CURLOPT_HEADERFUNCTION, on_header);
@@ -293,7 +346,7 @@ static void set_callbacks(struct td_http_call *call)
 
 void td_http_call_prepare(struct td_http_call *call, const struct td_http_request *request)
 {
-	if (check(request, &call->stop) != TD_OK)
+	if (validate_request(request, &call->abort_error) != TD_OK)
 		return;
 	call->idle_timeout_ms = request->idle_timeout_ms;
 	call->require_local_ip = request->require_local_ip;
@@ -305,7 +358,7 @@ void td_http_call_prepare(struct td_http_call *call, const struct td_http_reques
 	set_connection(call, request);
 	set_tls(call, &request->tls);
 	if (call->lacks_option)
-		(void)td_error_set(&call->stop, TD_ERR_INVALID,
+		(void)td_error_set(&call->abort_error, TD_ERR_INVALID,
 				   "this libcurl lacks an option that the request needs");
 }
 

@@ -1,5 +1,5 @@
-/* One HTTP call, as libcurl sees it: its options, its callbacks, and what came of it. For
- * net/http_client.c alone, which decides when a call enters and leaves libcurl. */
+/* The libcurl side of one HTTP request: its options, its callbacks and its result. This header is
+ * private to the HTTP client. http_client.c decides when a call is added to libcurl and removed. */
 #ifndef TD_NET_HTTP_CALL_H
 #define TD_NET_HTTP_CALL_H
 
@@ -10,11 +10,14 @@
 #include <sys/queue.h>
 
 enum td_call_state {
-	TD_CALL_QUEUED,	 /* libcurl does not know it yet */
-	TD_CALL_RUNNING, /* in libcurl: the only state in which the callbacks of libcurl do anything
-			  */
-	TD_CALL_ENDED,	 /* done is being called */
-	TD_CALL_CANCELLED /* cancelled, to be freed; no callback any more */
+	/* The call has not been added to libcurl yet. */
+	TD_CALL_QUEUED,
+	/* The call is under way. In every other state libcurl's callbacks abort the transfer. */
+	TD_CALL_RUNNING,
+	/* The call's done callback is running. */
+	TD_CALL_ENDED,
+	/* The call waits to be freed, and its owner gets no further callback. */
+	TD_CALL_CANCELLED
 };
 
 struct td_http_call {
@@ -24,31 +27,38 @@ struct td_http_call {
 	CURL *easy;
 	struct curl_slist *headers;
 	struct curl_slist *connect_to;
-	struct td_timer *timer; /* the idle deadline */
+	/* Ends the call when it has been idle for too long, or when it cannot be sent. */
+	struct td_timer *timer;
 	int64_t idle_timeout_ms;
 	const char *require_local_ip;
+	/* The request is a GET, so libcurl may repeat it on a new connection. */
 	bool may_resend;
-	bool lacks_option; /* this libcurl was built without one */
-	bool sent;	   /* a connection stood: the other side may have seen the request */
+	/* libcurl has rejected an option that the request needs. */
+	bool lacks_option;
+	/* A connection was established, so the server may have received the request. */
+	bool is_sent;
 	size_t header_bytes;
-	bool headers_whole; /* the empty line after the last headers came */
+	/* The empty line after the headers of the latest response has arrived. */
+	bool has_all_headers;
 	struct td_buf body;
-	struct td_error stop; /* why it was never sent, or a callback of ours made libcurl fail;
-				 code TD_OK: neither */
+	/* Why this client, and not libcurl, has failed the call. Its code is TD_OK until then. */
+	struct td_error abort_error;
 	td_http_data_fn on_data;
 	td_http_done_fn done;
 	void *userdata;
-	char reason[CURL_ERROR_SIZE];
+	char curl_message[CURL_ERROR_SIZE];
 };
 
-/* Sets libcurl's options for the request; or call->stop, if it cannot be sent. */
+/* Sets libcurl's options for the request. Sets call->abort_error if the request cannot be sent. */
 void td_http_call_prepare(struct td_http_call *call, const struct td_http_request *request);
-void td_http_call_free(struct td_http_call *call); /* must be out of libcurl */
 
-/* How libcurl ended, as an error of ours; TD_OK: a complete answer. */
+/* Frees a call that has been removed from libcurl. */
+void td_http_call_free(struct td_http_call *call);
+
+/* Translates libcurl's result into *err, which is TD_OK if a complete response has arrived. */
 void td_http_call_error(const struct td_http_call *call, CURLcode code, struct td_error *err);
 
-/* The complete answer. Borrowed from the call. */
+/* Returns the response of a successful call. Its strings belong to the call. */
 struct td_http_response td_http_call_response(const struct td_http_call *call);
 
 #endif

@@ -1,19 +1,17 @@
-/* The HTTP client, see http_client.h. How libcurl, the loop and the callers' callbacks fit
- *together:
+/* Connects libcurl to the event loop, and manages the lifetime of calls.
  *
- * libcurl tells which sockets and which single timer it waits for (on_want_socket, on_want_timer);
- *the loop waits; drive() hands what happened to libcurl. libcurl may not be re-entered, and on_data
- *runs inside of it. So a call is a small state machine, and start and cancel only write its state;
- *settle() lets libcurl know once libcurl is left:
+ * libcurl announces the sockets and the timeout that it waits for (on_want_socket, on_want_timer).
+ * The loop waits for them, and run_curl() passes each event back to libcurl.
  *
- *	QUEUED -> RUNNING -> ENDED (taken out of libcurl, done is being called, freed)
- *	              \---> GIVEN_UP (cancelled, from any state but ENDED: no callback any more,
- *freed at the next settle)
+ * libcurl is not reentrant, but a caller's on_data callback runs inside it, and may start or cancel
+ * calls. So starting and cancelling only set a call's state. apply_pending_changes() then adds or
+ * removes the call, as soon as libcurl is not on the stack.
  *
- * done is called from finish() alone, after the call has left libcurl and the list: it may start
- *and cancel anything else.
+ *	QUEUED -> RUNNING -> ENDED	the done callback runs, and the call is freed
+ *	QUEUED or RUNNING -> CANCELLED	the call is freed without a callback
  *
- * Not here: retries, redirects, proxies, cookies, HTTP/2, compression. */
+ * Only finish() calls the done callback, after it has removed the call from libcurl and from the
+ * list. So that callback may start and cancel any other call. */
 #include "net/http_client.h"
 
 #include "base/memory.h"
@@ -26,40 +24,41 @@
 struct td_http_client {
 	struct td_loop *loop;
 	CURLM *multi;
-	struct td_timer *timer; /* the one timer libcurl asks for */
+	/* The timer that libcurl sets through on_want_timer(). */
+	struct td_timer *timer;
 	LIST_HEAD(http_calls, td_http_call) calls;
-	bool inside; /* libcurl is on the stack */
+	/* libcurl is on the stack, and must not be called again. */
+	bool is_in_curl;
 };
 
-/* ---- the life of a call ---- */
+/* ---- the lifetime of a call ---- */
 
-/* Out of libcurl and out of the list. */
-static void call_detach(struct td_http_call *call)
+/* Removes the call from the client's list and from libcurl, which ignores an unknown call. */
+static void detach_call(struct td_http_call *call)
 {
 	struct td_http_client *client = call->client;
 
-	client->inside = true;
-	(void)curl_multi_remove_handle(client->multi,
-				       call->easy); /* harmless when it never was added */
-	client->inside = false;
+	client->is_in_curl = true;
+	(void)curl_multi_remove_handle(client->multi, call->easy);
+	client->is_in_curl = false;
 	LIST_REMOVE(call, link);
 }
 
-/* Does what start and cancel had to leave undone while libcurl was on the stack. Calls no callback.
- */
-static void settle(struct td_http_client *client)
+/* Adds queued calls to libcurl, and frees cancelled calls. Does nothing while libcurl is on the
+ * stack. A call that cannot be sent fails through its timer, so no callback runs from here. */
+static void apply_pending_changes(struct td_http_client *client)
 {
 	struct td_http_call *next;
 
-	if (client->inside)
+	if (client->is_in_curl)
 		return;
 	for (struct td_http_call *call = LIST_FIRST(&client->calls); call; call = next) {
 		next = LIST_NEXT(call, link);
 		if (call->state == TD_CALL_CANCELLED) {
-			call_detach(call);
+			detach_call(call);
 			td_http_call_free(call);
 		} else if (call->state == TD_CALL_QUEUED) {
-			if (call->stop.code == TD_OK)
+			if (call->abort_error.code == TD_OK)
 				(void)curl_multi_add_handle(client->multi, call->easy);
 			else
 				td_timer_arm(call->timer, 0);
@@ -76,7 +75,7 @@ static void finish(struct td_http_call *call, const struct td_error *err)
 	call->state = TD_CALL_ENDED;
 	if (err->code == TD_OK)
 		response = td_http_call_response(call);
-	call_detach(call);
+	detach_call(call);
 	call->done(&response, err, call->userdata);
 	td_http_call_free(call);
 }
@@ -85,22 +84,23 @@ static void on_call_timer(void *userdata)
 {
 	struct td_http_call *call = userdata;
 
-	if (call->stop.code == TD_OK)
-		(void)td_error_set(&call->stop, TD_ERR_TIMEOUT, "no data for %lld ms",
+	if (call->abort_error.code == TD_OK)
+		(void)td_error_set(&call->abort_error, TD_ERR_TIMEOUT, "no data for %lld ms",
 				   (long long)call->idle_timeout_ms);
-	finish(call, &call->stop);
+	finish(call, &call->abort_error);
 }
 
-/* ---- libcurl's sockets and timer, and the loop ---- */
+/* ---- libcurl's sockets and timer ---- */
 
-/* After libcurl has worked. done may start and cancel, so each message is fetched anew. */
-static void collect(struct td_http_client *client)
+/* Finishes the calls that libcurl has completed. A done callback may cancel other calls, so
+ * libcurl's messages are read one at a time. */
+static void finish_completed_calls(struct td_http_client *client)
 {
 	CURLMsg *message;
-	int left;
+	int remaining_messages;
 
-	settle(client);
-	while ((message = curl_multi_info_read(client->multi, &left)) != NULL) {
+	apply_pending_changes(client);
+	while ((message = curl_multi_info_read(client->multi, &remaining_messages)) != NULL) {
 		struct td_http_call *call = NULL;
 		struct td_error err;
 
@@ -110,25 +110,30 @@ static void collect(struct td_http_client *client)
 	}
 }
 
-static void drive(struct td_http_client *client, curl_socket_t fd, int what)
+static void run_curl(struct td_http_client *client, curl_socket_t fd, int what)
 {
 	int running;
 
-	client->inside = true;
+	client->is_in_curl = true;
 	(void)curl_multi_socket_action(client->multi, fd, what, &running);
-	client->inside = false;
-	collect(client);
+	client->is_in_curl = false;
+	finish_completed_calls(client);
 }
 
 static void on_timer(void *userdata)
 {
-	drive(userdata, CURL_SOCKET_TIMEOUT, 0);
+	run_curl(userdata, CURL_SOCKET_TIMEOUT, 0);
 }
 
 static void on_socket(evutil_socket_t fd, short what, void *userdata)
 {
-	drive(userdata, fd,
-	      (what & EV_READ ? CURL_CSELECT_IN : 0) | (what & EV_WRITE ? CURL_CSELECT_OUT : 0));
+	int ready = 0;
+
+	if (what & EV_READ)
+		ready |= CURL_CSELECT_IN;
+	if (what & EV_WRITE)
+		ready |= CURL_CSELECT_OUT;
+	run_curl(userdata, fd, ready);
 }
 
 static int on_want_timer(CURLM *multi, long timeout_ms, void *userdata)
@@ -162,9 +167,12 @@ static int on_want_socket(CURL *easy, curl_socket_t fd, int what, void *userdata
 	return 0;
 }
 
-static void *alloc_many(size_t count, size_t size)
+/* ---- the client ---- */
+
+/* libcurl's calloc(). It allocates only small structures, so count * size cannot overflow. */
+static void *calloc_for_curl(size_t count, size_t size)
 {
-	return td_alloc(count * size); /* libcurl's own structures: this does not overflow */
+	return td_alloc(count * size);
 }
 
 struct td_http_client *td_http_client_new(struct td_loop *loop)
@@ -173,15 +181,17 @@ struct td_http_client *td_http_client_new(struct td_loop *loop)
 
 	client->loop = loop;
 	client->timer = td_timer_new(loop, on_timer, client);
+	/* Only the first initialization of libcurl takes effect. */
 	(void)curl_global_init_mem(CURL_GLOBAL_DEFAULT, td_alloc, free, td_realloc, td_strdup,
-				   alloc_many); /* the first time */
+				   calloc_for_curl);
 	client->multi = curl_multi_init();
 	(void)curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, on_want_socket);
 	(void)curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
 	(void)curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, on_want_timer);
 	(void)curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
-#if LIBCURL_VERSION_NUM >=                                                                         \
-	0x081400 /* resolvers are the client's from then on: ending must not wait for them */
+#if LIBCURL_VERSION_NUM >= 0x081400
+	/* From libcurl 8.20 on, the multi handle owns the resolver threads. Freeing the client must
+	 * not wait for them. */
 	(void)curl_multi_setopt(client->multi, CURLMOPT_QUICK_EXIT, 1L);
 #endif
 	return client;
@@ -191,19 +201,19 @@ struct td_http_client *td_http_client_free(struct td_http_client *client)
 {
 	if (!client)
 		return NULL;
-	assert(!client->inside);
+	assert(!client->is_in_curl);
 	for (struct td_http_call *call = LIST_FIRST(&client->calls); call;
 	     call = LIST_NEXT(call, link))
 		call->state = TD_CALL_CANCELLED;
-	settle(client);
+	apply_pending_changes(client);
 	(void)curl_multi_cleanup(client->multi);
 	td_timer_free(client->timer);
 	free(client);
 	return NULL;
 }
 
-static struct td_http_call *queue(struct td_http_client *client, td_http_data_fn on_data,
-				  td_http_done_fn done, void *userdata)
+static struct td_http_call *new_queued_call(struct td_http_client *client, td_http_data_fn on_data,
+					    td_http_done_fn done, void *userdata)
 {
 	struct td_http_call *call = td_alloc(sizeof(*call));
 
@@ -218,36 +228,41 @@ struct td_http_call *td_http_start(struct td_http_client *client,
 				   const struct td_http_request *request, td_http_data_fn on_data,
 				   td_http_done_fn done, void *userdata)
 {
-	struct td_http_call *call = queue(client, on_data, done, userdata);
+	struct td_http_call *call = new_queued_call(client, on_data, done, userdata);
 
 	td_http_call_prepare(call, request);
-	settle(client);
+	apply_pending_changes(client);
 	return call;
 }
 
 struct td_http_call *td_http_fail(struct td_http_client *client, const struct td_error *why,
 				  td_http_done_fn done, void *userdata)
 {
-	struct td_http_call *call = queue(client, NULL, done, userdata);
+	struct td_http_call *call = new_queued_call(client, NULL, done, userdata);
 
-	call->stop = *why;
-	settle(client);
+	call->abort_error = *why;
+	apply_pending_changes(client);
 	return call;
 }
 
 bool td_http_append_escaped(struct td_buf *url, const char *text, size_t len)
 {
-	char *escaped = len ? curl_easy_escape(NULL, text, (int)len) : NULL;
-	bool ok = !len || (escaped && td_buf_append_str(url, escaped));
+	char *escaped;
+	bool is_appended;
 
+	/* libcurl would take a length of 0 to mean strlen(text). */
+	if (len == 0)
+		return true;
+	escaped = curl_easy_escape(NULL, text, (int)len);
+	is_appended = escaped && td_buf_append_str(url, escaped);
 	curl_free(escaped);
-	return ok;
+	return is_appended;
 }
 
 void td_http_cancel(struct td_http_call *call)
 {
-	assert(call->state < TD_CALL_ENDED);
+	assert(call->state == TD_CALL_QUEUED || call->state == TD_CALL_RUNNING);
 	call->state = TD_CALL_CANCELLED;
 	td_timer_disarm(call->timer);
-	settle(call->client);
+	apply_pending_changes(call->client);
 }

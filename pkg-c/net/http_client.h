@@ -1,12 +1,13 @@
-/* The HTTP client: libcurl's multi interface driven by the loop. Every request has deadlines and a
- * body limit; redirects are not followed; proxies of the environment are not used.
+/* An asynchronous HTTP client: libcurl's multi interface, driven by the event loop. Every request
+ * has timeouts and a limit on the response's size. The client follows no redirects, and ignores the
+ * proxy settings of the environment.
  *
- * A request ends in exactly one call of done, never from inside td_http_start; after td_http_cancel
- * no callback follows. Callbacks may start and cancel other requests.
+ * A request that is not cancelled ends with exactly one call of its done callback, which never
+ * comes from inside td_http_start(). Callbacks may start and cancel other requests.
  *
- * Requests share kept connections, and none waits for another one. A request other than GET is sent
- * at most once: when a kept connection turns out to be dead after sending, that is TD_ERR_TRANSPORT
- * ("unknown"), while GET is repeated on a new one. */
+ * Requests reuse idle connections, and never wait for each other. If a reused connection turns out
+ * to be dead, a GET is repeated on a new connection. Any other request is sent at most once, and
+ * fails with TD_ERR_TRANSPORT: the server may or may not have acted on it. */
 #ifndef TD_NET_HTTP_CLIENT_H
 #define TD_NET_HTTP_CLIENT_H
 
@@ -19,82 +20,95 @@
 struct td_http_client;
 struct td_http_call;
 
-/* Where certificates are. All borrowed file paths, all may be NULL; files are read at each new
- * connection, so that rotated certificates are used without a restart. */
+/* The paths of PEM files, each of which may be NULL. The files are read for each new connection, so
+ * rotated certificates take effect without a restart. */
 struct td_http_tls {
-	const char *ca_file;	      /* NULL: the system's store */
-	const char *certificate_file; /* client certificate (PEM) */
+	/* The CA certificates to trust. With NULL, the system's CA certificates are trusted. */
+	const char *ca_file;
+	/* The client certificate and its key. */
+	const char *certificate_file;
 	const char *key_file;
 };
 
+/* td_http_start() copies all that a request points to, except require_local_ip. */
 struct td_http_request {
-	const char *method; /* "GET", "PUT", ...; not HEAD */
-	const char *url;    /* http:// or https:// */
+	/* Any method but HEAD, such as "GET" or "PUT". */
+	const char *method;
+	/* The URL must begin with http:// or https://. */
+	const char *url;
 
-	/* Connect to this "host:port" instead of the one in url, while Host header, SNI and
-	 * certificate check keep the url's. NULL: as the url says. */
+	/* If set, the client connects to this "host:port". The Host header, SNI and the certificate
+	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* Given: whoever answers must be in this pod, at this IP or at any that the kernel knows as
-	 * its own; "": at one of those. Else nothing is sent, which is a TD_ERR_CONNECT. Borrowed
-	 * until done. */
+	/* If set, the server must run in this pod: its address must be this IP, which may be "", or
+	 * a local address. Otherwise nothing is sent, and the request fails with TD_ERR_CONNECT.
+	 * The string must stay valid until the request has ended. */
 	const char *require_local_ip;
 
-	const char *user, *password; /* basic authentication; copied; NULL: none */
-	const char *const *headers;  /* "Name: value", ended by NULL; may be NULL */
-	const void *body;	     /* copied; NULL: no body */
+	/* The credentials for basic authentication, or NULL. */
+	const char *user, *password;
+	/* A NULL-terminated list of "Name: value" lines, or NULL. */
+	const char *const *headers;
+	/* The request's body, or NULL. */
+	const void *body;
 	size_t body_len;
-	struct td_http_tls tls; /* the strings are copied */
+	struct td_http_tls tls;
 
 	int64_t connect_timeout_ms;
-	int64_t total_timeout_ms; /* 0: none */
-	int64_t idle_timeout_ms;  /* the longest silence after the connection stands */
-	size_t body_max; /* of the answer; TD_ERR_TOO_LARGE beyond it. With on_data: of one piece,
-			    never reached */
+	/* The time limit of the whole request, or 0 for no limit. */
+	int64_t total_timeout_ms;
+	/* The longest time without data from the server, once the connection is established. */
+	int64_t idle_timeout_ms;
+	/* A larger response body fails with TD_ERR_TOO_LARGE. Streamed bodies have no limit. */
+	size_t body_max;
 };
 
 struct td_http_response {
-	int status;		  /* 0 when err->code is not TD_OK */
-	const char *content_type; /* "" when absent */
-	int64_t retry_after_ms;	  /* from Retry-After in seconds; -1 when absent */
-	const char *body;	  /* terminated by 0; "" when streamed */
+	/* The HTTP status, or 0 if the request has failed. */
+	int status;
+	/* The Content-Type header, or "" if there is none. */
+	const char *content_type;
+	/* The Retry-After header, or -1 if it is missing or is not a number of seconds. */
+	int64_t retry_after_ms;
+	/* The NUL-terminated body. It is "" if the body was streamed. */
+	const char *body;
 	size_t body_len;
 };
 
-/* err->code is TD_OK when a complete answer with any status came, else what happened
- * (TD_ERR_CONNECT, _TIMEOUT, _TRANSPORT, _TOO_LARGE, _CANCELLED). Everything is borrowed for the
- * time of the call. */
+/* Receives the result of a request. err->code is TD_OK if a complete response has arrived, whatever
+ * its status. Otherwise it is TD_ERR_CONNECT, _TIMEOUT, _TRANSPORT, _TOO_LARGE, _CANCELLED or
+ * _INVALID. The response and the error are valid only during the callback. */
 typedef void (*td_http_done_fn)(const struct td_http_response *response, const struct td_error *err,
 				void *userdata);
 
-/* For streams (watches): called with each piece of a 2xx answer's body as it comes. Return false to
- * end the request with TD_ERR_CANCELLED (done is still called). The body of any other status is
- * collected for done as usual. */
+/* Receives each piece of a streamed 2xx response, such as a watch. If it returns false, the request
+ * ends with TD_ERR_CANCELLED. The body of any other status goes to the done callback instead. */
 typedef bool (*td_http_data_fn)(const char *bytes, size_t len, void *userdata);
 
 struct td_http_client *td_http_client_new(struct td_loop *loop);
 
-/* Cancels what is under way (without callbacks). Not from inside a callback of a request of its
- * own. Returns NULL. */
+/* Cancels all requests and frees the client. Must not be called from a callback of this client's
+ * requests. Accepts NULL. Returns NULL. */
 struct td_http_client *td_http_client_free(struct td_http_client *client);
 
-/* Starting never fails: what cannot be sent (no http URL, a line break in method or header) ends in
- * TD_ERR_INVALID. on_data may be NULL. */
+/* Starts a request, and never returns NULL. An invalid request, such as a request with a line break
+ * in a header, ends with TD_ERR_INVALID. on_data is NULL unless the response is to be streamed. */
 struct td_http_call *td_http_start(struct td_http_client *client,
 				   const struct td_http_request *request, td_http_data_fn on_data,
 				   td_http_done_fn done, void *userdata);
 
-/* A call that sends nothing, and ends with this error. So a request that cannot even be made has
- * the same end as any other. */
+/* Starts a call that sends nothing and ends with the given error. A caller that cannot build its
+ * request uses this to report the failure through the usual callback. */
 struct td_http_call *td_http_fail(struct td_http_client *client, const struct td_error *why,
 				  td_http_done_fn done, void *userdata);
 
-/* For a path or a query: a "&" or "/" in a name must not become a second parameter or another path.
- * False: no room. */
+/* Appends text to a URL with percent escapes, so that a "/" or "&" in it cannot begin another path
+ * segment or parameter. Returns false if the buffer is full. */
 bool td_http_append_escaped(struct td_buf *url, const char *text, size_t len);
 
-/* Gives up: no callback follows; the handle is gone. May be called from any callback but the call's
- * own done. */
+/* Cancels a request: no further callback comes, and the handle becomes invalid. Must not be called
+ * from the request's own done callback. */
 void td_http_cancel(struct td_http_call *call);
 
 #endif

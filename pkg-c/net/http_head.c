@@ -1,16 +1,22 @@
-/* See http_head.h. Two things of HTTP are refused that nobody needs here and that would make an
- * answer or its end ambiguous: HTTP/1.0, to whose clients an answer that breaks off looks whole,
- * and bodies in chunks. */
+/* Splits a request head in place into its request line and its headers.
+ *
+ * Two features of HTTP are rejected. HTTP/1.0 has no chunks, so its clients would take an aborted
+ * stream for a complete response. Chunked request bodies are not needed by any client. */
 #include "net/http_head.h"
 
 #include "base/text.h"
 
 #include <string.h>
 
-/* Cuts the first line off *rest, where one is known to be. NULL: there is half a line end in it. */
+/* The value of body_len until a Content-Length header has been parsed. */
+#define LENGTH_UNKNOWN (-1)
+
+/* Removes the first line from *rest, which must contain a CRLF. Returns the line, or NULL if it
+ * contains a lone CR or LF. */
 static char *take_line(char **rest)
 {
-	char *line = *rest, *end = strstr(line, "\r\n");
+	char *line = *rest;
+	char *end = strstr(line, "\r\n");
 
 	end[0] = end[1] = '\0';
 	*rest = end + 2;
@@ -19,44 +25,56 @@ static char *take_line(char **rest)
 
 static int parse_request_line(char *line, struct td_http_request_head *head)
 {
-	char *target = strchr(line, ' '), *version = target ? strchr(target + 1, ' ') : NULL;
+	char *target = strchr(line, ' ');
+	char *version = target ? strchr(target + 1, ' ') : NULL;
 
 	if (!version || target == line || target[1] != '/')
 		return 400;
-	*target++ = *version++ = '\0';
+	*target++ = '\0';
+	*version++ = '\0';
 	target[strcspn(target, "?")] = '\0';
 	head->method = line;
 	head->path = target;
 	return strcmp(version, "HTTP/1.1") == 0 ? 0 : 505;
 }
 
-/* The value of a line "Name: value" if that is its name. */
-static const char *value_of(const char *line, const char *name)
+/* Returns the value of a "Name: value" line, or NULL if the header has another name. */
+static const char *header_value(const char *line, const char *name)
 {
 	size_t len = strlen(name);
 
-	return strncasecmp(line, name, len) == 0 && line[len] == ':'
-		       ? line + len + 1 + strspn(line + len + 1, " \t")
-		       : NULL;
+	if (strncasecmp(line, name, len) != 0 || line[len] != ':')
+		return NULL;
+	line += len + 1;
+	return line + strspn(line, " \t");
+}
+
+/* Returns 0, or 400 if the length is invalid or the request has already stated a length. */
+static int parse_content_length(const char *value, struct td_http_request_head *head)
+{
+	if (head->body_len != LENGTH_UNKNOWN)
+		return 400;
+	return td_parse_int64(value, 0, INT64_MAX, &head->body_len) ? 0 : 400;
 }
 
 static int parse_header(char *line, struct td_http_request_head *head)
 {
-	size_t name_len = strcspn(line, ": \t"), len = strlen(line);
+	size_t name_len = strcspn(line, ": \t");
+	size_t len = strlen(line);
 	const char *value;
 
 	if (name_len == 0 || line[name_len] != ':')
 		return 400;
 	while (line[len - 1] == ' ' || line[len - 1] == '\t')
 		line[--len] = '\0';
-	if ((value = value_of(line, "Content-Length")) != NULL)
-		return head->body_len < 0 && td_parse_int64(value, 0, INT64_MAX, &head->body_len)
-			       ? 0
-			       : 400;
-	if (value_of(line, "Transfer-Encoding"))
+	value = header_value(line, "Content-Length");
+	if (value)
+		return parse_content_length(value, head);
+	if (header_value(line, "Transfer-Encoding"))
 		return 411;
-	if ((value = value_of(line, "Connection")) != NULL && strcasestr(value, "close"))
-		head->last = true;
+	value = header_value(line, "Connection");
+	if (value && strcasestr(value, "close"))
+		head->closes_connection = true;
 	return 0;
 }
 
@@ -65,7 +83,7 @@ int td_http_request_head_parse(char *text, size_t len, struct td_http_request_he
 	char *line;
 	int status;
 
-	*ret = (struct td_http_request_head){.body_len = -1, .end = text + len};
+	*ret = (struct td_http_request_head){.body_len = LENGTH_UNKNOWN, .end = text + len};
 	if (strlen(text) != len)
 		return 400;
 	line = take_line(&text);
@@ -75,7 +93,7 @@ int td_http_request_head_parse(char *text, size_t len, struct td_http_request_he
 		line = take_line(&text);
 		status = line ? parse_header(line, ret) : 400;
 	}
-	if (ret->body_len < 0)
+	if (ret->body_len == LENGTH_UNKNOWN)
 		ret->body_len = 0;
 	return status;
 }
@@ -83,7 +101,7 @@ int td_http_request_head_parse(char *text, size_t len, struct td_http_request_he
 const char *td_http_request_head_find(const struct td_http_request_head *head, const char *name)
 {
 	for (const char *line = head->headers; line < head->end; line += strlen(line) + 1) {
-		const char *value = value_of(line, name);
+		const char *value = header_value(line, name);
 
 		if (value)
 			return value;

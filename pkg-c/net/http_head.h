@@ -1,5 +1,5 @@
-/* What stands before the body of a request, taken apart. Strict: what is not exactly as RFC 9112
- * wants it is refused, not guessed. */
+/* Parses the head of an HTTP/1.1 request: its request line and its headers (RFC 9112). The parser
+ * rejects a malformed head instead of guessing what it means. */
 #ifndef TD_NET_HTTP_HEAD_H
 #define TD_NET_HTTP_HEAD_H
 
@@ -9,17 +9,20 @@
 
 struct td_http_request_head {
 	const char *method;
-	const char *path; /* as it came, percent signs and all, without the query */
+	/* The path without the query. Percent escapes are not decoded. */
+	const char *path;
+	/* The header lines lie between these two pointers, separated by NUL bytes. */
 	const char *headers, *end;
 	int64_t body_len;
-	bool last; /* the client wants no other request on this connection */
+	/* The connection is closed after the response to this request. */
+	bool closes_connection;
 };
 
-/* text: all up to the empty line and with it, and a 0. It is cut up in place and must outlive *ret.
- * Returns 0, or the status to refuse the request with. */
+/* Parses text, which is the head including its final empty line, followed by a NUL byte. The parser
+ * modifies text, and *ret points into it. Returns 0, or an HTTP error status. */
 int td_http_request_head_parse(char *text, size_t len, struct td_http_request_head *ret);
 
-/* The value of the first header of that name; NULL: none. */
+/* Returns the value of the first header with this name, or NULL if there is none. */
 const char *td_http_request_head_find(const struct td_http_request_head *head, const char *name);
 
 #endif

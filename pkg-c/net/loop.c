@@ -1,13 +1,12 @@
-/* The event loop, over libevent.
+/* The event loop, built on libevent.
  *
- * A turn is one wait followed by the callbacks of everything that became ready. The clock is read
- * once per turn, when it is first asked for, and then stays: two callbacks of a turn never disagree
- * about the time, and a deadline computed by one is not in the past for the next.
+ * An iteration is one wait, followed by the callbacks of all that has become ready. The clock is
+ * read at its first use in an iteration, and then stays fixed. So the callbacks of an iteration
+ * never disagree about the time.
  *
- * libevent measures its timers by its own coarse clock, which can be some milliseconds behind ours.
- * A timer therefore remembers when it is due by our clock and waits on when libevent comes early:
- * fn never runs before td_loop_now_ms() >= (now when armed) + delay. Whoever compares deadlines
- * with td_loop_now_ms may rely on it. */
+ * libevent measures timers with a coarse clock, which can differ from this loop's clock by a few
+ * milliseconds. If libevent fires early, the timer waits for the remaining time. A timer's callback
+ * can therefore rely on td_loop_now_ms() having reached the time for which it was armed. */
 #include "net/loop.h"
 
 #include "base/memory.h"
@@ -18,9 +17,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* The longest single wait asked of libevent; longer timers go in steps. Keeps every timeval
- * conversion in range. */
-#define STEP_MS_MAX 86400000
+/* The longest timeout that is given to libevent, so that it always fits into a struct timeval. A
+ * longer timer waits several times. */
+#define WAIT_MS_MAX 86400000
 
 struct signal_watch {
 	struct signal_watch *next;
@@ -32,10 +31,10 @@ struct signal_watch {
 struct td_loop {
 	struct event_base *base;
 	struct signal_watch *signals;
-	bool stop;
-	/* When now_ms and wall_ms were read, by libevent: that stands still within a turn. One call
-	 * of libevent makes several turns while callbacks lead to others. */
-	struct timeval turn;
+	bool must_stop;
+	/* libevent's cached time when now_ms and wall_ms were read. It changes with each iteration,
+	 * also when one call of event_base_loop() runs several iterations. */
+	struct timeval cached_time;
 	int64_t now_ms;
 	int64_t wall_ms;
 };
@@ -48,7 +47,7 @@ struct td_timer {
 	void *userdata;
 };
 
-/* ---- the memory of libevent and OpenSSL ---- */
+/* ---- allocators for libevent and OpenSSL ---- */
 
 static void *alloc_for_openssl(size_t size, const char *file, int line)
 {
@@ -57,7 +56,7 @@ static void *alloc_for_openssl(size_t size, const char *file, int line)
 	return td_alloc(size);
 }
 
-static void *resize_for_openssl(void *memory, size_t size, const char *file, int line)
+static void *realloc_for_openssl(void *memory, size_t size, const char *file, int line)
 {
 	(void)file;
 	(void)line;
@@ -71,11 +70,12 @@ static void free_for_openssl(void *memory, const char *file, int line)
 	free(memory);
 }
 
-/* Before they are called for the first time. */
-__attribute__((constructor)) static void share_memory(void)
+/* Makes libevent and OpenSSL use this program's allocator. Both require that before their first
+ * allocation, so this function runs before main(). */
+__attribute__((constructor)) static void install_allocators(void)
 {
 	event_set_mem_functions(td_alloc, td_realloc, free);
-	(void)CRYPTO_set_mem_functions(alloc_for_openssl, resize_for_openssl, free_for_openssl);
+	(void)CRYPTO_set_mem_functions(alloc_for_openssl, realloc_for_openssl, free_for_openssl);
 }
 
 /* ---- the loop ---- */
@@ -85,9 +85,8 @@ struct td_loop *td_loop_new(void)
 	struct td_loop *loop = td_alloc(sizeof(*loop));
 
 	loop->base = event_base_new();
-	/* Writing to a connection that the other side has reset must be an error of that
-	 * connection, not the end of the process. Neither OpenSSL nor libevent can ask for that per
-	 * write. */
+	/* A write to a connection that the peer has reset must fail, and not kill the process.
+	 * Neither OpenSSL nor libevent can suppress SIGPIPE for a single write. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	return loop;
 }
@@ -108,18 +107,18 @@ struct td_loop *td_loop_free(struct td_loop *loop)
 
 void td_loop_run(struct td_loop *loop)
 {
-	while (!loop->stop) {
-		loop->turn = (struct timeval){0};
+	while (!loop->must_stop) {
+		loop->cached_time = (struct timeval){0};
+		/* If polling itself fails, the loop cannot wait for anything any more. */
 		if (event_base_loop(loop->base, EVLOOP_ONCE | EVLOOP_NO_EXIT_ON_EMPTY) < 0)
-			break; /* the kernel's poll itself fails: nothing can be waited for any more
-				*/
+			break;
 	}
-	loop->stop = false;
+	loop->must_stop = false;
 }
 
 void td_loop_stop(struct td_loop *loop)
 {
-	loop->stop = true;
+	loop->must_stop = true;
 	(void)event_base_loopbreak(loop->base);
 }
 
@@ -131,29 +130,30 @@ static int64_t clock_ms(clockid_t id)
 	return (int64_t)ts.tv_sec * 1000 + (int64_t)ts.tv_nsec / 1000000;
 }
 
-/* Outside of a turn, while the program is being put together, that goes on: the time is always
- * fresh. */
-static void read_time(struct td_loop *loop)
+/* Reads the clocks, unless they were read in this iteration. Outside of an iteration libevent
+ * caches no time, so the clocks are then read again. */
+static void update_time(struct td_loop *loop)
 {
-	struct timeval turn;
+	struct timeval libevent_time;
 
-	(void)event_base_gettimeofday_cached(loop->base, &turn);
-	if (turn.tv_sec == loop->turn.tv_sec && turn.tv_usec == loop->turn.tv_usec)
+	(void)event_base_gettimeofday_cached(loop->base, &libevent_time);
+	if (libevent_time.tv_sec == loop->cached_time.tv_sec &&
+	    libevent_time.tv_usec == loop->cached_time.tv_usec)
 		return;
-	loop->turn = turn;
+	loop->cached_time = libevent_time;
 	loop->now_ms = clock_ms(CLOCK_MONOTONIC);
 	loop->wall_ms = clock_ms(CLOCK_REALTIME);
 }
 
 int64_t td_loop_now_ms(struct td_loop *loop)
 {
-	read_time(loop);
+	update_time(loop);
 	return loop->now_ms;
 }
 
 int64_t td_loop_wall_ms(struct td_loop *loop)
 {
-	read_time(loop);
+	update_time(loop);
 	return loop->wall_ms;
 }
 
@@ -162,17 +162,20 @@ struct event_base *td_loop_event_base(struct td_loop *loop)
 	return loop->base;
 }
 
-static void wait_on(struct td_timer *timer)
-{
-	int64_t left = timer->due_ms - td_loop_now_ms(timer->loop);
-	struct timeval tv;
+/* ---- timers ---- */
 
-	if (left < 0)
-		left = 0;
-	if (left > STEP_MS_MAX)
-		left = STEP_MS_MAX;
-	tv = (struct timeval){.tv_sec = left / 1000, .tv_usec = left % 1000 * 1000};
-	(void)evtimer_add(timer->event, &tv);
+static void schedule(struct td_timer *timer)
+{
+	int64_t remaining_ms = timer->due_ms - td_loop_now_ms(timer->loop);
+	struct timeval timeout;
+
+	if (remaining_ms < 0)
+		remaining_ms = 0;
+	if (remaining_ms > WAIT_MS_MAX)
+		remaining_ms = WAIT_MS_MAX;
+	timeout = (struct timeval){.tv_sec = remaining_ms / 1000,
+				   .tv_usec = remaining_ms % 1000 * 1000};
+	(void)evtimer_add(timer->event, &timeout);
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *userdata)
@@ -182,7 +185,7 @@ static void on_timer(evutil_socket_t fd, short what, void *userdata)
 	(void)fd;
 	(void)what;
 	if (td_loop_now_ms(timer->loop) < timer->due_ms)
-		wait_on(timer);
+		schedule(timer);
 	else
 		timer->fn(timer->userdata);
 }
@@ -212,13 +215,15 @@ void td_timer_arm(struct td_timer *timer, int64_t delay_ms)
 	if (delay_ms < 0)
 		delay_ms = 0;
 	timer->due_ms = delay_ms > INT64_MAX - now ? INT64_MAX : now + delay_ms;
-	wait_on(timer);
+	schedule(timer);
 }
 
 void td_timer_disarm(struct td_timer *timer)
 {
 	(void)evtimer_del(timer->event);
 }
+
+/* ---- signals ---- */
 
 static void on_signal(evutil_socket_t signo, short what, void *userdata)
 {

@@ -1,6 +1,7 @@
-/* The event loop: the only place that waits and, with its clock, the only place that knows the
- * time. One thread. Callbacks may free or re-arm what called them. Time: one read per turn, so that
- * everything in a turn agrees. */
+/* The event loop, its timers and its clock. The program has one thread, and waits only here.
+ *
+ * All callbacks of a loop iteration see the same time. A timer's callback may free or arm that
+ * timer. */
 #ifndef TD_NET_LOOP_H
 #define TD_NET_LOOP_H
 
@@ -11,32 +12,41 @@ struct td_loop;
 struct td_timer;
 struct event_base;
 
+/* Also makes the process ignore SIGPIPE. */
 struct td_loop *td_loop_new(void);
-struct td_loop *
-td_loop_free(struct td_loop *loop); /* returns NULL; everything made on it must be gone */
 
-/* Runs until td_loop_stop. */
+/* Free the loop's timers, clients and servers first. Returns NULL. */
+struct td_loop *td_loop_free(struct td_loop *loop);
+
+/* Runs callbacks until td_loop_stop() is called. */
 void td_loop_run(struct td_loop *loop);
 void td_loop_stop(struct td_loop *loop);
 
-int64_t td_loop_now_ms(struct td_loop *loop);  /* monotonic */
-int64_t td_loop_wall_ms(struct td_loop *loop); /* unix time; may jump: only for showing and for
-						  deadlines given as dates */
+/* Returns the monotonic time. */
+int64_t td_loop_now_ms(struct td_loop *loop);
 
-struct event_base *td_loop_event_base(struct td_loop *loop); /* for net/ alone */
+/* Returns the Unix time. It can jump, so use it only to show dates or to compare with dates. */
+int64_t td_loop_wall_ms(struct td_loop *loop);
+
+/* Returns libevent's handle of the loop. Only the files of net/ may use it. */
+struct event_base *td_loop_event_base(struct td_loop *loop);
 
 typedef void (*td_timer_fn)(void *userdata);
 
-/* A one-shot timer, not armed. */
+/* Returns a timer that is not armed yet. It fires once each time it is armed. */
 struct td_timer *td_timer_new(struct td_loop *loop, td_timer_fn fn, void *userdata);
-struct td_timer *td_timer_free(struct td_timer *timer); /* NULL is fine; returns NULL */
-void td_timer_arm(struct td_timer *timer,
-		  int64_t delay_ms); /* replaces an earlier arming; 0 or less: next turn */
+
+/* Accepts NULL. Returns NULL. */
+struct td_timer *td_timer_free(struct td_timer *timer);
+
+/* Sets when the timer fires, and replaces an earlier setting. With a delay of 0 or less it fires in
+ * the next loop iteration. */
+void td_timer_arm(struct td_timer *timer, int64_t delay_ms);
 void td_timer_disarm(struct td_timer *timer);
 
 typedef void (*td_signal_fn)(int signo, void *userdata);
 
-/* Calls fn in the loop on each signo, until the loop is freed. */
+/* Calls fn from the loop each time the process gets the signal, until the loop is freed. */
 void td_loop_on_signal(struct td_loop *loop, int signo, td_signal_fn fn, void *userdata);
 
 #endif

@@ -1,6 +1,6 @@
-/* See tls.h. Certificates are rotated by replacing files (cert-manager, the kubelet's secret
- * volumes, which swap a symbolic link). Nobody tells us, so each new connection reads them: that
- * takes a small part of a handshake. */
+/* Loads the server's certificate into OpenSSL. cert-manager and the kubelet rotate a certificate
+ * by replacing its files, without a notification. So the files are read again for each connection,
+ * which costs little compared with the handshake. */
 #include "net/tls.h"
 
 #include "base/file.h"
@@ -13,12 +13,13 @@
 struct td_tls_server {
 	char *certificate_file;
 	char *key_file;
-	SSL_CTX *ctx; /* the last good one */
+	/* The context that was built from the last valid files. */
+	SSL_CTX *ctx;
 };
 
-/* Empties OpenSSL's queue as well: what stays there is taken for the failure of the next
- * connection. */
-static void explain(struct td_error *err, const char *path)
+/* Sets *err from OpenSSL's error queue, and clears the queue. An error that stayed there would be
+ * taken for a failure of the next connection. */
+static void take_openssl_error(struct td_error *err, const char *path)
 {
 	const char *reason = ERR_reason_error_string(ERR_peek_error());
 
@@ -26,65 +27,69 @@ static void explain(struct td_error *err, const char *path)
 	ERR_clear_error();
 }
 
-/* The certificate, and those of the authorities between it and one that clients know. */
-static bool use_chain(SSL_CTX *ctx, BIO *text)
+/* Loads the server's certificate, and the intermediate certificates that follow it. */
+static bool load_chain(SSL_CTX *ctx, BIO *text)
 {
 	X509 *certificate = PEM_read_bio_X509_AUX(text, NULL, NULL, NULL);
-	bool is_good = certificate && SSL_CTX_use_certificate(ctx, certificate) == 1;
+	bool is_valid = certificate && SSL_CTX_use_certificate(ctx, certificate) == 1;
 
 	X509_free(certificate);
-	while (is_good && (certificate = PEM_read_bio_X509(text, NULL, NULL, NULL))) {
-		is_good = SSL_CTX_add1_chain_cert(ctx, certificate) == 1;
+	while (is_valid && (certificate = PEM_read_bio_X509(text, NULL, NULL, NULL))) {
+		is_valid = SSL_CTX_add1_chain_cert(ctx, certificate) == 1;
 		X509_free(certificate);
 	}
-	if (is_good && ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-		return false; /* one of them is broken */
-	if (is_good)
-		ERR_clear_error(); /* that was the end */
-	return is_good;
+	if (!is_valid)
+		return false;
+	/* PEM_R_NO_START_LINE is the end of the file. Any other error is a damaged certificate. */
+	if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
+		return false;
+	ERR_clear_error();
+	return true;
 }
 
-static bool use_key(SSL_CTX *ctx, BIO *text)
+static bool load_key(SSL_CTX *ctx, BIO *text)
 {
-	static char no_password[] = ""; /* else a terminal would be asked */
+	/* Without a password, OpenSSL would prompt on the terminal for an encrypted key. */
+	static char no_password[] = "";
 	EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, NULL, no_password);
-	bool is_good =
+	bool is_valid =
 		key && SSL_CTX_use_PrivateKey(ctx, key) == 1 && SSL_CTX_check_private_key(ctx) == 1;
 
 	EVP_PKEY_free(key);
-	return is_good;
+	return is_valid;
 }
 
-static bool use_file(SSL_CTX *ctx, const char *path, bool (*use)(SSL_CTX *ctx, BIO *text),
-		     struct td_error *err)
+static bool load_file(SSL_CTX *ctx, const char *path, bool (*load)(SSL_CTX *ctx, BIO *text),
+		      struct td_error *err)
 {
 	char *text = td_file_read(path, TD_PEM_MAX, err);
 	BIO *bio = text ? BIO_new_mem_buf(text, -1) : NULL;
-	bool is_good = bio && use(ctx, bio);
+	bool is_valid = bio && load(ctx, bio);
 
-	if (text && !is_good)
-		explain(err, path);
+	if (text && !is_valid)
+		take_openssl_error(err, path);
 	BIO_free(bio);
 	td_secret_free(text);
-	return is_good;
+	return is_valid;
 }
 
-static SSL_CTX *make_context(const struct td_tls_server *tls, struct td_error *err)
+static SSL_CTX *new_context(const struct td_tls_server *tls, struct td_error *err)
 {
 	SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
 
 	if (!ctx || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1)
-		explain(err, "TLS");
-	else if (use_file(ctx, tls->certificate_file, use_chain, err) &&
-		 use_file(ctx, tls->key_file, use_key, err))
+		take_openssl_error(err, "TLS");
+	else if (load_file(ctx, tls->certificate_file, load_chain, err) &&
+		 load_file(ctx, tls->key_file, load_key, err))
 		return ctx;
 	SSL_CTX_free(ctx);
 	return NULL;
 }
 
-static void refresh(struct td_tls_server *tls, struct td_error *err)
+/* Replaces the context if the files are valid. Otherwise keeps it, and sets *err. */
+static void reload(struct td_tls_server *tls, struct td_error *err)
 {
-	SSL_CTX *ctx = make_context(tls, err);
+	SSL_CTX *ctx = new_context(tls, err);
 
 	if (!ctx)
 		return;
@@ -99,7 +104,7 @@ struct td_tls_server *td_tls_server_new(const char *certificate_file, const char
 
 	tls->certificate_file = td_strdup(certificate_file);
 	tls->key_file = td_strdup(key_file);
-	refresh(tls, err);
+	reload(tls, err);
 	return tls->ctx ? tls : td_tls_server_free(tls);
 }
 
@@ -116,6 +121,6 @@ struct td_tls_server *td_tls_server_free(struct td_tls_server *tls)
 
 SSL *td_tls_server_accept(struct td_tls_server *tls)
 {
-	refresh(tls, NULL);
+	reload(tls, NULL);
 	return SSL_new(tls->ctx);
 }

@@ -1,4 +1,5 @@
-/* The server side of TLS: one certificate that follows its files. For net/ alone. */
+/* The server side of TLS, with a certificate that is reloaded when its files change. Only the HTTP
+ * server uses it. */
 #ifndef TD_NET_TLS_H
 #define TD_NET_TLS_H
 
@@ -8,15 +9,16 @@
 
 struct td_tls_server;
 
-/* Reads the certificate chain and the key (PEM). NULL with *err set when they cannot be read or do
- * not fit together. */
+/* Reads the certificate chain and the key from PEM files. Returns NULL and sets *err if a file
+ * cannot be read, or if the key does not match the certificate. */
 struct td_tls_server *td_tls_server_new(const char *certificate_file, const char *key_file,
 					struct td_error *err);
-struct td_tls_server *
-td_tls_server_free(struct td_tls_server *tls); /* NULL is fine; returns NULL */
 
-/* One side of a new connection, by the files as they are now; while they make no sense (half
- * written, not yet a pair) the last good ones serve. The caller owns it. */
+/* Accepts NULL. Returns NULL. */
+struct td_tls_server *td_tls_server_free(struct td_tls_server *tls);
+
+/* Returns the TLS state for a new connection, which the caller owns. It uses the current files. If
+ * they are invalid, as in the middle of a rotation, it uses the last valid certificate. */
 SSL *td_tls_server_accept(struct td_tls_server *tls);
 
 #endif

@@ -31,7 +31,7 @@ static void head_is_taken_apart(void **state)
 	assert_string_equal(head.method, "PUT");
 	assert_string_equal(head.path, "/a/%2F");
 	assert_int_equal(head.body_len, 12);
-	assert_true(head.last);
+	assert_true(head.closes_connection);
 	assert_string_equal(td_http_request_head_find(&head, "authorization"), "Bearer a b");
 	assert_string_equal(td_http_request_head_find(&head, "Empty"), "");
 	assert_null(td_http_request_head_find(&head, "Auth"));
@@ -48,7 +48,7 @@ static void head_without_headers_is_whole(void **state)
 	assert_int_equal(parse("GET / HTTP/1.1\r\n\r\n", 18, &copy, &head), 0);
 	assert_string_equal(head.path, "/");
 	assert_int_equal(head.body_len, 0);
-	assert_false(head.last);
+	assert_false(head.closes_connection);
 	assert_null(td_http_request_head_find(&head, "Host"));
 	free(copy);
 }
