@@ -117,9 +117,9 @@ static const struct member *find_by_id(const struct survey *survey, const char *
 /* True if TiCDC has no coordinator, and no other capture that could become its coordinator. */
 static bool is_leaderless(const struct survey *survey)
 {
-	if (survey->capture_count == 0 && !survey->has_no_leader)
+	if (!survey->captures && !survey->has_no_leader)
 		return false;
-	for (size_t i = 0; i < survey->capture_count; i++)
+	for (size_t i = 0; survey->captures && i < survey->capture_count; i++)
 		if (survey->captures[i].is_coordinator)
 			return false;
 	for (size_t i = 0; i < survey->member_count; i++) {
