@@ -319,6 +319,9 @@ void td_check_start(struct check *check, struct td_clock *clock)
 	if (td_queue_is_busy(&check->call))
 		return;
 	if (!answers_locally) {
+		/* A skipped search of the namespace must not end the alarm that the last search
+		 * raised. */
+		check->incoming.stray_pods = check->answer.stray_pods;
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =
 			(struct td_check_result){.kind = TD_RESULT_SKIPPED, .key = check->sent_key};

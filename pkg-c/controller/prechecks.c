@@ -231,7 +231,7 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 							TD_CHECK_NAMESPACE, now_ms),
 		.error = "",
 	};
-	if (td_check_is_answered(prechecks, TD_CHECK_NAMESPACE))
+	if (ret->strays_are_known)
 		ret->stray_pods = prechecks->checks[TD_CHECK_NAMESPACE].answer.stray_pods;
 	if (ret->watch_matches)
 		td_streak_update(&prechecks->watch_lag, false, now_ms);

@@ -114,7 +114,8 @@ def scenario_controller_evicts_a_half_drained_pod_if_ticdc_has_no_coordinator():
 
 def scenario_controller_frees_the_drain_slot_for_a_terminating_pod():
     """That pod's own hook needs TiCDC's only drain slot, and has 30 s. No pod may stop with work."""
-    with rollout_of(pods=3, tables=150, own_hook=DRAINING_HOOK) as cluster:
+    slow_moves = ("--move-ms", "3000")
+    with rollout_of(pods=3, changefeeds=12, tables=120, own_hook=DRAINING_HOOK, sim_args=slow_moves) as cluster:
         begin_drain(cluster)
         coordinator = wait_for("another pod coordinates", lambda: {cluster.ticdc_owner_pod()} - {None, "ticdc-2"})
         other = Stop(cluster, min({"ticdc-0", "ticdc-1"} - coordinator)).delete()
