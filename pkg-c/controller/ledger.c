@@ -135,6 +135,9 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
+	/* A pod that runs no TiCDC is evicted without a DrainRequest. */
+	if (target->has_left && target->evicted && !target->drain_wall_ms)
+		target->drain_wall_ms = clock->wall_ms;
 	/* This process is not being drained, so any later drain of it is not the controller's. */
 	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
 		target->drain_asked = false;

@@ -85,6 +85,13 @@ static void name_request(char into[TD_NAME_MAX], const char *pod, const char *ui
 	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
 }
 
+/* True if the controller has created the request. If its pod vanishes at that moment, the next pod
+ * of that name takes it up. That drain must be finished like any other. */
+static bool is_own_request(const struct td_kube_object *request)
+{
+	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
+}
+
 static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 {
 	if (drain->is_drained)
@@ -108,14 +115,15 @@ static void read_request(const struct td_informer *drains, const struct td_kube_
 		const struct td_kube_object *open =
 			td_drainrequest_active_for_pod(drains, pod->name, pod->uid, "", &second);
 
-		ret->is_external = open && !td_drainrequest_of(open)->dry_run;
-		request = ret->is_external ? open : request;
+		if (open && !td_drainrequest_of(open)->dry_run)
+			request = open;
 	}
 	if (!request)
 		return;
 	drain = td_drainrequest_of(request);
 	(void)td_strlcpy_utf8(ret->name, sizeof(ret->name), request->name);
 	ret->uid = request->uid;
+	ret->is_external = !is_own_request(request);
 	ret->phase = phase_of(drain);
 	ret->created_wall_ms = drain->created_wall_ms;
 	ret->capture = ret->phase == TD_DRAIN_DONE ? drain->process : "";
@@ -223,9 +231,8 @@ static int64_t find_last_drain_wall_ms(const struct td_context *context)
 
 	for (size_t i = 0; (request = td_informer_at(context->drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(request);
-		bool is_own = strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
 
-		if (is_own && drain->created_wall_ms > last_ms &&
+		if (is_own_request(request) && drain->created_wall_ms > last_ms &&
 		    !td_pod_find(context->pods, drain->pod, drain->taken_by))
 			last_ms = drain->created_wall_ms;
 	}
@@ -333,7 +340,7 @@ static void set_probe_scope(struct td_observer *observer, const struct td_pod_sn
 	}
 	scope->follows_progress = replaces_pods &&
 				  observer->context->config->replication_wait_seconds > 0 &&
-				  td_pod_need(snapshot->mode, subject) == TD_NEED_NEW_POD;
+				  td_pod_need(snapshot->mode, subject) != TD_NEED_NOTHING;
 }
 
 static void observe_progress(struct td_observer *observer)

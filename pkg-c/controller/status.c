@@ -276,12 +276,13 @@ static bool needs_pod_list(const struct td_status_writer *writer, const struct t
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
+	/* Another controller may have overwritten this state because it knows better. */
+	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||
 	    plan->situation == TD_SITUATION_CHECK_UNANSWERED)
 		return false;
-	return writer->failures > 0 ||
-	       (is_ready_or_stalled && summary->state != writer->written.state);
+	return writer->failures > 0 || (is_ready_or_stalled && is_new_state);
 }
 
 enum td_status_sync td_status_sync(struct td_status_writer *writer,
