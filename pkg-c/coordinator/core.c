@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-#define PATIENCE_MS 3000
+#define FIRST_TIMEOUT_MS 3000
 #define SUSPENDED_MS 5000
-#define STRIKES 3 /* errors in a row, or one silence: then another way is tried */
+#define STRIKES_MAX 3 /* errors in a row, or one silence: then another way is tried */
 
 /* A core that is woken so much later than it wanted was suspended with the whole machine. An answer
  * to an earlier question may have waited all that time, so the question is asked again. */
@@ -31,7 +31,7 @@ static void set_clock(struct td_core *core, int64_t now_ms)
 
 /* What TiCDC, its captures and my process have said counts no more. Who my process is stays; what
  * it held at first, too, when it is already being drained. */
-static void forget_answers(struct td_core *core)
+static void forget_responses(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		core->polls[i] = (struct td_poll){.sent_ms = INT64_MIN, .failing_ms = INT64_MAX};
@@ -44,8 +44,8 @@ static void forget_answers(struct td_core *core)
 	core->has_slot = false;
 	core->progress_ms = core->now_ms;
 	core->peer_draining_ms = core->peer_marked_ms = 0;
-	if (core->hand_off.goal_ms != core->desired.since_ms)
-		core->hand_off = (struct td_hand_off){.goal_ms = core->desired.since_ms};
+	if (core->hand_off.desired_since_ms != core->desired.since_ms)
+		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
 	core->peer_loss.seen_ms = core->now_ms; /* a loss concerns no goal, and ages by itself */
 	core->moved_ms = INT64_MIN;
@@ -62,29 +62,29 @@ static void forget_process(struct td_core *core)
 	core->responded_ms = INT64_MIN;
 	core->proof_ms = INT64_MIN;
 	core->desired.requested = false;
-	forget_answers(core);
+	forget_responses(core);
 	td_peer_loss_reset(core);
-	core->hand_off = (struct td_hand_off){.goal_ms = core->desired.since_ms};
+	core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	td_core_become(core, TD_STATE_IDLE);
 }
 
-void td_core_init(struct td_core *core, const struct td_core_snapshot *memory, int64_t now_ms)
+void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms)
 {
 	*core = (struct td_core){
 		.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
 	forget_process(core);
-	if (!memory)
+	if (!snapshot)
 		return;
-	memcpy(core->status.id, memory->capture, sizeof(core->status.id));
-	core->status.liveness = memory->is_marked ? TD_DRAINING : TD_ALIVE;
-	core->responded_ms = memory->responded_ms ? memory->responded_ms : INT64_MIN;
-	core->initial = memory->initial;
-	core->initial_known = memory->is_marked;
-	if (memory->has_lost_peers)
-		core->peer_loss = memory->peer_loss;
+	memcpy(core->status.id, snapshot->capture, sizeof(core->status.id));
+	core->status.liveness = snapshot->is_marked ? TD_DRAINING : TD_ALIVE;
+	core->responded_ms = snapshot->responded_ms ? snapshot->responded_ms : INT64_MIN;
+	core->initial = snapshot->initial;
+	core->initial_known = snapshot->is_marked;
+	if (snapshot->has_lost_peers)
+		core->peer_loss = snapshot->peer_loss;
 	/* Which tables an interrupted round has moved is not remembered, so it counts as complete.
 	 */
-	core->hand_off = memory->hand_off;
+	core->hand_off = snapshot->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
 
@@ -118,30 +118,31 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->peers_terminating == b->peers_terminating;
 }
 
-void td_core_set_desired(struct td_core *core, const struct td_desired *goal, int64_t now_ms)
+void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms)
 {
 	const struct td_desired *old = &core->desired;
-	bool anew = (goal->hook_waits && !old->hook_waits) ||
-		    (goal->pod_terminating && !old->pod_terminating) ||
-		    (goal->requested && !old->requested) || (goal->dry_run && !old->dry_run) ||
-		    (!goal->pod_terminating && (goal->requested || goal->dry_run) &&
-		     goal->since_ms != old->since_ms);
+	bool is_new = (desired->hook_waits && !old->hook_waits) ||
+		      (desired->pod_terminating && !old->pod_terminating) ||
+		      (desired->requested && !old->requested) ||
+		      (desired->dry_run && !old->dry_run) ||
+		      (!desired->pod_terminating && (desired->requested || desired->dry_run) &&
+		       desired->since_ms != old->since_ms);
 
 	set_clock(core, now_ms);
-	if (goal->peers_terminating < old->peers_terminating) {
+	if (desired->peers_terminating < old->peers_terminating) {
 		core->peer_gone_ms = now_ms;
 		core->peers.has_drained = false; /* a drained pod is the first to go */
 		if (!core->peers.slot_pod_stays)
 			core->peers.slot_pod[0] = '\0'; /* it may be the one that has gone */
 	}
-	if (goal->peers_terminating != old->peers_terminating)
+	if (desired->peers_terminating != old->peers_terminating)
 		core->peers.has_terminating =
-			goal->peers_terminating; /* until TiCDC's list says that these have no
+			desired->peers_terminating; /* until TiCDC's list says that these have no
 						    capture */
-	core->desired = *goal;
-	if (anew && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED ||
-		     td_state_is_terminal(core->state))) {
-		forget_answers(core);
+	core->desired = *desired;
+	if (is_new && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED ||
+		       td_state_is_terminal(core->state))) {
+		forget_responses(core);
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	}
 }
@@ -150,10 +151,10 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *goal, in
 
 /* What an answer of this kind says is so since then, or since the last one if that is not long ago.
  */
-static void note(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
-		 bool is_so)
+static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
+			bool holds)
 {
-	if (!is_so)
+	if (!holds)
 		*since_ms = INT64_MAX;
 	else if (*since_ms == INT64_MAX ||
 		 core->now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
@@ -167,7 +168,7 @@ static void note_progress(struct td_core *core)
 	core->unmovable_ms = INT64_MAX;
 }
 
-static void take_counts(struct td_core *core, const struct td_work_counts *counts)
+static void store_counts(struct td_core *core, const struct td_work_counts *counts)
 {
 	if (counts->maintainers + counts->dispatchers <
 	    core->counts.maintainers + core->counts.dispatchers)
@@ -185,63 +186,64 @@ static void take_counts(struct td_core *core, const struct td_work_counts *count
 	core->initial_known = true;
 }
 
-static void take_others(struct td_core *core, const struct td_peers *others)
+static void store_peers(struct td_core *core, const struct td_peers *peers)
 {
-	if (strcmp(others->coordinator, core->peers.coordinator) != 0) {
+	if (strcmp(peers->coordinator, core->peers.coordinator) != 0) {
 		core->has_slot = false; /* a new one knows of no drain */
 		core->first_zero_ms = INT64_MAX;
 	}
-	core->peers = *others;
-	if (others->has_draining)
+	core->peers = *peers;
+	if (peers->has_draining)
 		core->peer_draining_ms = core->now_ms;
-	if (others->has_draining || others->has_drained)
+	if (peers->has_draining || peers->has_drained)
 		core->peer_marked_ms = core->now_ms;
-	note(core, TD_REQUEST_CAPTURES, &core->unregistered_ms, !others->registered);
-	note(core, TD_REQUEST_CAPTURES, &core->no_destination_ms, !others->available);
-	note(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !others->coordinator[0]);
+	track_since(core, TD_REQUEST_CAPTURES, &core->unregistered_ms, !peers->registered);
+	track_since(core, TD_REQUEST_CAPTURES, &core->no_destination_ms, !peers->available);
+	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
 }
 
 /* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown,
  * one such answer does not end a run of zeros. */
-static bool may_count_calls(const struct td_core *core, int64_t left)
+static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
-	       left == (core->remaining ? 0 : 10);
+	       remaining == (core->remaining ? 0 : 10);
 }
 
-static void take_left(struct td_core *core, int64_t left)
+static void store_remaining(struct td_core *core, int64_t remaining)
 {
-	if (left != 0)
+	if (remaining != 0)
 		core->first_zero_ms = INT64_MAX;
 	else if (core->first_zero_ms == INT64_MAX)
 		core->first_zero_ms = core->now_ms;
-	if (may_count_calls(core, left)) {
-		core->remaining = left;
-		note(core, TD_REQUEST_DRAIN, &core->zero_ms, true);
+	if (may_be_call_counter(core, remaining)) {
+		core->remaining = remaining;
+		track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, true);
 		return;
 	}
-	if (core->remaining < 0 || left < core->remaining ||
-	    (core->remaining == 1 && left > 1)) /* from 1 to more: it begins */
+	if (core->remaining < 0 || remaining < core->remaining ||
+	    (core->remaining == 1 && remaining > 1)) /* from 1 to more: it begins */
 		note_progress(core);
-	else if (left > core->remaining)
+	else if (remaining > core->remaining)
 		core->unmovable_ms = INT64_MAX; /* it counts again what it had forgotten */
-	core->remaining = left;
-	core->has_slot = core->has_slot || left > 1;
+	core->remaining = remaining;
+	core->has_slot = core->has_slot || remaining > 1;
 	if (core->family != TD_FAMILY_MANAGED) /* there the answer is ours */
 		core->no_coordinator_ms = INT64_MAX;
-	note(core, TD_REQUEST_DRAIN, &core->zero_ms, left == 0);
+	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
 	/* It answers the larger number of the two, and 1 at least. */
-	note(core, TD_REQUEST_DRAIN, &core->blocked_ms,
-	     left == 1 && (core->counts.maintainers > 1 || core->counts.dispatchers > 1 ||
-			   (core->status.liveness == TD_STOPPING && !core->has_slot)));
+	track_since(core, TD_REQUEST_DRAIN, &core->blocked_ms,
+		    remaining == 1 &&
+			    (core->counts.maintainers > 1 || core->counts.dispatchers > 1 ||
+			     (core->status.liveness == TD_STOPPING && !core->has_slot)));
 }
 
-static void take_moves(struct td_core *core, const struct td_response *answer)
+static void store_moves(struct td_core *core, const struct td_response *response)
 {
-	note(core, TD_REQUEST_MOVE, &core->unmovable_ms, answer->unmovable);
-	if (answer->moved)
+	track_since(core, TD_REQUEST_MOVE, &core->unmovable_ms, response->unmovable);
+	if (response->moved)
 		core->moved_ms = core->now_ms;
-	if (core->state == TD_STATE_HANDING_OFF && answer->covers_all) {
+	if (core->state == TD_STATE_HANDING_OFF && response->covers_all) {
 		core->hand_off.rounds++;
 		core->hand_off.began_ms = core->polls[TD_REQUEST_MOVE].sent_ms;
 		core->hand_off.ended_ms = core->now_ms;
@@ -250,7 +252,7 @@ static void take_moves(struct td_core *core, const struct td_response *answer)
 
 /* While this sidecar is cut off, the silence of a remote process says nothing about that process.
  */
-static void take_network(struct td_core *core, bool connected)
+static void store_network(struct td_core *core, bool connected)
 {
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
 
@@ -258,35 +260,35 @@ static void take_network(struct td_core *core, bool connected)
 		status->failing_ms = core->now_ms;
 }
 
-static void take(struct td_core *core, const struct td_response *answer)
+static void store_response(struct td_core *core, const struct td_response *response)
 {
-	td_peer_loss_observe(core, answer);
-	switch (answer->kind) {
+	td_peer_loss_observe(core, response);
+	switch (response->kind) {
 	case TD_REQUEST_STATUS:
-		core->status = answer->status;
+		core->status = response->status;
 		break;
 	case TD_REQUEST_COUNTS:
-		core->status = answer->status;
+		core->status = response->status;
 		core->polls[TD_REQUEST_STATUS].failing_ms = INT64_MAX;
-		take_counts(core, &answer->counts);
+		store_counts(core, &response->counts);
 		break;
 	case TD_REQUEST_SHARING:
-		core->shares_data = answer->shares_data;
+		core->shares_data = response->shares_data;
 		break;
 	case TD_REQUEST_CAPTURES:
-		take_others(core, &answer->peers);
+		store_peers(core, &response->peers);
 		break;
 	case TD_REQUEST_FAMILY:
-		core->family = answer->family;
+		core->family = response->family;
 		break;
 	case TD_REQUEST_DRAIN:
-		take_left(core, answer->remaining);
+		store_remaining(core, response->remaining);
 		break;
 	case TD_REQUEST_MOVE:
-		take_moves(core, answer);
+		store_moves(core, response);
 		break;
 	case TD_REQUEST_NETWORK:
-		take_network(core, answer->connected);
+		store_network(core, response->connected);
 		break;
 	case TD_REQUEST_PEERS:
 	case TD_REQUEST_RESIGN:
@@ -302,108 +304,110 @@ static bool may_take_long(enum td_request_kind kind)
 	       kind == TD_REQUEST_PEERS || kind == TD_REQUEST_NETWORK;
 }
 
-static void take_failure(struct td_core *core, enum td_request_kind kind, const char *why,
-			 unsigned strikes)
+static void record_failure(struct td_core *core, enum td_request_kind kind, const char *error,
+			   unsigned strikes)
 {
-	struct td_poll *ask = &core->polls[kind];
+	struct td_poll *poll = &core->polls[kind];
 
-	(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), why);
-	if (ask->failing_ms == INT64_MAX || core->now_ms - ask->failed_ms >= TD_STALE_MS)
-		ask->failing_ms = core->now_ms;
-	ask->failed_ms = core->now_ms;
+	(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), error);
+	if (poll->failing_ms == INT64_MAX || core->now_ms - poll->failed_ms >= TD_STALE_MS)
+		poll->failing_ms = core->now_ms;
+	poll->failed_ms = core->now_ms;
 	if (kind == TD_REQUEST_DRAIN)
 		core->first_zero_ms = INT64_MAX;
-	ask->strikes += strikes;
-	if (ask->strikes < STRIKES || may_take_long(kind))
+	poll->strikes += strikes;
+	if (poll->strikes < STRIKES_MAX || may_take_long(kind))
 		return;
-	ask->strikes = 0;
-	core->via_peer = !ask->via_peer;
+	poll->strikes = 0;
+	core->via_peer = !poll->via_peer;
 }
 
 /* The local process has reached etcd, so no other capture knows better: no reason for a detour. */
-static void take_no_leader(struct td_core *core, struct td_poll *ask)
+static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
-	ask->strikes = 0;
+	poll->strikes = 0;
 	core->via_peer = false;
 	if (core->no_coordinator_ms == INT64_MAX)
 		core->no_coordinator_ms = core->now_ms;
 }
 
-static bool tells_who(enum td_request_kind kind)
+static bool returns_status(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS;
 }
 
 /* TiCDC knows no capture of my id: it was given up as lost, or never joined. */
-static bool is_lost(const struct td_core *core, const struct td_response *answer)
+static bool is_unregistered(const struct td_core *core, const struct td_response *response)
 {
-	return answer->unknown_capture &&
+	return response->unknown_capture &&
 	       (core->state == TD_STATE_ASKING || core->state == TD_STATE_MOVING ||
 		core->state == TD_STATE_PROVING);
 }
 
-void td_core_handle_response(struct td_core *core, const struct td_response *answer, int64_t now_ms)
+void td_core_handle_response(struct td_core *core, const struct td_response *response,
+			     int64_t now_ms)
 {
-	struct td_poll *ask = &core->polls[answer->kind];
-	const char *why = answer->error;
+	struct td_poll *poll = &core->polls[response->kind];
+	const char *error = response->error;
 
 	set_clock(core, now_ms);
 	core->events++;
-	ask->in_flight = false;
-	if (ask->sent_event == 0)
+	poll->in_flight = false;
+	if (poll->sent_event == 0)
 		return; /* for another goal, about another process, or before a pause */
-	if (!why && tells_who(answer->kind)) {
-		if (!answer->status.id[0]) {
-			why = "the process has no capture id yet";
-		} else if (core->status.id[0] && strcmp(core->status.id, answer->status.id) != 0) {
+	if (!error && returns_status(response->kind)) {
+		if (!response->status.id[0]) {
+			error = "the process has no capture id yet";
+		} else if (core->status.id[0] &&
+			   strcmp(core->status.id, response->status.id) != 0) {
 			forget_process(core);
 			return;
 		}
 	}
-	if (answer->refused)
-		core->refused_ms = ask->sent_ms;
-	if (why) {
-		take_failure(core, answer->kind, why, 1);
-		if (answer->no_leader && !ask->via_peer)
-			take_no_leader(core, ask);
-		if (is_lost(core, answer))
+	if (response->refused)
+		core->refused_ms = poll->sent_ms;
+	if (error) {
+		record_failure(core, response->kind, error, 1);
+		if (response->no_leader && !poll->via_peer)
+			record_no_leader(core, poll);
+		if (is_unregistered(core, response))
 			td_core_become(core, TD_STATE_IDENTIFYING);
 		return;
 	}
-	ask->failing_ms = INT64_MAX;
-	ask->strikes = 0;
-	ask->fresh_ms = ask->sent_ms;
-	ask->fresh_event = ask->sent_event;
-	if (tells_who(answer->kind))
-		core->responded_ms = ask->sent_ms;
-	take(core, answer);
-	ask->received_ms = now_ms;
+	poll->failing_ms = INT64_MAX;
+	poll->strikes = 0;
+	poll->fresh_ms = poll->sent_ms;
+	poll->fresh_event = poll->sent_event;
+	if (returns_status(response->kind))
+		core->responded_ms = poll->sent_ms;
+	store_response(core, response);
+	poll->received_ms = now_ms;
 }
 
 /* ---- questions ---- */
 
 /* A question that hangs is given up for the next one, which may go another way. That one has all
  * the time that the owner gives it: a TiCDC that is slow would never be heard else. */
-static void lose_patience(struct td_core *core)
+static void time_out_first_attempts(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
-		struct td_poll *ask = &core->polls[i];
+		struct td_poll *poll = &core->polls[i];
 
-		if (!ask->in_flight || ask->failing_ms != INT64_MAX ||
+		if (!poll->in_flight || poll->failing_ms != INT64_MAX ||
 		    may_take_long((enum td_request_kind)i) ||
-		    !td_elapsed(core, ask->sent_ms, PATIENCE_MS))
+		    !td_elapsed(core, poll->sent_ms, FIRST_TIMEOUT_MS))
 			continue;
-		ask->in_flight = false;
-		take_failure(core, (enum td_request_kind)i, "no answer for 3 s", STRIKES);
+		poll->in_flight = false;
+		record_failure(core, (enum td_request_kind)i, "no answer for 3 s", STRIKES_MAX);
 	}
 }
 
-static void run(struct td_core *core)
+static void run_states(struct td_core *core)
 {
 	enum td_core_state before;
 
 	core->wake_ms = INT64_MAX;
-	lose_patience(core);
+	time_out_first_attempts(core);
 	do {
 		before = core->state;
 		for (int i = 0; i < TD_REQUEST_COUNT; i++)
@@ -415,18 +419,18 @@ static void run(struct td_core *core)
 /* True if TiCDC forwards such a request, so that any capture can be asked. */
 static bool is_forwarded(enum td_request_kind kind)
 {
-	return !tells_who(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS &&
+	return !returns_status(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS &&
 	       kind != TD_REQUEST_NETWORK;
 }
 
-static void ask(struct td_core *core, enum td_request_kind kind, struct td_request *ret)
+static void start_request(struct td_core *core, enum td_request_kind kind, struct td_request *ret)
 {
-	struct td_poll *ask = &core->polls[kind];
+	struct td_poll *poll = &core->polls[kind];
 
-	ask->in_flight = true;
-	ask->sent_ms = core->now_ms;
-	ask->sent_event = ++core->events;
-	ask->via_peer = core->via_peer && is_forwarded(kind);
+	poll->in_flight = true;
+	poll->sent_ms = core->now_ms;
+	poll->sent_event = ++core->events;
+	poll->via_peer = core->via_peer && is_forwarded(kind);
 	if (kind == TD_REQUEST_FAMILY) {
 		if (strcmp(core->family_of, core->peers.coordinator) != 0)
 			core->family = TD_FAMILY_UNKNOWN;
@@ -436,7 +440,8 @@ static void ask(struct td_core *core, enum td_request_kind kind, struct td_reque
 		core->resigns++;
 		core->has_slot = false;
 	}
-	*ret = (struct td_request){.kind = kind, .family = core->family, .via_peer = ask->via_peer};
+	*ret = (struct td_request){
+		.kind = kind, .family = core->family, .via_peer = poll->via_peer};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
 	if (kind == TD_REQUEST_MOVE && core->state == TD_STATE_HANDING_OFF) {
 		core->hand_off.begun = core->hand_off.rounds + 1;
@@ -447,12 +452,12 @@ static void ask(struct td_core *core, enum td_request_kind kind, struct td_reque
 bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_request *ret)
 {
 	set_clock(core, now_ms);
-	run(core);
+	run_states(core);
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		if (!core->polls[i].wanted || core->polls[i].in_flight ||
 		    (i == TD_REQUEST_DRAIN && td_core_yields_slot(core)))
 			continue;
-		ask(core, (enum td_request_kind)i, ret);
+		start_request(core, (enum td_request_kind)i, ret);
 		return true;
 	}
 	return false;

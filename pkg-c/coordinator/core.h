@@ -168,11 +168,11 @@ struct td_peer_loss {
 
 /* A round of a hand-off requests one move of each table that the local process holds. */
 struct td_hand_off {
-	int64_t goal_ms;  /* since_ms of the goal that this hand-off is for */
-	unsigned begun;	  /* rounds that have begun */
-	unsigned rounds;  /* rounds that are complete */
-	int64_t began_ms; /* when the last pass of the last round began */
-	int64_t ended_ms; /* when it had sent all its requests */
+	int64_t desired_since_ms; /* since_ms of the goal that this hand-off is for */
+	unsigned begun;		  /* rounds that have begun */
+	unsigned rounds;	  /* rounds that are complete */
+	int64_t began_ms;	  /* when the last pass of the last round began */
+	int64_t ended_ms;	  /* when it had sent all its requests */
 	/* Tables that TiCDC has put back since the first move. A lower bound: a table that comes
 	 * back while another leaves is not seen. */
 	uint32_t returned;
@@ -260,14 +260,14 @@ struct td_core_snapshot {
 	struct td_hand_off hand_off;
 };
 
-void td_core_init(struct td_core *core, const struct td_core_snapshot *memory,
+void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot,
 		  int64_t now_ms); /* memory: NULL for nothing */
 void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret);
 
 /* A hook that comes, a pod that begins to leave, a new request and a new dry run start anew,
  * whatever was found out before; but for a drain that goes on. Another process has no request until
  * its owner says so again. */
-void td_core_set_desired(struct td_core *core, const struct td_desired *goal, int64_t now_ms);
+void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms);
 
 bool td_desired_equal(const struct td_desired *a, const struct td_desired *b);
 
@@ -275,7 +275,7 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b);
 void td_core_capture_restarted(struct td_core *core, int64_t now_ms);
 
 bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_request *ret);
-void td_core_handle_response(struct td_core *core, const struct td_response *answer,
+void td_core_handle_response(struct td_core *core, const struct td_response *response,
 			     int64_t now_ms);
 int64_t td_core_wake_ms(const struct td_core *core); /* INT64_MAX: only when something happens */
 

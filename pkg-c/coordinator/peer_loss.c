@@ -67,26 +67,26 @@ static void observe_counts(struct td_core *core, const struct td_work_counts *co
 }
 
 /* True if a peer has served this response. In the managed family the drain call is local. */
-static bool is_sign_of_life(const struct td_core *core, const struct td_response *answer)
+static bool is_sign_of_life(const struct td_core *core, const struct td_response *response)
 {
-	const struct td_peers *others = &answer->peers;
+	const struct td_peers *peers = &response->peers;
 
-	if (answer->kind == TD_REQUEST_DRAIN)
+	if (response->kind == TD_REQUEST_DRAIN)
 		return core->family != TD_FAMILY_MANAGED && !core->status.is_coordinator;
-	if (answer->kind != TD_REQUEST_CAPTURES)
+	if (response->kind != TD_REQUEST_CAPTURES)
 		return false;
-	if (others->coordinator[0] && strcmp(others->coordinator, core->status.id) != 0)
+	if (peers->coordinator[0] && strcmp(peers->coordinator, core->status.id) != 0)
 		return true;
-	return others->available && !others->has_unresponsive;
+	return peers->available && !peers->has_unresponsive;
 }
 
-void td_peer_loss_observe(struct td_core *core, const struct td_response *answer)
+void td_peer_loss_observe(struct td_core *core, const struct td_response *response)
 {
-	if (answer->kind == TD_REQUEST_PEERS)
-		observe_probe(core, &answer->probe);
-	else if (answer->kind == TD_REQUEST_COUNTS)
-		observe_counts(core, &answer->counts);
-	else if (is_sign_of_life(core, answer))
+	if (response->kind == TD_REQUEST_PEERS)
+		observe_probe(core, &response->probe);
+	else if (response->kind == TD_REQUEST_COUNTS)
+		observe_counts(core, &response->counts);
+	else if (is_sign_of_life(core, response))
 		td_peer_loss_reset(core);
 }
 
@@ -123,9 +123,9 @@ bool td_peer_loss_is_confirmed(struct td_core *core)
 			td_poll_every(core, TD_REQUEST_PEERS, QUIET_MS);
 		return false;
 	}
-	td_poll_every(core, TD_REQUEST_PEERS, FOLLOW_MS);
+	td_poll_every(core, TD_REQUEST_PEERS, POLL_SLOW_MS);
 	/* After a pause of the whole machine the last probe is old. */
-	if (core->now_ms - loss->probed_ms > FOLLOW_MS + TD_PROBE_MS)
+	if (core->now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
 		return false;
 	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_left_ms, WORK_LEFT_MS);
 }

@@ -18,7 +18,7 @@
 void td_peer_loss_reset(struct td_core *core);
 
 /* Takes note of a successful response of any kind, before the core has stored it. */
-void td_peer_loss_observe(struct td_core *core, const struct td_response *answer);
+void td_peer_loss_observe(struct td_core *core, const struct td_response *response);
 
 /* True if the loss has lasted long enough to end the drain. Requests the probe when it is due. */
 bool td_peer_loss_is_confirmed(struct td_core *core);

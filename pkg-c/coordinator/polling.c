@@ -37,20 +37,21 @@ void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int6
 
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind)
 {
-	const struct td_poll *ask = &core->polls[kind];
+	const struct td_poll *poll = &core->polls[kind];
 
-	return ask->fresh_event > core->entered_event &&
-	       core->now_ms - ask->received_ms < TD_STALE_MS;
+	return poll->fresh_event > core->entered_event &&
+	       core->now_ms - poll->received_ms < TD_STALE_MS;
 }
 
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms)
 {
-	const struct td_poll *ask = &core->polls[kind];
+	const struct td_poll *poll = &core->polls[kind];
 
 	if (since_ms < core->entered_ms)
 		since_ms = core->entered_ms;
-	return ask->fresh_ms - since_ms >= span_ms && core->now_ms - ask->received_ms < TD_STALE_MS;
+	return poll->fresh_ms - since_ms >= span_ms &&
+	       core->now_ms - poll->received_ms < TD_STALE_MS;
 }
 
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms)

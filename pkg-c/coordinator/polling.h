@@ -9,9 +9,9 @@
 #define TD_STALE_MS 15000
 
 /* How often a question is asked. */
-#define EAGER_MS 250   /* its next answer may open the gate, or get TiCDC's drain slot */
-#define BRISK_MS 500   /* a state that should last only seconds waits for it */
-#define FOLLOW_MS 1000 /* its answer is progress */
+#define POLL_FAST_MS 250   /* its next answer may open the gate, or get TiCDC's drain slot */
+#define POLL_MEDIUM_MS 500 /* a state that should last only seconds waits for it */
+#define POLL_SLOW_MS 1000  /* its answer is progress */
 
 /* The only writer of core->state. */
 void td_core_become(struct td_core *core, enum td_core_state state);

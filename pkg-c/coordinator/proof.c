@@ -11,7 +11,7 @@
 #include "coordinator/polling.h"
 
 #define BROKER_REFRESH_MS 5200
-#define LONG_MS 15000
+#define BY_DURATION_MS 15000
 #define PLACING_MS                                                                                 \
 	1000 /* from a coordinator's decision to place a table until the metrics show it */
 
@@ -34,7 +34,7 @@ static bool has_been_empty_for(const struct td_core *core, int64_t span_ms)
 
 bool td_proof_by_duration(const struct td_core *core)
 {
-	return has_been_empty_for(core, LONG_MS);
+	return has_been_empty_for(core, BY_DURATION_MS);
 }
 
 /* The classic family has no event broker. It never marks a capture that held nothing, so there the
@@ -50,8 +50,8 @@ static bool is_settled(const struct td_core *core, bool is_first)
 
 void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts)
 {
-	uint32_t before = core->counts.brokers;
-	bool is_first = core->empty_ms == INT64_MAX || counts->brokers > before;
+	uint32_t brokers_before = core->counts.brokers;
+	bool is_first = core->empty_ms == INT64_MAX || counts->brokers > brokers_before;
 
 	core->counts = *counts;
 	if (is_first || td_work_counts_nonzero(counts))
@@ -60,7 +60,7 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		return;
 	if (is_first)
 		core->empty_ms = core->now_ms;
-	core->broker_fell = core->broker_fell || counts->brokers < before;
+	core->broker_fell = core->broker_fell || counts->brokers < brokers_before;
 	if (!is_settled(core, is_first))
 		core->settled_event = 0;
 	else if (!core->settled_event)
@@ -69,7 +69,7 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 
 /* What TiCDC thinks of a capture that it has drained. The classic family does not say it of one
  * that held nothing. */
-static bool is_marked(const struct td_core *core)
+static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
 }
@@ -87,28 +87,28 @@ static bool may_be_getting_work(const struct td_core *core)
 bool td_proof_is_complete(struct td_core *core)
 {
 	const struct td_poll *drain = &core->polls[TD_REQUEST_DRAIN];
-	int64_t made_ms = core->polls[TD_REQUEST_COUNTS].received_ms;
+	int64_t evidence_ms = core->polls[TD_REQUEST_COUNTS].received_ms;
 
 	if (may_be_getting_work(core))
 		core->settled_event = 0;
-	td_poll_every(core, TD_REQUEST_COUNTS, core->settled_event ? FOLLOW_MS : BRISK_MS);
+	td_poll_every(core, TD_REQUEST_COUNTS, core->settled_event ? POLL_SLOW_MS : POLL_MEDIUM_MS);
 	if (!core->settled_event)
 		return false;
 	td_poll_once_after(core, TD_REQUEST_DRAIN, core->settled_event);
-	td_poll_every(core, TD_REQUEST_DRAIN, EAGER_MS);
+	td_poll_every(core, TD_REQUEST_DRAIN, POLL_FAST_MS);
 	if (!td_proof_by_duration(core)) {
 		if (core->remaining != 0 || drain->fresh_event < core->settled_event)
 			return false;
-		if (!is_marked(core)) {
-			td_poll_every(core, TD_REQUEST_STATUS, BRISK_MS);
+		if (!is_reported_drained(core)) {
+			td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 			return false;
 		}
-		if (drain->fresh_ms < made_ms)
-			made_ms = drain->fresh_ms;
+		if (drain->fresh_ms < evidence_ms)
+			evidence_ms = drain->fresh_ms;
 	}
 	/* It is as old as the older half of it. */
-	if (core->now_ms - made_ms >= TD_PROOF_VALID_MS)
+	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
-	core->proof_ms = made_ms;
+	core->proof_ms = evidence_ms;
 	return true;
 }

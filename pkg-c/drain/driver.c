@@ -18,8 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STATUS_MS 1000	/* so long other captures have to give their status */
-#define NETWORK_MS 3000 /* the API server's time to show that the network works */
+#define PEER_STATUS_MS 1000 /* so long other captures have to give their status */
+#define NETWORK_MS 3000	    /* the API server's time to show that the network works */
 
 struct td_driver {
 	const struct td_context *context;
@@ -30,11 +30,11 @@ struct td_driver {
 
 	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
 	struct td_captures_probe
-		*survey; /* for the core, or for those who manage TiCDC: both learn from it */
-	bool surveys_by_detour;
-	struct td_executor *moves;    /* of tables that TiCDC does not move; NULL: of none */
-	struct td_ticdc_endpoint way; /* for their orders */
-	struct td_managed *managed;   /* NULL: TiCDC is not of this family, as far as is known */
+		*listing; /* for the core, or for those who manage TiCDC: both learn from it */
+	bool lists_via_peer;
+	struct td_executor *executor; /* of tables that TiCDC does not move; NULL: of none */
+	struct td_ticdc_endpoint move_endpoint; /* for their orders */
+	struct td_managed *managed; /* NULL: TiCDC is not of this family, as far as is known */
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
 	struct td_ledger ledger; /* of the hand-off's round */
@@ -42,34 +42,34 @@ struct td_driver {
 
 	struct td_nodes nodes;	/* by the last survey */
 	struct td_strv started; /* see td_peers_note_started */
-	size_t asked_node;	/* the last one that a detour went through */
-	unsigned detours;
-	char detour[TD_ADDRESS_MAX];
+	size_t node_cursor;	/* the last one that a detour went through */
+	unsigned pod_cursor;
+	char peer_address[TD_ADDRESS_MAX];
 	struct td_strv changefeeds; /* that have tables here, by the last answer */
 };
 
-static void look_later(struct td_driver *driver, int64_t delay_ms)
+static void schedule_tick(struct td_driver *driver, int64_t delay_ms)
 {
 	td_timer_arm(driver->timer, delay_ms);
 }
 
 /* ---- answers ---- */
 
-static struct td_response answer_of(enum td_request_kind kind, const struct td_error *err)
+static struct td_response response_of(enum td_request_kind kind, const struct td_error *err)
 {
 	return (struct td_response){.kind = kind, .error = err->code == TD_OK ? NULL : err->text};
 }
 
-static void take(struct td_driver *driver, const struct td_response *answer)
+static void deliver(struct td_driver *driver, const struct td_response *response)
 {
-	driver->calls[answer->kind] = NULL;
-	td_core_handle_response(&driver->core, answer, td_loop_now_ms(driver->context->loop));
-	look_later(driver, 0);
+	driver->calls[response->kind] = NULL;
+	td_core_handle_response(&driver->core, response, td_loop_now_ms(driver->context->loop));
+	schedule_tick(driver, 0);
 }
 
 /* A managed TiCDC does not know that a capture is being drained. */
-static void judge(const struct td_driver *driver, const char *capture,
-		  struct td_capture_status *status)
+static void apply_managed_liveness(const struct td_driver *driver, const char *capture,
+				   struct td_capture_status *status)
 {
 	int liveness = driver->managed ? td_managed_liveness(driver->managed, capture) : TD_ALIVE;
 
@@ -77,85 +77,87 @@ static void judge(const struct td_driver *driver, const char *capture,
 		status->liveness = liveness;
 }
 
-static void on_answer(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_response(const struct td_response *response, const struct td_error *err,
+			void *userdata)
 {
 	struct td_driver *driver = userdata;
-	struct td_response mine = *answer;
+	struct td_response adjusted = *response;
 
-	mine.no_leader = td_ticdc_is_no_leader(err);
-	judge(driver, mine.status.id, &mine.status);
-	mine.unknown_capture =
-		mine.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
-	if (mine.family == TD_FAMILY_MANAGED)
+	adjusted.no_leader = td_ticdc_is_no_leader(err);
+	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
+	adjusted.unknown_capture =
+		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
+	if (adjusted.family == TD_FAMILY_MANAGED)
 		td_driver_enable_managed(driver);
-	take(driver, &mine);
+	deliver(driver, &adjusted);
 }
 
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_driver *driver = userdata;
-	struct td_response answer = answer_of(TD_REQUEST_COUNTS, err);
+	struct td_response response = response_of(TD_REQUEST_COUNTS, err);
 
-	if (!answer.error) {
-		answer.status = load->status;
-		answer.counts = load->counts;
-		judge(driver, load->status.id, &answer.status);
+	if (!response.error) {
+		response.status = load->status;
+		response.counts = load->counts;
+		apply_managed_liveness(driver, load->status.id, &response.status);
 		td_strv_done(&driver->changefeeds);
 		td_strv_add(&driver->changefeeds, load->changefeeds[TD_WORK_DISPATCHERS],
 			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
 	}
-	take(driver, &answer);
+	deliver(driver, &response);
 }
 
 /* TiCDC never takes a drain back, so a silent capture keeps the liveness that it reported last. In
  * the managed family the Lease has the liveness. */
-static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *seen)
+static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =
-		td_node_find(driver->nodes.at, driver->nodes.count, seen->capture.id);
+		td_node_find(driver->nodes.at, driver->nodes.count, probed->capture.id);
 
-	if (before && seen->reachability == TD_PROBED_SILENT && !driver->managed)
-		seen->status.liveness = (int)before->reported;
+	if (before && probed->reachability == TD_PROBED_SILENT && !driver->managed)
+		probed->status.liveness = (int)before->reported;
 }
 
-static void on_survey(struct td_probed_capture *seen, size_t count,
-		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
+static void on_captures(struct td_probed_capture *probed, size_t count,
+			const struct td_strv *maintained, const struct td_error *err,
+			void *userdata)
 {
 	struct td_driver *driver = userdata;
-	struct td_response answer = answer_of(TD_REQUEST_CAPTURES, err);
-	struct td_peers *others = &answer.peers;
+	struct td_response response = response_of(TD_REQUEST_CAPTURES, err);
+	struct td_peers *peers = &response.peers;
 	struct td_nodes nodes = {.at = td_alloc(count * sizeof(*nodes.at))};
 
-	driver->survey = NULL;
+	driver->listing = NULL;
 	for (size_t i = 0; i < count; i++) {
-		recall_liveness(driver, &seen[i]);
-		judge(driver, seen[i].capture.id, &seen[i].status);
+		recall_liveness(driver, &probed[i]);
+		apply_managed_liveness(driver, probed[i].capture.id, &probed[i].status);
 	}
-	if (td_peers_summarize(driver->context, driver->core.status.id, seen, count, err, &nodes,
-			       others))
-		answer.error = NULL;
-	if (!answer.error && !others->registered && driver->surveys_by_detour)
-		answer.error = "another capture was asked, and does not list this pod's capture. "
-			       "It may belong to another "
-			       "TiCDC cluster";
-	if (!answer.error && count) {
+	if (td_peers_summarize(driver->context, driver->core.status.id, probed, count, err, &nodes,
+			       peers))
+		response.error = NULL;
+	if (!response.error && !peers->registered && driver->lists_via_peer)
+		response.error = "another capture was asked, and does not list this pod's capture. "
+				 "It may belong to another "
+				 "TiCDC cluster";
+	if (!response.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
-		td_peers_note_started(driver->context, seen, count, &driver->started);
+		td_peers_note_started(driver->context, probed, count, &driver->started);
 		if (driver->managed)
-			td_managed_observe(driver->managed, maintained, others);
+			td_managed_observe(driver->managed, maintained, peers);
 	} else {
 		free(nodes.at);
 	}
-	take(driver, &answer);
+	deliver(driver, &response);
 }
 
-static void on_passed(const struct td_response *answer, void *userdata)
+static void on_pass_finished(const struct td_response *response, void *userdata)
 {
 	struct td_driver *driver = userdata;
 
-	take(driver, answer);
-	driver->moves = td_executor_free(driver->moves);
+	deliver(driver, response);
+	driver->executor = td_executor_free(driver->executor);
 }
 
 static void on_probed(const struct td_peer_probe *probe, void *userdata)
@@ -163,7 +165,7 @@ static void on_probed(const struct td_peer_probe *probe, void *userdata)
 	struct td_driver *driver = userdata;
 
 	driver->prober = NULL;
-	take(driver, &(struct td_response){.kind = TD_REQUEST_PEERS, .probe = *probe});
+	deliver(driver, &(struct td_response){.kind = TD_REQUEST_PEERS, .probe = *probe});
 }
 
 /* Any response of the API server shows that the network works, also an error. */
@@ -173,18 +175,18 @@ static void on_network_checked(json_t *object, const struct td_error *err, void 
 
 	(void)object;
 	driver->network_check = NULL;
-	take(driver, &(struct td_response){.kind = TD_REQUEST_NETWORK,
-					   .connected = err->code == TD_OK || err->http_status});
+	deliver(driver, &(struct td_response){.kind = TD_REQUEST_NETWORK,
+					      .connected = err->code == TD_OK || err->http_status});
 }
 
 /* ---- questions ---- */
 
 /* A capture that may take work from mine, each time another one. NULL: none is known. */
-static const struct td_node *next_other(struct td_driver *driver)
+static const struct td_node *next_available_node(struct td_driver *driver)
 {
 	for (size_t i = 0; i < driver->nodes.count; i++) {
 		const struct td_node *node =
-			&driver->nodes.at[++driver->asked_node % driver->nodes.count];
+			&driver->nodes.at[++driver->node_cursor % driver->nodes.count];
 
 		if (node->liveness == TD_ALIVE && strcmp(node->id, driver->core.status.id) != 0)
 			return node;
@@ -200,34 +202,35 @@ static bool can_forward(const struct td_driver *driver, const struct td_kube_obj
 }
 
 /* One of these, else what listens at TiCDC's port in another pod. */
-static struct td_ticdc_endpoint make_detour(struct td_driver *driver)
+static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 {
-	const struct td_ticdc_endpoint *mine = &driver->context->process;
-	const struct td_node *other = next_other(driver);
+	const struct td_ticdc_endpoint *local = &driver->context->process;
+	const struct td_node *node = next_available_node(driver);
 	const struct td_kube_object *pod;
 
-	if (other) {
-		(void)td_strlcpy_utf8(driver->detour, sizeof(driver->detour), other->address);
-		return (struct td_ticdc_endpoint){.name = driver->detour};
+	if (node) {
+		(void)td_strlcpy_utf8(driver->peer_address, sizeof(driver->peer_address),
+				      node->address);
+		return (struct td_ticdc_endpoint){.name = driver->peer_address};
 	}
-	while ((pod = td_informer_at(driver->context->pods, driver->detours++)) &&
+	while ((pod = td_informer_at(driver->context->pods, driver->pod_cursor++)) &&
 	       !can_forward(driver, pod))
 		;
 	if (!pod) {
-		driver->detours = 0;
-		return *mine;
+		driver->pod_cursor = 0;
+		return *local;
 	}
-	td_pod_address(td_pod_of(pod)->ip, mine->connect_to, driver->detour);
-	return (struct td_ticdc_endpoint){.name = driver->detour};
+	td_pod_address(td_pod_of(pod)->ip, local->connect_to, driver->peer_address);
+	return (struct td_ticdc_endpoint){.name = driver->peer_address};
 }
 
-static void give_up(struct td_driver *driver, enum td_request_kind kind)
+static void cancel(struct td_driver *driver, enum td_request_kind kind)
 {
 	driver->calls[kind] = td_ticdc_cancel(driver->calls[kind]);
 	if (kind == TD_REQUEST_CAPTURES)
-		driver->survey = td_captures_probe_cancel(driver->survey);
+		driver->listing = td_captures_probe_cancel(driver->listing);
 	if (kind == TD_REQUEST_MOVE)
-		driver->moves = td_executor_free(driver->moves);
+		driver->executor = td_executor_free(driver->executor);
 	if (kind == TD_REQUEST_PEERS)
 		driver->prober = td_prober_cancel(driver->prober);
 	if (kind == TD_REQUEST_NETWORK)
@@ -235,16 +238,16 @@ static void give_up(struct td_driver *driver, enum td_request_kind kind)
 }
 
 /* One by one. False: nobody is known who could take them, or none is known. */
-static bool start_single_moves(struct td_driver *driver, const struct td_request *question,
+static bool start_single_moves(struct td_driver *driver, const struct td_request *request,
 			       const struct td_ticdc_endpoint *through)
 {
 	const struct td_executor_options options = {.context = driver->context,
-						    .process = &driver->way,
-						    .capture = question->capture,
-						    .family = question->family,
-						    .ledger = question->round ? &driver->ledger
-									      : NULL,
-						    .pass_finished = on_passed,
+						    .process = &driver->move_endpoint,
+						    .capture = request->capture,
+						    .family = request->family,
+						    .ledger =
+							    request->round ? &driver->ledger : NULL,
+						    .pass_finished = on_pass_finished,
 						    .userdata = driver};
 	bool is_counted = driver->core.polls[TD_REQUEST_COUNTS].fresh_ms > 0;
 	const struct td_capture_load load = {
@@ -252,20 +255,20 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 		.changefeed_counts[TD_WORK_DISPATCHERS] = driver->changefeeds.count,
 		.counts.dispatchers = is_counted ? driver->core.counts.dispatchers : UINT32_MAX};
 
-	if (!next_other(driver) || !driver->changefeeds.count)
+	if (!next_available_node(driver) || !driver->changefeeds.count)
 		return false;
-	if (question->round != driver->round)
+	if (request->round != driver->round)
 		td_ledger_done(&driver->ledger);
-	driver->round = question->round;
-	driver->way = *through;
-	driver->moves = td_executor_new(&options);
-	td_executor_set_destinations(driver->moves, driver->nodes.at, driver->nodes.count);
-	td_executor_observe(driver->moves, &load);
+	driver->round = request->round;
+	driver->move_endpoint = *through;
+	driver->executor = td_executor_new(&options);
+	td_executor_set_destinations(driver->executor, driver->nodes.at, driver->nodes.count);
+	td_executor_observe(driver->executor, &load);
 	return true;
 }
 
-static void survey(struct td_driver *driver, const struct td_ticdc_endpoint *through, bool detour,
-		   int64_t patience_ms)
+static void list_captures(struct td_driver *driver, const struct td_ticdc_endpoint *through,
+			  bool via_peer, int64_t timeout_ms)
 {
 	const struct td_captures_probe_options options = {
 		.ticdc = driver->context->ticdc,
@@ -273,16 +276,16 @@ static void survey(struct td_driver *driver, const struct td_ticdc_endpoint *thr
 		.through = through,
 		.except = driver->managed ? "" : driver->core.status.id,
 		.loads = driver->managed,
-		.timeout_ms = patience_ms};
+		.timeout_ms = timeout_ms};
 
-	driver->surveys_by_detour = detour;
-	driver->survey = td_captures_probe_start(&options, on_survey, driver);
+	driver->lists_via_peer = via_peer;
+	driver->listing = td_captures_probe_start(&options, on_captures, driver);
 }
 
-static void probe_peers(struct td_driver *driver, const struct td_request *question)
+static void probe_peers(struct td_driver *driver, const struct td_request *request)
 {
 	const struct td_prober_options options = {.context = driver->context,
-						  .capture = question->capture,
+						  .capture = request->capture,
 						  .nodes = &driver->nodes,
 						  .started = &driver->started};
 
@@ -291,78 +294,78 @@ static void probe_peers(struct td_driver *driver, const struct td_request *quest
 
 static void check_network(struct td_driver *driver)
 {
-	const struct td_kube_request request = {.verb = TD_KUBE_GET,
-						.resource = &td_pods,
-						.name = driver->context->pod_name,
-						.timeout_ms = NETWORK_MS};
+	const struct td_kube_request get = {.verb = TD_KUBE_GET,
+					    .resource = &td_pods,
+					    .name = driver->context->pod_name,
+					    .timeout_ms = NETWORK_MS};
 
 	driver->network_check =
-		td_kube_start(driver->context->kube, &request, on_network_checked, driver);
+		td_kube_start(driver->context->kube, &get, on_network_checked, driver);
 }
 
 /* The core's own questions come first, and their answers serve, too. */
-static void on_look_wanted(int64_t patience_ms, void *userdata)
+static void on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;
-	bool detour = driver->core.via_peer;
-	struct td_ticdc_endpoint peer = detour ? make_detour(driver) : driver->context->process;
+	bool via_peer = driver->core.via_peer;
+	struct td_ticdc_endpoint endpoint = via_peer ? pick_peer(driver) : driver->context->process;
 
-	if (!driver->survey)
-		survey(driver, &peer, detour, patience_ms);
+	if (!driver->listing)
+		list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
 /* Who moves work there is here, and answers at once. */
-static void ask_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
+static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
-	struct td_response answer = {.kind = TD_REQUEST_DRAIN};
+	struct td_response response = {.kind = TD_REQUEST_DRAIN};
 
 	td_driver_enable_managed(driver);
-	answer.remaining = td_managed_drain(driver->managed, through);
-	td_core_handle_response(&driver->core, &answer, td_loop_now_ms(driver->context->loop));
+	response.remaining = td_managed_drain(driver->managed, through);
+	td_core_handle_response(&driver->core, &response, td_loop_now_ms(driver->context->loop));
 }
 
 /* False: it could not even be asked. */
-static bool ask(struct td_driver *driver, const struct td_request *question)
+static bool send_request(struct td_driver *driver, const struct td_request *request)
 {
 	struct td_ticdc_client *ticdc = driver->context->ticdc;
-	struct td_ticdc_endpoint peer =
-		question->via_peer ? make_detour(driver) : driver->context->process;
-	struct td_ticdc_call **call = &driver->calls[question->kind];
+	struct td_ticdc_endpoint endpoint =
+		request->via_peer ? pick_peer(driver) : driver->context->process;
+	struct td_ticdc_call **call = &driver->calls[request->kind];
 
-	give_up(driver, question->kind);
-	switch (question->kind) {
+	cancel(driver, request->kind);
+	switch (request->kind) {
 	case TD_REQUEST_STATUS:
-		*call = td_ticdc_get_status(ticdc, &driver->context->process, on_answer, driver);
+		*call = td_ticdc_get_status(ticdc, &driver->context->process, on_response, driver);
 		break;
 	case TD_REQUEST_COUNTS:
-		*call = td_ticdc_get_load(ticdc, &driver->context->process, question->capture,
+		*call = td_ticdc_get_load(ticdc, &driver->context->process, request->capture,
 					  on_load, driver);
 		break;
 	case TD_REQUEST_SHARING:
-		*call = td_ticdc_get_data_sharing(ticdc, &driver->context->process, on_answer,
+		*call = td_ticdc_get_data_sharing(ticdc, &driver->context->process, on_response,
 						  driver);
 		break;
 	case TD_REQUEST_CAPTURES:
-		survey(driver, &peer, question->via_peer,
-		       driver->managed ? TD_LOADS_MS : STATUS_MS);
+		list_captures(driver, &endpoint, request->via_peer,
+			      driver->managed ? TD_LOADS_MS : PEER_STATUS_MS);
 		break;
 	case TD_REQUEST_FAMILY:
-		*call = td_ticdc_detect_family(ticdc, &peer, on_answer, driver);
+		*call = td_ticdc_detect_family(ticdc, &endpoint, on_response, driver);
 		break;
 	case TD_REQUEST_RESIGN:
-		*call = td_ticdc_post_resign(ticdc, &peer, on_answer, driver);
+		*call = td_ticdc_post_resign(ticdc, &endpoint, on_response, driver);
 		break;
 	case TD_REQUEST_DRAIN:
-		if (question->family == TD_FAMILY_MANAGED)
-			ask_managed(driver, &peer);
+		if (request->family == TD_FAMILY_MANAGED)
+			drain_managed(driver, &endpoint);
 		else
-			*call = td_ticdc_put_drain(ticdc, &peer, question->capture, on_answer,
+			*call = td_ticdc_put_drain(ticdc, &endpoint, request->capture, on_response,
 						   driver);
 		break;
 	case TD_REQUEST_MOVE:
-		return start_single_moves(driver, question, &peer);
+		return start_single_moves(driver, request, &endpoint);
 	case TD_REQUEST_PEERS:
-		probe_peers(driver, question);
+		probe_peers(driver, request);
 		break;
 	case TD_REQUEST_NETWORK:
 		check_network(driver);
@@ -373,29 +376,29 @@ static bool ask(struct td_driver *driver, const struct td_request *question)
 	return true;
 }
 
-static void turn(void *userdata)
+static void tick(void *userdata)
 {
 	struct td_driver *driver = userdata;
 	int64_t now_ms = td_loop_now_ms(driver->context->loop), wake_ms;
-	struct td_request question;
+	struct td_request request;
 
-	while (td_core_next_request(&driver->core, now_ms, &question)) {
-		const struct td_response nothing = {.kind = question.kind,
+	while (td_core_next_request(&driver->core, now_ms, &request)) {
+		const struct td_response failure = {.kind = request.kind,
 						    .error = "could not be asked"};
 
-		if (!ask(driver, &question))
-			td_core_handle_response(&driver->core, &nothing, now_ms);
+		if (!send_request(driver, &request))
+			td_core_handle_response(&driver->core, &failure, now_ms);
 	}
 	wake_ms = td_core_wake_ms(&driver->core);
 	if (wake_ms != INT64_MAX)
-		look_later(driver, wake_ms - now_ms);
+		schedule_tick(driver, wake_ms - now_ms);
 	driver->changed(driver->userdata);
 }
 
 /* ---- the rest ---- */
 
 struct td_driver *td_driver_new(const struct td_context *context,
-				const struct td_core_snapshot *memory,
+				const struct td_core_snapshot *snapshot,
 				void (*changed)(void *userdata), void *userdata)
 {
 	struct td_driver *driver = td_alloc(sizeof(*driver));
@@ -403,16 +406,16 @@ struct td_driver *td_driver_new(const struct td_context *context,
 	driver->context = context;
 	driver->changed = changed;
 	driver->userdata = userdata;
-	td_core_init(&driver->core, memory, td_loop_now_ms(context->loop));
-	driver->timer = td_timer_new(context->loop, turn, driver);
-	look_later(driver, 0);
+	td_core_init(&driver->core, snapshot, td_loop_now_ms(context->loop));
+	driver->timer = td_timer_new(context->loop, tick, driver);
+	schedule_tick(driver, 0);
 	return driver;
 }
 
 struct td_driver *td_driver_free(struct td_driver *driver)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
-		give_up(driver, (enum td_request_kind)i);
+		cancel(driver, (enum td_request_kind)i);
 	td_managed_free(driver->managed);
 	td_strv_done(&driver->changefeeds);
 	td_strv_done(&driver->started);
@@ -423,19 +426,19 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 	return NULL;
 }
 
-void td_driver_set_desired(struct td_driver *driver, const struct td_desired *goal)
+void td_driver_set_desired(struct td_driver *driver, const struct td_desired *desired)
 {
-	struct td_desired wanted = *goal;
+	struct td_desired complete = *desired;
 
-	wanted.is_remote = driver->context->is_remote;
-	td_core_set_desired(&driver->core, &wanted, td_loop_now_ms(driver->context->loop));
-	look_later(driver, 0);
+	complete.is_remote = driver->context->is_remote;
+	td_core_set_desired(&driver->core, &complete, td_loop_now_ms(driver->context->loop));
+	schedule_tick(driver, 0);
 }
 
 void td_driver_capture_restarted(struct td_driver *driver)
 {
 	td_core_capture_restarted(&driver->core, td_loop_now_ms(driver->context->loop));
-	look_later(driver, 0);
+	schedule_tick(driver, 0);
 }
 
 void td_driver_enable_managed(struct td_driver *driver)
@@ -443,7 +446,7 @@ void td_driver_enable_managed(struct td_driver *driver)
 	const struct td_managed_options options = {.context = driver->context,
 						   .core = &driver->core,
 						   .nodes = &driver->nodes,
-						   .request_probe = on_look_wanted,
+						   .request_probe = on_probe_requested,
 						   .userdata = driver};
 
 	if (!driver->managed)

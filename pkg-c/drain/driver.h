@@ -11,12 +11,12 @@ struct td_driver;
 /* changed: the core may be in another state, or know more. Called from the loop, never from inside
  * a function below. memory: see td_core_init(). */
 struct td_driver *td_driver_new(const struct td_context *context,
-				const struct td_core_snapshot *memory,
+				const struct td_core_snapshot *snapshot,
 				void (*changed)(void *userdata), void *userdata);
 struct td_driver *
 td_driver_free(struct td_driver *driver); /* gives up what is under way; returns NULL */
 
-void td_driver_set_desired(struct td_driver *driver, const struct td_desired *goal);
+void td_driver_set_desired(struct td_driver *driver, const struct td_desired *desired);
 void td_driver_capture_restarted(
 	struct td_driver *driver); /* TiCDC's container has started again */
 

@@ -63,15 +63,16 @@ static bool is_unreachable(const struct td_error *err)
 	       err->sys_errno == ETIMEDOUT;
 }
 
-static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
+static void on_status(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
 {
 	struct peer *peer = userdata;
 	struct td_prober *prober = peer->prober;
 	struct td_peer_probe *result = &prober->result;
 	/* Pods on the host network can share an address. */
-	bool is_local = err->code == TD_OK && strcmp(answer->status.id, prober->capture) == 0;
+	bool is_local = err->code == TD_OK && strcmp(response->status.id, prober->capture) == 0;
 	bool is_absent = is_local || err->sys_errno == ECONNREFUSED;
-	bool is_drained = !is_local && err->code == TD_OK && answer->status.liveness > TD_ALIVE;
+	bool is_drained = !is_local && err->code == TD_OK && response->status.liveness > TD_ALIVE;
 	bool has_no_response = err->code != TD_OK && !err->http_status;
 
 	peer->call = NULL;
@@ -124,7 +125,7 @@ static bool is_in_first_start(const struct td_prober_options *options,
 
 /* The pod's IP is dialled, because the DNS name of a lost pod may no longer resolve. */
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options,
-		      const struct td_kube_object *pod, const char *own)
+		      const struct td_kube_object *pod, const char *local_address)
 {
 	const struct peer facts = {.is_new = is_in_first_start(options, pod),
 				   .is_terminating = td_pod_is_terminating(pod)};
@@ -136,7 +137,7 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 		return;
 	}
 	for (size_t i = 0; i < options->nodes->count && !advertised; i++)
-		if (td_pod_has_address(pod, options->nodes->at[i].address, own))
+		if (td_pod_has_address(pod, options->nodes->at[i].address, local_address))
 			advertised = options->nodes->at[i].address;
 	td_pod_address(td_pod_of(pod)->ip,
 		       advertised ? advertised : options->context->process.connect_to, address);
@@ -162,7 +163,7 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 	const struct td_context *context = options->context;
 	const struct td_node *local =
 		td_node_find(options->nodes->at, options->nodes->count, options->capture);
-	const char *own = local ? local->address : "";
+	const char *local_address = local ? local->address : "";
 	struct td_prober *prober = td_alloc(sizeof(*prober));
 	const struct td_kube_object *pod;
 
@@ -172,16 +173,16 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 	(void)td_strlcpy_utf8(prober->capture, sizeof(prober->capture), options->capture);
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
 		if (strcmp(pod->name, context->pod_name) != 0 && !td_pod_of(pod)->is_meant_to_end)
-			probe_pod(prober, options, pod, own);
+			probe_pod(prober, options, pod, local_address);
 	for (size_t i = 0; i < options->nodes->count; i++) {
 		const struct td_node *node = &options->nodes->at[i];
 		const struct td_kube_object *host =
-			td_pod_for_address(context->pods, node->address, own);
+			td_pod_for_address(context->pods, node->address, local_address);
 
 		if (node != local && (!host || strcmp(host->name, context->pod_name) == 0))
-			send_request(
-				prober, &(struct td_ticdc_endpoint){.name = node->address},
-				(struct peer){.is_orphan = is_same_service(node->address, own)});
+			send_request(prober, &(struct td_ticdc_endpoint){.name = node->address},
+				     (struct peer){.is_orphan = is_same_service(node->address,
+										local_address)});
 	}
 	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
 	if (!prober->count && !prober->result.starting)

@@ -4,30 +4,30 @@
 #include <string.h>
 
 const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count,
-					     const char *mine, uint32_t ret_keep[TD_WORK_COUNT])
+					     const char *capture, uint32_t ret_keep[TD_WORK_COUNT])
 {
-	const struct td_node *poor = td_node_find(nodes, count, mine);
+	const struct td_node *local = td_node_find(nodes, count, capture);
 
-	for (int work = 0; poor && work < TD_WORK_COUNT; work++) {
-		const struct td_node *rich = poor;
-		uint64_t sum = 0, sharers = 0;
+	for (int work = 0; local && work < TD_WORK_COUNT; work++) {
+		const struct td_node *busiest = local;
+		uint64_t sum = 0, alive = 0;
 		uint32_t surplus, share;
 
 		for (size_t i = 0; i < count; i++) {
 			if (nodes[i].liveness != TD_ALIVE)
 				continue;
 			sum += nodes[i].load[work];
-			sharers++;
-			if (nodes[i].load[work] > rich->load[work])
-				rich = &nodes[i];
+			alive++;
+			if (nodes[i].load[work] > busiest->load[work])
+				busiest = &nodes[i];
 		}
-		surplus = rich->load[work] - poor->load[work];
-		if (surplus <= 1 || surplus <= rich->load[work] / 10)
+		surplus = busiest->load[work] - local->load[work];
+		if (surplus <= 1 || surplus <= busiest->load[work] / 10)
 			continue;
-		share = (uint32_t)((sum + sharers - 1) / sharers);
+		share = (uint32_t)((sum + alive - 1) / alive);
 		ret_keep[TD_WORK_MAINTAINERS] = ret_keep[TD_WORK_DISPATCHERS] = UINT32_MAX;
-		ret_keep[work] = share < rich->load[work] ? share : rich->load[work] - 1;
-		return rich;
+		ret_keep[work] = share < busiest->load[work] ? share : busiest->load[work] - 1;
+		return busiest;
 	}
 	return NULL;
 }

@@ -9,6 +9,6 @@
  * load is even. A move is a short pause in a table's replication, so a tenth more or less is even
  * enough. */
 const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count,
-					     const char *mine, uint32_t ret_keep[TD_WORK_COUNT]);
+					     const char *capture, uint32_t ret_keep[TD_WORK_COUNT]);
 
 #endif

@@ -3,60 +3,60 @@
 
 #include <string.h>
 
-static bool is_stopping(const struct td_drain_state *record, const char *capture)
+static bool is_stopping(const struct td_drain_state *state, const char *capture)
 {
-	for (size_t i = 0; i < record->stopping_count; i++)
-		if (strcmp(record->stopping[i], capture) == 0)
+	for (size_t i = 0; i < state->stopping_count; i++)
+		if (strcmp(state->stopping[i], capture) == 0)
 			return true;
 	return false;
 }
 
-enum td_liveness td_drain_state_liveness(const struct td_drain_state *record, const char *capture)
+enum td_liveness td_drain_state_liveness(const struct td_drain_state *state, const char *capture)
 {
-	if (is_stopping(record, capture))
+	if (is_stopping(state, capture))
 		return TD_STOPPING;
-	return capture[0] && strcmp(record->target, capture) == 0 ? TD_DRAINING : TD_ALIVE;
+	return capture[0] && strcmp(state->target, capture) == 0 ? TD_DRAINING : TD_ALIVE;
 }
 
-bool td_drain_state_begin(struct td_drain_state *record, const char *capture, int64_t wall_ms,
-			  const struct td_work_counts *holds)
+bool td_drain_state_begin(struct td_drain_state *state, const char *capture, int64_t wall_ms,
+			  const struct td_work_counts *counts)
 {
-	if (record->target[0] || td_drain_state_liveness(record, capture) != TD_ALIVE)
+	if (state->target[0] || td_drain_state_liveness(state, capture) != TD_ALIVE)
 		return false;
-	memcpy(record->target, capture, strlen(capture) + 1);
-	record->start_wall_ms = wall_ms;
-	record->initial = *holds;
+	memcpy(state->target, capture, strlen(capture) + 1);
+	state->start_wall_ms = wall_ms;
+	state->initial = *counts;
 	return true;
 }
 
-static void end_target(struct td_drain_state *record)
+static void end_target(struct td_drain_state *state)
 {
-	record->target[0] = '\0';
-	record->start_wall_ms = 0;
-	record->initial = (struct td_work_counts){0};
+	state->target[0] = '\0';
+	state->start_wall_ms = 0;
+	state->initial = (struct td_work_counts){0};
 }
 
-void td_drain_state_mark_stopping(struct td_drain_state *record, const char *capture)
+void td_drain_state_mark_stopping(struct td_drain_state *state, const char *capture)
 {
-	if (is_stopping(record, capture))
+	if (is_stopping(state, capture))
 		return;
-	if (record->stopping_count == TD_STOPPING_MAX) /* the oldest makes room */
-		memmove(record->stopping[0], record->stopping[1],
-			--record->stopping_count * sizeof(record->stopping[0]));
-	memcpy(record->stopping[record->stopping_count++], capture, strlen(capture) + 1);
-	if (strcmp(record->target, capture) == 0)
-		end_target(record);
+	if (state->stopping_count == TD_STOPPING_MAX) /* the oldest makes room */
+		memmove(state->stopping[0], state->stopping[1],
+			--state->stopping_count * sizeof(state->stopping[0]));
+	memcpy(state->stopping[state->stopping_count++], capture, strlen(capture) + 1);
+	if (strcmp(state->target, capture) == 0)
+		end_target(state);
 }
 
-void td_drain_state_prune(struct td_drain_state *record, const struct td_node *registered,
+void td_drain_state_prune(struct td_drain_state *state, const struct td_node *registered,
 			  size_t count)
 {
 	size_t kept = 0;
 
-	for (size_t i = 0; i < record->stopping_count; i++)
-		if (td_node_find(registered, count, record->stopping[i]))
-			memmove(record->stopping[kept++], record->stopping[i], TD_ID_MAX);
-	record->stopping_count = kept;
-	if (count == 1 || !td_node_find(registered, count, record->target))
-		end_target(record);
+	for (size_t i = 0; i < state->stopping_count; i++)
+		if (td_node_find(registered, count, state->stopping[i]))
+			memmove(state->stopping[kept++], state->stopping[i], TD_ID_MAX);
+	state->stopping_count = kept;
+	if (count == 1 || !td_node_find(registered, count, state->target))
+		end_target(state);
 }

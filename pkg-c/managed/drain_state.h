@@ -20,19 +20,19 @@ struct td_drain_state {
 	size_t stopping_count;
 };
 
-enum td_liveness td_drain_state_liveness(const struct td_drain_state *record, const char *capture);
+enum td_liveness td_drain_state_liveness(const struct td_drain_state *state, const char *capture);
 
 /* Alive to Draining. False: it is not Alive, or another one is Draining. */
-bool td_drain_state_begin(struct td_drain_state *record, const char *capture, int64_t wall_ms,
-			  const struct td_work_counts *holds);
+bool td_drain_state_begin(struct td_drain_state *state, const char *capture, int64_t wall_ms,
+			  const struct td_work_counts *counts);
 
 /* To Stopping: it is empty, shuts down, or its drain has to give way to another one. It gets
  * nothing in any case. */
-void td_drain_state_mark_stopping(struct td_drain_state *record, const char *capture);
+void td_drain_state_mark_stopping(struct td_drain_state *state, const char *capture);
 
 /* Captures that are not registered any more are forgotten: a target that has crashed, too. A target
  * that is the only one left is Alive again, so that work can run at all. */
-void td_drain_state_prune(struct td_drain_state *record, const struct td_node *registered,
+void td_drain_state_prune(struct td_drain_state *state, const struct td_node *registered,
 			  size_t count);
 
 #endif

@@ -16,7 +16,7 @@
 #define QUIET_MS 30000
 #define ROUND_MS 3000
 #define JOB_MS (5 * 60 * 1000) /* then it is left for the next time, and the Lease to others */
-#define PATIENCE_MS 30000
+#define PROBE_TIMEOUT_MS 30000
 
 struct td_idle_schedulers {
 	const struct td_managed_options *options;
@@ -31,223 +31,223 @@ struct td_idle_schedulers {
 	struct td_ticdc_call *listing;
 	struct td_strv running; /* changefeeds that should have a maintainer, sorted */
 	struct td_strv missing; /* those that had none in the last look, sorted */
-	bool looks;		/* all captures are to be looked at */
-	struct td_executor *moves;
+	bool awaits_probe;	/* all captures are to be looked at */
+	struct td_executor *executor;
 	char source[TD_ADDRESS_MAX]; /* of work for my capture; "": from nowhere */
 	struct td_ticdc_endpoint peer;
 };
 
-static int64_t now(const struct td_idle_schedulers *upkeep)
+static int64_t now(const struct td_idle_schedulers *idle)
 {
-	return td_loop_now_ms(upkeep->options->context->loop);
+	return td_loop_now_ms(idle->options->context->loop);
 }
 
-void td_idle_schedulers_stop(struct td_idle_schedulers *upkeep)
+void td_idle_schedulers_stop(struct td_idle_schedulers *idle)
 {
-	upkeep->looks = false;
-	upkeep->listing = td_ticdc_cancel(upkeep->listing);
-	upkeep->moves = td_executor_free(upkeep->moves);
-	td_strv_done(&upkeep->running);
-	td_strv_done(&upkeep->missing);
+	idle->awaits_probe = false;
+	idle->listing = td_ticdc_cancel(idle->listing);
+	idle->executor = td_executor_free(idle->executor);
+	td_strv_done(&idle->running);
+	td_strv_done(&idle->missing);
 }
 
 /* ---- moves ---- */
 
-static void on_seen(const struct td_capture_load *load, void *userdata)
+static void on_load(const struct td_capture_load *load, void *userdata)
 {
-	struct td_idle_schedulers *upkeep = userdata;
+	struct td_idle_schedulers *idle = userdata;
 
-	if (!load || td_executor_is_done(upkeep->moves))
-		upkeep->moves = td_executor_free(upkeep->moves); /* the next look decides */
+	if (!load || td_executor_is_done(idle->executor))
+		idle->executor = td_executor_free(idle->executor); /* the next look decides */
 }
 
 /* from: NULL: nowhere; then td_executor_observe() tells what is there. */
-static void begin_moves(struct td_idle_schedulers *upkeep, const struct td_node *from,
+static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
-	const struct td_executor_options options = {.context = upkeep->options->context,
-						    .process = &upkeep->options->context->process,
-						    .source = from ? &upkeep->peer : NULL,
+	const struct td_executor_options options = {.context = idle->options->context,
+						    .process = &idle->options->context->process,
+						    .source = from ? &idle->peer : NULL,
 						    .capture = from ? from->id : "",
 						    .keep = keep,
 						    .family = TD_FAMILY_MANAGED,
-						    .observed = on_seen,
-						    .userdata = upkeep};
+						    .observed = on_load,
+						    .userdata = idle};
 
-	(void)td_strlcpy_utf8(upkeep->source, sizeof(upkeep->source), from ? from->address : "");
-	upkeep->peer = (struct td_ticdc_endpoint){.name = upkeep->source};
-	upkeep->moves = td_executor_new(&options);
+	(void)td_strlcpy_utf8(idle->source, sizeof(idle->source), from ? from->address : "");
+	idle->peer = (struct td_ticdc_endpoint){.name = idle->source};
+	idle->executor = td_executor_new(&options);
 }
 
-static bool has(const struct td_strv *sorted, const char *name)
+static bool contains(const struct td_strv *sorted, const char *name)
 {
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
 /* A maintainer that moves is nowhere for a moment: absent is what two looks have missed. True while
  * one misses any. */
-static bool place_absent(struct td_idle_schedulers *upkeep, const struct td_strv *maintained)
+static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
-	const char **absent = td_alloc(upkeep->running.count * sizeof(*absent));
+	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
 	struct td_capture_load load = {.changefeeds = {absent}};
 	struct td_strv missing = {0};
 
-	for (size_t i = 0; i < upkeep->running.count; i++) {
-		const char *name = upkeep->running.at[i];
+	for (size_t i = 0; i < idle->running.count; i++) {
+		const char *name = idle->running.at[i];
 
-		if (has(maintained, name))
+		if (contains(maintained, name))
 			continue;
 		td_strv_add(&missing, &name, 1);
-		if (has(&upkeep->missing, name))
+		if (contains(&idle->missing, name))
 			absent[load.counts.maintainers++] = name;
 	}
-	td_strv_done(&upkeep->missing);
-	upkeep->missing = missing;
-	if (missing.count && !upkeep->moves && td_lease_view(upkeep->lease)->is_held_locally)
-		begin_moves(upkeep, NULL, NULL);
-	if (missing.count && upkeep->moves) {
+	td_strv_done(&idle->missing);
+	idle->missing = missing;
+	if (missing.count && !idle->executor && td_lease_view(idle->lease)->is_held_locally)
+		begin_moves(idle, NULL, NULL);
+	if (missing.count && idle->executor) {
 		load.changefeed_counts[TD_WORK_MAINTAINERS] = load.counts.maintainers;
-		td_executor_set_destinations(upkeep->moves, upkeep->options->nodes->at,
-					     upkeep->options->nodes->count);
-		td_executor_observe(upkeep->moves, &load);
+		td_executor_set_destinations(idle->executor, idle->options->nodes->at,
+					     idle->options->nodes->count);
+		td_executor_observe(idle->executor, &load);
 	}
 	free(absent);
 	return missing.count > 0;
 }
 
-static bool take_share(struct td_idle_schedulers *upkeep)
+static bool take_share(struct td_idle_schedulers *idle)
 {
-	const struct td_nodes *nodes = upkeep->options->nodes;
-	const struct td_node *mine = td_node_find(nodes->at, nodes->count, upkeep->capture), *rich;
+	const struct td_nodes *nodes = idle->options->nodes;
+	const struct td_node *local = td_node_find(nodes->at, nodes->count, idle->capture), *source;
 	uint32_t keep[TD_WORK_COUNT];
 
-	if (!mine || mine->liveness != TD_ALIVE)
+	if (!local || local->liveness != TD_ALIVE)
 		return false;
-	upkeep->is_share_due = upkeep->is_share_due || (!mine->load[0] && !mine->load[1]);
-	rich = upkeep->is_share_due
-		       ? td_balance_pick_source(nodes->at, nodes->count, upkeep->capture, keep)
-		       : NULL;
-	if (!rich || !td_lease_view(upkeep->lease)->is_held_locally)
-		return rich != NULL;
-	begin_moves(upkeep, rich, keep);
-	td_executor_set_destinations(upkeep->moves, mine, 1);
+	idle->is_share_due = idle->is_share_due || (!local->load[0] && !local->load[1]);
+	source = idle->is_share_due
+			 ? td_balance_pick_source(nodes->at, nodes->count, idle->capture, keep)
+			 : NULL;
+	if (!source || !td_lease_view(idle->lease)->is_held_locally)
+		return source != NULL;
+	begin_moves(idle, source, keep);
+	td_executor_set_destinations(idle->executor, local, 1);
 	return true;
 }
 
 /* ---- rounds ---- */
 
 /* A capture that has left the cluster leaves the record. */
-static void end(struct td_idle_schedulers *upkeep)
+static void finish_job(struct td_idle_schedulers *idle)
 {
-	struct td_drain_state record = td_lease_view(upkeep->lease)->state;
+	struct td_drain_state state = td_lease_view(idle->lease)->state;
 
-	td_drain_state_prune(&record, upkeep->options->nodes->at, upkeep->options->nodes->count);
-	if (td_lease_view(upkeep->lease)->is_held_locally || record.target[0] == '\0')
-		td_lease_write(upkeep->lease, false, &record);
-	upkeep->is_due = upkeep->is_share_due = false;
-	upkeep->moves = td_executor_free(upkeep->moves);
+	td_drain_state_prune(&state, idle->options->nodes->at, idle->options->nodes->count);
+	if (td_lease_view(idle->lease)->is_held_locally || state.target[0] == '\0')
+		td_lease_write(idle->lease, false, &state);
+	idle->is_due = idle->is_share_due = false;
+	idle->executor = td_executor_free(idle->executor);
 }
 
-void td_idle_schedulers_observe(struct td_idle_schedulers *upkeep, const struct td_strv *maintained)
+void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
-	const struct td_lease_view *lease = td_lease_view(upkeep->lease);
+	const struct td_lease_view *lease = td_lease_view(idle->lease);
 
-	if (!upkeep->looks || !maintained)
+	if (!idle->awaits_probe || !maintained)
 		return;
-	upkeep->looks = false;
-	if (!place_absent(upkeep, maintained)) {
-		upkeep->moves = td_executor_free(upkeep->moves);
-		if (!take_share(upkeep)) {
-			end(upkeep);
+	idle->awaits_probe = false;
+	if (!place_absent(idle, maintained)) {
+		idle->executor = td_executor_free(idle->executor);
+		if (!take_share(idle)) {
+			finish_job(idle);
 			return;
 		}
 	}
 	if (!lease->is_held_locally)
-		td_lease_write(upkeep->lease, true, &lease->state);
+		td_lease_write(idle->lease, true, &lease->state);
 }
 
-static void on_running(const struct td_changefeed *changefeeds, size_t count,
-		       const struct td_error *err, void *userdata)
+static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
+			   const struct td_error *err, void *userdata)
 {
-	struct td_idle_schedulers *upkeep = userdata;
+	struct td_idle_schedulers *idle = userdata;
 
-	upkeep->listing = NULL;
+	idle->listing = NULL;
 	if (err->http_status >= 400 && err->http_status < 500)
-		upkeep->is_due =
+		idle->is_due =
 			false; /* this TiCDC does not list them, so they cannot be cared for */
 	if (err->code != TD_OK)
 		return;
-	td_strv_done(&upkeep->running);
+	td_strv_done(&idle->running);
 	for (size_t i = 0; i < count; i++)
-		td_strv_add(&upkeep->running, &changefeeds[i].name, 1);
-	upkeep->looks = true;
-	upkeep->options->request_probe(PATIENCE_MS, upkeep->options->userdata);
+		td_strv_add(&idle->running, &changefeeds[i].name, 1);
+	idle->awaits_probe = true;
+	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
 /* Moves for my capture read their source by themselves; what is placed is seen by the next look. */
-static bool is_busy(const struct td_idle_schedulers *upkeep)
+static bool is_busy(const struct td_idle_schedulers *idle)
 {
-	return upkeep->listing || (upkeep->moves && upkeep->source[0]);
+	return idle->listing || (idle->executor && idle->source[0]);
 }
 
 /* What is left undone is for the next one that holds the Lease. */
-static void give_up(struct td_idle_schedulers *upkeep)
+static void abandon_job(struct td_idle_schedulers *idle)
 {
-	td_idle_schedulers_stop(upkeep);
-	if (td_lease_view(upkeep->lease)->is_held_locally)
-		td_lease_write(upkeep->lease, false, &td_lease_view(upkeep->lease)->state);
+	td_idle_schedulers_stop(idle);
+	if (td_lease_view(idle->lease)->is_held_locally)
+		td_lease_write(idle->lease, false, &td_lease_view(idle->lease)->state);
 }
 
-void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capture,
-			     bool somebody_leaves, bool lease_is_taken)
+void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
+			     bool any_terminating, bool lease_is_taken)
 {
-	const struct td_lease_view *lease = td_lease_view(upkeep->lease);
-	int64_t now_ms = now(upkeep);
+	const struct td_lease_view *lease = td_lease_view(idle->lease);
+	int64_t now_ms = now(idle);
 
-	if (somebody_leaves || strcmp(upkeep->capture, capture) != 0) {
-		(void)td_strlcpy_utf8(upkeep->capture, sizeof(upkeep->capture), capture);
-		give_up(upkeep);
-		upkeep->is_due = true;
-		upkeep->quiet_ms = now_ms;
+	if (any_terminating || strcmp(idle->capture, capture) != 0) {
+		(void)td_strlcpy_utf8(idle->capture, sizeof(idle->capture), capture);
+		abandon_job(idle);
+		idle->is_due = true;
+		idle->quiet_ms = now_ms;
 	}
-	if (!upkeep->is_due || lease_is_taken || now_ms - upkeep->quiet_ms < QUIET_MS)
-		upkeep->begun_ms = now_ms;
-	if (!upkeep->is_due || !capture[0] || now_ms - upkeep->quiet_ms < QUIET_MS)
+	if (!idle->is_due || lease_is_taken || now_ms - idle->quiet_ms < QUIET_MS)
+		idle->begun_ms = now_ms;
+	if (!idle->is_due || !capture[0] || now_ms - idle->quiet_ms < QUIET_MS)
 		return;
-	td_lease_renew(upkeep->lease);
-	if (td_lease_is_busy(upkeep->lease)) {
+	td_lease_renew(idle->lease);
+	if (td_lease_is_busy(idle->lease)) {
 		return;
-	} else if (lease->read_ms < upkeep->quiet_ms + QUIET_MS ||
+	} else if (lease->read_ms < idle->quiet_ms + QUIET_MS ||
 		   (lease_is_taken && now_ms - lease->read_ms >= ROUND_MS)) {
-		td_lease_read(upkeep->lease);
+		td_lease_read(idle->lease);
 	} else if (!lease->exists) {
-		upkeep->is_due = false;
-	} else if (now_ms - upkeep->begun_ms >= JOB_MS) {
-		give_up(upkeep);
-		upkeep->is_due = false;
-	} else if (!lease_is_taken && !is_busy(upkeep) && now_ms - upkeep->round_ms >= ROUND_MS) {
-		upkeep->round_ms = now_ms;
-		upkeep->listing = td_ticdc_list_normal_changefeeds(
-			upkeep->options->context->ticdc, &upkeep->options->context->process,
-			on_running, upkeep);
+		idle->is_due = false;
+	} else if (now_ms - idle->begun_ms >= JOB_MS) {
+		abandon_job(idle);
+		idle->is_due = false;
+	} else if (!lease_is_taken && !is_busy(idle) && now_ms - idle->round_ms >= ROUND_MS) {
+		idle->round_ms = now_ms;
+		idle->listing = td_ticdc_list_normal_changefeeds(idle->options->context->ticdc,
+								 &idle->options->context->process,
+								 on_changefeeds, idle);
 	}
 }
 
 struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_options *options,
 						  struct td_lease *lease)
 {
-	struct td_idle_schedulers *upkeep = td_alloc(sizeof(*upkeep));
+	struct td_idle_schedulers *idle = td_alloc(sizeof(*idle));
 
-	upkeep->options = options;
-	upkeep->lease = lease;
-	upkeep->is_due = true;
-	upkeep->quiet_ms = now(upkeep);
-	return upkeep;
+	idle->options = options;
+	idle->lease = lease;
+	idle->is_due = true;
+	idle->quiet_ms = now(idle);
+	return idle;
 }
 
-struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *upkeep)
+struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *idle)
 {
-	td_idle_schedulers_stop(upkeep);
-	free(upkeep);
+	td_idle_schedulers_stop(idle);
+	free(idle);
 	return NULL;
 }

@@ -15,18 +15,17 @@ struct td_idle_schedulers;
 struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_options *options,
 						  struct td_lease *lease); /* both are borrowed */
 struct td_idle_schedulers *
-td_idle_schedulers_free(struct td_idle_schedulers *upkeep); /* returns NULL */
+td_idle_schedulers_free(struct td_idle_schedulers *idle); /* returns NULL */
 
 /* Does what is next; to be called every second while my capture is not being drained. capture:
  * mine; "" while it is not known. */
-void td_idle_schedulers_tick(struct td_idle_schedulers *upkeep, const char *capture,
-			     bool somebody_leaves, bool lease_is_taken);
+void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
+			     bool any_terminating, bool lease_is_taken);
 
 /* See td_managed_observe(). */
-void td_idle_schedulers_observe(struct td_idle_schedulers *upkeep,
-				const struct td_strv *maintained);
+void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
 /* At once: a drain comes first. The Lease may still be ours. */
-void td_idle_schedulers_stop(struct td_idle_schedulers *upkeep);
+void td_idle_schedulers_stop(struct td_idle_schedulers *idle);
 
 #endif

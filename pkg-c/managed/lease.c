@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECORD "drain.ticdc.dev/state"
-#define ANSWER_MS 3000
+#define STATE_ANNOTATION "drain.ticdc.dev/state"
+#define REQUEST_TIMEOUT_MS 3000
 #define RENEW_MS (TD_LEASE_DURATION_MS / 3)
 
 static const struct td_kube_resource leases = {"coordination.k8s.io", "v1", "leases"};
@@ -22,32 +22,32 @@ struct td_lease {
 	void *userdata;
 	struct td_lease_view view;
 	struct td_kube_call *call;
-	int64_t written_ms;	   /* or tried to be */
-	bool writes, write_failed; /* a read makes that not good, unless somebody has written
+	int64_t written_ms;	       /* or tried to be */
+	bool is_writing, write_failed; /* a read makes that not good, unless somebody has written
 				      meanwhile */
 	char name[TD_NAME_MAX], version[64];
-	char me[TD_HOLDER_MAX];
+	char identity[TD_HOLDER_MAX];
 };
 
 /* ---- the record as text ---- */
 
-static json_t *encode(const struct td_drain_state *record)
+static json_t *encode(const struct td_drain_state *state)
 {
 	json_t *drained = json_array(), *root;
 	char start[TD_TIME_TEXT_MAX];
 	char *text;
 
-	for (size_t i = 0; i < record->stopping_count; i++)
-		(void)json_array_append_new(drained, json_string(record->stopping[i]));
-	td_time_format(record->start_wall_ms, start);
+	for (size_t i = 0; i < state->stopping_count; i++)
+		(void)json_array_append_new(drained, json_string(state->stopping[i]));
+	td_time_format(state->start_wall_ms, start);
 	root = json_pack("{s:o}", "drained", drained);
-	if (record->target[0])
+	if (state->target[0])
 		(void)json_object_set_new(root, "draining",
 					  json_pack("{s:s, s:s, s:i, s:i, s:i}", "capture",
-						    record->target, "since", start, "maintainers",
-						    (int)record->initial.maintainers, "dispatchers",
-						    (int)record->initial.dispatchers, "triggers",
-						    (int)record->initial.triggers));
+						    state->target, "since", start, "maintainers",
+						    (int)state->initial.maintainers, "dispatchers",
+						    (int)state->initial.dispatchers, "triggers",
+						    (int)state->initial.triggers));
 	text = json_dumps(root, JSON_COMPACT);
 	json_decref(root);
 	root = json_string(text);
@@ -88,7 +88,7 @@ void td_lease_decode(const char *text, struct td_drain_state *ret)
 
 /* ---- requests ---- */
 
-static void take(struct td_lease *lease, const json_t *object)
+static void update_view(struct td_lease *lease, const json_t *object)
 {
 	const char *version = td_json_get_string(object, "metadata.resourceVersion");
 	struct td_lease_view *view = &lease->view;
@@ -101,11 +101,11 @@ static void take(struct td_lease *lease, const json_t *object)
 	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);
 	(void)td_strlcpy_utf8(view->holder, sizeof(view->holder),
 			      td_json_get_string(object, "spec.holderIdentity"));
-	td_lease_decode(td_json_get_map_value(object, "metadata.annotations", RECORD),
+	td_lease_decode(td_json_get_map_value(object, "metadata.annotations", STATE_ANNOTATION),
 			&view->state);
 }
 
-static void on_answer(json_t *object, const struct td_error *err, void *userdata)
+static void on_response(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_lease *lease = userdata;
 	struct td_lease_view *view = &lease->view;
@@ -116,20 +116,20 @@ static void on_answer(json_t *object, const struct td_error *err, void *userdata
 		return;
 	}
 	if (object) {
-		take(lease, object);
+		update_view(lease, object);
 	} else if (err->http_status ==
 		   404) { /* the record is remembered; who holds it will write it again */
 		view->exists = false;
 		lease->version[0] = '\0';
 	}
-	view->is_held_locally = strcmp(view->holder, lease->me) == 0;
+	view->is_held_locally = strcmp(view->holder, lease->identity) == 0;
 	if (object || err->http_status == 404) {
 		view->read_ms = td_loop_now_ms(lease->context->loop);
-		lease->write_failed = lease->write_failed && !lease->writes;
+		lease->write_failed = lease->write_failed && !lease->is_writing;
 		if (!lease->write_failed)
 			view->failing_ms = INT64_MAX;
 	} else {
-		lease->write_failed = lease->write_failed || lease->writes;
+		lease->write_failed = lease->write_failed || lease->is_writing;
 		if (view->failing_ms == INT64_MAX)
 			view->failing_ms = td_loop_now_ms(lease->context->loop);
 	}
@@ -142,10 +142,10 @@ static void start(struct td_lease *lease, enum td_kube_verb verb, json_t *body)
 						.resource = &leases,
 						.name = verb == TD_KUBE_CREATE ? NULL : lease->name,
 						.body = body,
-						.timeout_ms = ANSWER_MS};
+						.timeout_ms = REQUEST_TIMEOUT_MS};
 
-	lease->writes = verb != TD_KUBE_GET;
-	lease->call = td_kube_start(lease->context->kube, &request, on_answer, lease);
+	lease->is_writing = verb != TD_KUBE_GET;
+	lease->call = td_kube_start(lease->context->kube, &request, on_response, lease);
 }
 
 void td_lease_read(struct td_lease *lease)
@@ -154,7 +154,7 @@ void td_lease_read(struct td_lease *lease)
 		start(lease, TD_KUBE_GET, NULL);
 }
 
-void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_drain_state *record)
+void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_state *state)
 {
 	char now[TD_TIME_TEXT_MAX];
 	json_t *text, *body;
@@ -163,12 +163,12 @@ void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_drain_
 		return;
 	lease->written_ms = td_loop_now_ms(lease->context->loop);
 	td_time_format_micro(td_loop_wall_ms(lease->context->loop), now);
-	text = encode(record);
+	text = encode(state);
 	body = json_pack("{s:s, s:s, s:{s:s, s:{s:o}}, s:{s:s, s:s, s:s*}}", "apiVersion",
 			 "coordination.k8s.io/v1", "kind", "Lease", "metadata", "name", lease->name,
-			 "annotations", RECORD, text, "spec", "holderIdentity",
-			 is_mine ? lease->me : "", "renewTime", now, "acquireTime",
-			 is_mine && !lease->view.is_held_locally ? now : NULL);
+			 "annotations", STATE_ANNOTATION, text, "spec", "holderIdentity",
+			 hold ? lease->identity : "", "renewTime", now, "acquireTime",
+			 hold && !lease->view.is_held_locally ? now : NULL);
 	if (lease->view.exists) /* a patch that names the version is refused when it is another one
 				   by now */
 		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion",
@@ -197,7 +197,8 @@ struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(
 	lease->view.failing_ms = INT64_MAX;
 	(void)snprintf(lease->name, sizeof(lease->name), "ticdc-drain-%s",
 		       context->config->cluster);
-	(void)snprintf(lease->me, sizeof(lease->me), "%s_%s", context->pod_name, context->pod_uid);
+	(void)snprintf(lease->identity, sizeof(lease->identity), "%s_%s", context->pod_name,
+		       context->pod_uid);
 	return lease;
 }
 

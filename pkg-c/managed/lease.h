@@ -39,7 +39,7 @@ const struct td_lease_view *td_lease_view(const struct td_lease *lease);
  * has written since the last read, and the view says afterwards what holds. */
 bool td_lease_is_busy(const struct td_lease *lease);
 void td_lease_read(struct td_lease *lease);
-void td_lease_write(struct td_lease *lease, bool is_mine, const struct td_drain_state *record);
+void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_state *state);
 
 /* A sign of life, if it is mine and one is due. */
 void td_lease_renew(struct td_lease *lease);

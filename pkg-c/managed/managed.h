@@ -24,7 +24,7 @@ struct td_managed_options {
 	struct td_nodes *nodes;	    /* all captures, as they were seen last */
 	/* Wants to see all captures soon, with what they hold; patience_ms: so long they have time
 	 * to answer. */
-	void (*request_probe)(int64_t patience_ms, void *userdata);
+	void (*request_probe)(int64_t timeout_ms, void *userdata);
 	void *userdata;
 };
 
@@ -45,6 +45,6 @@ int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpo
  * only the Lease knows: whose drain mine waits for, and that a pod that ends may give its work to a
  * capture that was drained, if there is no better one. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
-			struct td_peers *others);
+			struct td_peers *peers);
 
 #endif

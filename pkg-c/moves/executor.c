@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define READ_MS 250
-#define ENTRUSTED_MAX 200 /* in one pass: nobody tells how many TiCDC has in hand */
+#define ACCEPTED_MAX 200 /* in one pass: nobody tells how many TiCDC has in hand */
 
 struct td_executor {
 	struct td_executor_options options;
@@ -18,209 +18,211 @@ struct td_executor {
 	struct td_planner planner;
 	struct td_timer *timer;
 	struct td_ticdc_call *reading, *listing;
-	int64_t read_ms;	  /* when the last reading began */
-	size_t listed, ownerless; /* changefeeds; the second without a maintainer */
-	size_t entrusted;	  /* moves that TiCDC cares for by itself */
-	struct td_error refusal;  /* the first one */
+	int64_t read_ms;		   /* when the last reading began */
+	size_t listed_count, unmaintained; /* changefeeds; the second without a maintainer */
+	size_t accepted_count;		   /* moves that TiCDC cares for by itself */
+	struct td_error first_error;	   /* the first one */
 	struct post {
-		struct td_executor *moves;
+		struct td_executor *executor;
 		struct td_ticdc_call *call; /* NULL: free */
 		struct td_move move;
 	} posts[TD_BATCH_MAX];
 };
 
-static int64_t now(const struct td_executor *moves)
+static int64_t now(const struct td_executor *executor)
 {
-	return td_loop_now_ms(moves->options.context->loop);
+	return td_loop_now_ms(executor->options.context->loop);
 }
 
 /* ---- orders ---- */
 
-static void carry_out(struct td_executor *moves);
+static void run_planner(struct td_executor *executor);
 
-static void on_accepted(const struct td_response *answer, const struct td_error *err,
-			void *userdata)
+static void on_move_response(const struct td_response *response, const struct td_error *err,
+			     void *userdata)
 {
 	struct post *post = userdata;
-	struct td_executor *moves = post->moves;
+	struct td_executor *executor = post->executor;
 	bool accepted = err->code == TD_OK ||
 			err->code == TD_ERR_TIMEOUT; /* some builds answer when the move is over */
 
-	(void)answer;
+	(void)response;
 	post->call = NULL;
 	if (!accepted)
 		td_log(TD_LOG_DEBUG, "move_refused", "changefeed", post->move.changefeed, "error",
 		       err->text, NULL);
-	if (!accepted && moves->refusal.code == TD_OK)
-		moves->refusal = *err;
-	if (accepted && moves->options.ledger)
-		td_ledger_add(moves->options.ledger, post->move.changefeed, post->move.table);
-	if (moves->options.pass_finished) {
-		moves->entrusted += accepted;
-		td_planner_forget(&moves->planner, &post->move);
-		carry_out(moves);
+	if (!accepted && executor->first_error.code == TD_OK)
+		executor->first_error = *err;
+	if (accepted && executor->options.ledger)
+		td_ledger_add(executor->options.ledger, post->move.changefeed, post->move.table);
+	if (executor->options.pass_finished) {
+		executor->accepted_count += accepted;
+		td_planner_forget(&executor->planner, &post->move);
+		run_planner(executor);
 	} else if (!accepted) {
-		td_planner_move_failed(&moves->planner, &post->move, now(moves));
+		td_planner_move_failed(&executor->planner, &post->move, now(executor));
 	}
 }
 
-static void post_move(struct td_executor *moves, const struct td_move *move)
+static void post_move(struct td_executor *executor, const struct td_move *move)
 {
-	const struct td_executor_options *o = &moves->options;
-	struct post *post = moves->posts;
+	const struct td_executor_options *options = &executor->options;
+	struct post *post = executor->posts;
 
-	while (post < moves->posts + TD_BATCH_MAX && post->call)
+	while (post < executor->posts + TD_BATCH_MAX && post->call)
 		post++;
-	if (post == moves->posts + TD_BATCH_MAX) { /* all are waited for, as those are that hang */
-		td_planner_move_failed(&moves->planner, move, now(moves));
+	if (post ==
+	    executor->posts + TD_BATCH_MAX) { /* all are waited for, as those are that hang */
+		td_planner_move_failed(&executor->planner, move, now(executor));
 		return;
 	}
-	*post = (struct post){.moves = moves, .move = *move};
+	*post = (struct post){.executor = executor, .move = *move};
 	if (move->work == TD_WORK_MAINTAINERS)
-		post->call = td_ticdc_post_move_maintainer(o->context->ticdc, o->process,
-							   move->changefeed, move->to, on_accepted,
-							   post);
+		post->call = td_ticdc_post_move_maintainer(options->context->ticdc,
+							   options->process, move->changefeed,
+							   move->to, on_move_response, post);
 	else
-		post->call = td_ticdc_post_move_table(o->context->ticdc, o->family, o->process,
-						      move->changefeed, move->table, move->to,
-						      on_accepted, post);
+		post->call = td_ticdc_post_move_table(
+			options->context->ticdc, options->family, options->process,
+			move->changefeed, move->table, move->to, on_move_response, post);
 }
 
 /* Gives the planner the listed tables that are not in the ledger. */
-static void plan_tables(struct td_executor *moves, const struct td_table *tables, size_t count)
+static void plan_tables(struct td_executor *executor, const struct td_table *tables, size_t count)
 {
-	const struct td_ledger *ledger = moves->options.ledger;
+	const struct td_ledger *ledger = executor->options.ledger;
 	struct td_table *kept = td_alloc(count * sizeof(*kept));
 	size_t kept_count = 0;
 
 	for (size_t i = 0; i < count; i++)
 		if (!ledger ||
-		    !td_ledger_has(ledger, moves->planner.listing->changefeed, tables[i]))
+		    !td_ledger_has(ledger, executor->planner.listing->changefeed, tables[i]))
 			kept[kept_count++] = tables[i];
-	td_planner_listed(&moves->planner, kept, kept_count);
+	td_planner_listed(&executor->planner, kept, kept_count);
 	free(kept);
 }
 
 static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer,
 		      const struct td_error *err, void *userdata)
 {
-	struct td_executor *moves = userdata;
+	struct td_executor *executor = userdata;
 
-	moves->listing = NULL;
-	moves->listed++;
-	moves->ownerless += no_maintainer;
-	if (err->code != TD_OK && !no_maintainer && moves->refusal.code == TD_OK)
-		moves->refusal = *err;
-	plan_tables(moves, tables, count);
-	carry_out(moves);
+	executor->listing = NULL;
+	executor->listed_count++;
+	executor->unmaintained += no_maintainer;
+	if (err->code != TD_OK && !no_maintainer && executor->first_error.code == TD_OK)
+		executor->first_error = *err;
+	plan_tables(executor, tables, count);
+	run_planner(executor);
 }
 
-static void carry_out(struct td_executor *moves)
+static void run_planner(struct td_executor *executor)
 {
-	struct td_planner_action order;
+	struct td_planner_action action;
 
-	while (moves->entrusted < ENTRUSTED_MAX &&
-	       td_planner_next(&moves->planner, now(moves), &order)) {
-		if (!order.list) {
-			post_move(moves, &order.move);
+	while (executor->accepted_count < ACCEPTED_MAX &&
+	       td_planner_next(&executor->planner, now(executor), &action)) {
+		if (!action.list) {
+			post_move(executor, &action.move);
 			continue;
 		}
-		moves->listing =
-			td_ticdc_get_tables(moves->options.context->ticdc, moves->options.family,
-					    moves->options.process, order.move.changefeed,
-					    moves->capture, on_tables, moves);
+		executor->listing = td_ticdc_get_tables(
+			executor->options.context->ticdc, executor->options.family,
+			executor->options.process, action.move.changefeed, executor->capture,
+			on_tables, executor);
 	}
 }
 
 /* ---- reading ---- */
 
-void td_executor_observe(struct td_executor *moves, const struct td_capture_load *load)
+void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load)
 {
-	td_planner_observe(&moves->planner, load, now(moves));
-	carry_out(moves);
+	td_planner_observe(&executor->planner, load, now(executor));
+	run_planner(executor);
 }
 
 /* Metrics may take a process many seconds: it gets a pause, but moves wait for their end to show.
  */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
-	struct td_executor *moves = userdata;
-	int64_t took_ms = now(moves) - moves->read_ms;
+	struct td_executor *executor = userdata;
+	int64_t took_ms = now(executor) - executor->read_ms;
 
 	(void)err;
-	moves->reading = NULL;
-	td_timer_arm(moves->timer, took_ms / 4 > READ_MS ? took_ms / 4 : READ_MS);
+	executor->reading = NULL;
+	td_timer_arm(executor->timer, took_ms / 4 > READ_MS ? took_ms / 4 : READ_MS);
 	if (load)
-		td_executor_observe(moves, load);
-	moves->options.observed(load, moves->options.userdata);
+		td_executor_observe(executor, load);
+	executor->options.observed(load, executor->options.userdata);
 }
 
-static void tell(struct td_executor *moves)
+static void finish_pass(struct td_executor *executor)
 {
-	struct td_response answer = {.kind = TD_REQUEST_MOVE,
-				     .moved = moves->entrusted > 0,
-				     .covers_all = moves->planner.is_over,
-				     .unmovable =
-					     moves->listed && moves->ownerless == moves->listed};
+	struct td_response response = {.kind = TD_REQUEST_MOVE,
+				       .moved = executor->accepted_count > 0,
+				       .covers_all = executor->planner.pass_is_over,
+				       .unmovable =
+					       executor->listed_count &&
+					       executor->unmaintained == executor->listed_count};
 
-	if (moves->refusal.code != TD_OK && !answer.moved && !answer.unmovable)
-		answer.error = moves->refusal.text;
-	moves->options.pass_finished(&answer, moves->options.userdata);
+	if (executor->first_error.code != TD_OK && !response.moved && !response.unmovable)
+		response.error = executor->first_error.text;
+	executor->options.pass_finished(&response, executor->options.userdata);
 }
 
-static void turn(void *userdata)
+static void tick(void *userdata)
 {
-	struct td_executor *moves = userdata;
+	struct td_executor *executor = userdata;
 
-	if (!moves->reading && moves->options.source) {
-		moves->read_ms = now(moves);
-		moves->reading =
-			td_ticdc_get_load(moves->options.context->ticdc, moves->options.source,
-					  moves->capture, on_load, moves);
+	if (!executor->reading && executor->options.source) {
+		executor->read_ms = now(executor);
+		executor->reading = td_ticdc_get_load(executor->options.context->ticdc,
+						      executor->options.source, executor->capture,
+						      on_load, executor);
 	}
-	if (!moves->reading)
-		td_timer_arm(moves->timer, READ_MS);
-	carry_out(moves);
-	if (moves->options.pass_finished && !moves->planner.move_count &&
-	    (moves->planner.is_over || moves->entrusted >= ENTRUSTED_MAX))
-		tell(moves);
+	if (!executor->reading)
+		td_timer_arm(executor->timer, READ_MS);
+	run_planner(executor);
+	if (executor->options.pass_finished && !executor->planner.move_count &&
+	    (executor->planner.pass_is_over || executor->accepted_count >= ACCEPTED_MAX))
+		finish_pass(executor);
 }
 
 /* ---- the rest ---- */
 
 struct td_executor *td_executor_new(const struct td_executor_options *options)
 {
-	struct td_executor *moves = td_alloc(sizeof(*moves));
+	struct td_executor *executor = td_alloc(sizeof(*executor));
 
-	moves->options = *options;
-	(void)td_strlcpy_utf8(moves->capture, sizeof(moves->capture), options->capture);
-	td_planner_init(&moves->planner, options->keep);
-	moves->timer = td_timer_new(options->context->loop, turn, moves);
-	td_timer_arm(moves->timer, 0);
-	return moves;
+	executor->options = *options;
+	(void)td_strlcpy_utf8(executor->capture, sizeof(executor->capture), options->capture);
+	td_planner_init(&executor->planner, options->keep);
+	executor->timer = td_timer_new(options->context->loop, tick, executor);
+	td_timer_arm(executor->timer, 0);
+	return executor;
 }
 
-struct td_executor *td_executor_free(struct td_executor *moves)
+struct td_executor *td_executor_free(struct td_executor *executor)
 {
-	if (!moves)
+	if (!executor)
 		return NULL;
-	td_ticdc_cancel(moves->reading);
-	td_ticdc_cancel(moves->listing);
+	td_ticdc_cancel(executor->reading);
+	td_ticdc_cancel(executor->listing);
 	for (size_t i = 0; i < TD_BATCH_MAX; i++)
-		td_ticdc_cancel(moves->posts[i].call);
-	td_planner_done(&moves->planner);
-	td_timer_free(moves->timer);
-	free(moves);
+		td_ticdc_cancel(executor->posts[i].call);
+	td_planner_done(&executor->planner);
+	td_timer_free(executor->timer);
+	free(executor);
 	return NULL;
 }
 
-void td_executor_set_destinations(struct td_executor *moves, const struct td_node *nodes,
+void td_executor_set_destinations(struct td_executor *executor, const struct td_node *nodes,
 				  size_t count)
 {
-	td_planner_set_destinations(&moves->planner, nodes, count, moves->capture);
+	td_planner_set_destinations(&executor->planner, nodes, count, executor->capture);
 }
 
-bool td_executor_is_done(const struct td_executor *moves)
+bool td_executor_is_done(const struct td_executor *executor)
 {
-	return td_planner_is_done(&moves->planner);
+	return td_planner_is_done(&executor->planner);
 }

@@ -26,18 +26,18 @@ struct td_executor_options {
 	/* NULL: every move is watched until its work has left, pass after pass. Else TiCDC does
 	 * that by itself: there is one pass, and the answer to TD_REQUEST_MOVE when it is over. May
 	 * free the moves. */
-	void (*pass_finished)(const struct td_response *answer, void *userdata);
+	void (*pass_finished)(const struct td_response *response, void *userdata);
 	void *userdata;
 };
 
 struct td_executor *td_executor_new(const struct td_executor_options *options);
 struct td_executor *
-td_executor_free(struct td_executor *moves); /* moves that were accepted go on in TiCDC */
+td_executor_free(struct td_executor *executor); /* moves that were accepted go on in TiCDC */
 
 /* Who may get work. */
-void td_executor_set_destinations(struct td_executor *moves, const struct td_node *nodes,
+void td_executor_set_destinations(struct td_executor *executor, const struct td_node *nodes,
 				  size_t count);
-void td_executor_observe(struct td_executor *moves, const struct td_capture_load *load);
-bool td_executor_is_done(const struct td_executor *moves);
+void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load);
+bool td_executor_is_done(const struct td_executor *executor);
 
 #endif

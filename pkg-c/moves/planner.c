@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HANGS_MS 5000
-#define REFUSED_MS                                                                                 \
+#define MOVE_TIMEOUT_MS 5000
+#define FAILURE_PAUSE_MS                                                                           \
 	1000 /* a refused move keeps its place in the batch for so long: that paces refusals */
 #define PASS_MS 1000
 #define LIST_MAX 10000 /* tables: the rest is listed in the next pass */
@@ -24,7 +24,7 @@ const struct td_node *td_node_find(const struct td_node *nodes, size_t count, co
 }
 
 /* Total: no two nodes share an id. */
-static bool is_before(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
+static bool is_less_loaded(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
 {
 	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
 					      : strcmp(a->id, b->id) < 0;
@@ -32,41 +32,41 @@ static bool is_before(const struct td_node *a, const struct td_node *b, enum td_
 
 static struct td_node *least_loaded(struct td_planner *planner)
 {
-	struct td_node *least = planner->places;
+	struct td_node *least = planner->destinations;
 
-	for (size_t i = 1; i < planner->place_count; i++)
-		if (is_before(&planner->places[i], least, planner->phase))
-			least = &planner->places[i];
+	for (size_t i = 1; i < planner->destination_count; i++)
+		if (is_less_loaded(&planner->destinations[i], least, planner->phase))
+			least = &planner->destinations[i];
 	return least;
 }
 
 /* What is on its way counts where it goes. */
 static void add_load(struct td_planner *planner, const struct td_move *move, int by)
 {
-	for (size_t i = 0; i < planner->place_count; i++)
-		if (strcmp(planner->places[i].id, move->to) == 0)
-			planner->places[i].load[move->work] += (uint32_t)by;
+	for (size_t i = 0; i < planner->destination_count; i++)
+		if (strcmp(planner->destinations[i].id, move->to) == 0)
+			planner->destinations[i].load[move->work] += (uint32_t)by;
 }
 
-static void add_places(struct td_planner *planner, const struct td_node *nodes, size_t count,
-		       const char *source, bool leaving)
+static void add_destinations(struct td_planner *planner, const struct td_node *nodes, size_t count,
+			     const char *source, bool terminating)
 {
-	for (size_t i = 0; i < count && planner->place_count < TD_DESTINATIONS_MAX; i++)
-		if (nodes[i].liveness == TD_ALIVE && nodes[i].terminating == leaving &&
+	for (size_t i = 0; i < count && planner->destination_count < TD_DESTINATIONS_MAX; i++)
+		if (nodes[i].liveness == TD_ALIVE && nodes[i].terminating == terminating &&
 		    strcmp(nodes[i].id, source) != 0)
-			planner->places[planner->place_count++] = nodes[i];
+			planner->destinations[planner->destination_count++] = nodes[i];
 }
 
 size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes,
 				   size_t count, const char *source)
 {
-	planner->place_count = 0;
-	add_places(planner, nodes, count, source, false);
-	if (!planner->place_count)
-		add_places(planner, nodes, count, source, true);
+	planner->destination_count = 0;
+	add_destinations(planner, nodes, count, source, false);
+	if (!planner->destination_count)
+		add_destinations(planner, nodes, count, source, true);
 	for (size_t i = 0; i < planner->move_count; i++)
 		add_load(planner, &planner->moves[i], 1);
-	return planner->place_count;
+	return planner->destination_count;
 }
 
 /* ---- passes ---- */
@@ -74,8 +74,8 @@ size_t td_planner_set_destinations(struct td_planner *planner, const struct td_n
 static void enter_phase(struct td_planner *planner, enum td_work_kind phase)
 {
 	planner->phase = phase;
-	planner->at = 0;
-	planner->last[0] = '\0';
+	planner->cursor = 0;
+	planner->changefeed[0] = '\0';
 	planner->listing = NULL;
 	for (size_t i = 0; i < TD_LISTS_MAX; i++)
 		planner->lists[i].count = planner->lists[i].next = 0;
@@ -86,22 +86,22 @@ static const char *next_changefeed(struct td_planner *planner)
 {
 	const struct td_buf *names = &planner->names[planner->phase];
 
-	while (planner->at < names->len) {
-		const char *name = names->data + planner->at;
+	while (planner->cursor < names->len) {
+		const char *name = names->data + planner->cursor;
 		size_t size = strlen(name) + 1;
 
-		planner->at += size;
-		if (size > sizeof(planner->last) || strcmp(name, planner->last) <= 0)
+		planner->cursor += size;
+		if (size > sizeof(planner->changefeed) || strcmp(name, planner->changefeed) <= 0)
 			continue;
-		memcpy(planner->last, name, size);
-		return planner->last;
+		memcpy(planner->changefeed, name, size);
+		return planner->changefeed;
 	}
 	return NULL;
 }
 
 void td_planner_init(struct td_planner *planner, const uint32_t keep[TD_WORK_COUNT])
 {
-	*planner = (struct td_planner){.is_over = true, .pass_ms = INT64_MIN};
+	*planner = (struct td_planner){.pass_is_over = true, .pass_ms = INT64_MIN};
 	for (int work = 0; work < TD_WORK_COUNT; work++) {
 		td_buf_init(&planner->names[work], (size_t)16 * 1024 * 1024);
 		planner->keep[work] = keep ? keep[work] : 0;
@@ -126,7 +126,7 @@ static void end_move(struct td_planner *planner, size_t at)
 		(planner->move_count - at) * sizeof(planner->moves[0]));
 }
 
-static void give_up_what_hangs(struct td_planner *planner, int64_t now_ms)
+static void expire_moves(struct td_planner *planner, int64_t now_ms)
 {
 	for (size_t i = planner->move_count; i-- > 0;) {
 		if (now_ms < planner->moves[i].until_ms)
@@ -138,10 +138,10 @@ static void give_up_what_hangs(struct td_planner *planner, int64_t now_ms)
 
 /* Moves have ended where the source has no such work of their changefeed any more. Of the others
  * its count tells only how many have: then it was the oldest. */
-static void end_what_has_left(struct td_planner *planner, const struct td_capture_load *load)
+static void end_finished_moves(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS], now = load->counts.dispatchers;
-	uint32_t left = before > now ? before - now : 0;
+	uint32_t finished = before > now ? before - now : 0;
 
 	for (size_t i = planner->move_count; i-- > 0;) {
 		enum td_work_kind work = planner->moves[i].work;
@@ -150,12 +150,12 @@ static void end_what_has_left(struct td_planner *planner, const struct td_captur
 				     planner->moves[i].changefeed))
 			continue;
 		end_move(planner, i);
-		left -= work == TD_WORK_DISPATCHERS && left;
+		finished -= work == TD_WORK_DISPATCHERS && finished;
 	}
-	for (size_t i = 0; left && i < planner->move_count;) {
+	for (size_t i = 0; finished && i < planner->move_count;) {
 		if (planner->moves[i].work == TD_WORK_DISPATCHERS) {
 			end_move(planner, i);
-			left--;
+			finished--;
 		} else {
 			i++;
 		}
@@ -165,35 +165,35 @@ static void end_what_has_left(struct td_planner *planner, const struct td_captur
 void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load,
 			int64_t now_ms)
 {
-	end_what_has_left(planner, load);
+	end_finished_moves(planner, load);
 	planner->counts[TD_WORK_MAINTAINERS] = load->counts.maintainers;
 	planner->counts[TD_WORK_DISPATCHERS] = load->counts.dispatchers;
-	planner->at = 0;
+	planner->cursor = 0;
 	for (int work = 0; work < TD_WORK_COUNT; work++) {
 		td_buf_clear(&planner->names[work]);
 		for (size_t i = 0; i < load->changefeed_counts[work]; i++)
 			(void)td_buf_append(&planner->names[work], load->changefeeds[work][i],
 					    strlen(load->changefeeds[work][i]) + 1);
 	}
-	if (planner->is_over && !planner->move_count &&
+	if (planner->pass_is_over && !planner->move_count &&
 	    (planner->pass_ms == INT64_MIN || now_ms - planner->pass_ms >= PASS_MS)) {
-		planner->is_over = false;
+		planner->pass_is_over = false;
 		planner->pass_ms = now_ms;
 		enter_phase(planner, TD_WORK_MAINTAINERS);
 	}
 }
 
-static bool order_move(struct td_planner *planner, int64_t now_ms, const char *changefeed,
-		       struct td_table table, struct td_planner_action *ret)
+static bool plan_move(struct td_planner *planner, int64_t now_ms, const char *changefeed,
+		      struct td_table table, struct td_planner_action *ret)
 {
 	struct td_move *move = &planner->moves[planner->move_count++];
-	struct td_node *place = least_loaded(planner);
+	struct td_node *destination = least_loaded(planner);
 
 	*move = (struct td_move){
-		.work = planner->phase, .table = table, .until_ms = now_ms + HANGS_MS};
+		.work = planner->phase, .table = table, .until_ms = now_ms + MOVE_TIMEOUT_MS};
 	memcpy(move->changefeed, changefeed, sizeof(move->changefeed));
-	memcpy(move->to, place->id, sizeof(move->to));
-	place->load[planner->phase]++;
+	memcpy(move->to, destination->id, sizeof(move->to));
+	destination->load[planner->phase]++;
 	*ret = (struct td_planner_action){.move = *move};
 	return true;
 }
@@ -207,24 +207,24 @@ static bool has_room(const struct td_planner *planner, const char *changefeed)
 	return count < TD_BATCH_PART;
 }
 
-static bool keeps_all(const struct td_planner *planner, enum td_work_kind work, size_t leaving)
+static bool has_no_surplus(const struct td_planner *planner, enum td_work_kind work, size_t moving)
 {
-	return planner->counts[work] <= planner->keep[work] + leaving;
+	return planner->counts[work] <= planner->keep[work] + moving;
 }
 
-static bool order_list(struct td_planner *planner, struct td_list *list,
-		       struct td_planner_action *ret)
+static bool plan_list(struct td_planner *planner, struct td_list *list,
+		      struct td_planner_action *ret)
 {
 	planner->listing = list;
-	memcpy(list->changefeed, planner->last, sizeof(list->changefeed));
+	memcpy(list->changefeed, planner->changefeed, sizeof(list->changefeed));
 	*ret = (struct td_planner_action){.list = true};
-	memcpy(ret->move.changefeed, planner->last, sizeof(ret->move.changefeed));
+	memcpy(ret->move.changefeed, planner->changefeed, sizeof(ret->move.changefeed));
 	return true;
 }
 
 /* A table whose changefeed has room for a move; else the next changefeed is listed. There is always
  * a list for it: if all had tables left that must wait, the batch would be full. */
-static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
+static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;
 	bool waits = planner->listing;
@@ -233,14 +233,14 @@ static bool order_table(struct td_planner *planner, int64_t now_ms, struct td_pl
 		if (list->next == list->count)
 			unused = list;
 		else if (has_room(planner, list->changefeed))
-			return order_move(planner, now_ms, list->changefeed,
-					  list->tables[list->next++], ret);
+			return plan_move(planner, now_ms, list->changefeed,
+					 list->tables[list->next++], ret);
 		else
 			waits = true;
 	}
 	if (!planner->listing && next_changefeed(planner))
-		return order_list(planner, unused, ret);
-	planner->is_over = !waits;
+		return plan_list(planner, unused, ret);
+	planner->pass_is_over = !waits;
 	return false;
 }
 
@@ -248,22 +248,23 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
 {
 	const char *changefeed;
 
-	give_up_what_hangs(planner, now_ms);
-	if (planner->is_over || !planner->place_count || planner->move_count == TD_BATCH_MAX)
+	expire_moves(planner, now_ms);
+	if (planner->pass_is_over || !planner->destination_count ||
+	    planner->move_count == TD_BATCH_MAX)
 		return false;
 	if (planner->phase == TD_WORK_MAINTAINERS) {
 		if (planner->move_count == TD_BATCH_PART)
 			return false;
-		if (!keeps_all(planner, planner->phase, planner->move_count) &&
+		if (!has_no_surplus(planner, planner->phase, planner->move_count) &&
 		    (changefeed = next_changefeed(planner)))
-			return order_move(planner, now_ms, changefeed, (struct td_table){0}, ret);
+			return plan_move(planner, now_ms, changefeed, (struct td_table){0}, ret);
 		if (planner->move_count)
 			return false;
 		enter_phase(planner, TD_WORK_DISPATCHERS);
 	}
-	if (!keeps_all(planner, planner->phase, planner->move_count))
-		return order_table(planner, now_ms, ret);
-	planner->is_over = !planner->listing;
+	if (!has_no_surplus(planner, planner->phase, planner->move_count))
+		return plan_table(planner, now_ms, ret);
+	planner->pass_is_over = !planner->listing;
 	return false;
 }
 
@@ -280,7 +281,7 @@ void td_planner_listed(struct td_planner *planner, const struct td_table *tables
 	list->next = 0;
 }
 
-static bool is_same(const struct td_move *a, const struct td_move *b)
+static bool is_same_move(const struct td_move *a, const struct td_move *b)
 {
 	return a->work == b->work && a->table.id == b->table.id && a->table.mode == b->table.mode &&
 	       strcmp(a->changefeed, b->changefeed) == 0;
@@ -289,15 +290,15 @@ static bool is_same(const struct td_move *a, const struct td_move *b)
 void td_planner_move_failed(struct td_planner *planner, const struct td_move *move, int64_t now_ms)
 {
 	for (size_t i = 0; i < planner->move_count; i++)
-		if (is_same(&planner->moves[i], move))
-			planner->moves[i].until_ms = now_ms + REFUSED_MS;
+		if (is_same_move(&planner->moves[i], move))
+			planner->moves[i].until_ms = now_ms + FAILURE_PAUSE_MS;
 }
 
 void td_planner_forget(struct td_planner *planner, const struct td_move *move)
 {
 	size_t i = 0;
 
-	while (i < planner->move_count && !is_same(&planner->moves[i], move))
+	while (i < planner->move_count && !is_same_move(&planner->moves[i], move))
 		i++;
 	if (i < planner->move_count)
 		end_move(planner, i);
@@ -305,6 +306,6 @@ void td_planner_forget(struct td_planner *planner, const struct td_move *move)
 
 bool td_planner_is_done(const struct td_planner *planner)
 {
-	return !planner->move_count && keeps_all(planner, TD_WORK_MAINTAINERS, 0) &&
-	       keeps_all(planner, TD_WORK_DISPATCHERS, 0);
+	return !planner->move_count && has_no_surplus(planner, TD_WORK_MAINTAINERS, 0) &&
+	       has_no_surplus(planner, TD_WORK_DISPATCHERS, 0);
 }

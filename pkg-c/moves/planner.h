@@ -62,18 +62,18 @@ struct td_planner_action {
 struct td_planner {
 	uint32_t keep[TD_WORK_COUNT]; /* so much stays at the source */
 
-	struct td_node places[TD_DESTINATIONS_MAX];
-	size_t place_count;
+	struct td_node destinations[TD_DESTINATIONS_MAX];
+	size_t destination_count;
 
 	struct td_move moves[TD_BATCH_MAX]; /* open, the oldest first */
 	size_t move_count;
 
 	uint32_t counts[TD_WORK_COUNT];	    /* held, as last seen */
 	struct td_buf names[TD_WORK_COUNT]; /* of changefeeds, each ended by 0 */
-	size_t at;			    /* in those of this phase */
+	size_t cursor;			    /* in those of this phase */
 	enum td_work_kind phase;	    /* of the pass */
-	char last[TD_NAME_MAX];		    /* the changefeed that it has come to */
-	bool is_over;			    /* the pass */
+	char changefeed[TD_NAME_MAX];	    /* the changefeed that it has come to */
+	bool pass_is_over;		    /* the pass */
 	int64_t pass_ms;		    /* when it began */
 	struct td_list {
 		char changefeed[TD_NAME_MAX];
