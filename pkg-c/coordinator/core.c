@@ -1,5 +1,6 @@
-/* See core.h. Takes in what is wanted and what was answered; what follows from it is up to the
- * states. */
+/* The core's inputs and outputs: it stores the desired state and the responses, and hands out the
+ * requests that the current state wants. The decisions are in states.c. A response counts only for
+ * the process and the drain that its request was sent for. */
 #include "coordinator/core.h"
 
 #include "base/text.h"
@@ -10,12 +11,16 @@
 
 #include <string.h>
 
+/* A first attempt is abandoned after this time. A retry gets the caller's full timeout. */
 #define FIRST_TIMEOUT_MS 3000
+/* A core that is woken this late was suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-#define STRIKES_MAX 3 /* errors in a row, or one silence: then another way is tried */
+/* After this many errors in a row, or one timeout, requests switch between the local process and a
+ * peer. */
+#define STRIKES_MAX 3
 
-/* A core that is woken so much later than it wanted was suspended with the whole machine. An answer
- * to an earlier question may have waited all that time, so the question is asked again. */
+/* Sets the time. After a suspension it discards the requests in flight, because their responses may
+ * have waited in a socket all that time. */
 static void set_clock(struct td_core *core, int64_t now_ms)
 {
 	core->now_ms = now_ms;
@@ -29,8 +34,8 @@ static void set_clock(struct td_core *core, int64_t now_ms)
 	}
 }
 
-/* What TiCDC, its captures and my process have said counts no more. Who my process is stays; what
- * it held at first, too, when it is already being drained. */
+/* Forgets all responses, for a new drain. Keeps the capture's status, and its initial counts if
+ * TiCDC is already draining it. */
 static void forget_responses(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
@@ -43,19 +48,26 @@ static void forget_responses(struct td_core *core)
 	core->remaining = -1;
 	core->has_slot = false;
 	core->progress_ms = core->now_ms;
-	core->peer_draining_ms = core->peer_marked_ms = 0;
+	core->peer_draining_ms = 0;
+	core->peer_marked_ms = 0;
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	core->peer_loss.seen_ms = core->now_ms; /* a loss concerns no goal, and ages by itself */
+	/* A loss of peers is kept: it does not depend on the drain, and it expires by itself. */
+	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
-	core->unregistered_ms = core->no_destination_ms = core->no_coordinator_ms = core->zero_ms =
-		core->blocked_ms = core->unmovable_ms = INT64_MAX;
+	core->unregistered_ms = INT64_MAX;
+	core->no_destination_ms = INT64_MAX;
+	core->no_coordinator_ms = INT64_MAX;
+	core->zero_ms = INT64_MAX;
+	core->blocked_ms = INT64_MAX;
+	core->unmovable_ms = INT64_MAX;
 	td_proof_reset(core);
 }
 
-/* My process is another one. A request for the old one does not count for it. */
+/* Forgets everything about the local process, because another process has replaced it. A
+ * DrainRequest for the old process does not apply to the new process. */
 static void forget_process(struct td_core *core)
 {
 	core->status = (struct td_capture_status){.id = ""};
@@ -82,8 +94,8 @@ void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot,
 	core->initial_known = snapshot->is_marked;
 	if (snapshot->has_lost_peers)
 		core->peer_loss = snapshot->peer_loss;
-	/* Which tables an interrupted round has moved is not remembered, so it counts as complete.
-	 */
+	/* The snapshot does not say which tables an interrupted round has moved, so that round
+	 * counts as complete. */
 	core->hand_off = snapshot->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
@@ -118,39 +130,56 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->peers_terminating == b->peers_terminating;
 }
 
+/* True if the change asks for a new drain or dry run. A new since_ms means another DrainRequest. */
+static bool is_new_drain(const struct td_desired *old, const struct td_desired *desired)
+{
+	bool is_for_request = !desired->pod_terminating && (desired->requested || desired->dry_run);
+
+	if (desired->hook_waits && !old->hook_waits)
+		return true;
+	if (desired->pod_terminating && !old->pod_terminating)
+		return true;
+	if (desired->requested && !old->requested)
+		return true;
+	if (desired->dry_run && !old->dry_run)
+		return true;
+	return is_for_request && desired->since_ms != old->since_ms;
+}
+
+/* True if a drain or a dry run is in progress in this state. */
+static bool is_draining(enum td_core_state state)
+{
+	return state != TD_STATE_IDLE && state != TD_STATE_DRAINED && !td_state_is_terminal(state);
+}
+
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms)
 {
 	const struct td_desired *old = &core->desired;
-	bool is_new = (desired->hook_waits && !old->hook_waits) ||
-		      (desired->pod_terminating && !old->pod_terminating) ||
-		      (desired->requested && !old->requested) ||
-		      (desired->dry_run && !old->dry_run) ||
-		      (!desired->pod_terminating && (desired->requested || desired->dry_run) &&
-		       desired->since_ms != old->since_ms);
+	bool restarts = is_new_drain(old, desired) && !is_draining(core->state);
 
 	set_clock(core, now_ms);
 	if (desired->peers_terminating < old->peers_terminating) {
 		core->peer_gone_ms = now_ms;
-		core->peers.has_drained = false; /* a drained pod is the first to go */
+		/* The pod that has gone was probably the drained pod. The next list corrects
+		 * that. */
+		core->peers.has_drained = false;
 		if (!core->peers.slot_pod_stays)
-			core->peers.slot_pod[0] = '\0'; /* it may be the one that has gone */
+			core->peers.slot_pod[0] = '\0';
 	}
 	if (desired->peers_terminating != old->peers_terminating)
-		core->peers.has_terminating =
-			desired->peers_terminating; /* until TiCDC's list says that these have no
-						    capture */
+		/* Terminating pods count as having a capture until TiCDC's list shows otherwise. */
+		core->peers.has_terminating = desired->peers_terminating;
 	core->desired = *desired;
-	if (is_new && (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED ||
-		       td_state_is_terminal(core->state))) {
+	if (restarts) {
 		forget_responses(core);
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	}
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* What an answer of this kind says is so since then, or since the last one if that is not long ago.
- */
+/* Updates *since_ms, the time since which a condition has held in the responses of this kind. A
+ * long gap between two responses restarts that time. */
 static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
 			bool holds)
 {
@@ -161,7 +190,7 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 		*since_ms = core->now_ms;
 }
 
-/* Work leaves: so somebody can move it. */
+/* Records that work has left, which also shows that it is movable. */
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->now_ms;
@@ -189,7 +218,8 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 static void store_peers(struct td_core *core, const struct td_peers *peers)
 {
 	if (strcmp(peers->coordinator, core->peers.coordinator) != 0) {
-		core->has_slot = false; /* a new one knows of no drain */
+		/* A new coordinator knows of no drain. */
+		core->has_slot = false;
 		core->first_zero_ms = INT64_MAX;
 	}
 	core->peers = *peers;
@@ -202,12 +232,30 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
 }
 
-/* A drain call that counts calls answers 0, and 10 each tenth time. While the family is unknown,
- * one such answer does not end a run of zeros. */
+/* True if this response may come from a TiCDC whose drain API only counts calls: it returns 0, and
+ * 10 on every tenth call. While the family is unknown, such a 10 does not end a run of zeros. */
 static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
 	       remaining == (core->remaining ? 0 : 10);
+}
+
+/* True if the last drain response suggests that TiCDC is not draining the local capture. TiCDC
+ * returns 1 while its slot is taken. In a running drain it returns the larger of the two counts. */
+static bool is_slot_taken(const struct td_core *core)
+{
+	if (core->remaining != 1)
+		return false;
+	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
+		return true;
+	return core->status.liveness == TD_STOPPING && !core->has_slot;
+}
+
+/* True if this drain response shows progress. A rise from 1 means that the drain has begun. */
+static bool is_progress(const struct td_core *core, int64_t remaining)
+{
+	return core->remaining < 0 || remaining < core->remaining ||
+	       (core->remaining == 1 && remaining > 1);
 }
 
 static void store_remaining(struct td_core *core, int64_t remaining)
@@ -221,21 +269,18 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 		track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, true);
 		return;
 	}
-	if (core->remaining < 0 || remaining < core->remaining ||
-	    (core->remaining == 1 && remaining > 1)) /* from 1 to more: it begins */
+	if (is_progress(core, remaining))
 		note_progress(core);
 	else if (remaining > core->remaining)
-		core->unmovable_ms = INT64_MAX; /* it counts again what it had forgotten */
+		/* TiCDC counts work again that it had forgotten, so it may move that work. */
+		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
-	if (core->family != TD_FAMILY_MANAGED) /* there the answer is ours */
+	/* Only a coordinator responds to a drain request, except in the managed family. */
+	if (core->family != TD_FAMILY_MANAGED)
 		core->no_coordinator_ms = INT64_MAX;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
-	/* It answers the larger number of the two, and 1 at least. */
-	track_since(core, TD_REQUEST_DRAIN, &core->blocked_ms,
-		    remaining == 1 &&
-			    (core->counts.maintainers > 1 || core->counts.dispatchers > 1 ||
-			     (core->status.liveness == TD_STOPPING && !core->has_slot)));
+	track_since(core, TD_REQUEST_DRAIN, &core->blocked_ms, is_slot_taken(core));
 }
 
 static void store_moves(struct td_core *core, const struct td_response *response)
@@ -297,7 +342,8 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	}
 }
 
-/* Nothing is read into their silence, and their errors say nothing about the way to TiCDC. */
+/* True if such a request may be slow, and its errors do not show a bad route to TiCDC's
+ * coordinator. */
 static bool may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
@@ -322,7 +368,8 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 	core->via_peer = !poll->via_peer;
 }
 
-/* The local process has reached etcd, so no other capture knows better: no reason for a detour. */
+/* Handles "no leader" from the local process. It has reached etcd, so a peer would not know
+ * better. */
 static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
 	poll->strikes = 0;
@@ -331,12 +378,13 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 		core->no_coordinator_ms = core->now_ms;
 }
 
+/* True if the response to such a request has the status of the local process. */
 static bool returns_status(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS;
 }
 
-/* TiCDC knows no capture of my id: it was given up as lost, or never joined. */
+/* True if TiCDC has rejected a running drain because it does not know the capture. */
 static bool is_unregistered(const struct td_core *core, const struct td_response *response)
 {
 	return response->unknown_capture &&
@@ -354,7 +402,9 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 	core->events++;
 	poll->in_flight = false;
 	if (poll->sent_event == 0)
-		return; /* for another goal, about another process, or before a pause */
+		/* A request is void if it was sent for another drain or process, or before a
+		 * suspension. */
+		return;
 	if (!error && returns_status(response->kind)) {
 		if (!response->status.id[0]) {
 			error = "the process has no capture id yet";
@@ -384,24 +434,26 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 	poll->received_ms = now_ms;
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
-/* A question that hangs is given up for the next one, which may go another way. That one has all
- * the time that the owner gives it: a TiCDC that is slow would never be heard else. */
+/* Abandons first attempts that hang, so that the retry can take another route. Retries are not
+ * abandoned: otherwise a slow TiCDC could never respond. */
 static void time_out_first_attempts(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		struct td_poll *poll = &core->polls[i];
+		bool is_first_attempt = poll->in_flight && poll->failing_ms == INT64_MAX;
 
-		if (!poll->in_flight || poll->failing_ms != INT64_MAX ||
-		    may_take_long((enum td_request_kind)i) ||
-		    !td_elapsed(core, poll->sent_ms, FIRST_TIMEOUT_MS))
+		if (!is_first_attempt || may_take_long((enum td_request_kind)i))
+			continue;
+		if (!td_elapsed(core, poll->sent_ms, FIRST_TIMEOUT_MS))
 			continue;
 		poll->in_flight = false;
 		record_failure(core, (enum td_request_kind)i, "no answer for 3 s", STRIKES_MAX);
 	}
 }
 
+/* Runs the current state, and each state that it leads to. */
 static void run_states(struct td_core *core)
 {
 	enum td_core_state before;
@@ -416,7 +468,7 @@ static void run_states(struct td_core *core)
 	} while (core->state != before);
 }
 
-/* True if TiCDC forwards such a request, so that any capture can be asked. */
+/* True if TiCDC forwards such a request, so that any capture can receive it. */
 static bool is_forwarded(enum td_request_kind kind)
 {
 	return !returns_status(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS &&
@@ -454,8 +506,9 @@ bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_reques
 	set_clock(core, now_ms);
 	run_states(core);
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
-		if (!core->polls[i].wanted || core->polls[i].in_flight ||
-		    (i == TD_REQUEST_DRAIN && td_core_yields_slot(core)))
+		if (!core->polls[i].wanted || core->polls[i].in_flight)
+			continue;
+		if (i == TD_REQUEST_DRAIN && td_core_yields_slot(core))
 			continue;
 		start_request(core, (enum td_request_kind)i, ret);
 		return true;

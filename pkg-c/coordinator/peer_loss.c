@@ -1,16 +1,18 @@
-/* See peer_loss.h. The worst case is QUIET_MS until the first probe, TD_PROBE_MS for its response,
- * LOST_MS, and two more probes: the probe that just misses that span, and the next. */
+/* Tracks for how long all peers have been lost. In the worst case the drain ends after QUIET_MS
+ * until the first probe, TD_PROBE_MS for its response, LOST_MS, and two more probes. */
 #include "coordinator/peer_loss.h"
 
 #include "coordinator/polling.h"
 
 #include <string.h>
 
-/* Longer than the pause between two drain calls, and between two lists of the captures. */
+/* Probes begin after this time without a sign of life. It is longer than the intervals of the drain
+ * request and of the list. */
 #define QUIET_MS 6000
-/* Time for the kubelet to restart a container, or for a deleted pod's successor to appear. */
+/* The loss must last this long. In this time the kubelet can restart a container, and a deleted
+ * pod's successor can appear. */
 #define LOST_MS 12000
-/* Enough when TiCDC confirms the loss: no capture campaigns for the leadership. */
+/* The loss must last only this long if TiCDC reports that no capture is a candidate for leader. */
 #define LEADERLESS_MS 4000
 /* An empty capture gets the time for a proof that needs no coordinator. */
 #define PROVING_MS 14000
@@ -54,10 +56,12 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 					      .least_work = total(&core->counts)};
 	loss->probed_ms = core->now_ms;
 	loss->newcomer = probe->starting;
-	core->via_peer = false; /* no peer could forward a request */
+	/* No peer could forward a request. */
+	core->via_peer = false;
 }
 
-/* Tables that are dropped and created again are no progress, so only a new minimum counts. */
+/* Records when work has left. Tables that are dropped and created again are no progress, so only a
+ * new minimum counts. */
 static void observe_counts(struct td_core *core, const struct td_work_counts *counts)
 {
 	if (total(counts) >= core->peer_loss.least_work)

@@ -17,7 +17,7 @@
 /* Starts over: the peers count as alive now. */
 void td_peer_loss_reset(struct td_core *core);
 
-/* Takes note of a successful response of any kind, before the core has stored it. */
+/* Records a successful response of any kind. Call it before the core stores the response. */
 void td_peer_loss_observe(struct td_core *core, const struct td_response *response);
 
 /* True if the loss has lasted long enough to end the drain. Requests the probe when it is due. */

@@ -1,4 +1,5 @@
-/* See polling.h. */
+/* Poll schedules and time checks for the states. Each check that waits for a time also sets the
+ * core's wake-up time, so no timer is missed. */
 #include "coordinator/polling.h"
 
 void td_core_become(struct td_core *core, enum td_core_state state)

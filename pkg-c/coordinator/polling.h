@@ -1,40 +1,42 @@
-/* What every state is made of: questions with their rhythm, spans of time, and the one writer of
- * the state. For coordinator/ alone. */
+/* The building blocks of the states: poll schedules, time checks, and the only writer of the state.
+ * Only coordinator/ includes this file. */
 #ifndef TD_COORDINATOR_POLLING_H
 #define TD_COORDINATOR_POLLING_H
 
 #include "coordinator/core.h"
 
-/* An answer says nothing about a time that is so far from it. */
+/* A response that is this old says nothing about the present. */
 #define TD_STALE_MS 15000
 
-/* How often a question is asked. */
-#define POLL_FAST_MS 250   /* its next answer may open the gate, or get TiCDC's drain slot */
-#define POLL_MEDIUM_MS 500 /* a state that should last only seconds waits for it */
-#define POLL_SLOW_MS 1000  /* its answer is progress */
+/* The poll interval when the next response may open the gate or win TiCDC's drain slot. */
+#define POLL_FAST_MS 250
+/* The poll interval when a short-lived state waits for the response. */
+#define POLL_MEDIUM_MS 500
+/* The poll interval for following progress. */
+#define POLL_SLOW_MS 1000
 
-/* The only writer of core->state. */
+/* Enters a state. This is the only writer of core->state. */
 void td_core_become(struct td_core *core, enum td_core_state state);
 
-/* Wants this asked again when the last time was every_ms ago or more. */
+/* Wants the request if it was last sent at least every_ms ago. */
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* Wants this asked now, unless it was asked after that event. */
+/* Wants the request unless it was already sent after that event. */
 void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_t event);
 
-/* Both: at once when the state begins, and then in its rhythm. */
+/* Wants the request when the state begins, and then every every_ms. */
 void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* span_ms have passed since from_ms. If not, the core will look again when they have. INT64_MIN: it
- * never was, so any span has passed. For rhythms and deadlines; what has lasted is told by the next
- * two. */
+/* True if span_ms have passed since from_ms, or if from_ms is INT64_MIN. Otherwise sets the wake-up
+ * time. Use it for intervals and deadlines, and td_observed_for for how long a condition has
+ * held. */
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 
-/* A whole answer came to a question that was asked since the state began, and not long ago. */
+/* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* What answers of this kind have said since since_ms was still so when one was asked for span_ms
- * later; both since the state began, and that one is no old news. */
+/* True if a condition that has held since since_ms still held for a request sent span_ms later.
+ * Only time in the current state counts, and the response must be recent. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

@@ -1,19 +1,17 @@
-/* See proof.h.
+/* Collects the evidence that a capture is empty, and decides when it suffices.
  *
- * Where captures share data, the event broker feeds dispatchers also after they have moved, until
- * they have found another one (TiCDC issue 6316). Elsewhere nobody reads what is left in it, and it
- * is not waited for. TiCDC recomputes its gauge every 5 s, so a 0 may be as old as that. It is
- * fresh when the gauge was seen to go down to it while the tables went or after, or when it was
- * read a whole interval later. An entry can stay behind for ever: that nobody reads through it any
- * more is likely then, so it is not waited for longer than 15 s. */
+ * If captures share data, the event broker keeps feeding moved dispatchers until they have found
+ * another source (TiCDC issue 6316). So the proof also waits for the broker's gauge. TiCDC
+ * refreshes that gauge every 5 s. A 0 counts only if the gauge was seen to fall, or a full interval
+ * has passed. An entry can leak permanently, so the wait ends after 15 s. */
 #include "coordinator/proof.h"
 
 #include "coordinator/polling.h"
 
 #define BROKER_REFRESH_MS 5200
 #define BY_DURATION_MS 15000
-#define PLACING_MS                                                                                 \
-	1000 /* from a coordinator's decision to place a table until the metrics show it */
+/* The time from a coordinator's decision to place a table until the metrics show that table. */
+#define PLACING_MS 1000
 
 bool td_work_counts_nonzero(const struct td_work_counts *counts)
 {
@@ -37,15 +35,17 @@ bool td_proof_by_duration(const struct td_core *core)
 	return has_been_empty_for(core, BY_DURATION_MS);
 }
 
-/* The classic family has no event broker. It never marks a capture that held nothing, so there the
- * process is read twice. */
+/* True if the empty reads suffice, so that only TiCDC's 0 is missing. The classic family has no
+ * event broker, but needs two reads. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
 	if (core->family == TD_FAMILY_CLASSIC)
 		return !is_first;
-	return !core->shares_data || td_proof_by_duration(core) ||
-	       (core->counts.brokers == 0 &&
-		(core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS)));
+	if (!core->shares_data || td_proof_by_duration(core))
+		return true;
+	if (core->counts.brokers != 0)
+		return false;
+	return core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS);
 }
 
 void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts)
@@ -67,8 +67,8 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* What TiCDC thinks of a capture that it has drained. The classic family does not say it of one
- * that held nothing. */
+/* True if the process reports a finished drain. The classic family never reports that for a capture
+ * that was empty, so it needs no such report. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
@@ -106,7 +106,7 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* It is as old as the older half of it. */
+	/* A proof is as old as the older of the read and the 0. */
 	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;

@@ -1,24 +1,25 @@
-/* When is a capture proven empty? For coordinator/ alone.
+/* Decides when a capture is proven empty. Only coordinator/ includes this file.
  *
- * By a fresh empty read of its own process, and then a 0 from TiCDC that was asked for after it.
- * Each alone has been wrong: TiCDC says 0 for work that it does not count (docs/ticdc.md), and a
- * process that is empty may be given new work as long as TiCDC does not think of it as drained. */
+ * A proof is a fresh empty read of the process, followed by a 0 from TiCDC that was requested after
+ * that read. Neither suffices alone. TiCDC returns 0 for work that it does not count
+ * (docs/ticdc.md), and an empty process can get new work until TiCDC treats it as drained. */
 #ifndef TD_COORDINATOR_PROOF_H
 #define TD_COORDINATOR_PROOF_H
 
 #include "coordinator/core.h"
 
-/* My process has just said what it holds. */
+/* Stores a new read of the local process's counts. */
 void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts);
 
-/* What was read before says nothing about now. */
+/* Discards the earlier reads as evidence. */
 void td_proof_reset(struct td_core *core);
 
-/* Every read for 15 s was empty. That is enough without TiCDC's 0, which may never come: it may
- * count a changefeed for ever that waits for a retry and holds nothing anywhere. */
+/* True if every read for 15 s was empty. That is a proof without TiCDC's 0, which may never come:
+ * TiCDC can keep counting a changefeed that waits for a retry and runs nowhere. */
 bool td_proof_by_duration(const struct td_core *core);
 
-/* Asks for what is missing; true when nothing is: then it has been made. */
+/* True if the proof is complete, and then sets core->proof_ms. Otherwise wants the missing
+ * requests. */
 bool td_proof_is_complete(struct td_core *core);
 
 #endif

@@ -1,6 +1,9 @@
-/* See states.h. One function for each state, in the order of a normal drain. A state says what it
- * asks and how often, and leaves when what was answered since it began allows it. What all have in
- * common is in td_core_run_state, at the end. */
+/* The states of a drain, one function for each, in their normal order. A state says which requests
+ * it wants and how often, and leaves only because of responses to requests that were sent since it
+ * began. The transitions that apply to all states are in check_exits.
+ *
+ * Functions that take a non-const core may have side effects: they can want a request, set the
+ * wake-up time, or, where their comment says so, change the state. */
 #include "coordinator/states.h"
 
 #include "coordinator/peer_loss.h"
@@ -11,63 +14,107 @@
 
 #define SECOND 1000
 
-/* How often a question is asked. See also polling.h. */
-#define RETRY_MS (2 * SECOND)		 /* one answer is enough, or nothing is urgent */
-#define MOVE_POLL_MS (2 * SECOND)	 /* what is left is moved one by one */
-#define TERMINATING_POLL_MS (3 * SECOND) /* a drained pod that may stop at any moment is read */
-#define STATUS_POLL_MS                                                                             \
-	(5 * SECOND) /* a process whose metrics take long is not silent: its status is asked       \
-			meanwhile */
-#define CAPTURES_POLL_MS (5 * SECOND) /* the other captures, while my drain does not get on */
-#define RESIGN_MS (5 * SECOND)	      /* TiCDC's coordinator is changed, at first */
-#define REMIND_MS                                                                                  \
-	(10 *                                                                                      \
-	 SECOND) /* what should not change is looked at, and TiCDC is told what it may forget */
-#define FAMILY_POLL_MS (60 * SECOND) /* the family, during a long drain */
+/* ---- poll intervals ---- */
 
-/* How long TiCDC takes. */
-#define BATCH_MS SECOND		    /* for the first ten moves of a drain */
-#define USUAL_DRAIN_MS (2 * SECOND) /* for most drains */
-#define BEGIN_MS 2500		    /* to begin a drain that nothing is in the way of */
-#define BATCH_PAUSE_MS (5 * SECOND) /* at most between two batches */
-#define SLOT_BUSY_MS                                                                               \
-	(5 * SECOND)		   /* at least to free its drain slot, after that capture has left \
-				    */
-#define SLOT_FREE_MS (10 * SECOND) /* at most for that, and to begin the next drain */
-#define TAKE_EFFECT_MS (10 * SECOND) /* at most to act on a drain call */
-#define LIST_DELAY_MS (15 * SECOND)  /* to notice that a capture has come or ended */
+/* For a request that needs to succeed only once, or is not urgent. */
+#define RETRY_MS (2 * SECOND)
+/* Between two passes that move single tables. */
+#define MOVE_POLL_MS (2 * SECOND)
+/* For a terminating pod that may stop at any moment. */
+#define TERMINATING_POLL_MS (3 * SECOND)
+/* For the status, which shows that a process with slow metrics is still responsive. */
+#define STATUS_POLL_MS (5 * SECOND)
+/* For the list of captures, while the drain makes no progress. */
+#define CAPTURES_POLL_MS (5 * SECOND)
+/* The initial backoff between two resignations. */
+#define RESIGN_MS (5 * SECOND)
+/* For facts that rarely change, and for repeating the drain request of a drained capture. */
+#define REMIND_MS (10 * SECOND)
+/* For TiCDC's family, during a long drain. */
+#define FAMILY_POLL_MS (60 * SECOND)
 
-/* How long the core waits. */
-#define HEAD_START_MS                                                                              \
-	(2 * SECOND) /* the first of those that leave is so much ahead; then TiCDC says whose turn \
-			it is */
-#define HOOK_WAIT_MS (10 * SECOND)	   /* for the hook of a pod that leaves */
-#define OPTIONAL_RESPONSE_MS (10 * SECOND) /* for an answer that the drain can do without */
-#define SUCCESSOR_MS (10 * SECOND)	   /* for the successor of a pod that has gone */
-#define SLOW_MS (10 * SECOND)		   /* for progress, until it looks for the cause */
-#define OLDER_BUILD_MS                                                                             \
-	(11 * SECOND) /* for a drain that an older build prevents, although that build stays */
-#define GIVE_UP_MS                                                                                 \
-	(15 * SECOND) /* for a silent process, a resignation or a hand-off that does not get on */
-#define OWN_MOVE_MS (20 * SECOND)   /* for a move that it has ordered itself */
-#define UNMOVABLE_MS (30 * SECOND)  /* for work that seems unmovable */
-#define NEWCOMER_MS (60 * SECOND)   /* for a capture that is starting, or restarts, to take work */
-#define STANDSTILL_MS (60 * SECOND) /* for progress, until TiCDC counts as stuck */
-#define HAND_OFF_MS (60 * SECOND)   /* for a whole hand-off */
+/* ---- how long TiCDC takes ---- */
 
-/* A pod whose sidecar is down stays until its hook gives up, after a minute. */
+/* TiCDC's first batch of moves takes at least this long. */
+#define BATCH_MS SECOND
+/* Most drains finish within this time. */
+#define USUAL_DRAIN_MS (2 * SECOND)
+/* TiCDC begins a drain within this time if its slot is free. */
+#define BEGIN_MS 2500
+/* The longest pause between two batches of moves. */
+#define BATCH_PAUSE_MS (5 * SECOND)
+/* TiCDC keeps its drain slot for at least this long after the drained capture exits. */
+#define SLOT_BUSY_MS (5 * SECOND)
+/* By this time TiCDC has freed the slot and begun the next drain. */
+#define SLOT_FREE_MS (10 * SECOND)
+/* TiCDC acts on a drain request within this time. */
+#define TAKE_EFFECT_MS (10 * SECOND)
+/* TiCDC's list shows within this time that a capture has started or exited. */
+#define LIST_DELAY_MS (15 * SECOND)
+
+/* ---- timeouts of the core ---- */
+
+/* The terminating pod with the earliest deadline requests its drain this much earlier. */
+#define HEAD_START_MS (2 * SECOND)
+/* For the preStop hook of a terminating pod to arrive. */
+#define HOOK_WAIT_MS (10 * SECOND)
+/* For a response that the drain can do without. */
+#define OPTIONAL_RESPONSE_MS (10 * SECOND)
+/* For the successor of a deleted pod to appear. */
+#define SUCCESSOR_MS (10 * SECOND)
+/* Without progress for this long, the core looks for the cause. */
+#define SLOW_MS (10 * SECOND)
+/* For a drain that an older TiCDC build prevents, if that build is not about to exit. */
+#define OLDER_BUILD_MS (11 * SECOND)
+/* For a silent process, a resignation, or a hand-off without progress. */
+#define GIVE_UP_MS (15 * SECOND)
+/* For a move that the core has requested itself. */
+#define OWN_MOVE_MS (20 * SECOND)
+/* For work that seems unmovable. */
+#define UNMOVABLE_MS (30 * SECOND)
+/* For a capture that is starting or restarting to become available. */
+#define NEWCOMER_MS (60 * SECOND)
+/* Without progress for this long, TiCDC counts as stuck. */
+#define STANDSTILL_MS (60 * SECOND)
+/* For a complete hand-off. */
+#define HAND_OFF_MS (60 * SECOND)
+/* Outlasts a pod whose sidecar is down: its hook gives up after a minute. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-#define OWN_DRAIN_MS (40 * SECOND) /* kept for the local drain while such a pod is waited for */
+/* The time kept for the local drain while the core waits for a drained pod to stop. */
+#define OWN_DRAIN_MS (40 * SECOND)
 
-#define HAND_OFF_ROUNDS 2 /* so often a hand-off requests the move of one table, at most */
+/* TiCDC moves this many maintainers, or tables of a changefeed, at a time. */
+#define BATCH_SIZE 10
+/* The backoff between two resignations doubles at most this many times. */
+#define BACKOFF_STEPS_MAX 6
+/* A hand-off requests at most this many moves of a table. */
+#define HAND_OFF_ROUNDS 2
+
+/* True if the last request of this kind has failed. */
+static bool is_failing(const struct td_core *core, enum td_request_kind kind)
+{
+	return core->polls[kind].failing_ms != INT64_MAX;
+}
+
+/* True if a read in the current state has found work in the local process. */
+static bool is_read_with_work(const struct td_core *core)
+{
+	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts);
+}
+
+/* True if a read in the current state has found the local process empty. */
+static bool is_read_as_empty(const struct td_core *core)
+{
+	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts);
+}
 
 static bool wants_drain(const struct td_core *core)
 {
 	return core->desired.pod_terminating || core->desired.requested;
 }
 
-/* TiCDC has begun to drain my process: it says so itself. Only a drain does that, or its own end.
- */
+/* True if the local process reports Draining or Stopping. Only a drain or a shutdown causes
+ * that. */
 static bool is_marked(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE;
@@ -81,36 +128,40 @@ bool td_core_yields_slot(const struct td_core *core)
 	       (!core->desired.pod_terminating || is_empty);
 }
 
-/* Asked of my process, or where that does not answer, of TiCDC's list. */
+/* True if the local capture is TiCDC's coordinator. If its process is silent, the list decides. */
 static bool is_coordinator(const struct td_core *core)
 {
-	return core->polls[TD_REQUEST_STATUS].failing_ms == INT64_MAX
-		       ? core->status.is_coordinator
-		       : strcmp(core->peers.coordinator, core->status.id) == 0;
+	if (is_failing(core, TD_REQUEST_STATUS))
+		return strcmp(core->peers.coordinator, core->status.id) == 0;
+	return core->status.is_coordinator;
 }
 
-/* A capture that is being drained gives its office back by itself; in the managed family that is up
- * to me, when it is empty. */
+/* True if the local capture must resign before its drain. A draining capture resigns by itself, and
+ * in the managed family the capture resigns only when it is empty. */
 static bool must_resign(const struct td_core *core)
 {
 	return is_coordinator(core) && !is_marked(core) && core->family != TD_FAMILY_MANAGED;
 }
 
-/* False: nobody can take my work. Either that changes soon, or the state does. */
+/* True if another capture can take the work. Otherwise changes the state to NowhereToGo, once no
+ * capture can be expected any more. */
 static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
-	int64_t since_ms = core->no_destination_ms, span_ms = 0; /* but a second look */
+	int64_t since_ms = core->no_destination_ms;
+	/* Even a span of 0 needs a second list that shows the same. */
+	int64_t span_ms = 0;
 
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
 	if (!peers->coordinator[0]) {
-		/* After that, only my restart helps TiCDC. */
+		/* If no election succeeds in this time, TiCDC needs the restart of the local
+		 * pod. */
 		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* Waiting for one's place does not count; it has come when TiCDC drains me. */
+		/* The time in the queue behind another pod's drain does not count. */
 		if (peers->has_earlier_deadline && !is_marked(core) &&
 		    core->peer_draining_ms > since_ms)
 			since_ms = core->peer_draining_ms;
@@ -123,8 +174,8 @@ static bool check_destination(struct td_core *core)
 	return false;
 }
 
-/* Found out anew under each of TiCDC's coordinators: the answer comes from its build. Without one
- * the drain call is tried all the same. */
+/* True if the family is known, or if its detection has failed for so long that the drain goes on
+ * without it. Requests the family again under each new coordinator, which may be another build. */
 static bool ensure_family(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_UNKNOWN &&
@@ -134,9 +185,9 @@ static bool ensure_family(struct td_core *core)
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, OPTIONAL_RESPONSE_MS);
 }
 
-/* A drain call that was sent, maybe by a sidecar that has died since, may still have an effect: not
- * when my process says Alive for 10 s. And who it is must be known soon: if it hangs one day, it
- * can be drained by that alone. */
+/* Learns the capture ID early, because a process that hangs later can be drained only by its ID.
+ * Also watches the status for a while: the drain request of an earlier sidecar may still take
+ * effect. */
 static void idle(struct td_core *core)
 {
 	if (wants_drain(core) || core->desired.dry_run)
@@ -148,17 +199,18 @@ static void idle(struct td_core *core)
 			      core->status.id[0] ? REMIND_MS : POLL_MEDIUM_MS);
 }
 
-/* Its port refuses, and it has answered since this drain is wanted. */
+/* True if the process has responded during this drain, and its port now refuses connections. */
 static bool has_stopped_listening(const struct td_core *core)
 {
 	return core->refused_ms > core->responded_ms &&
 	       core->responded_ms >= core->desired.since_ms;
 }
 
-/* It has not joined, or was given up as lost: then others have its work. */
+/* Ends the drain of a capture that TiCDC does not list. It has never joined, or TiCDC has given its
+ * work to other captures. */
 static void handle_unregistered(struct td_core *core)
 {
-	if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts))
+	if (is_read_as_empty(core))
 		td_core_become(core, TD_STATE_GONE);
 	else if (td_observed_for(core, TD_REQUEST_CAPTURES, core->unregistered_ms, LIST_DELAY_MS))
 		td_core_become(core, has_stopped_listening(core) ? TD_STATE_DIED : TD_STATE_GONE);
@@ -173,12 +225,12 @@ static void identifying(struct td_core *core)
 			      core->peers.available ? RETRY_MS : POLL_SLOW_MS);
 	td_poll_now_and_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	td_poll_now_and_every(core, TD_REQUEST_SHARING, RETRY_MS);
-	if (!td_core_is_fresh(core, TD_REQUEST_STATUS) &&
-	    core->polls[TD_REQUEST_STATUS].failing_ms == INT64_MAX)
+	if (!td_core_is_fresh(core, TD_REQUEST_STATUS) && !is_failing(core, TD_REQUEST_STATUS))
 		return;
 	if (wants_drain(core) &&
 	    td_core_failing_for(core, TD_REQUEST_CAPTURES, OPTIONAL_RESPONSE_MS)) {
-		td_core_become(core, TD_STATE_ASKING); /* maybe the drain call gets through */
+		/* The drain request may succeed although the list fails. */
+		td_core_become(core, TD_STATE_ASKING);
 	} else if (!td_core_is_fresh(core, TD_REQUEST_CAPTURES)) {
 		return;
 	} else if (!core->peers.registered) {
@@ -189,9 +241,10 @@ static void identifying(struct td_core *core)
 	} else if ((is_marked(core) || check_destination(core)) && ensure_family(core)) {
 		if (core->family == TD_FAMILY_UNDRAINABLE)
 			td_core_become(core, TD_STATE_HANDING_OFF);
+		else if (must_resign(core))
+			td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
 		else
-			td_core_become(core, must_resign(core) ? TD_STATE_MOVING_OWNERSHIP
-							       : TD_STATE_ASKING);
+			td_core_become(core, TD_STATE_ASKING);
 	}
 }
 
@@ -200,7 +253,8 @@ static void identifying(struct td_core *core)
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
-	int64_t total_ms = desired->deadline_ms - desired->since_ms, wait_ms = total_ms / 2;
+	int64_t total_ms = desired->deadline_ms - desired->since_ms;
+	int64_t wait_ms = total_ms / 2;
 
 	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
@@ -216,11 +270,13 @@ static bool may_resign(struct td_core *core)
 	       is_short_of_time(core);
 }
 
-/* Whoever it is resigns. Each time after a longer pause: two captures that must both hand the
- * office over would pass it to and fro. */
+/* Asks TiCDC's coordinator to resign, with exponential backoff: two captures that must both resign
+ * would otherwise elect each other without end. */
 static void request_resignation(struct td_core *core, int64_t pause_ms)
 {
-	td_poll_every(core, TD_REQUEST_RESIGN, pause_ms << (core->resigns < 6 ? core->resigns : 6));
+	unsigned steps = core->resigns < BACKOFF_STEPS_MAX ? core->resigns : BACKOFF_STEPS_MAX;
+
+	td_poll_every(core, TD_REQUEST_RESIGN, pause_ms << steps);
 }
 
 static void moving_ownership(struct td_core *core)
@@ -231,8 +287,8 @@ static void moving_ownership(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
-		td_core_become(core, TD_STATE_IDENTIFYING); /* who coordinates TiCDC now may be of
-							       another build */
+		/* The new coordinator may be another build, so the family is detected again. */
+		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (check_destination(core) && may_resign(core))
 		request_resignation(core, RETRY_MS);
 }
@@ -257,9 +313,8 @@ static void free_the_slot(struct td_core *core)
 		request_resignation(core, RESIGN_MS);
 }
 
-/* TiCDC does not begin: who is in the way, is there still somewhere to go, and is its coordinator
- * another one, which may not drain at all? A capture that holds nothing need not wait for any of
- * this. */
+/* Handles a drain that TiCDC does not begin: checks the destinations and the drain slot, and may
+ * change the state. A capture that stays empty need not wait for the slot. */
 static void diagnose_wait(struct td_core *core)
 {
 	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
@@ -270,16 +325,15 @@ static void diagnose_wait(struct td_core *core)
 		free_the_slot(core);
 }
 
-/* That answer alone does not tell, since a drain may begin with 1, too; but my process would say so
- * soon. */
+/* A drain can also begin with the response 1, but then the process soon reports Draining. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
-	return core->polls[TD_REQUEST_DRAIN].failing_ms == INT64_MAX &&
+	return !is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }
 
-/* TiCDC has one drain slot, which gets free some 6 s after the capture that it was for has left:
- * then it pays to ask often, and not before. */
+/* Returns the interval of the drain request. TiCDC frees its slot about 6 s after the drained
+ * capture exits, so the core polls quickly only around that time. */
 static int64_t drain_interval_ms(struct td_core *core)
 {
 	if (!td_core_waits_for_slot(core))
@@ -290,8 +344,8 @@ static int64_t drain_interval_ms(struct td_core *core)
 										 : POLL_FAST_MS;
 }
 
-/* TiCDC's answer says so before the process does. A native one says 1 to those that it has no time
- * for; a classic one has time for all. */
+/* True if the drain response shows that the drain has begun, before the status does. A native TiCDC
+ * returns 1 while its slot is taken. A classic TiCDC has no slot. */
 static bool has_begun(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_DRAIN) &&
@@ -299,8 +353,9 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* TiCDC refuses my question for its family, but not that of the sidecar that helps: that one may be
- * able to drain what I could only hand off. It may also have died: the work must leave. */
+/* True if another sidecar drains this pod while TiCDC rejects the local detection of the family.
+ * That sidecar may be able to drain what this core could only hand off. It may also have died, so
+ * the core defers only while work leaves. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
@@ -315,25 +370,44 @@ static bool would_refill_another_pod(struct td_core *core)
 	       !is_short_of_time(core);
 }
 
-static void asking(struct td_core *core)
+/* True if TiCDC keeps returning 0 while the capture stays Alive and is not empty. Then a capture of
+ * an older build is in the cluster, and TiCDC drains nothing (docs/ticdc.md).
+ *
+ * The timeout is longer if that capture may be about to leave TiCDC's list. Tables that are handed
+ * off come back, so it is better to wait for a real drain. */
+static bool is_blocked_by_older_build(const struct td_core *core)
 {
-	int64_t start_ms =
-		core->desired.since_ms + (core->peers.has_earlier_deadline ? HEAD_START_MS : 0);
-	bool is_read = td_core_is_fresh(core, TD_REQUEST_COUNTS),
-	     holds_work = is_read && td_work_counts_nonzero(&core->counts);
-	/* The older build may be just about to go, and is listed for up to 15 s after its end: then
-	 * TiCDC can drain. What is handed off comes back meanwhile, so the wait comes first. */
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
 			 !core->desired.hook_waits;
-	int64_t zero_lasts_ms = holds_work && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
+	int64_t span_ms = is_read_with_work(core) && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
+
+	if (is_read_as_empty(core))
+		return false;
+	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, span_ms) &&
+	       td_observed_for(core, TD_REQUEST_STATUS, core->zero_ms, span_ms - POLL_SLOW_MS);
+}
+
+/* True if TiCDC should have begun the drain by now. After another pod is gone, it first needs time
+ * to free its slot. */
+static bool is_overdue(struct td_core *core, int64_t start_ms)
+{
+	if (!td_elapsed(core, core->entered_ms, BEGIN_MS) || !td_elapsed(core, start_ms, BEGIN_MS))
+		return false;
+	return !td_core_waits_for_slot(core) || td_elapsed(core, core->peer_gone_ms, SLOT_FREE_MS);
+}
+
+static void asking(struct td_core *core)
+{
+	int64_t delay_ms = core->peers.has_earlier_deadline ? HEAD_START_MS : 0;
+	int64_t start_ms = core->desired.since_ms + delay_ms;
 
 	td_poll_every(core, TD_REQUEST_STATUS,
 		      td_core_waits_for_slot(core) ? STATUS_POLL_MS : POLL_SLOW_MS);
-	if (core->peers.has_terminating) /* their work may come here */
+	/* The work of other terminating pods may move here meanwhile. */
+	if (core->peers.has_terminating)
 		td_poll_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	if (is_marked(core) || has_begun(core)) {
-		/* Since the last read work may have come and gone, and left entries in the event
-		 * broker. */
+		/* Work may have come and gone since the last read, leaving event broker entries. */
 		td_proof_reset(core);
 		td_core_become(core, TD_STATE_MOVING);
 	} else if (must_resign(core)) {
@@ -343,39 +417,36 @@ static void asking(struct td_core *core)
 	} else if (td_elapsed(core, start_ms, 0)) {
 		if (!would_refill_another_pod(core))
 			td_poll_every(core, TD_REQUEST_DRAIN, drain_interval_ms(core));
-		/* "0", and it stays Alive: a capture of an older build is among them
-		 * (docs/ticdc.md). Or it is empty: that is proven below. */
-		if ((holds_work || !is_read) &&
-		    td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, zero_lasts_ms) &&
-		    td_observed_for(core, TD_REQUEST_STATUS, core->zero_ms,
-				    zero_lasts_ms - POLL_SLOW_MS) &&
-		    !defers_to_remote_drain(core))
+		if (is_blocked_by_older_build(core) && !defers_to_remote_drain(core))
 			td_core_become(core, TD_STATE_HANDING_OFF);
-		else if (td_elapsed(core, core->entered_ms, BEGIN_MS) &&
-			 td_elapsed(core, start_ms, BEGIN_MS) &&
-			 (!td_core_waits_for_slot(core) ||
-			  td_elapsed(core, core->peer_gone_ms, SLOT_FREE_MS)))
+		else if (is_overdue(core, start_ms))
 			diagnose_wait(core);
 	}
 }
 
-/* Work that TiCDC does not count (docs/ticdc.md), or does not get on with, is moved by us. What
- * belongs to a changefeed without a maintainer cannot be moved by anybody, and replicates nothing.
- * No more can a maintainer without tables, which may be a miscount. */
+/* True if the process has long reported only maintainers that TiCDC does not count. The sidecar
+ * cannot move those, and TiCDC's gauge of maintainers can be too high. */
+static bool has_only_uncounted_maintainers(const struct td_core *core)
+{
+	return !core->counts.dispatchers &&
+	       td_observed_for(core, TD_REQUEST_COUNTS, core->zero_ms, UNMOVABLE_MS) &&
+	       td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS);
+}
+
+/* Moves the tables that TiCDC does not count (docs/ticdc.md) or is stuck on. Gives up on tables
+ * whose changefeed has no maintainer: they cannot be moved, and they replicate nothing. */
 static void move_leftovers(struct td_core *core)
 {
 	if (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, BATCH_PAUSE_MS) ||
 	    td_observed_for(core, TD_REQUEST_COUNTS, core->progress_ms, STANDSTILL_MS))
 		td_poll_every(core, TD_REQUEST_MOVE, MOVE_POLL_MS);
 	if (td_observed_for(core, TD_REQUEST_MOVE, core->unmovable_ms, UNMOVABLE_MS) ||
-	    (!core->counts.dispatchers &&
-	     td_observed_for(core, TD_REQUEST_COUNTS, core->zero_ms, UNMOVABLE_MS) &&
-	     td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS)))
+	    has_only_uncounted_maintainers(core))
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
-/* An older build coordinates TiCDC by now: it drains nothing, and gives back what we move. It may
- * have done so from the beginning, and another one for the moment in which it was asked. */
+/* True if the coordinator is an older build that drains nothing. The family is detected again from
+ * time to time, because a newer build may have led only briefly. */
 static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
@@ -387,38 +458,44 @@ static bool has_become_undrainable(struct td_core *core)
 	       core->family == TD_FAMILY_UNDRAINABLE;
 }
 
-static void moving(struct td_core *core)
+/* Polls quickly when the drain may be about to finish, because TiCDC checks for completion on each
+ * drain request. A drain of more than one batch cannot finish in its first second. */
+static void poll_progress(struct td_core *core)
 {
-	/* TiCDC moves ten at a time; with each drain call it looks whether that was all. */
-	bool is_ending =
-		core->remaining <= 10 && !td_elapsed(core, core->progress_ms, BATCH_PAUSE_MS);
-	bool is_soon = is_ending || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
+	bool is_last_batch = core->remaining <= BATCH_SIZE &&
+			     !td_elapsed(core, core->progress_ms, BATCH_PAUSE_MS);
+	bool may_finish =
+		is_last_batch || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
+	bool is_urgent = may_finish && !is_failing(core, TD_REQUEST_DRAIN);
 
-	/* Most drains are over after some two seconds, and none in the first one that has more than
-	 * that to move. */
-	if (is_ending || td_elapsed(core, core->entered_ms, BATCH_MS))
-		td_poll_every(core, TD_REQUEST_DRAIN,
-			      is_soon && core->polls[TD_REQUEST_DRAIN].failing_ms == INT64_MAX
-				      ? POLL_FAST_MS
-				      : POLL_MEDIUM_MS);
-	if (is_ending && core->remaining <= 1)
+	if (is_last_batch || td_elapsed(core, core->entered_ms, BATCH_MS))
+		td_poll_every(core, TD_REQUEST_DRAIN, is_urgent ? POLL_FAST_MS : POLL_MEDIUM_MS);
+	if (is_last_batch && core->remaining <= 1)
 		td_poll_now_and_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	else if (td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_SLOW_MS);
 	td_poll_every(core, TD_REQUEST_STATUS, STATUS_POLL_MS);
+}
+
+/* True if the drain request fails, TiCDC's slot is taken, or no work has left for a while. */
+static bool is_stalled(struct td_core *core)
+{
+	return is_failing(core, TD_REQUEST_DRAIN) ||
+	       td_observed_for(core, TD_REQUEST_DRAIN, core->blocked_ms, USUAL_DRAIN_MS) ||
+	       td_elapsed(core, core->progress_ms, SLOW_MS);
+}
+
+static void moving(struct td_core *core)
+{
+	poll_progress(core);
 	if (must_resign(core)) {
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
-	} else if (td_core_is_fresh(core, TD_REQUEST_COUNTS) &&
-		   !td_work_counts_nonzero(&core->counts)) {
+	} else if (is_read_as_empty(core)) {
 		td_core_become(core, TD_STATE_PROVING);
 	} else if (has_become_undrainable(core)) {
 		td_core_become(core, TD_STATE_HANDING_OFF);
 	} else if (!td_core_yields_slot(core)) {
-		/* Nothing leaves: is there still somebody who could take it, and who is in the way?
-		 */
-		if (core->polls[TD_REQUEST_DRAIN].failing_ms != INT64_MAX ||
-		    td_observed_for(core, TD_REQUEST_DRAIN, core->blocked_ms, USUAL_DRAIN_MS) ||
-		    td_elapsed(core, core->progress_ms, SLOW_MS))
+		if (is_stalled(core))
 			td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 		if (td_observed_for(core, TD_REQUEST_DRAIN, core->blocked_ms, SLOT_FREE_MS))
 			free_the_slot(core);
@@ -427,13 +504,14 @@ static void moving(struct td_core *core)
 	}
 }
 
-/* In the managed family a capture stays TiCDC's coordinator until it is empty: until then no other
- * pod's drain is lost by a change. It stops as one where no other capture is there, or TiCDC does
- * not listen. */
+/* True while an empty coordinator of the managed family is being asked to resign. It resigns this
+ * late so that no other pod's drain is disturbed. It stops without resigning if no peer is
+ * available, or if TiCDC ignores the request. */
 static bool resign_before_stopping(struct td_core *core)
 {
-	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core) || !core->peers.available ||
-	    td_elapsed(core, core->entered_ms, GIVE_UP_MS))
+	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
+		return false;
+	if (!core->peers.available || td_elapsed(core, core->entered_ms, GIVE_UP_MS))
 		return false;
 	td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	request_resignation(core, RESIGN_MS);
@@ -447,7 +525,7 @@ static void proving(struct td_core *core)
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
 	else if (!resign_before_stopping(core) && td_proof_is_complete(core))
 		td_core_become(core, TD_STATE_EMPTY);
-	else if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts))
+	else if (is_read_with_work(core))
 		td_core_become(core, TD_STATE_MOVING);
 }
 
@@ -459,19 +537,17 @@ static void empty(struct td_core *core)
 		td_core_become(core, TD_STATE_PROVING);
 }
 
-/* TiCDC must be told again and again, or it forgets after a change of its coordinator and gives
- * this capture work. A pod that leaves may stop at any moment, and its report says what it held
- * then. */
+/* Repeats the drain request, because a new coordinator would give the capture work. A terminating
+ * pod is read more often, because its report needs the counts from when it stops. */
 static void drained(struct td_core *core)
 {
-	td_poll_every(core, TD_REQUEST_STATUS,
-		      REMIND_MS); /* another process is told by nothing else */
+	/* Only the status shows that another process has replaced the drained process. */
+	td_poll_every(core, TD_REQUEST_STATUS, REMIND_MS);
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->desired.pod_terminating ? TERMINATING_POLL_MS : REMIND_MS);
 	td_poll_every(core, TD_REQUEST_DRAIN, REMIND_MS);
 	if (wants_drain(core)) {
-		if (td_core_is_fresh(core, TD_REQUEST_COUNTS) &&
-		    td_work_counts_nonzero(&core->counts))
+		if (is_read_with_work(core))
 			td_core_become(core, TD_STATE_MOVING);
 	} else if (!is_marked(core)) {
 		td_core_become(core, TD_STATE_IDLE);
@@ -479,7 +555,8 @@ static void drained(struct td_core *core)
 }
 
 /* True if the last round of a hand-off has had its effect, and tables now come back faster than
- * they leave. If both began at once, no fall was seen: then the round gets MOVE_MS. */
+ * they leave. If the count has not fallen since the round began, the round first gets
+ * MOVE_POLL_MS. */
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
@@ -490,8 +567,9 @@ static bool is_refilling(const struct td_core *core)
 	       hand_off->returned_ms > core->progress_ms;
 }
 
-/* Each maintainer balances on its own timer, so with many changefeeds no read may ever be 0. A
- * second round moves what has come back; more rounds would only interrupt tables again. */
+/* Requests the rounds of a hand-off. Each maintainer balances on its own timer, so with many
+ * changefeeds no read may ever be 0. The second round moves what has come back. More rounds would
+ * only interrupt tables again. */
 static void move_in_rounds(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
@@ -516,19 +594,23 @@ static bool is_hand_off_over(struct td_core *core, bool resigns_first)
 	bool has_no_tables = td_core_is_fresh(core, TD_REQUEST_COUNTS) && !core->counts.dispatchers;
 	bool is_spent = core->hand_off.rounds >= HAND_OFF_ROUNDS && is_refilling(core);
 
-	if (!core->desired.hook_waits || (!resigns_first && (has_no_tables || is_spent)))
+	if (!core->desired.hook_waits)
+		return true;
+	if (!resigns_first && (has_no_tables || is_spent))
 		return true;
 	return td_observed_for(core, TD_REQUEST_COUNTS, core->progress_ms, GIVE_UP_MS) ||
 	       td_elapsed(core, core->entered_ms, HAND_OFF_MS);
 }
 
-/* TiCDC brings back within seconds what moves. So the hook must wait by then, the local capture
- * resigns first, and the pod stops at the first 0. Another coordinator may be able to drain. */
+/* Moves the tables of a capture that TiCDC cannot drain. They come back within seconds, so the
+ * moves begin only when the hook waits and the capture has resigned. A new coordinator may be able
+ * to drain, and then the hand-off ends. */
 static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
-	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE,
-	     resigns_first = is_coordinator(core) && core->peers.available;
+	bool has_lost_peers = core->peer_loss.since_ms != INT64_MAX;
+	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE;
+	bool resigns_first = is_coordinator(core) && core->peers.available;
 
 	if (core->desired.pod_terminating && !core->desired.hook_waits &&
 	    !td_elapsed(core, core->desired.since_ms, HOOK_WAIT_MS))
@@ -545,14 +627,14 @@ static void handing_off(struct td_core *core)
 	else if ((may_drain && has_new_family) || defers_to_remote_drain(core))
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (is_hand_off_over(core, resigns_first))
-		td_core_become(core, core->peer_loss.since_ms == INT64_MAX
-					     ? TD_STATE_UNDRAINABLE
-					     : TD_STATE_NOWHERE_TO_GO);
+		td_core_become(core,
+			       has_lost_peers ? TD_STATE_NOWHERE_TO_GO : TD_STATE_UNDRAINABLE);
 }
 
 static const struct {
 	const char *name;
-	void (*run)(struct td_core *core); /* NULL: an end */
+	/* The state's function, or NULL for a terminal state. */
+	void (*run)(struct td_core *core);
 } states[TD_STATE_COUNT] = {
 	[TD_STATE_IDLE] = {"Idle", idle},
 	[TD_STATE_IDENTIFYING] = {"Identifying", identifying},
@@ -582,46 +664,56 @@ bool td_state_is_terminal(enum td_core_state state)
 	return !states[state].run;
 }
 
-/* A process that stays silent is waited for as long as its work may still be leaving, by TiCDC's
- * count or by our own moves. One that never said who it is can be drained only by somebody whom it
- * answers: he has this time to begin. */
-static bool is_unresponsive(struct td_core *core)
+/* True if TiCDC has long counted no work, and no move of the core can still be running. Tables
+ * that are known to be unmovable end the drain as Undrainable, which is the better reason. */
+static bool has_nothing_left_to_move(struct td_core *core)
 {
-	if (core->desired.is_remote && core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX)
-		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
-	if (core->desired.drained_remotely ||
-	    !td_core_failing_for(core, TD_REQUEST_STATUS,
-				 core->status.id[0] ? GIVE_UP_MS : 2 * GIVE_UP_MS))
-		return false;
-	return !core->status.id[0] ||
-	       (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
-		core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS)) ||
-	       (td_core_failing_for(core, TD_REQUEST_STATUS, STANDSTILL_MS) &&
-		td_elapsed(core, core->progress_ms, STANDSTILL_MS));
+	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
+	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
 
-/* Two witnesses: the kubelet, and its port, asked since my pod leaves and after its last answer. */
+/* True if the core should give up on a silent process. It keeps waiting while the work still
+ * moves. If it never learned the capture ID, it waits twice as long, so that another sidecar can
+ * start a remote drain. A remote drain also checks its own network meanwhile. */
+static bool is_unresponsive(struct td_core *core)
+{
+	if (core->desired.is_remote && is_failing(core, TD_REQUEST_STATUS))
+		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
+	if (core->desired.drained_remotely)
+		return false;
+	if (!core->status.id[0])
+		return td_core_failing_for(core, TD_REQUEST_STATUS, 2 * GIVE_UP_MS);
+	if (!td_core_failing_for(core, TD_REQUEST_STATUS, GIVE_UP_MS))
+		return false;
+	if (has_nothing_left_to_move(core))
+		return true;
+	return td_core_failing_for(core, TD_REQUEST_STATUS, STANDSTILL_MS) &&
+	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
+}
+
+/* True if both the kubelet and the port show that the process is down. The port must have refused a
+ * connection during this drain, and after the last response. */
 static bool is_process_down(const struct td_core *core)
 {
 	return core->desired.is_down && core->refused_ms >= core->desired.since_ms &&
 	       core->refused_ms > core->responded_ms;
 }
 
-/* What holds in every state but the two in which nothing is under way. False: there is another
- * state now, or nothing to do in this one. */
+/* Applies the transitions that all states share, except Idle and Drained. Returns true if the
+ * current state's function should run. */
 static bool check_exits(struct td_core *core)
 {
 	bool is_terminal = td_state_is_terminal(core->state);
+	bool is_dry_run =
+		core->desired.dry_run && (is_terminal || core->state == TD_STATE_IDENTIFYING);
+	bool was_running = core->desired.has_ended || has_stopped_listening(core);
 
-	if (!wants_drain(core) &&
-	    !(core->desired.dry_run && (is_terminal || core->state == TD_STATE_IDENTIFYING)))
+	if (!wants_drain(core) && !is_dry_run)
 		td_core_become(core, TD_STATE_IDLE);
 	else if (is_terminal)
 		return false;
 	else if (is_process_down(core))
-		td_core_become(core, core->desired.has_ended || has_stopped_listening(core)
-					     ? TD_STATE_DIED
-					     : TD_STATE_GONE);
+		td_core_become(core, was_running ? TD_STATE_DIED : TD_STATE_GONE);
 	else if (core->desired.deadline_ms && td_elapsed(core, core->desired.deadline_ms, 0))
 		td_core_become(core, TD_STATE_TIMED_OUT);
 	else if (is_unresponsive(core))
@@ -645,8 +737,8 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* A process that had not joined TiCDC may still do so, and get work, while the hook of a dead
- * sidecar keeps its terminating pod. */
+/* Restarts a remote drain when its process registers late. The process can get work while the hook
+ * of a dead sidecar keeps its terminating pod. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

@@ -1,5 +1,5 @@
-/* The words that the core, the TiCDC layer and the sidecar share. Source of every rule about TiCDC:
- * docs/ticdc.md. */
+/* The types that the core, the TiCDC client and the sidecar share. docs/ticdc.md is the source of
+ * each statement about TiCDC. */
 #ifndef TD_COORDINATOR_TYPES_H
 #define TD_COORDINATOR_TYPES_H
 
@@ -7,56 +7,70 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TD_ID_MAX 64	   /* capture id, with its terminator */
-#define TD_ADDRESS_MAX 280 /* host:port */
-#define TD_NAME_MAX 254	   /* Kubernetes object name */
-#define TD_TEXT_MAX 320	   /* a sentence for people */
+/* Buffer sizes, with the terminating NUL: a capture ID, a "host:port", the name of a Kubernetes
+ * object, and a message for the user. */
+#define TD_ID_MAX 64
+#define TD_ADDRESS_MAX 280
+#define TD_NAME_MAX 254
+#define TD_TEXT_MAX 320
 
-/* What a TiCDC can do, found out by how it behaves: versions do not tell. */
+/* How a TiCDC can be drained. The sidecar detects it by behaviour, because the version does not
+ * show it. */
 enum td_family {
 	TD_FAMILY_UNKNOWN,
-	TD_FAMILY_NATIVE,      /* new architecture, its drain call moves everything */
-	TD_FAMILY_CLASSIC,     /* owner and processors, its drain call moves tables */
-	TD_FAMILY_MANAGED,     /* takes orders to move maintainers and dispatchers: we move */
-	TD_FAMILY_UNDRAINABLE, /* new architecture whose drain call moves nothing */
+	/* The new architecture, with a drain API that moves all work. */
+	TD_FAMILY_NATIVE,
+	/* The architecture with an owner and processors. Its drain API moves the tables. */
+	TD_FAMILY_CLASSIC,
+	/* TiCDC accepts single moves of maintainers and dispatchers. The sidecars schedule them. */
+	TD_FAMILY_MANAGED,
+	/* The new architecture, with a drain API that moves nothing. */
+	TD_FAMILY_UNDRAINABLE,
 	TD_FAMILY_COUNT
 };
 
-/* What a capture says of itself. A process goes from one to the next and never back. */
+/* The liveness that a capture reports. It only ever advances in this order. */
 enum td_liveness { TD_ALIVE, TD_DRAINING, TD_STOPPING, TD_LIVENESS_COUNT };
 
-/* Who a process says that it is. */
+/* The response of a TiCDC process to a status request. */
 struct td_capture_status {
-	char id[TD_ID_MAX];  /* "": not yet somebody */
-	bool is_coordinator; /* of TiCDC */
-	int liveness; /* as on the wire: 0, 1, 2. The families mean different things by 1; none says
-		       * it of a capture that is not being drained or about to stop */
+	/* The capture ID, or "" if the process has none yet. */
+	char id[TD_ID_MAX];
+	bool is_coordinator;
+	/* An enum td_liveness, as TiCDC sends it. The families differ in what TD_DRAINING means,
+	 * but only a capture that is being drained or about to stop reports it. */
+	int liveness;
 };
 
-/* One dispatcher: a table span. mode 0 is the ordinary one, 1 the redo one (new architecture). */
+/* A table's dispatcher. */
 struct td_table {
 	int64_t id;
+	/* 0 for the ordinary dispatcher, 1 for the redo dispatcher of the new architecture. */
 	int mode;
 };
 
-/* Work that a capture's process really holds, by its own metrics. */
+/* The work that a process really runs, according to its own metrics. */
 struct td_work_counts {
 	uint32_t maintainers;
-	uint32_t dispatchers; /* of tables; in the classic family the tables themselves */
-	uint32_t triggers;    /* of schema changes: they move with their maintainer */
-	uint32_t brokers;     /* entries in the event broker: recomputed by TiCDC every 5 s */
+	/* Table dispatchers. In the classic family, tables. */
+	uint32_t dispatchers;
+	/* Dispatchers for schema changes. They move with their maintainer. */
+	uint32_t triggers;
+	/* Entries in the event broker. TiCDC refreshes this gauge every 5 s. */
+	uint32_t brokers;
 };
 
-/* What is moved by itself. A trigger goes with its maintainer. */
+/* The kinds of work that can be moved on their own. */
 enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 
-/* All that is known of that work. */
+/* A complete read of a process: its status, its work, and the changefeeds of that work. */
 struct td_capture_load {
-	struct td_capture_status status; /* of the process, as it was read at the same time */
+	struct td_capture_status status;
 	struct td_work_counts counts;
-	const char *const *changefeeds[TD_WORK_COUNT]; /* "keyspace/name" of those that have such
-							  work there; sorted */
-	size_t changefeed_counts[TD_WORK_COUNT];       /* names beyond 4 MiB are left out */
+	/* For each kind of work, the sorted "keyspace/name" of the changefeeds that have such work
+	 * in the process. Names beyond 4 MiB are left out. */
+	const char *const *changefeeds[TD_WORK_COUNT];
+	size_t changefeed_counts[TD_WORK_COUNT];
 };
 
 #endif
