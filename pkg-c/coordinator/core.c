@@ -15,6 +15,8 @@
 #define FIRST_TIMEOUT_MS 3000
 /* A core that is woken this late was suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
+/* The remote drain of a terminating pod considers other drained pods only for this long. */
+#define REMOTE_WAIT_MS 10000
 /* After this many errors in a row, or one timeout, requests switch between the local process and a
  * peer. */
 #define STRIKES_MAX 3
@@ -160,9 +162,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 	set_clock(core, now_ms);
 	if (desired->peers_terminating < old->peers_terminating) {
 		core->peer_gone_ms = now_ms;
-		/* The pod that has gone was probably the drained pod. The next list corrects
-		 * that. */
-		core->peers.has_drained = false;
+		if (!desired->peers_terminating)
+			core->peers.has_drained = false;
 		if (!core->peers.slot_pod_stays)
 			core->peers.slot_pod[0] = '\0';
 	}
@@ -215,6 +216,15 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	core->initial_known = true;
 }
 
+/* True if the local pod may be able to outlast a drained terminating pod. A remote pod cannot for
+ * long: its hook gives up after a minute, whatever its grace period is. */
+static bool can_wait_for_drained_pod(const struct td_core *core)
+{
+	if (!core->desired.is_remote || !core->desired.pod_terminating)
+		return true;
+	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
+}
+
 static void store_peers(struct td_core *core, const struct td_peers *peers)
 {
 	if (strcmp(peers->coordinator, core->peers.coordinator) != 0) {
@@ -223,9 +233,11 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 		core->first_zero_ms = INT64_MAX;
 	}
 	core->peers = *peers;
+	if (!can_wait_for_drained_pod(core))
+		core->peers.has_drained = false;
 	if (peers->has_draining)
 		core->peer_draining_ms = core->now_ms;
-	if (peers->has_draining || peers->has_drained)
+	if (peers->has_draining || core->peers.has_drained)
 		core->peer_marked_ms = core->now_ms;
 	track_since(core, TD_REQUEST_CAPTURES, &core->unregistered_ms, !peers->registered);
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_destination_ms, !peers->available);

@@ -58,6 +58,8 @@
 #define HEAD_START_MS (2 * SECOND)
 /* For the preStop hook of a terminating pod to arrive. */
 #define HOOK_WAIT_MS (10 * SECOND)
+/* For the first proof, with a refresh of the event broker's gauge, before the slot is yielded. */
+#define FIRST_PROOF_MS (8 * SECOND)
 /* For a response that the drain can do without. */
 #define OPTIONAL_RESPONSE_MS (10 * SECOND)
 /* For the successor of a deleted pod to appear. */
@@ -120,10 +122,22 @@ static bool is_marked(const struct td_core *core)
 	return core->status.liveness > TD_ALIVE;
 }
 
+/* True if the capture has just become empty, so that TiCDC's slot is still its own, and its first
+ * proof needs TiCDC's 0. */
+static bool awaits_first_proof(const struct td_core *core)
+{
+	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
+	    core->peers.has_draining)
+		return false;
+	return core->now_ms - core->entered_ms < FIRST_PROOF_MS;
+}
+
 bool td_core_yields_slot(const struct td_core *core)
 {
 	bool is_empty = core->state == TD_STATE_DRAINED && !td_work_counts_nonzero(&core->counts);
 
+	if (awaits_first_proof(core))
+		return false;
 	return core->peers.has_terminating && core->status.liveness == TD_STOPPING &&
 	       (!core->desired.pod_terminating || is_empty);
 }
@@ -417,6 +431,8 @@ static void asking(struct td_core *core)
 	} else if (td_elapsed(core, start_ms, 0)) {
 		if (!would_refill_another_pod(core))
 			td_poll_every(core, TD_REQUEST_DRAIN, drain_interval_ms(core));
+		else
+			td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
 		if (is_blocked_by_older_build(core) && !defers_to_remote_drain(core))
 			td_core_become(core, TD_STATE_HANDING_OFF);
 		else if (is_overdue(core, start_ms))

@@ -1476,6 +1476,64 @@ static void a_remote_drain_begins_again_when_the_process_registers_late(void **s
 	}
 }
 
+/* The controller evicts the pod after this proof, and only then can the other pod be drained. */
+static void the_first_proof_is_not_delayed_by_a_terminating_peer(void **state)
+{
+	(void)state;
+	for (int peer_drains = 0; peer_drains < 2; peer_drains++) {
+		struct script s;
+		unsigned asked;
+
+		script_request(&s);
+		s.status.liveness = TD_DRAINING;
+		s.goal.peers_terminating = s.others.has_terminating = 1;
+		s.others.has_draining = peer_drains;
+		script_want(&s);
+		script_pass(&s, 16000);
+		script_leave_nothing(&s);
+		script_until(&s, TD_STATE_PROVING, 2000);
+		asked = s.asked[TD_REQUEST_DRAIN];
+		script_until(&s, TD_STATE_DRAINED, peer_drains ? 17000 : 1000);
+		assert_true(!peer_drains || s.asked[TD_REQUEST_DRAIN] == asked);
+	}
+}
+
+/* Its own hook gives up after a minute, whatever its grace period is. */
+static void a_remote_coordinator_does_not_wait_long_for_a_drained_pod(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_coordinator(&s, 1);
+	s.others.has_drained = true;
+	s.goal.is_remote = true;
+	s.goal.deadline_ms = s.goal.since_ms + 600000;
+	script_want(&s);
+	script_pass(&s, 23000);
+	assert_int_not_equal(s.asked[TD_REQUEST_RESIGN], 0);
+}
+
+static void the_end_of_a_third_pod_does_not_expose_a_drained_pod(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.others.has_terminating = s.others.has_drained = true;
+	s.goal.peers_terminating = 3;
+	script_delete(&s);
+	script_pass(&s, 5000);
+	s.goal.peers_terminating = 2;
+	script_want(&s);
+	script_pass(&s, 5000);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+	s.goal.peers_terminating = 1;
+	s.others.has_drained = false;
+	script_want(&s);
+	script_pass(&s, 2100);
+	assert_int_not_equal(s.asked[TD_REQUEST_DRAIN], 0);
+}
+
 static void the_deadline_ends_it(void **state)
 {
 	struct script s;
@@ -1579,6 +1637,9 @@ int main(void)
 		cmocka_unit_test(a_restart_of_the_sidecar_adds_no_round),
 		cmocka_unit_test(a_remote_drain_that_gave_up_keeps_the_counts_current),
 		cmocka_unit_test(a_remote_drain_begins_again_when_the_process_registers_late),
+		cmocka_unit_test(the_first_proof_is_not_delayed_by_a_terminating_peer),
+		cmocka_unit_test(a_remote_coordinator_does_not_wait_long_for_a_drained_pod),
+		cmocka_unit_test(the_end_of_a_third_pod_does_not_expose_a_drained_pod),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
