@@ -122,6 +122,12 @@ void judge_tick(void)
 
 /* ---- writers ---- */
 
+/* True if the pod is removed or in its last phase, so that any sidecar may close its status. */
+static bool has_ended(const struct pod *pod)
+{
+	return pod->is_removed || (pod->ended_ms != NEVER && pod->node_lost_ms == NEVER);
+}
+
 /* The sidecar that is in charge of a status: its last writer, and at first the pod's own. */
 static const struct pod *holder_of(const struct record *record)
 {
@@ -158,8 +164,8 @@ static void judge_takeover(const struct record *record, const struct pod *writer
 		sim_fail("%s takes %s over from %s without a resourceVersion", writer->name, name, holder->name);
 	else if (writer == record->subject)
 		sim_count("takeover: the pod's own sidecar, from a helper");
-	else if (record->subject->is_removed)
-		sim_count("takeover: after the pod's removal"); /* judge_end.c looks at the result */
+	else if (has_ended(record->subject))
+		sim_count("takeover: after the pod's end"); /* judge_end.c looks at the result */
 	else if (!has_cause_for_takeover(record, before) && !writes_report(writer, record))
 		sim_fail("%s takes %s over from %s, which is well and has not asked for help", writer->name, name,
 			 holder->name);
@@ -170,12 +176,12 @@ static void judge_takeover(const struct record *record, const struct pod *writer
 }
 
 /* The condition Helped names a helper. Without it the writer is the pod's own sidecar, or any
- * sidecar once the pod is removed. A status that asks for help has no writer. */
+ * sidecar once the pod has ended. A status that asks for help has no writer. */
 static void judge_name(const struct record *record, const struct pod *writer)
 {
 	const json_t *helped = td_json_find(td_json_get_path(record->object, "status.conditions"), "type", "Helped");
 	bool is_named = helped ? asks_for_help(record->object) || td_json_string_equals(helped, "message", writer->name)
-			       : writer == record->subject || record->subject->is_removed;
+			       : writer == record->subject || has_ended(record->subject);
 
 	if (!is_named)
 		sim_fail("%s writes %s, which names another writer", writer->name,
