@@ -240,8 +240,13 @@ static json_t *update_pod(const struct api_request *request)
 {
 	const json_t *sidecar = item_with(node_at(request->body, "spec.containers"), "name", "ticdc-drain");
 
-	if (!sidecar || !world.traits.refuses_image_updates)
+	if (!sidecar)
 		return NULL;
+	if (!world.traits.refuses_image_updates) {
+		(void)json_object_set_new(json_object_get(request->body, "metadata"), "managedFields",
+					  image_manager_new("ticdc-drain-sidecar"));
+		return NULL;
+	}
 	sim_count("admission: an image could not be changed in place");
 	return api_status(422, "Invalid",
 			  "pods \"%s\" is forbidden: ValidatingAdmissionPolicy 'ticdc-drain-rollout' with binding "

@@ -31,6 +31,7 @@ const char *const fault_names[FAULT_COUNT] = {
 	[FAULT_NEW_TEXT] = "fault: an upgrade of the sidecar's spec",
 	[FAULT_BROKEN_IMAGE] = "fault: a broken image, and a rollback",
 	[FAULT_BROKEN_TEXT] = "fault: a broken spec, and a rollback",
+	[FAULT_IMAGE_SET_BACK] = "fault: another client sets the sidecars' image back",
 	[FAULT_NEW_MODE] = "fault: another mode",
 	[FAULT_TEMPLATE_DELETED] = "fault: the SidecarTemplate is deleted",
 	[FAULT_LOSSY_NETWORK] = "fault: requests and responses are lost or late",
@@ -62,6 +63,7 @@ static const struct step {
 	 {FAULT_PODS_REFUSED, MOMENT_EVICTION_CHECKED, AIM_ANY}},
 	{{FAULT_STALE_WATCH, MOMENT_DRAINED, AIM_ANY}, {FAULT_TICDC_RESTARTS, MOMENT_DRAINED, AIM_FOCUS}},
 	{{FAULT_STALE_WATCH, MOMENT_EVICTED, AIM_ANY}, {FAULT_POD_DELETED, MOMENT_EVICTED, AIM_OTHER}},
+	{{FAULT_STALE_WATCH, MOMENT_ALL_PODS_NEW, AIM_ANY}, {FAULT_POD_DELETED, MOMENT_ALL_PODS_NEW, AIM_ANY}},
 	{{FAULT_SIDECAR_STRIPPED, MOMENT_DRAIN_BEGUN, AIM_ANY}, {FAULT_CONTROLLER_DIES, MOMENT_EVICTED, AIM_ANY}},
 	{{FAULT_CHANGEFEED_STALLS, MOMENT_DRAIN_BEGUN, AIM_ANY}, {FAULT_TICDC_RESIGNS, MOMENT_EVICTED, AIM_ANY}},
 };
@@ -314,8 +316,23 @@ void faults_notice(enum moment moment, const char *pod_name)
 	}
 }
 
+static void set_images_back(void)
+{
+	FOR_EACH_POD (pod) {
+		bool has_new_image = pod->version.text > LEGACY_TEXT && pod->version.image == world.release.version.image;
+
+		if (has_new_image && pod->status.is_ready && !pod_is_terminating(pod) && sim_chance(20)) {
+			publish_image(pod, FOREIGN_IMAGE);
+			pod_set_image(pod, FOREIGN_IMAGE);
+			world.images_set_back++;
+		}
+	}
+}
+
 void faults_step(void)
 {
+	if (has_fault(FAULT_IMAGE_SET_BACK))
+		set_images_back();
 	for (struct incident *incident = faults.incidents; incident < faults.incidents + faults.count; incident++)
 		if (incident->stage == STAGE_WAITS && sim_now_ms() >= LAST_BEGIN_MS)
 			schedule(incident, 0);
@@ -343,7 +360,7 @@ static int64_t draw_duration_ms(enum fault fault)
 		return sim_range(SECONDS(1), SECONDS(15));
 	if (fault == FAULT_MOVES_STUCK && sim_chance(100))
 		return SECONDS(SIDECAR_GRACE_S + 100);
-	if (fault == FAULT_SIDECAR_STRIPPED && sim_chance(100))
+	if ((fault == FAULT_SIDECAR_STRIPPED || fault == FAULT_IMAGE_SET_BACK) && sim_chance(100))
 		return SECONDS(1200);
 	return sim_chance(600) ? sim_range(SECONDS(1), SECONDS(50)) : sim_range(SECONDS(50), SECONDS(240));
 }

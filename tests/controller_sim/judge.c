@@ -82,7 +82,10 @@ struct pod_record *record_of(const struct pod *pod)
 	if (is_equal(record->uid, pod->uid))
 		return record;
 	/* Until now there was no such pod that could have been in the way. */
-	*record = (struct pod_record){.last_hope_ms = LONG_AGO, .available_ms = sim_now_ms(), .matching_ms = sim_now_ms()};
+	*record = (struct pod_record){.last_hope_ms = LONG_AGO,
+				      .available_ms = sim_now_ms(),
+				      .ready_ms = sim_now_ms(),
+				      .matching_ms = sim_now_ms()};
 	(void)strcpy(record->uid, pod->uid);
 	judge.drifted_new_pods += pod->created_ms > 0 && has_drifted(pod);
 	return record;
@@ -97,9 +100,14 @@ bool is_in_scope(const struct pod *pod)
 
 bool has_drifted(const struct pod *pod)
 {
+	return is_in_scope(pod) && prevents_completion(pod);
+}
+
+bool prevents_completion(const struct pod *pod)
+{
 	const struct release *release = &world.release;
 
-	if (!is_in_scope(pod) || pod_is_terminating(pod))
+	if (pod->owner->opts_out || pod_is_terminating(pod))
 		return false;
 	if (release->mode == MODE_REMOVE)
 		return pod_has_sidecar(pod);
@@ -166,8 +174,10 @@ void note_truth(void)
 		note_if(!pod->capture || capture_is_drained(pod->capture), &record->empty_ms);
 		note_if(is_last_hope(pod), &record->last_hope_ms);
 		note_if(!admission_refuses_successor(pod), &record->admissible_ms);
+		note_if(budget_allows_eviction(pod), &record->evictable_ms);
+		note_if(pod->reported.is_ready && !pod_is_terminating(pod), &record->ready_ms);
 		note_if(is_available(pod), &record->available_ms);
-		note_if(!has_drifted(pod), &record->matching_ms);
+		note_if(!prevents_completion(pod), &record->matching_ms);
 	}
 }
 
@@ -261,6 +271,12 @@ void judge_end_quiet_period(void)
 
 /* ---- rule 5 ---- */
 
+/* True if another client has kept setting the image back, so that the rollout may leave it. */
+static bool has_contested_image(const struct pod *pod)
+{
+	return pod->version.image == FOREIGN_IMAGE && world.images_set_back >= REPLACEMENTS_MAX;
+}
+
 static const char *find_unfinished_part(const struct pod *pod)
 {
 	enum mode mode = world.release.mode;
@@ -272,15 +288,21 @@ static const char *find_unfinished_part(const struct pod *pod)
 		return "a drained pod is still there";
 	if (mode_replaces(mode) && has_drifted(pod))
 		return "a pod does not match";
-	if (mode == MODE_NEW_PODS && is_in_scope(pod) && has_old_image && !world.traits.refuses_image_updates)
+	if (mode == MODE_NEW_PODS && is_in_scope(pod) && has_old_image && !world.traits.refuses_image_updates &&
+	    !has_contested_image(pod))
 		return "a sidecar has the old image";
 	return NULL;
 }
 
-/* True if three new pods did not match, and the status says that the rollout has given up. */
+/* True if the rollout has tried three times in vain, and is Stalled. */
 static bool has_rightly_given_up(void)
 {
-	return judge.drifted_new_pods >= REPLACEMENTS_MAX && judge.claim.is_stalled && judge.claim.has_given_up;
+	if (!judge.claim.is_stalled)
+		return false;
+	FOR_EACH_POD (pod)
+		if (has_contested_image(pod))
+			return true;
+	return judge.drifted_new_pods >= REPLACEMENTS_MAX && judge.claim.has_given_up;
 }
 
 const char *judge_unfinished(void)

@@ -59,7 +59,7 @@ struct span {
 struct pod_record {
 	char uid[40];
 	/* The last time at which each of these was true. */
-	int64_t empty_ms, last_hope_ms, admissible_ms, available_ms, matching_ms;
+	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
 	/* The process whose drain the controller has asked for. 0: none; -1: no process ran. */
 	int requested_capture;
 	bool has_met_obstacle;
@@ -105,7 +105,7 @@ struct judge {
 	int warning_count;
 	int64_t stalled_since_ms, loss_unreported_ms;
 	bool sidecar_may_have_been_refused;
-	struct span missing, unreported_block, lost, protected, refused, admitted;
+	struct span missing, unreported_block, lost, protected, refused, wrong_mark;
 };
 
 extern struct judge judge;
@@ -121,6 +121,8 @@ struct pod_record *record_of(const struct pod *pod);
 bool is_in_scope(const struct pod *pod);
 /* True if the pod is not what the mode asks for, and the rollout may change that. */
 bool has_drifted(const struct pod *pod);
+/* The same, also for a pod that rolloutOnly does not name. */
+bool prevents_completion(const struct pod *pod);
 bool is_available(const struct pod *pod);
 bool is_pod_missing(void);
 /* True if the controller's drain has taken the pod's process out of service. */

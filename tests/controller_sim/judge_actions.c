@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+/* 2 s and a tick. On a bad network the read itself takes time, and FRESH_MS applies. */
+#define FRESH_LOAD_MS (SECONDS(2) + TICK_MS)
 #define RESUME_MS SECONDS(70)
 #define HEADLESS_MS SECONDS(60)
 
@@ -53,6 +55,8 @@ static void judge_new_replacement(const struct pod *target, const char *what, co
 		sim_fail("rule 6: %s %s in the mode %s", target->name, what, mode_names[world.release.mode]);
 	if (!is_fresh(record_of(target)->admissible_ms, request) || !is_fresh(judge.unpaused_ms, request))
 		sim_fail("rule 6: %s %s, but could not be replaced", target->name, what);
+	if (!is_fresh(record_of(target)->evictable_ms, request))
+		sim_fail("rule 6: %s %s, but a budget forbids its eviction", target->name, what);
 	if (wants_sidecar && !is_fresh(judge.injected_ms, request))
 		sim_fail("rule 5: %s %s, but its successor would get no sidecar", target->name, what);
 }
@@ -84,7 +88,7 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 {
 	const struct pod_record *record = record_of(pod);
 
-	if (is_fresh(record->empty_ms, request)) {
+	if (record->empty_ms >= request->sent_ms - (is_undisturbed() ? FRESH_LOAD_MS : FRESH_MS)) {
 		sim_count("judge: a pod got tables between the last check and its eviction");
 	} else if (is_fresh(record->last_hope_ms, request)) {
 		sim_count(sight_names[SAW_HEADLESS]);

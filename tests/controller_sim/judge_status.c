@@ -100,6 +100,15 @@ static void judge_completion(const struct api_request *request)
 		sim_fail("rule 3: the status becomes Complete while a pod is missing");
 }
 
+/* A finished rollout outlasts a pod that is briefly away, but it does not finish beside such a pod. */
+static void judge_finish(const struct api_request *request)
+{
+	note_truth();
+	FOR_EACH_POD (pod)
+		if (record_of(pod)->ready_ms < request->sent_ms - FRESH_MS)
+			sim_fail("rule 3: the rollout becomes Complete while %s is not Ready", pod->name);
+}
+
 static void judge_new_reason(const json_t *template, const struct api_request *request)
 {
 	const char *reason = judge.claim.reason;
@@ -130,6 +139,8 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 		sim_fail("rule 5: the status of an older spec is written over that of a newer spec");
 	if (claim.is_ready && claim.is_stalled)
 		sim_fail("rule 3: the status is both Ready and Stalled");
+	if (!former.is_ready && is_equal(claim.reason, "Complete"))
+		judge_finish(request);
 	if (is_new_reason)
 		judge_new_reason(after, request);
 	if (claim.is_stalled && (!former.is_stalled || is_new_reason)) {
@@ -141,7 +152,7 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 	if (claim.is_marked && !former.is_marked)
 		sim_count(sight_names[SAW_MARK]);
 	if (claim.is_marked && !judge.sidecar_may_have_been_refused)
-		sim_fail("mark: it is set, but no pod was ever refused");
+		sim_fail("mark: it is set, but no pod was ever refused for its sidecar");
 }
 
 /* ---- at every tick ---- */
@@ -151,7 +162,7 @@ static void judge_complete(void)
 	bool is_complete = is_equal(judge.claim.reason, "Complete");
 
 	FOR_EACH_POD (pod)
-		if (outlasts(&record_of(pod)->drifted, is_complete && has_drifted(pod), NOTICE_MS))
+		if (outlasts(&record_of(pod)->drifted, is_complete && prevents_completion(pod), NOTICE_MS))
 			sim_fail("rule 3: Complete, but %s does not match", pod->name);
 	if (outlasts(&judge.missing, is_pod_missing(), POLL_MS) && is_complete)
 		sim_fail("rule 3: Complete, but a pod has been missing for two minutes");
@@ -237,14 +248,14 @@ static void judge_protection(void)
 static void judge_refusal_mark(void)
 {
 	bool is_refused = has_fault(FAULT_SIDECAR_REFUSED) && !has_fault(FAULT_WEBHOOK_AWAY) && !is_injection_hidden();
+	bool may_be_refused = has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_QUOTA_CUT);
 	bool can_mark = is_injecting() && !world.traits.has_old_crd;
 
-	/* Two dry runs are two moments, so any refusal that ends between them looks like the sidecar's. */
-	judge.sidecar_may_have_been_refused |= has_fault(FAULT_SIDECAR_REFUSED) || is_injection_hidden();
+	judge.sidecar_may_have_been_refused |= may_be_refused;
 	if (outlasts(&judge.refused, can_mark && is_refused, POLL_MS) && !judge.claim.is_marked)
 		sim_fail("mark: pods are refused for their sidecar, and it is not set");
-	if (outlasts(&judge.admitted, is_admission_healthy(), POLL_MS) && judge.claim.is_marked)
-		sim_fail("mark: pods are admitted with their sidecar, and it is still set");
+	if (outlasts(&judge.wrong_mark, judge.claim.is_marked && !may_be_refused, POLL_MS))
+		sim_fail("mark: it is set, but the sidecar is not what is refused");
 }
 
 void judge_status(void)

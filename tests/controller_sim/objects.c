@@ -123,6 +123,23 @@ json_t *pod_object_new(const struct pod *pod)
 	return object;
 }
 
+json_t *image_manager_new(const char *manager)
+{
+	return json_pack("[{s:s, s:{s:{s:{s:{s:{}}}}}}]", "manager", manager, "fieldsV1", "f:spec", "f:containers",
+			 "k:{\"name\":\"ticdc-drain\"}", "f:image");
+}
+
+/* Changes only the image, and not the annotation made-with. */
+void publish_image(const struct pod *pod, int image)
+{
+	json_t *containers = json_deep_copy(node_at(api_get("pods", pod->name), "spec.containers"));
+
+	(void)json_object_set_new(item_with(containers, "name", "ticdc-drain"), "image", json_sprintf("sidecar:%d", image));
+	(void)api_patch("pods", pod->name,
+			json_pack("{s:{s:o}, s:{s:o}}", "metadata", "managedFields", image_manager_new("kubectl-set"),
+				  "spec", "containers", containers));
+}
+
 static json_t *container_status_new(const struct pod *pod, const char *name, bool runs, int restarts)
 {
 	json_t *state = runs ? json_pack("{s:{}}", "running")

@@ -277,8 +277,24 @@ static void reconcile_owner(struct owner *owner)
 			pod_delete(pod);
 }
 
+/* True at the tick after the last replacement has become Ready. */
+static bool has_last_pod_come(void)
+{
+	int64_t last_ready_ms = 0;
+
+	FOR_EACH_POD (pod) {
+		if (pod->created_ms == 0 || !pod->reported.is_ready)
+			return false;
+		if (pod->ready_since_ms > last_ready_ms)
+			last_ready_ms = pod->ready_since_ms;
+	}
+	return sim_now_ms() == last_ready_ms + TICK_MS;
+}
+
 void pods_step(void)
 {
+	if (has_last_pod_come())
+		faults_notice(MOMENT_ALL_PODS_NEW, "");
 	for (int i = 0; i < world.owner_count; i++)
 		reconcile_owner(&world.owners[i]);
 	FOR_EACH_POD (pod) {

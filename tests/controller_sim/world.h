@@ -74,6 +74,7 @@ enum fault {
 	FAULT_NEW_TEXT,
 	FAULT_BROKEN_IMAGE, /* and a rollback */
 	FAULT_BROKEN_TEXT,
+	FAULT_IMAGE_SET_BACK, /* by another client, in each pod, again and again */
 	FAULT_NEW_MODE,
 	FAULT_TEMPLATE_DELETED,
 	FAULT_LOSSY_NETWORK,
@@ -86,7 +87,15 @@ enum fault {
 };
 
 /* The moments at which a fault can strike. Most faults matter only during a step of the rollout. */
-enum moment { MOMENT_ANY, MOMENT_DRAIN_BEGUN, MOMENT_DRAINED, MOMENT_EVICTION_CHECKED, MOMENT_EVICTED, MOMENT_COUNT };
+enum moment {
+	MOMENT_ANY,
+	MOMENT_DRAIN_BEGUN,
+	MOMENT_DRAINED,
+	MOMENT_EVICTION_CHECKED,
+	MOMENT_EVICTED,
+	MOMENT_ALL_PODS_NEW,
+	MOMENT_COUNT
+};
 
 extern const char *const fault_names[FAULT_COUNT];
 
@@ -109,7 +118,8 @@ struct version {
 #define NO_SIDECAR 0	/* as text */
 #define LEGACY_TEXT 1	/* of release 0.2.0, which has one hash */
 #define FIRST_VERSION 2 /* as text and as image */
-#define BROKEN 99	/* as text or as image: the sidecar crashes in TiCDC's pods */
+#define FOREIGN_IMAGE 98
+#define BROKEN 99 /* as text or as image: the sidecar crashes in TiCDC's pods */
 
 /* The SidecarTemplate as the webhook knows it, a moment later. */
 struct webhook_cache {
@@ -228,6 +238,9 @@ int wanted_pod_count(void);
 
 json_t *pod_object_new(const struct pod *pod);
 void publish_pod_status(const struct pod *pod);
+/* metadata.managedFields, which say that this client was the last to set the sidecar's image. */
+json_t *image_manager_new(const char *manager);
+void publish_image(const struct pod *pod, int image);
 void publish_owner(const struct owner *owner);
 void publish_cluster(void);
 void publish_quota(void);
@@ -304,6 +317,7 @@ struct world {
 	struct pod pods[PODS_MAX];
 	int pod_count; /* slots that were ever used */
 	int pod_serial;
+	int images_set_back;
 	struct request requests[REQUESTS_MAX];
 	int request_count;
 	struct process processes[PROCESSES_MAX];
