@@ -1,4 +1,5 @@
-/* What stands between the controller and the stored objects: its rights, admission, and evictions. */
+/* What stands between the controller and the stored objects: its rights, admission, and
+ * evictions. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -10,7 +11,8 @@
 
 /* ---- RBAC ---- */
 
-/* The Role and the ClusterRole of release 0.3. An upgrade does not always replace the ClusterRole. */
+/* The Role and the ClusterRole of release 0.3. An upgrade does not always replace the
+ * ClusterRole. */
 static const struct {
 	const char *plural, *subresource;
 	unsigned verbs;

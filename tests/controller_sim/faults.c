@@ -1,5 +1,6 @@
 /* What goes wrong in a life. A fault strikes at a time, or shortly after a moment of the rollout,
- * and ends by itself. What a person would have to undo, such as a dead node, is undone at its end. */
+ * and ends by itself. What a person would have to undo, such as a dead node, is undone at its
+ * end. */
 #include "world.h"
 
 #include <stdio.h>

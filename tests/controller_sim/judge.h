@@ -131,7 +131,8 @@ bool is_taken_out(const struct pod *pod);
 bool is_last_hope(const struct pod *pod);
 /* True if the API server or the owner would not let this pod be replaced. */
 bool is_blocked(const struct pod *pod);
-/* True if a dry run is refused for another reason, so that it does not show what it would have got. */
+/* True if a dry run is refused for another reason, so that it does not show what it would have
+ * got. */
 bool is_injection_hidden(void);
 
 void judge_new_drain(const struct pod *target, const struct api_request *request);

@@ -125,7 +125,8 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 
 /* ---- rule 2 ---- */
 
-/* True if a check may refuse: the replacement is forbidden or useless, or nothing says what it is. */
+/* True if a check may refuse: the replacement is forbidden or useless, or nothing says what it
+ * is. */
 static bool may_be_blocked(const struct pod *pod)
 {
 	bool loses_sidecar = has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_QUOTA_CUT);

@@ -100,7 +100,8 @@ static void judge_completion(const struct api_request *request)
 		sim_fail("rule 3: the status becomes Complete while a pod is missing");
 }
 
-/* A finished rollout outlasts a pod that is briefly away, but it does not finish beside such a pod. */
+/* A finished rollout outlasts a pod that is briefly away, but it does not finish beside such a
+ * pod. */
 static void judge_finish(const struct api_request *request)
 {
 	note_truth();

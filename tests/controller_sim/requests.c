@@ -1,7 +1,7 @@
 /* Serves DrainRequests, in place of the sidecars and of the controller's remote drain.
  *
- * A status lags behind TiCDC by up to 2 s, and stands still while no writer runs. A remote drain of an
- * older release (traits.has_silent_writers) leaves it at Drained when TiCDC restarts. */
+ * A status lags behind TiCDC by up to 2 s, and stands still while no writer runs. A remote drain of
+ * an older release (traits.has_silent_writers) leaves it at Drained when TiCDC restarts. */
 #include "world.h"
 
 #include <stdio.h>

@@ -1,5 +1,6 @@
 /* TiCDC, as far as a rollout can meet it (docs/ticdc.md):
- *  - A capture whose drain has begun never becomes coordinator, and is alive again only by a restart.
+ *  - A capture whose drain has begun never becomes coordinator, and is alive again only by a
+ *    restart.
  *  - There is one drain slot. In the native family a drained capture keeps it until it leaves, or
  *    until the coordinator changes. The work of the next drain may then go to that capture.
  *  - A capture that dies stays registered, with its tables, for 15 s. */

@@ -85,7 +85,8 @@ static const struct capture *find_listener(const char *address)
 	return NULL;
 }
 
-/* True if a pod on a living node has the address, so that a connection is refused and does not hang. */
+/* True if a pod on a living node has the address, so that a connection is refused and does not
+ * hang. */
 static bool is_reachable(const char *address)
 {
 	FOR_EACH_POD (pod)

@@ -137,7 +137,8 @@ struct release {
 
 extern const char *const mode_names[MODE_COUNT];
 
-/* Like helm upgrade: writes the SidecarTemplate, and replaces the controller if the version is new. */
+/* Like helm upgrade: writes the SidecarTemplate, and replaces the controller if the version is
+ * new. */
 void release_apply(enum mode mode, struct version version);
 void release_template_changed(const json_t *template);
 json_t *release_template_new(enum mode mode, struct version version);

@@ -2,8 +2,9 @@
  * reference, so a stored object is never changed in place: a write stores a new tree.
  *
  * It has uid, resourceVersion and generation, preconditions, both merge patches, the status
- * subresource, dry runs, label selectors, paged lists, and watches with bookmarks. It has no schema,
- * RBAC, admission, eviction, grace period or garbage collector: a world adds them in `intercept`. */
+ * subresource, dry runs, label selectors, paged lists, and watches with bookmarks. It has no
+ * schema, RBAC, admission, eviction, grace period or garbage collector: a world adds them in
+ * `intercept`. */
 #ifndef TD_VIRTUAL_APISERVER_H
 #define TD_VIRTUAL_APISERVER_H
 
@@ -53,10 +54,11 @@ struct api_request {
 struct api_hooks {
 	/* A process has sent a request, which may never arrive. */
 	void (*sent)(const struct api_request *request);
-	/* A request has arrived. Returns the response (an object, or api_status), or NULL to have it served. */
+	/* A request has arrived. Returns the response (an object, or api_status), or NULL to have
+	 * it served. */
 	json_t *(*intercept)(const struct api_request *request);
-	/* An object has changed. before is NULL if it is new, after if it is gone. cause is NULL if the
-	 * world did it. The hook may write objects. */
+	/* An object has changed. before is NULL if it is new, after if it is gone. cause is NULL if
+	 * the world did it. The hook may write objects. */
 	void (*changed)(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);
 };
 

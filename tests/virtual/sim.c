@@ -128,7 +128,8 @@ void td_log(enum td_log_level level, const char *event, ...)
 	(void)putchar('\n');
 }
 
-/* A trace has one level. These are defined so that the linker does not take the real log for them. */
+/* A trace has one level. These are defined so that the linker does not take the real log for
+ * them. */
 
 void td_log_set_level(enum td_log_level level)
 {
@@ -227,7 +228,8 @@ static bool print_results(const struct simulation *simulation, struct results *a
 
 /* ---- lives ---- */
 
-/* A life that hangs is ended by SIGVTALRM. That counts CPU time, so a busy machine fails no life. */
+/* A life that hangs is ended by SIGVTALRM. That counts CPU time, so a busy machine fails no
+ * life. */
 static void live_with_limit(const struct simulation *simulation)
 {
 	(void)setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = LIFE_CPU_S}, NULL);

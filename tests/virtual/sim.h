@@ -1,8 +1,9 @@
-/* Runs real code of pkg-c/ in virtual time. This folder takes the place of net/loop.c, kube/client.c
- * and base/log.c when a simulation is linked. The informer and the reflector are the real ones.
+/* Runs real code of pkg-c/ in virtual time. This folder takes the place of net/loop.c,
+ * kube/client.c and base/log.c when a simulation is linked. The informer and the reflector are the
+ * real ones.
  *
- * A simulation is many lives. A seed decides all of a life, so the same seed replays it.
- * A simulated process is a td_loop. To let it die, free what was made on the loop, then the loop. */
+ * A simulation is many lives. A seed decides all of a life, so the same seed replays it. A
+ * simulated process is a td_loop. To let it die, free what was made on the loop, then the loop. */
 #ifndef TD_VIRTUAL_SIM_H
 #define TD_VIRTUAL_SIM_H
 
@@ -13,13 +14,15 @@ struct simulation {
 	const char *make_target; /* for the line that says how to replay a failure */
 	/* Builds a world, runs it with sim_step, and frees it. Clock and API server begin empty. */
 	void (*live)(void);
-	/* Names of sim_count, ended by NULL. A run of 1000 lives fails if it never counts one of them. */
+	/* Names of sim_count, ended by NULL. A run of 1000 lives fails if it never counts one of
+	 * them. */
 	const char *const *required_counts;
 	/* Each life runs in a fork, so `live` need not free anything. */
 	bool forks_lives;
 };
 
-/* The whole program: [--first S] [--seeds N] [--all-failures] on two cores, or --seed S with a trace. */
+/* The whole program: [--first S] [--seeds N] [--all-failures] on two cores, or --seed S with a
+ * trace. */
 int sim_main(int argc, char **argv, const struct simulation *simulation);
 
 /* ---- time ---- */
@@ -31,7 +34,8 @@ int64_t sim_wall_ms(void);
  * until_ms), or if the life has failed. Timers that are due together run in the order of arming. */
 bool sim_step(int64_t until_ms);
 
-/* Calls fn once, on behalf of the world. It cannot be cancelled: use a td_timer on a loop for that. */
+/* Calls fn once, on behalf of the world. It cannot be cancelled: use a td_timer on a loop for
+ * that. */
 void sim_after(int64_t delay_ms, td_timer_fn fn, void *userdata);
 
 /* Gives a new process the monotonic clock of another process, as on one machine. */
