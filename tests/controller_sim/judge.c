@@ -75,6 +75,11 @@ bool outlasts(struct span *span, bool is_true, int64_t bound_ms)
 
 /* ---- the truth ---- */
 
+struct replica_record *replica_of(const struct pod *pod)
+{
+	return &judge.replicas[pod->owner - world.owners][pod->ordinal];
+}
+
 struct pod_record *record_of(const struct pod *pod)
 {
 	struct pod_record *record = &judge.pods[pod - world.pods];
@@ -87,6 +92,9 @@ struct pod_record *record_of(const struct pod *pod)
 				      .ready_ms = sim_now_ms(),
 				      .matching_ms = sim_now_ms()};
 	(void)strcpy(record->uid, pod->uid);
+	if (!replica_of(pod)->is_last_pod_evicted)
+		replica_of(pod)->evictions = 0;
+	replica_of(pod)->is_last_pod_evicted = false;
 	judge.drifted_new_pods += pod->created_ms > 0 && has_drifted(pod);
 	return record;
 }
@@ -197,7 +205,7 @@ void judge_step(void)
 /* A new spec begins a new rollout. */
 static void note_new_spec(const json_t *template)
 {
-	memset(judge.evictions, 0, sizeof(judge.evictions));
+	memset(judge.replicas, 0, sizeof(judge.replicas));
 	judge.evicted_ms = 0;
 	judge.claim = read_claim(template);
 	if (template)
@@ -253,6 +261,9 @@ void judge_sent(const struct api_request *request)
 void judge_begin_quiet_period(void)
 {
 	judge.quiet_requests = 0;
+	judge.was_complete = is_equal(judge.claim.reason, "Complete");
+	FOR_EACH_POD (pod)
+		judge.was_complete &= !prevents_completion(pod);
 	judge.bystander_references = SIZE_MAX;
 }
 
@@ -262,7 +273,7 @@ void judge_end_quiet_period(void)
 		sim_fail("rule 5: nothing has happened, and yet %s", judge_unfinished());
 	if (judge.bystander_references > 1)
 		sim_fail("rule 7: the controller keeps a workload that is not TiCDC's");
-	if (!is_equal(judge.claim.reason, "Complete"))
+	if (!judge.was_complete)
 		return;
 	sim_count(sight_names[SAW_QUIET]);
 	if (judge.quiet_requests > QUIET_REQUESTS_MAX)
@@ -271,10 +282,13 @@ void judge_end_quiet_period(void)
 
 /* ---- rule 5 ---- */
 
-/* True if another client has kept setting the image back, so that the rollout may leave it. */
+/* True if another client has set the image, and the rollout may leave it: that client has kept
+ * setting it back, or it cannot be changed in place. A replacement would meet the same client. */
 static bool has_contested_image(const struct pod *pod)
 {
-	return pod->version.image == FOREIGN_IMAGE && world.images_set_back >= REPLACEMENTS_MAX;
+	bool is_out_of_reach = world.images_set_back >= REPLACEMENTS_MAX || world.traits.refuses_image_updates;
+
+	return pod->version.image == FOREIGN_IMAGE && is_out_of_reach;
 }
 
 static const char *find_unfinished_part(const struct pod *pod)
@@ -286,10 +300,11 @@ static const char *find_unfinished_part(const struct pod *pod)
 		return "a pod is not available";
 	if (pod->capture && pod->capture->liveness != LIVENESS_ALIVE)
 		return "a drained pod is still there";
+	if (mode == MODE_NEW_PODS && has_contested_image(pod))
+		return NULL;
 	if (mode_replaces(mode) && has_drifted(pod))
 		return "a pod does not match";
-	if (mode == MODE_NEW_PODS && is_in_scope(pod) && has_old_image && !world.traits.refuses_image_updates &&
-	    !has_contested_image(pod))
+	if (mode == MODE_NEW_PODS && is_in_scope(pod) && has_old_image && !world.traits.refuses_image_updates)
 		return "a sidecar has the old image";
 	return NULL;
 }

@@ -66,6 +66,12 @@ struct pod_record {
 	struct span unreported, unfinished, headless, drifted;
 };
 
+/* The pods that follow each other in one of an owner's places. */
+struct replica_record {
+	int evictions; /* in a row: a pod that another client removes begins a new count */
+	bool is_last_pod_evicted;
+};
+
 struct process_record {
 	int64_t current_ms; /* the last time at which it had the release's version */
 	int64_t minute_ms;
@@ -88,6 +94,7 @@ struct judge {
 	struct process_record processes[PROCESSES_MAX];
 	int64_t undisturbed_from_ms;
 	int drifted_new_pods;
+	bool was_complete; /* when the quiet period began */
 	int quiet_requests;
 	size_t bystander_references; /* the fewest, at any request of the quiet period */
 
@@ -95,7 +102,7 @@ struct judge {
 	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms;
 
 	/* For the current spec. */
-	int evictions[OWNERS_MAX][ORDINALS_MAX];
+	struct replica_record replicas[OWNERS_MAX][ORDINALS_MAX];
 	int64_t evicted_ms;
 	struct span stalled_changefeed;
 
@@ -117,6 +124,7 @@ bool outlasts(struct span *span, bool is_true, int64_t bound_ms);
 /* Brings all "last time" fields up to date. */
 void note_truth(void);
 struct pod_record *record_of(const struct pod *pod);
+struct replica_record *replica_of(const struct pod *pod);
 
 bool is_in_scope(const struct pod *pod);
 /* True if the pod is not what the mode asks for, and the rollout may change that. */

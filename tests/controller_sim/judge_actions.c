@@ -107,6 +107,7 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	note_truth();
 	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
 	judge.evicted_ms = sim_now_ms();
+	replica_of(pod)->is_last_pod_evicted = true;
 	if (!is_equal(text_at(request->body, "deleteOptions.preconditions.uid"), pod->uid))
 		sim_fail("rule 1: the eviction of %s names no uid, so it could hit the next pod", pod->name);
 	if (tables > 0)
@@ -119,8 +120,10 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 		sim_fail("rule 1: %s is evicted while its owner is paused", pod->name);
 	if (!record->requested_capture)
 		judge_new_replacement(pod, "is evicted", request);
-	if (++judge.evictions[pod->owner - world.owners][pod->ordinal] > REPLACEMENTS_MAX)
-		sim_fail("rule 5: %s is replaced more than %d times for one spec", pod->name, REPLACEMENTS_MAX);
+	if (request->sent_ms < world.release.changed_ms + FRESH_MS)
+		return; /* it may still belong to the previous spec */
+	if (++replica_of(pod)->evictions > REPLACEMENTS_MAX)
+		sim_fail("rule 5: %s is replaced more than %d times in a row for one spec", pod->name, REPLACEMENTS_MAX);
 }
 
 /* ---- rule 2 ---- */
