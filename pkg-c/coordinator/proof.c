@@ -75,7 +75,7 @@ static bool is_reported_drained(const struct td_core *core)
 }
 
 /* True if the last read may be older than tables that TiCDC is placing. A capture that is not
- * draining can get work at any time, and a new coordinator answers its first 0 at the moment in
+ * draining can get work at any time, and a new coordinator returns its first 0 at the moment in
  * which it begins to place everything. */
 static bool may_be_getting_work(const struct td_core *core)
 {

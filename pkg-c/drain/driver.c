@@ -1,9 +1,9 @@
-/* See driver.h. One slot for each kind of question: a new one gives up the old one, as the core
- * expects.
+/* Carries out the core's requests. At most one request of each kind is in flight: a new request
+ * cancels the old request.
  *
- * Whom is asked? My own process, which finds TiCDC's coordinator anew for each call. Where that
- * does not help the core asks for a detour: then it is another capture, as the last survey or the
- * pods name them, each in its turn. */
+ * Requests go to the local process, which forwards them to TiCDC's coordinator. If the core asks
+ * for a route through a peer, the driver takes the captures of the last list in turn, or else the
+ * other pods. */
 #include "drain/driver.h"
 
 #include "base/memory.h"
@@ -18,8 +18,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PEER_STATUS_MS 1000 /* so long other captures have to give their status */
-#define NETWORK_MS 3000	    /* the API server's time to show that the network works */
+/* The timeout for the status of each listed capture. */
+#define PEER_STATUS_MS 1000
+/* The timeout for the request that checks the network. */
+#define NETWORK_MS 3000
 
 struct td_driver {
 	const struct td_context *context;
@@ -28,24 +30,33 @@ struct td_driver {
 	void (*changed)(void *userdata);
 	void *userdata;
 
+	/* The requests in flight that are a single call to TiCDC. */
 	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
-	struct td_captures_probe
-		*listing; /* for the core, or for those who manage TiCDC: both learn from it */
+	/* The list of captures in flight. The core and the managed schedulers share it. */
+	struct td_captures_probe *listing;
 	bool lists_via_peer;
-	struct td_executor *executor; /* of tables that TiCDC does not move; NULL: of none */
-	struct td_ticdc_endpoint move_endpoint; /* for their orders */
-	struct td_managed *managed; /* NULL: TiCDC is not of this family, as far as is known */
+	/* The pass that moves single tables, or NULL, and the capture that gets its requests. */
+	struct td_executor *executor;
+	struct td_ticdc_endpoint move_endpoint;
+	/* NULL unless TiCDC is known to be of the managed family. */
+	struct td_managed *managed;
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
-	struct td_ledger ledger; /* of the hand-off's round */
+	/* The tables that the current round of a hand-off has moved, and that round's number. */
+	struct td_ledger ledger;
 	unsigned round;
 
-	struct td_nodes nodes;	/* by the last survey */
-	struct td_strv started; /* see td_peers_note_started */
-	size_t node_cursor;	/* the last one that a detour went through */
+	/* The captures of the last list. */
+	struct td_nodes nodes;
+	/* The sorted uids of the pods whose capture has ever responded. */
+	struct td_strv started;
+	/* The positions of the round robins over nodes and pods that pick a peer. */
+	size_t node_cursor;
 	unsigned pod_cursor;
+	/* The storage for the address of the peer that was picked last. */
 	char peer_address[TD_ADDRESS_MAX];
-	struct td_strv changefeeds; /* that have tables here, by the last answer */
+	/* The changefeeds that had tables in the process at its last read. */
+	struct td_strv changefeeds;
 };
 
 static void schedule_tick(struct td_driver *driver, int64_t delay_ms)
@@ -53,7 +64,7 @@ static void schedule_tick(struct td_driver *driver, int64_t delay_ms)
 	td_timer_arm(driver->timer, delay_ms);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static struct td_response response_of(enum td_request_kind kind, const struct td_error *err)
 {
@@ -67,7 +78,7 @@ static void deliver(struct td_driver *driver, const struct td_response *response
 	schedule_tick(driver, 0);
 }
 
-/* A managed TiCDC does not know that a capture is being drained. */
+/* Adds the liveness from the Lease, because a managed TiCDC does not know of drains. */
 static void apply_managed_liveness(const struct td_driver *driver, const char *capture,
 				   struct td_capture_status *status)
 {
@@ -85,6 +96,7 @@ static void on_response(const struct td_response *response, const struct td_erro
 
 	adjusted.no_leader = td_ticdc_is_no_leader(err);
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
+	/* A peer may belong to another TiCDC cluster, so its "unknown capture" does not count. */
 	adjusted.unknown_capture =
 		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (adjusted.family == TD_FAMILY_MANAGED)
@@ -138,8 +150,7 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 		response.error = NULL;
 	if (!response.error && !peers->registered && driver->lists_via_peer)
 		response.error = "another capture was asked, and does not list this pod's capture. "
-				 "It may belong to another "
-				 "TiCDC cluster";
+				 "It may belong to another TiCDC cluster";
 	if (!response.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
@@ -179,9 +190,9 @@ static void on_network_checked(json_t *object, const struct td_error *err, void 
 					      .connected = err->code == TD_OK || err->http_status});
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
-/* A capture that may take work from mine, each time another one. NULL: none is known. */
+/* Returns the next listed capture that can take work, in round robin, or NULL. */
 static const struct td_node *next_available_node(struct td_driver *driver)
 {
 	for (size_t i = 0; i < driver->nodes.count; i++) {
@@ -201,7 +212,8 @@ static bool can_forward(const struct td_driver *driver, const struct td_kube_obj
 	       strcmp(pod->uid, driver->context->pod_uid) != 0;
 }
 
-/* One of these, else what listens at TiCDC's port in another pod. */
+/* Returns a peer to send a request through: a listed capture, else TiCDC's port in another pod,
+ * else the local process. */
 static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 {
 	const struct td_ticdc_endpoint *local = &driver->context->process;
@@ -213,9 +225,9 @@ static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 				      node->address);
 		return (struct td_ticdc_endpoint){.name = driver->peer_address};
 	}
-	while ((pod = td_informer_at(driver->context->pods, driver->pod_cursor++)) &&
-	       !can_forward(driver, pod))
-		;
+	do {
+		pod = td_informer_at(driver->context->pods, driver->pod_cursor++);
+	} while (pod && !can_forward(driver, pod));
 	if (!pod) {
 		driver->pod_cursor = 0;
 		return *local;
@@ -237,7 +249,8 @@ static void cancel(struct td_driver *driver, enum td_request_kind kind)
 		driver->network_check = td_kube_cancel(driver->network_check);
 }
 
-/* One by one. False: nobody is known who could take them, or none is known. */
+/* Starts to move the remaining tables one by one. Returns false if there is no destination, or if
+ * no changefeed is known to have tables here. */
 static bool start_single_moves(struct td_driver *driver, const struct td_request *request,
 			       const struct td_ticdc_endpoint *through)
 {
@@ -303,7 +316,7 @@ static void check_network(struct td_driver *driver)
 		td_kube_start(driver->context->kube, &get, on_network_checked, driver);
 }
 
-/* The core's own questions come first, and their answers serve, too. */
+/* Lists the captures for the managed schedulers, unless a list is already in flight. */
 static void on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;
@@ -314,7 +327,8 @@ static void on_probe_requested(int64_t timeout_ms, void *userdata)
 		list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
-/* Who moves work there is here, and answers at once. */
+/* In the managed family the drain request goes to the local scheduler, which responds
+ * immediately. */
 static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
 	struct td_response response = {.kind = TD_REQUEST_DRAIN};
@@ -324,7 +338,7 @@ static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoi
 	td_core_handle_response(&driver->core, &response, td_loop_now_ms(driver->context->loop));
 }
 
-/* False: it could not even be asked. */
+/* Sends a request. Returns false if it cannot be sent. */
 static bool send_request(struct td_driver *driver, const struct td_request *request)
 {
 	struct td_ticdc_client *ticdc = driver->context->ticdc;
@@ -379,7 +393,8 @@ static bool send_request(struct td_driver *driver, const struct td_request *requ
 static void tick(void *userdata)
 {
 	struct td_driver *driver = userdata;
-	int64_t now_ms = td_loop_now_ms(driver->context->loop), wake_ms;
+	int64_t now_ms = td_loop_now_ms(driver->context->loop);
+	int64_t wake_ms;
 	struct td_request request;
 
 	while (td_core_next_request(&driver->core, now_ms, &request)) {
@@ -395,7 +410,7 @@ static void tick(void *userdata)
 	driver->changed(driver->userdata);
 }
 
-/* ---- the rest ---- */
+/* ---- lifecycle and accessors ---- */
 
 struct td_driver *td_driver_new(const struct td_context *context,
 				const struct td_core_snapshot *snapshot,

@@ -1,5 +1,5 @@
-/* Runs the coordinator core: asks TiCDC what the core wants to know, and gives it the answers and
- * the time. */
+/* Connects the coordinator core to the network: sends the requests that the core wants, and gives
+ * it the responses and the time. */
 #ifndef TD_DRAIN_DRIVER_H
 #define TD_DRAIN_DRIVER_H
 
@@ -8,26 +8,26 @@
 
 struct td_driver;
 
-/* changed: the core may be in another state, or know more. Called from the loop, never from inside
- * a function below. memory: see td_core_init(). */
+/* changed is called whenever the core may have changed: from the loop, never from inside a function
+ * of this header. snapshot may be NULL. */
 struct td_driver *td_driver_new(const struct td_context *context,
 				const struct td_core_snapshot *snapshot,
 				void (*changed)(void *userdata), void *userdata);
-struct td_driver *
-td_driver_free(struct td_driver *driver); /* gives up what is under way; returns NULL */
+/* Cancels the requests in flight, and returns NULL. */
+struct td_driver *td_driver_free(struct td_driver *driver);
 
 void td_driver_set_desired(struct td_driver *driver, const struct td_desired *desired);
-void td_driver_capture_restarted(
-	struct td_driver *driver); /* TiCDC's container has started again */
+/* Reports that TiCDC's container has restarted. */
+void td_driver_capture_restarted(struct td_driver *driver);
 
-/* TiCDC is of the managed family, and needs care also while nobody leaves. Any number of times;
- * without it that begins with the first drain. */
+/* Starts the schedulers of the managed family, which also work between drains. It is idempotent.
+ * Without this call they start with the first drain. */
 void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);
 
-/* "keyspace/name" of those that have tables in my process, as it said last; ended by NULL. Borrowed
- * until the loop's next turn. */
+/* Returns the "keyspace/name" of the changefeeds that had tables in the process at its last read.
+ * The list ends with NULL, and is valid until the next iteration of the loop. */
 const char *const *td_driver_changefeeds(const struct td_driver *driver);
 
 #endif

@@ -1,4 +1,4 @@
-/* See peer_probe.h. All peers are asked at once, and the first sign of life ends the probe. */
+/* Sends a status request to all peers in parallel. The first sign of life ends the probe. */
 #include "drain/peer_probe.h"
 
 #include "api/pod.h"
@@ -19,7 +19,8 @@ struct td_prober {
 	struct td_peer_probe result;
 	struct peer {
 		struct td_prober *prober;
-		struct td_ticdc_call *call; /* NULL once it has ended */
+		/* The request in flight, or NULL. */
+		struct td_ticdc_call *call;
 		/* The peer's TiCDC has not come up yet. */
 		bool is_new;
 		/* The peer's pod is terminating, so it will have a successor. */

@@ -16,11 +16,12 @@ struct td_prober;
 /* Only context is used after td_prober_start has returned. */
 struct td_prober_options {
 	const struct td_context *context;
-	const char *capture; /* the local capture's ID */
-	const struct td_nodes
-		*nodes; /* TiCDC's last list. It has captures of other namespaces, too */
-	const struct td_strv
-		*started; /* the sorted uids of pods whose capture has responded before */
+	/* The local capture's ID. */
+	const char *capture;
+	/* TiCDC's last list. It can have captures of other namespaces. */
+	const struct td_nodes *nodes;
+	/* The sorted uids of the pods whose capture has responded before. */
+	const struct td_strv *started;
 };
 
 /* done is called once, later, within TD_PROBE_MS. The prober is freed after it. */

@@ -1,4 +1,5 @@
-/* See peers.h. */
+/* Classifies each listed capture by its status and by its pod. A capture without a known pod is a
+ * peer like any other. */
 #include "drain/peers.h"
 
 #include "base/text.h"
@@ -6,15 +7,16 @@
 
 #include <string.h>
 
-#define UNKNOWN_LOAD                                                                               \
-	(UINT32_MAX / 2) /* one that does not say what it holds gets work only when no other can   \
-			  */
+/* The load of a capture that has not responded. It gets work only if no other capture can. */
+#define UNKNOWN_LOAD (UINT32_MAX / 2)
 
-/* What is looked at, and from where. */
+/* The inputs of a summary. */
 struct view {
 	const struct td_informer *pods;
-	const struct td_kube_object *local_pod; /* my pod; NULL: not known */
-	const char *local_address; /* what my capture advertises; "": it is not listed */
+	/* The local pod, or NULL if it is not known. */
+	const struct td_kube_object *local_pod;
+	/* The address that the local capture advertises, or "" if it is not listed. */
+	const char *local_address;
 	const struct td_probed_capture *probed;
 	size_t count;
 };
@@ -27,22 +29,26 @@ static bool has_capture(const struct view *view, const struct td_kube_object *po
 	return false;
 }
 
-/* Pods that stay and whose capture is not registered yet. */
+/* True if another pod should run a capture, and TiCDC does not list it. */
+static bool is_unlisted_server(const struct view *view, const struct td_kube_object *pod)
+{
+	if (pod == view->local_pod || td_pod_of(pod)->is_meant_to_end || td_pod_is_terminating(pod))
+		return false;
+	return !has_capture(view, pod);
+}
+
 static unsigned count_starting(const struct view *view)
 {
 	const struct td_kube_object *pod;
 	unsigned count = 0;
 
 	for (size_t i = 0; (pod = td_informer_at(view->pods, i)); i++)
-		if (!td_pod_of(pod)->is_meant_to_end)
-			count += pod != view->local_pod && !td_pod_is_terminating(pod) &&
-				 !has_capture(view, pod);
+		count += is_unlisted_server(view, pod);
 	return count;
 }
 
-/* One that cannot take work now may soon: one that is down or drained is back when it has
- * restarted, one whose pod leaves when its successor has come. All are listed until that is about
- * to happen, so that there is no moment in which nobody seems to come. */
+/* Adds a peer to the summary. A peer that is down, drained or stopping first counts as starting,
+ * because it restarts or gets a successor. It stays listed until then, so the count has no gap. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
 		       struct td_peers *peers)
@@ -52,20 +58,17 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 			   td_pod_is_terminating(view->local_pod) &&
 			   td_pod_deadline_before(pod, view->local_pod);
 
-	peers->has_unresponsive =
-		peers->has_unresponsive || probed->reachability != TD_PROBED_ALIVE;
-	peers->has_terminating = peers->has_terminating || (node->terminating && !is_down);
-	peers->has_earlier_deadline = peers->has_earlier_deadline || (stops_first && !is_down);
-	if (node->liveness > TD_ALIVE) { /* TiCDC drains it, or has done so */
-		peers->has_draining =
-			peers->has_draining || (node->terminating && node->liveness == TD_DRAINING);
-		peers->has_drained =
-			peers->has_drained || (node->terminating && node->liveness == TD_STOPPING);
-		if (!peers->slot_pod_stays) /* one that can give way is named first */
+	peers->has_unresponsive |= probed->reachability != TD_PROBED_ALIVE;
+	peers->has_terminating |= node->terminating && !is_down;
+	peers->has_earlier_deadline |= stops_first && !is_down;
+	if (node->liveness > TD_ALIVE) {
+		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
+		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
+		/* A pod that can yield the slot is named in preference to others. */
+		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),
 					      pod ? pod->name : probed->capture.id);
-		peers->slot_pod_stays = peers->slot_pod_stays || (pod && !node->terminating &&
-								  node->liveness == TD_STOPPING);
+		peers->slot_pod_stays |= pod && !node->terminating && node->liveness == TD_STOPPING;
 	}
 	if (stops_first)
 		node->liveness = TD_STOPPING;

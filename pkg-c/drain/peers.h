@@ -1,4 +1,5 @@
-/* What a look at all captures means for mine: who could take its work, and who is in its way. */
+/* Combines TiCDC's list of captures with the pods: which peers can take the local capture's work,
+ * and which hold the drain slot or go first. */
 #ifndef TD_DRAIN_PEERS_H
 #define TD_DRAIN_PEERS_H
 
@@ -7,8 +8,9 @@
 #include "api/context.h"
 #include "ticdc/captures.h"
 
-/* capture: mine; "" when not known. ret_nodes: starts with room for count; Alive are then those
- * that may get work, mine too. False: there was no answer. That nobody coordinates TiCDC is one. */
+/* Summarizes a list for the local capture, whose ID may be "". ret_nodes must have room for count
+ * nodes. A node in it is Alive only if it may get work. Returns false if the list has failed.
+ * TiCDC's response that it has no coordinator is not a failure. */
 bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_probed_capture *probed, size_t count,
 			const struct td_error *err, struct td_nodes *ret_nodes,

@@ -1,4 +1,4 @@
-/* See balance.h. */
+/* Balances one kind of work at a time, maintainers first. Only Alive captures get a share. */
 #include "managed/balance.h"
 
 #include <string.h>
@@ -25,7 +25,8 @@ const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t
 		if (surplus <= 1 || surplus <= busiest->load[work] / 10)
 			continue;
 		share = (uint32_t)((sum + alive - 1) / alive);
-		ret_keep[TD_WORK_MAINTAINERS] = ret_keep[TD_WORK_DISPATCHERS] = UINT32_MAX;
+		ret_keep[TD_WORK_MAINTAINERS] = UINT32_MAX;
+		ret_keep[TD_WORK_DISPATCHERS] = UINT32_MAX;
 		ret_keep[work] = share < busiest->load[work] ? share : busiest->load[work] - 1;
 		return busiest;
 	}

@@ -1,13 +1,13 @@
-/* The balance scheduler: how work is spread over the captures of a managed cluster, and what one
- * that is empty should get. */
+/* The balance scheduler of a managed cluster: decides where an empty capture gets its share
+ * from. */
 #ifndef TD_MANAGED_BALANCE_H
 #define TD_MANAGED_BALANCE_H
 
 #include "moves/planner.h"
 
-/* Which capture to take work from so that mine gets its share, and what that one keeps. NULL: the
- * load is even. A move is a short pause in a table's replication, so a tenth more or less is even
- * enough. */
+/* Returns the node to take work from so that capture gets its share, and in ret_keep what that node
+ * keeps. Returns NULL if the loads differ by at most a tenth, because each move briefly pauses a
+ * table. */
 const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count,
 					     const char *capture, uint32_t ret_keep[TD_WORK_COUNT]);
 

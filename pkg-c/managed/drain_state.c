@@ -1,4 +1,4 @@
-/* See drain_state.h. */
+/* The transitions of the drain state. They are pure: the caller reads and writes the Lease. */
 #include "managed/drain_state.h"
 
 #include <string.h>
@@ -40,7 +40,8 @@ void td_drain_state_mark_stopping(struct td_drain_state *state, const char *capt
 {
 	if (is_stopping(state, capture))
 		return;
-	if (state->stopping_count == TD_STOPPING_MAX) /* the oldest makes room */
+	/* A full list drops its oldest entry. */
+	if (state->stopping_count == TD_STOPPING_MAX)
 		memmove(state->stopping[0], state->stopping[1],
 			--state->stopping_count * sizeof(state->stopping[0]));
 	memcpy(state->stopping[state->stopping_count++], capture, strlen(capture) + 1);

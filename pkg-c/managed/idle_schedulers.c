@@ -1,7 +1,6 @@
-/* See idle_schedulers.h. One round after another, each with a list of the changefeeds that should
- * run, and a look at all captures: they say which have no maintainer, and which capture has how
- * much. The first look that finds something to do takes the Lease; the one that finds nothing gives
- * it back. */
+/* A job runs in rounds. Each round lists the changefeeds and the captures, which shows the missing
+ * maintainers and the load. The first round that finds something to do acquires the Lease, and the
+ * first that finds nothing releases it. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
@@ -13,27 +12,38 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A job begins when no pod has been terminating for this long. */
 #define QUIET_MS 30000
 #define ROUND_MS 3000
-#define JOB_MS (5 * 60 * 1000) /* then it is left for the next time, and the Lease to others */
+/* A job that takes longer is abandoned until the next time, which frees the Lease. */
+#define JOB_MS (5 * 60 * 1000)
 #define PROBE_TIMEOUT_MS 30000
 
 struct td_idle_schedulers {
 	const struct td_managed_options *options;
 	struct td_lease *lease;
 	char capture[TD_ID_MAX];
-	bool is_due; /* a pod has left since the last time, or this process is new */
+	/* A job is due: a pod has terminated since the last job, or the local process is new. */
+	bool is_due;
+	/* This job has seen the local capture empty, so it gives that capture its share. */
 	bool is_share_due;
-	int64_t quiet_ms; /* since when no pod leaves */
-	int64_t begun_ms; /* the job, or the last wait for the Lease */
+	/* Since when no pod is terminating. */
+	int64_t quiet_ms;
+	/* When the job began, not counting its wait for the Lease. */
+	int64_t begun_ms;
+	/* When the last round began. */
 	int64_t round_ms;
 
 	struct td_ticdc_call *listing;
-	struct td_strv running; /* changefeeds that should have a maintainer, sorted */
-	struct td_strv missing; /* those that had none in the last look, sorted */
-	bool awaits_probe;	/* all captures are to be looked at */
+	/* The sorted changefeeds that should have a maintainer. */
+	struct td_strv running;
+	/* The sorted changefeeds that had no maintainer in the last round. */
+	struct td_strv missing;
+	/* The round waits for the list of captures. */
+	bool awaits_probe;
 	struct td_executor *executor;
-	char source[TD_ADDRESS_MAX]; /* of work for my capture; "": from nowhere */
+	/* The address of the capture that the share is taken from, or "" while placing. */
+	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
 
@@ -58,10 +68,11 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	struct td_idle_schedulers *idle = userdata;
 
 	if (!load || td_executor_is_done(idle->executor))
-		idle->executor = td_executor_free(idle->executor); /* the next look decides */
+		/* The next round decides whether more work must move. */
+		idle->executor = td_executor_free(idle->executor);
 }
 
-/* from: NULL: nowhere; then td_executor_observe() tells what is there. */
+/* Starts an executor. If from is NULL, td_executor_observe supplies the work to place. */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -84,8 +95,8 @@ static bool contains(const struct td_strv *sorted, const char *name)
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
-/* A maintainer that moves is nowhere for a moment: absent is what two looks have missed. True while
- * one misses any. */
+/* Places the maintainers that were missing in two rounds: a maintainer that is moving is missing
+ * briefly, too. Returns true if any is missing in this round. */
 static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
 	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
@@ -115,15 +126,19 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 	return missing.count > 0;
 }
 
+/* Moves work to the local capture if it was empty. Returns true while it has less than its
+ * share. */
 static bool take_share(struct td_idle_schedulers *idle)
 {
 	const struct td_nodes *nodes = idle->options->nodes;
-	const struct td_node *local = td_node_find(nodes->at, nodes->count, idle->capture), *source;
+	const struct td_node *local = td_node_find(nodes->at, nodes->count, idle->capture);
+	const struct td_node *source;
 	uint32_t keep[TD_WORK_COUNT];
 
 	if (!local || local->liveness != TD_ALIVE)
 		return false;
-	idle->is_share_due = idle->is_share_due || (!local->load[0] && !local->load[1]);
+	if (!local->load[TD_WORK_MAINTAINERS] && !local->load[TD_WORK_DISPATCHERS])
+		idle->is_share_due = true;
 	source = idle->is_share_due
 			 ? td_balance_pick_source(nodes->at, nodes->count, idle->capture, keep)
 			 : NULL;
@@ -136,7 +151,7 @@ static bool take_share(struct td_idle_schedulers *idle)
 
 /* ---- rounds ---- */
 
-/* A capture that has left the cluster leaves the record. */
+/* Ends the job, and removes the captures that TiCDC no longer lists from the drain state. */
 static void finish_job(struct td_idle_schedulers *idle)
 {
 	struct td_drain_state state = td_lease_view(idle->lease)->state;
@@ -173,8 +188,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 
 	idle->listing = NULL;
 	if (err->http_status >= 400 && err->http_status < 500)
-		idle->is_due =
-			false; /* this TiCDC does not list them, so they cannot be cared for */
+		/* This TiCDC does not list its changefeeds, so the job cannot be done. */
+		idle->is_due = false;
 	if (err->code != TD_OK)
 		return;
 	td_strv_done(&idle->running);
@@ -184,13 +199,14 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* Moves for my capture read their source by themselves; what is placed is seen by the next look. */
+/* True if the next round must wait. A balance reads its source itself, but a placement needs the
+ * next round to see its result. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);
 }
 
-/* What is left undone is for the next one that holds the Lease. */
+/* Stops the job and releases the Lease. The next holder finishes the job. */
 static void abandon_job(struct td_idle_schedulers *idle)
 {
 	td_idle_schedulers_stop(idle);

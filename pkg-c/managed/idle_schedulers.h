@@ -1,9 +1,9 @@
-/* What a managed TiCDC needs when nobody leaves. A drain that was left undone, because its capture
- * died, may have left changefeeds without a maintainer: they are placed, and the record is cleared.
- * And a process that is empty gets its share.
+/* The schedulers that a managed TiCDC needs while no pod is terminating. They place the changefeeds
+ * that an interrupted drain has left without a maintainer, clear that drain from the Lease, and
+ * give an empty capture its share.
  *
- * Only where the Lease exists: it is made by the first drain of a managed cluster, and by nobody
- * else. So elsewhere this costs one read of it after each rollout. */
+ * They act only if the Lease exists, and only the first managed drain creates it. Otherwise they
+ * cost one read of the Lease after each rollout. */
 #ifndef TD_MANAGED_IDLE_SCHEDULERS_H
 #define TD_MANAGED_IDLE_SCHEDULERS_H
 
@@ -12,20 +12,22 @@
 
 struct td_idle_schedulers;
 
+/* Both arguments are borrowed. */
 struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_options *options,
-						  struct td_lease *lease); /* both are borrowed */
-struct td_idle_schedulers *
-td_idle_schedulers_free(struct td_idle_schedulers *idle); /* returns NULL */
+						  struct td_lease *lease);
+/* Returns NULL. */
+struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *idle);
 
-/* Does what is next; to be called every second while my capture is not being drained. capture:
- * mine; "" while it is not known. */
+/* Takes the next step. Call it every second while the local capture is not being drained. capture
+ * is its ID, or "" if it is unknown or must get no work. */
 void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
 			     bool any_terminating, bool lease_is_taken);
 
-/* See td_managed_observe(). */
+/* Takes in a list of all captures. maintained has the changefeeds with a maintainer, or is NULL if
+ * a capture has not responded. */
 void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
-/* At once: a drain comes first. The Lease may still be ours. */
+/* Stops immediately, to make way for a drain. It does not release the Lease. */
 void td_idle_schedulers_stop(struct td_idle_schedulers *idle);
 
 #endif

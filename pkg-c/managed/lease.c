@@ -1,4 +1,5 @@
-/* See lease.h. */
+/* Reads and writes the Lease, one request at a time. Each update carries the resourceVersion, so
+ * the API server decides between two sidecars. */
 #include "managed/lease.h"
 
 #include "base/date.h"
@@ -22,14 +23,17 @@ struct td_lease {
 	void *userdata;
 	struct td_lease_view view;
 	struct td_kube_call *call;
-	int64_t written_ms;	       /* or tried to be */
-	bool is_writing, write_failed; /* a read makes that not good, unless somebody has written
-				      meanwhile */
+	/* When the last write was sent. */
+	int64_t written_ms;
+	/* The request in flight is a write. */
+	bool is_writing;
+	/* The last write failed. A read does not clear this, unless it shows a new version. */
+	bool write_failed;
 	char name[TD_NAME_MAX], version[64];
 	char identity[TD_HOLDER_MAX];
 };
 
-/* ---- the record as text ---- */
+/* ---- the annotation ---- */
 
 static json_t *encode(const struct td_drain_state *state)
 {
@@ -59,9 +63,9 @@ static uint32_t count_at(const json_t *root, const char *path)
 {
 	int64_t count = 0;
 
-	return td_json_get_int(root, path, &count) && count > 0 && count < UINT32_MAX
-		       ? (uint32_t)count
-		       : 0;
+	if (!td_json_get_int(root, path, &count) || count <= 0 || count >= UINT32_MAX)
+		return 0;
+	return (uint32_t)count;
 }
 
 void td_lease_decode(const char *text, struct td_drain_state *ret)
@@ -96,7 +100,8 @@ static void update_view(struct td_lease *lease, const json_t *object)
 	view->exists = true;
 	if (!version || strcmp(version, lease->version) != 0) {
 		view->changed_ms = td_loop_now_ms(lease->context->loop);
-		lease->write_failed = false; /* somebody could */
+		/* A write has succeeded since, so the API server accepts writes. */
+		lease->write_failed = false;
 	}
 	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);
 	(void)td_strlcpy_utf8(view->holder, sizeof(view->holder),
@@ -111,14 +116,15 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	struct td_lease_view *view = &lease->view;
 
 	lease->call = NULL;
-	if (err->http_status == 409) { /* somebody else was faster: what does he say? */
+	/* Another sidecar has written first. */
+	if (err->http_status == 409) {
 		td_lease_read(lease);
 		return;
 	}
 	if (object) {
 		update_view(lease, object);
-	} else if (err->http_status ==
-		   404) { /* the record is remembered; who holds it will write it again */
+	} else if (err->http_status == 404) {
+		/* The state is kept, so that the next write restores it. */
 		view->exists = false;
 		lease->version[0] = '\0';
 	}
@@ -169,8 +175,8 @@ void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_sta
 			 "annotations", STATE_ANNOTATION, text, "spec", "holderIdentity",
 			 hold ? lease->identity : "", "renewTime", now, "acquireTime",
 			 hold && !lease->view.is_held_locally ? now : NULL);
-	if (lease->view.exists) /* a patch that names the version is refused when it is another one
-				   by now */
+	/* The API server rejects a patch with an outdated resourceVersion. */
+	if (lease->view.exists)
 		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion",
 					  json_string(lease->version));
 	start(lease, lease->view.exists ? TD_KUBE_MERGE_PATCH : TD_KUBE_CREATE, body);
@@ -183,7 +189,7 @@ void td_lease_renew(struct td_lease *lease)
 		td_lease_write(lease, true, &lease->view.state);
 }
 
-/* ---- the rest ---- */
+/* ---- lifecycle and accessors ---- */
 
 struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata),
 			      void *userdata)

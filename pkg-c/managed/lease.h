@@ -1,10 +1,10 @@
-/* The Lease of a managed cluster: who moves work now, and the drain state (managed/drain_state.h),
- * as an annotation of the same object, so that one write changes both. It orders; it protects
- * nothing.
+/* The Lease of a managed cluster. Its holder is the pod that moves work now. An annotation has the
+ * drain state (managed/drain_state.h), so one write changes both. The Lease orders the drains; it
+ * is not a safety lock.
  *
- * The holder is a pod, not a process: "<pod>_<uid>". It writes now and then while it moves work,
- * and one that does not is not waited for: each sidecar tells that by its own clock. While nobody
- * moves work it is neither read nor written. What was read last is remembered if it is deleted. */
+ * The holder, "<pod>_<uid>", renews it while it moves work. Each sidecar uses its own clock to
+ * notice a holder that has stopped renewing. While no work moves, the Lease is neither read nor
+ * written. If it is deleted, the last state is remembered. */
 #ifndef TD_MANAGED_LEASE_H
 #define TD_MANAGED_LEASE_H
 
@@ -13,38 +13,44 @@
 
 #define TD_HOLDER_MAX (TD_NAME_MAX + 64)
 
-#define TD_LEASE_DURATION_MS 30000 /* without a sign of life */
+/* A holder that has not renewed the Lease for this long is ignored. */
+#define TD_LEASE_DURATION_MS 30000
 
 struct td_lease;
 
 struct td_lease_view {
 	bool exists;
-	char holder[TD_HOLDER_MAX]; /* "": nobody */
+	/* The holder, or "" if the Lease is free. */
+	char holder[TD_HOLDER_MAX];
 	bool is_held_locally;
 	struct td_drain_state state;
-	int64_t changed_ms; /* when it was first seen as it is */
-	int64_t read_ms;    /* when this was answered; INT64_MIN: never */
-	int64_t failing_ms; /* since when the API server cannot be asked, gives no answer, or
-			       refuses to write it; INT64_MAX: none of it */
+	/* When this version of the Lease was first seen. */
+	int64_t changed_ms;
+	/* When the API server last returned the Lease or its absence, or INT64_MIN. */
+	int64_t read_ms;
+	/* Since when reads or writes of the Lease fail, or INT64_MAX. */
+	int64_t failing_ms;
 };
 
-/* changed: an answer came, or none. Called from the loop. */
+/* changed is called from the loop after each request, also if it failed. */
 struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata),
 			      void *userdata);
-struct td_lease *td_lease_free(struct td_lease *lease); /* returns NULL */
+/* Returns NULL. */
+struct td_lease *td_lease_free(struct td_lease *lease);
 
 const struct td_lease_view *td_lease_view(const struct td_lease *lease);
 
-/* One request at a time: while one is under way these do nothing. A write succeeds only if nobody
- * has written since the last read, and the view says afterwards what holds. */
+/* True while a request is in flight. Meanwhile td_lease_read and td_lease_write do nothing. */
 bool td_lease_is_busy(const struct td_lease *lease);
 void td_lease_read(struct td_lease *lease);
+/* Acquires or releases the Lease, and stores state. The write succeeds only if the Lease is
+ * unchanged since the last read. The view shows the result. */
 void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_state *state);
 
-/* A sign of life, if it is mine and one is due. */
+/* Renews the Lease if the local pod holds it and a renewal is due. */
 void td_lease_renew(struct td_lease *lease);
 
-/* The text of the annotation, for tests. What cannot be read is an empty record. */
+/* Parses the annotation. Invalid text gives an empty state. It is public for the tests. */
 void td_lease_decode(const char *text, struct td_drain_state *ret);
 
 #endif

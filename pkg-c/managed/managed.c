@@ -1,10 +1,8 @@
-/* See managed.h. A job goes through the steps below, by a look at everything every 100 ms:
+/* The drain of a managed capture. It advances in ticks of 100 ms through four steps: IDLE,
+ * ACQUIRING the Lease, MOVING the work, RELEASING the Lease, and IDLE again.
  *
- *	REST -> WAIT: for the Lease -> MOVE: until the source holds no more than it shall -> END:
- *the Lease is given back -> REST
- *
- * The write that takes the Lease says what is being done, before the first move; the one that gives
- *it back says what came of it. */
+ * The write that acquires the Lease records the drain before the first move. The write that
+ * releases the Lease records the result. */
 #include "managed/managed.h"
 
 #include "base/log.h"
@@ -22,39 +20,56 @@
 
 #define SECOND 1000
 #define TICK_MS 100
-#define POLL_MS 500		     /* the Lease, while it is waited for */
-#define API_OUTAGE_MS (10 * SECOND)  /* the API server: then it goes without the Lease */
-#define QUEUE_MS (60 * SECOND)	     /* so long a pod that leaves waits for its holder */
-#define IDLE_HOLDER_MS (2 * SECOND)  /* or so long, if that one drains nothing */
-#define STUCK_HOLDER_MS (5 * SECOND) /* or if nothing leaves what it drains */
-#define COORDINATOR_YIELD_MS                                                                       \
-	(3 * POLL_MS) /* so long TiCDC's coordinator leaves a free Lease to others that leave */
-#define PROBE_MS (10 * SECOND)	   /* at all captures */
-#define ABANDONED_MS (30 * SECOND) /* then nobody wants this drain any more */
+/* The interval for reading the Lease while waiting for it. */
+#define POLL_MS 500
+/* If the API server fails for this long, the drain goes on without the Lease. */
+#define API_OUTAGE_MS (10 * SECOND)
+/* A terminating pod waits for the Lease at most this long. */
+#define QUEUE_MS (60 * SECOND)
+/* A terminating pod waits this long for a Lease whose holder drains no capture. */
+#define IDLE_HOLDER_MS (2 * SECOND)
+/* A terminating pod waits this long for a Lease whose holder's drain makes no progress. */
+#define STUCK_HOLDER_MS (5 * SECOND)
+/* TiCDC's coordinator leaves a free Lease to other terminating pods for this long. */
+/* The interval for listing the captures while work moves. */
+#define COORDINATOR_YIELD_MS (3 * POLL_MS)
+#define PROBE_MS (10 * SECOND)
+/* A drain that the core has not requested for this long is abandoned. */
+#define ABANDONED_MS (30 * SECOND)
 
 struct td_managed {
 	struct td_managed_options options;
 	const struct td_core *core;
 	struct td_lease *lease;
-	struct td_idle_schedulers *idle; /* while it rests */
+	/* The schedulers that run in the step IDLE. */
+	struct td_idle_schedulers *idle;
 	struct td_timer *timer;
 	enum { IDLE, ACQUIRING, MOVING, RELEASING } step;
+	/* When the current step began. */
 	int64_t entered_ms;
 
-	char capture[TD_ID_MAX]; /* that all this is about */
-	enum td_liveness
-		liveness; /* its own, as the Lease has it, or would if it could be written */
+	/* The local capture's ID. */
+	char capture[TD_ID_MAX];
+	/* The local capture's liveness. It advances even if the Lease cannot be written. */
+	enum td_liveness liveness;
 
-	struct td_ticdc_endpoint endpoint; /* orders go through it */
-	int64_t requested_ms;		   /* when the drain was asked for last */
-	int64_t remaining;		   /* by the last look at what moves */
-	int64_t free_ms; /* since when nobody holds the Lease; INT64_MAX: somebody does */
+	/* The capture that forwards the moves. */
+	struct td_ticdc_endpoint endpoint;
+	/* When the core last requested the drain. */
+	int64_t requested_ms;
+	/* The local capture's work at its last read. */
+	int64_t remaining;
+	/* Since when the Lease is free, or INT64_MAX. */
+	int64_t free_ms;
 
-	int64_t probe_requested_ms,
-		probed_ms; /* when all captures were to be looked at last, and when they were */
-	unsigned peers_terminating; /* at the first */
-	uint32_t target_load; /* at the second: of the capture that the Lease's holder drains */
-	int64_t progress_ms;  /* when that was something else */
+	/* When a list of the captures was last requested, and how many pods were terminating. */
+	int64_t probe_requested_ms;
+	unsigned peers_terminating;
+	/* When the last list arrived. */
+	int64_t probed_ms;
+	/* The work of the capture that the Lease's holder drains, and when that last changed. */
+	uint32_t target_load;
+	int64_t progress_ms;
 	struct td_executor *executor;
 };
 
@@ -82,9 +97,10 @@ static void become_idle(struct td_managed *managed)
 	enter(managed, IDLE);
 }
 
-/* ---- others ---- */
+/* ---- peers ---- */
 
-/* A holder whose pod is gone does not count, nor one that gives no sign of life. */
+/* True if another pod holds the Lease. A holder whose pod is gone, or that has not renewed the
+ * Lease, does not count. */
 static bool is_held_by_peer(const struct td_managed *managed, const struct td_lease_view *lease)
 {
 	const char *uid = strrchr(lease->holder, '_');
@@ -114,7 +130,8 @@ static void probe_captures(struct td_managed *managed)
 	managed->options.request_probe(TD_LOADS_MS, managed->options.userdata);
 }
 
-/* A pod that ends gives its work rather to one that was drained than to none. */
+/* Makes drained captures available again. For a terminating pod they are better than no
+ * destination. */
 static void recover_drained(const struct td_managed *managed, struct td_peers *peers)
 {
 	struct td_nodes *nodes = managed->options.nodes;
@@ -127,13 +144,16 @@ static void recover_drained(const struct td_managed *managed, struct td_peers *p
 	}
 }
 
-/* No slot is kept here for one that was drained: all that mine waits for is the Lease. */
+/* Reports the Lease's holder as the holder of the drain slot. A managed TiCDC keeps no slot for a
+ * drained capture. */
 static void report_lease_holder(const struct td_managed *managed, struct td_peers *peers)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		return; /* one that was drained can take work when it has restarted */
+		/* With no peer available, the summary keeps naming the drained pod that must
+		 * restart. */
+		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
 	peers->has_draining = is_held_by_peer(managed, lease);
@@ -164,7 +184,7 @@ void td_managed_observe(struct td_managed *managed, const struct td_strv *mainta
 		td_idle_schedulers_observe(managed->idle, maintained);
 }
 
-/* ---- MOVE ---- */
+/* ---- MOVING ---- */
 
 static void on_load(const struct td_capture_load *load, void *userdata)
 {
@@ -189,84 +209,114 @@ static void begin_moves(struct td_managed *managed)
 	enter(managed, MOVING);
 }
 
-/* ---- WAIT ---- */
+/* ---- ACQUIRING ---- */
 
-/* Says that my capture is Draining, unless it was drained before and has got new work. */
+/* Acquires the Lease, and records the local capture as Draining. A capture that was drained before
+ * stays Stopping. */
 static void acquire_lease(struct td_managed *managed, const struct td_lease_view *lease)
 {
 	struct td_drain_state state = lease->state;
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		td_drain_state_mark_stopping(&state, state.target); /* it was given up, and runs */
+		/* The drain of another capture was abandoned, and that capture still runs. */
+		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),
 				   &managed->core->counts);
 	td_lease_write(managed->lease, true, &state);
 }
 
+/* True if the captures were listed in this step, a peer is available, and the work is known. */
+static bool is_ready_to_move(const struct td_managed *managed)
+{
+	const struct td_core *core = managed->core;
+
+	return managed->probed_ms >= managed->entered_ms && core->peers.available &&
+	       core->polls[TD_REQUEST_COUNTS].fresh_ms;
+}
+
+/* True if the local pod is terminating and has waited for the Lease for too long. */
+static bool has_queued_too_long(const struct td_managed *managed)
+{
+	return managed->core->desired.pod_terminating &&
+	       now(managed) - managed->entered_ms >= QUEUE_MS;
+}
+
+/* True if the Lease's holder makes no progress, so that a terminating pod need not wait for it. */
+static bool can_overtake_holder(const struct td_managed *managed, const struct td_lease_view *lease)
+{
+	int64_t timeout_ms = lease->state.target[0] ? STUCK_HOLDER_MS : IDLE_HOLDER_MS;
+
+	if (!managed->core->desired.pod_terminating || managed->probed_ms < lease->changed_ms)
+		return false;
+	return now(managed) - managed->progress_ms >= timeout_ms;
+}
+
+/* True if the local capture is TiCDC's coordinator, and lets other terminating pods go first. */
+static bool yields_free_lease(const struct td_managed *managed)
+{
+	const struct td_core *core = managed->core;
+
+	return core->status.is_coordinator && core->desired.peers_terminating &&
+	       now(managed) - managed->free_ms < COORDINATOR_YIELD_MS;
+}
+
 static void wait_for_lease(struct td_managed *managed)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
+	enum td_liveness recorded = td_drain_state_liveness(&lease->state, managed->capture);
 	int64_t now_ms = now(managed);
-	bool is_fresh = lease->read_ms >= managed->entered_ms &&
-			now_ms - lease->read_ms < POLL_MS + TICK_MS;
+	bool was_read = lease->read_ms >= managed->entered_ms;
+	bool is_fresh = was_read && now_ms - lease->read_ms < POLL_MS + TICK_MS;
 	int64_t outage_ms =
 		lease->failing_ms < managed->entered_ms ? managed->entered_ms : lease->failing_ms;
 
 	if (!is_fresh)
 		td_lease_read(managed->lease);
-	if (is_fresh && td_core_looks_empty(managed->core) &&
-	    td_drain_state_liveness(&lease->state, managed->capture) == TD_STOPPING) {
-		managed->liveness =
-			TD_STOPPING; /* it was drained, and this sidecar has started since */
+	/* The capture was drained before this sidecar started. */
+	if (is_fresh && td_core_looks_empty(managed->core) && recorded == TD_STOPPING) {
+		managed->liveness = TD_STOPPING;
 		become_idle(managed);
 		return;
 	}
-	if (lease->read_ms >= managed->entered_ms ||
-	    outage_ms < now_ms) /* what it says of them counts */
+	/* The list takes each capture's liveness from the Lease, so the Lease is read first. */
+	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
-	if (managed->probed_ms < managed->entered_ms || !managed->core->peers.available ||
-	    !managed->core->polls[TD_REQUEST_COUNTS].fresh_ms)
+	if (!is_ready_to_move(managed))
 		return;
-	if (now_ms - outage_ms >= API_OUTAGE_MS ||
-	    (managed->core->desired.pod_terminating && now_ms - managed->entered_ms >= QUEUE_MS)) {
+	if (now_ms - outage_ms >= API_OUTAGE_MS || has_queued_too_long(managed)) {
 		td_log(TD_LOG_WARN, "drain_without_lease", "holder", lease->holder, NULL);
 		begin_moves(managed);
 	} else if (!is_fresh || td_lease_is_busy(managed->lease)) {
 		return;
-	} else if (lease->is_held_locally &&
-		   td_drain_state_liveness(&lease->state, managed->capture) != TD_ALIVE) {
-		managed->liveness = td_drain_state_liveness(&lease->state, managed->capture);
+	} else if (lease->is_held_locally && recorded != TD_ALIVE) {
+		managed->liveness = recorded;
 		begin_moves(managed);
 	} else if (is_held_by_peer(managed, lease)) {
 		managed->free_ms = INT64_MAX;
-		if (managed->core->desired.pod_terminating &&
-		    managed->probed_ms >= lease->changed_ms &&
-		    now_ms - managed->progress_ms >=
-			    (lease->state.target[0] ? STUCK_HOLDER_MS : IDLE_HOLDER_MS))
+		if (can_overtake_holder(managed, lease))
 			begin_moves(managed);
 	} else {
 		if (managed->free_ms == INT64_MAX)
 			managed->free_ms = now_ms;
-		if (!managed->core->status.is_coordinator ||
-		    !managed->core->desired.peers_terminating ||
-		    now_ms - managed->free_ms >= COORDINATOR_YIELD_MS)
+		if (!yields_free_lease(managed))
 			acquire_lease(managed, lease);
 	}
 }
 
-/* ---- END ---- */
+/* ---- RELEASING ---- */
 
 static void release_lease(struct td_managed *managed)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 	struct td_drain_state state = lease->state;
+	bool is_writable =
+		lease->failing_ms == INT64_MAX || now(managed) - lease->failing_ms < API_OUTAGE_MS;
 
-	if (td_lease_is_busy(managed->lease)) {
+	if (td_lease_is_busy(managed->lease))
 		return;
-	} else if (lease->is_held_locally && (lease->failing_ms == INT64_MAX ||
-					      now(managed) - lease->failing_ms < API_OUTAGE_MS)) {
+	if (lease->is_held_locally && is_writable) {
 		td_drain_state_mark_stopping(&state, managed->capture);
 		td_lease_write(managed->lease, false, &state);
 	} else {
@@ -275,9 +325,9 @@ static void release_lease(struct td_managed *managed)
 	}
 }
 
-/* ---- all of them ---- */
+/* ---- all steps ---- */
 
-/* Another one runs in the pod: nothing that was begun is about it. */
+/* Abandons the drain when another process has replaced the local process. */
 static void follow_capture_id(struct td_managed *managed)
 {
 	if (strcmp(managed->capture, managed->core->status.id) == 0)
@@ -291,6 +341,8 @@ static void follow_capture_id(struct td_managed *managed)
 static void tick(void *userdata)
 {
 	struct td_managed *managed = userdata;
+	const struct td_desired *desired = &managed->core->desired;
+	bool any_terminating = desired->peers_terminating > 0 || desired->pod_terminating;
 	bool is_requested = now(managed) - managed->requested_ms < ABANDONED_MS;
 
 	follow_capture_id(managed);
@@ -298,11 +350,9 @@ static void tick(void *userdata)
 	if (managed->step != IDLE)
 		td_lease_renew(managed->lease);
 	if (managed->step == IDLE) {
-		td_idle_schedulers_tick(managed->idle,
-					managed->liveness == TD_ALIVE ? managed->capture : "",
-					managed->core->desired.peers_terminating > 0 ||
-						managed->core->desired.pod_terminating,
-					is_held_by_peer(managed, td_lease_view(managed->lease)));
+		td_idle_schedulers_tick(
+			managed->idle, managed->liveness == TD_ALIVE ? managed->capture : "",
+			any_terminating, is_held_by_peer(managed, td_lease_view(managed->lease)));
 	} else if (managed->step == ACQUIRING && is_requested) {
 		wait_for_lease(managed);
 	} else if (managed->step == ACQUIRING) {
@@ -329,9 +379,9 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture)
 	enum td_liveness liveness =
 		td_drain_state_liveness(&td_lease_view(managed->lease)->state, capture);
 
-	return (int)(strcmp(managed->capture, capture) == 0 && managed->liveness > liveness
-			     ? managed->liveness
-			     : liveness);
+	if (strcmp(managed->capture, capture) == 0 && managed->liveness > liveness)
+		liveness = managed->liveness;
+	return (int)liveness;
 }
 
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through)

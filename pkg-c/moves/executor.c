@@ -1,5 +1,5 @@
-/* See executor.h. The end of a move shows in the source's own metrics, so a move is one request;
- * and one read serves all that are open. */
+/* Sends the planner's requests to TiCDC. The source's own metrics show when a move has finished, so
+ * a move costs one request, and one read serves all open moves. */
 #include "moves/executor.h"
 
 #include "base/log.h"
@@ -9,22 +9,31 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The shortest pause between two reads of the source. */
 #define READ_MS 250
-#define ACCEPTED_MAX 200 /* in one pass: nobody tells how many TiCDC has in hand */
+/* The most moves in a single pass. TiCDC does not report how many it is still working on. */
+#define ACCEPTED_MAX 200
 
 struct td_executor {
 	struct td_executor_options options;
 	char capture[TD_ID_MAX];
 	struct td_planner planner;
 	struct td_timer *timer;
-	struct td_ticdc_call *reading, *listing;
-	int64_t read_ms;		   /* when the last reading began */
-	size_t listed_count, unmaintained; /* changefeeds; the second without a maintainer */
-	size_t accepted_count;		   /* moves that TiCDC cares for by itself */
-	struct td_error first_error;	   /* the first one */
+	/* The read of the source's work that is in flight, and when it began. */
+	struct td_ticdc_call *reading;
+	int64_t read_ms;
+	/* The list of a changefeed's tables that is in flight. */
+	struct td_ticdc_call *listing;
+	/* How many changefeeds were listed, and how many of those had no maintainer. */
+	size_t listed_count;
+	size_t unmaintained;
+	/* How many moves TiCDC has accepted, if the executor makes a single pass. */
+	size_t accepted_count;
+	struct td_error first_error;
+	/* The move requests in flight. An entry without a call is free. */
 	struct post {
 		struct td_executor *executor;
-		struct td_ticdc_call *call; /* NULL: free */
+		struct td_ticdc_call *call;
 		struct td_move move;
 	} posts[TD_BATCH_MAX];
 };
@@ -34,7 +43,7 @@ static int64_t now(const struct td_executor *executor)
 	return td_loop_now_ms(executor->options.context->loop);
 }
 
-/* ---- orders ---- */
+/* ---- moves ---- */
 
 static void run_planner(struct td_executor *executor);
 
@@ -43,8 +52,8 @@ static void on_move_response(const struct td_response *response, const struct td
 {
 	struct post *post = userdata;
 	struct td_executor *executor = post->executor;
-	bool accepted = err->code == TD_OK ||
-			err->code == TD_ERR_TIMEOUT; /* some builds answer when the move is over */
+	/* Some builds respond only when the move has finished, so a timeout counts as accepted. */
+	bool accepted = err->code == TD_OK || err->code == TD_ERR_TIMEOUT;
 
 	(void)response;
 	post->call = NULL;
@@ -71,8 +80,8 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 
 	while (post < executor->posts + TD_BATCH_MAX && post->call)
 		post++;
-	if (post ==
-	    executor->posts + TD_BATCH_MAX) { /* all are waited for, as those are that hang */
+	/* Requests that hang can fill all entries. */
+	if (post == executor->posts + TD_BATCH_MAX) {
 		td_planner_move_failed(&executor->planner, move, now(executor));
 		return;
 	}
@@ -141,8 +150,8 @@ void td_executor_observe(struct td_executor *executor, const struct td_capture_l
 	run_planner(executor);
 }
 
-/* Metrics may take a process many seconds: it gets a pause, but moves wait for their end to show.
- */
+/* Schedules the next read. Slow metrics lengthen the pause, but only by a quarter of their time,
+ * because open moves wait for the read. */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_executor *executor = userdata;
@@ -188,7 +197,7 @@ static void tick(void *userdata)
 		finish_pass(executor);
 }
 
-/* ---- the rest ---- */
+/* ---- lifecycle and accessors ---- */
 
 struct td_executor *td_executor_new(const struct td_executor_options *options)
 {

@@ -1,5 +1,5 @@
-/* Carries out what a planner (moves/planner.h) orders: reads what the source holds, lists tables,
- * posts moves. */
+/* Carries out a planner's actions (moves/planner.h): reads the source's work, lists its tables, and
+ * requests moves. */
 #ifndef TD_MOVES_EXECUTOR_H
 #define TD_MOVES_EXECUTOR_H
 
@@ -10,31 +10,36 @@
 
 struct td_executor;
 
-/* Strings are borrowed. */
+/* All pointers are borrowed, and must outlive the executor. Only capture is copied. */
 struct td_executor_options {
 	const struct td_context *context;
-	const struct td_ticdc_endpoint *process; /* it passes orders on */
-	const struct td_ticdc_endpoint *source;	 /* the process that work is taken from. NULL:
-						    nobody; then td_executor_observe tells */
-	const char *capture;			 /* the source's; "" */
+	/* The capture that receives the requests and forwards them. */
+	const struct td_ticdc_endpoint *process;
+	/* The process to take work from. If NULL, the caller reports that work with
+	 * td_executor_observe. */
+	const struct td_ticdc_endpoint *source;
+	/* The source's capture ID, or "". */
+	const char *capture;
 	enum td_family family;
-	const uint32_t *keep; /* see td_planner_init */
-	/* NULL, or the tables to skip. Each table whose move TiCDC accepts is added. Borrowed. */
+	/* How much work of each kind stays at the source, or NULL for none. */
+	const uint32_t *keep;
+	/* The tables to skip, or NULL. Each table whose move TiCDC accepts is added. */
 	struct td_ledger *ledger;
-	/* The source was read. load: what it has; NULL: it gave no answer. May free the moves. */
+	/* Called after each read of the source. load is NULL if the read failed. It may free the
+	 * executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
-	/* NULL: every move is watched until its work has left, pass after pass. Else TiCDC does
-	 * that by itself: there is one pass, and the answer to TD_REQUEST_MOVE when it is over. May
-	 * free the moves. */
+	/* If NULL, the executor watches each move until its work has left, pass after pass.
+	 * Otherwise it makes one pass, leaves the moves to TiCDC, and calls this with the response
+	 * to TD_REQUEST_MOVE. It may free the executor. */
 	void (*pass_finished)(const struct td_response *response, void *userdata);
 	void *userdata;
 };
 
 struct td_executor *td_executor_new(const struct td_executor_options *options);
-struct td_executor *
-td_executor_free(struct td_executor *executor); /* moves that were accepted go on in TiCDC */
+/* Moves that TiCDC has accepted continue. Accepts NULL, and returns NULL. */
+struct td_executor *td_executor_free(struct td_executor *executor);
 
-/* Who may get work. */
+/* Sets the captures that may get work. */
 void td_executor_set_destinations(struct td_executor *executor, const struct td_node *nodes,
 				  size_t count);
 void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load);

@@ -1,4 +1,4 @@
-/* See ledger.h. A search tree of strings. */
+/* The ledger's storage: a search tree with one string key for each table. */
 #include "moves/ledger.h"
 
 #include "base/memory.h"

@@ -1,4 +1,5 @@
-/* See planner.h. */
+/* The planner's passes and batches. A destination's load includes the open moves towards it, and
+ * ties break by ID, so the same inputs give the same moves. */
 #include "moves/planner.h"
 
 #include "base/memory.h"
@@ -8,12 +9,14 @@
 #include <string.h>
 
 #define MOVE_TIMEOUT_MS 5000
-#define FAILURE_PAUSE_MS                                                                           \
-	1000 /* a refused move keeps its place in the batch for so long: that paces refusals */
+/* A failed move stays in the batch for this long, which limits the rate of failures. */
+#define FAILURE_PAUSE_MS 1000
+/* The shortest time from the start of one pass to the start of the next. */
 #define PASS_MS 1000
-#define LIST_MAX 10000 /* tables: the rest is listed in the next pass */
+/* The most tables kept from one list. The next pass lists the others. */
+#define LIST_MAX 10000
 
-/* ---- places ---- */
+/* ---- destinations ---- */
 
 const struct td_node *td_node_find(const struct td_node *nodes, size_t count, const char *id)
 {
@@ -23,7 +26,7 @@ const struct td_node *td_node_find(const struct td_node *nodes, size_t count, co
 	return NULL;
 }
 
-/* Total: no two nodes share an id. */
+/* True if a has less of this work than b. The ID breaks a tie. */
 static bool is_less_loaded(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
 {
 	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
@@ -40,7 +43,7 @@ static struct td_node *least_loaded(struct td_planner *planner)
 	return least;
 }
 
-/* What is on its way counts where it goes. */
+/* Counts an open move in the load of its destination. */
 static void add_load(struct td_planner *planner, const struct td_move *move, int by)
 {
 	for (size_t i = 0; i < planner->destination_count; i++)
@@ -81,7 +84,7 @@ static void enter_phase(struct td_planner *planner, enum td_work_kind phase)
 		planner->lists[i].count = planner->lists[i].next = 0;
 }
 
-/* The next changefeed of this phase. NULL: that was the last one. */
+/* Returns the next changefeed of this phase, or NULL after the last. */
 static const char *next_changefeed(struct td_planner *planner)
 {
 	const struct td_buf *names = &planner->names[planner->phase];
@@ -117,7 +120,7 @@ void td_planner_done(struct td_planner *planner)
 	memset(planner->lists, 0, sizeof(planner->lists));
 }
 
-/* ---- operators ---- */
+/* ---- moves ---- */
 
 static void end_move(struct td_planner *planner, size_t at)
 {
@@ -136,11 +139,12 @@ static void expire_moves(struct td_planner *planner, int64_t now_ms)
 	}
 }
 
-/* Moves have ended where the source has no such work of their changefeed any more. Of the others
- * its count tells only how many have: then it was the oldest. */
+/* Closes the moves whose changefeed has no such work at the source any more. For other moves the
+ * count shows only how many have finished, so the oldest are closed. */
 static void end_finished_moves(struct td_planner *planner, const struct td_capture_load *load)
 {
-	uint32_t before = planner->counts[TD_WORK_DISPATCHERS], now = load->counts.dispatchers;
+	uint32_t before = planner->counts[TD_WORK_DISPATCHERS];
+	uint32_t now = load->counts.dispatchers;
 	uint32_t finished = before > now ? before - now : 0;
 
 	for (size_t i = planner->move_count; i-- > 0;) {
@@ -150,7 +154,8 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 				     planner->moves[i].changefeed))
 			continue;
 		end_move(planner, i);
-		finished -= work == TD_WORK_DISPATCHERS && finished;
+		if (work == TD_WORK_DISPATCHERS && finished)
+			finished--;
 	}
 	for (size_t i = 0; finished && i < planner->move_count;) {
 		if (planner->moves[i].work == TD_WORK_DISPATCHERS) {
@@ -222,8 +227,8 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
 	return true;
 }
 
-/* A table whose changefeed has room for a move; else the next changefeed is listed. There is always
- * a list for it: if all had tables left that must wait, the batch would be full. */
+/* Plans the move of a table whose changefeed has room in the batch, or else the next list. A list
+ * is always free for that: if all had waiting tables, the batch would be full. */
 static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;
@@ -246,7 +251,7 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 
 bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
-	const char *changefeed;
+	const char *changefeed = NULL;
 
 	expire_moves(planner, now_ms);
 	if (planner->pass_is_over || !planner->destination_count ||
@@ -255,8 +260,9 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
 	if (planner->phase == TD_WORK_MAINTAINERS) {
 		if (planner->move_count == TD_BATCH_PART)
 			return false;
-		if (!has_no_surplus(planner, planner->phase, planner->move_count) &&
-		    (changefeed = next_changefeed(planner)))
+		if (!has_no_surplus(planner, planner->phase, planner->move_count))
+			changefeed = next_changefeed(planner);
+		if (changefeed)
 			return plan_move(planner, now_ms, changefeed, (struct td_table){0}, ret);
 		if (planner->move_count)
 			return false;
