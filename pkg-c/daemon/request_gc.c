@@ -92,6 +92,18 @@ static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainr
 				       age_ms < PROVISIONAL_MS);
 }
 
+/* True if the cache has this pod, and the pod has not ended. The object of an evicted pod may stay.
+ */
+static bool pod_runs(const struct td_request_gc *gc, const char *uid)
+{
+	const struct td_kube_object *pod;
+
+	for (size_t i = 0; (pod = td_informer_at(gc->context->pods, i)); i++)
+		if (strcmp(pod->uid, uid) == 0)
+			return !td_pod_of(pod)->is_terminal;
+	return false;
+}
+
 /* Plans to close the object now, with this phase and reason. */
 static void plan_closing(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 enum td_phase phase, const char *reason, struct action *ret)
@@ -136,8 +148,7 @@ static void plan_for_report(const struct td_request_gc *gc, const struct td_drai
 
 	if (!is_unfinished(gc, drain))
 		plan_deletion(created_wall_ms + TD_DRAINREQUEST_TTL_S * 1000LL, ret);
-	else if (is_of_this_cluster(gc, drain) &&
-		 !td_pod_find(gc->context->pods, drain->pod, drain->report_of))
+	else if (is_of_this_cluster(gc, drain) && !pod_runs(gc, drain->report_of))
 		plan_for_report_without_pod(gc, drain, ret);
 }
 
@@ -191,8 +202,7 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 		ret->must_read_pod = false;
 		set_message(ret, "%s", drain->invalid);
 	} else if (drain->taken_by[0]) {
-		if (is_of_this_cluster(gc, drain) &&
-		    !td_pod_exists(gc->context->pods, drain->taken_by))
+		if (is_of_this_cluster(gc, drain) && !pod_runs(gc, drain->taken_by))
 			plan_for_request_without_pod(gc, drain, ret);
 	} else if (!drain->has_status && !is_ticdc_pod(gc, drain->pod)) {
 		plan_for_unserved_request(gc, drain, ret);
@@ -201,7 +211,7 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* ---- pods of other TiCDC clusters ---- */
 
-/* True if the DrainRequest is about this pod. For a request that no pod has taken up, that is any
+/* True if the DrainRequest waits for this pod. For a request that no pod has taken up, that is any
  * pod that a daemon may still serve. */
 static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 const json_t *object)
@@ -210,7 +220,8 @@ static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainre
 	int64_t wall_ms = td_loop_wall_ms(gc->context->loop);
 
 	if (uid[0])
-		return td_json_string_equals(object, "metadata.uid", uid);
+		return td_json_string_equals(object, "metadata.uid", uid) &&
+		       !td_pod_is_terminal(object);
 	return td_pod_find_sidecar(object) ||
 	       wall_ms < drain->created_wall_ms + gc->clock_ahead_ms + OTHER_CLUSTER_MS;
 }

@@ -12,7 +12,8 @@
 	"\"}]},\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}],\"containerStatuses\":[{\"name\":"     \
 	"\"" container "\",\"state\":{\"running\":{}}}]}}"
 /* The first one has no sidecar that could do anything. */
-#define PODS POD("a", "ticdc") "," POD("ticdc-0", "ticdc-drain") "," POD("ticdc-1", "ticdc-drain")
+#define FAILED_POD "{\"metadata\":{\"name\":\"z\",\"uid\":\"u-z\"},\"status\":{\"phase\":\"Failed\"}}"
+#define PODS FAILED_POD "," POD("a", "ticdc") "," POD("ticdc-0", "ticdc-drain") "," POD("ticdc-1", "ticdc-drain")
 #define DRAIN(name, spec, status)                                                                                           \
 	"{\"metadata\":{\"name\":\"" name "\",\"resourceVersion\":\"7\",\"creationTimestamp\":\"2020-01-01T00:00:00Z\"},"   \
 	"\"spec\":{" spec "},\"status\":{" status "}}"
@@ -350,6 +351,23 @@ static void finished_request_goes_when_its_time_to_live_is_over(void **state)
 	stop(&test);
 }
 
+/* Kubernetes keeps the object of a pod that the kubelet has evicted. */
+static void a_pod_that_has_ended_counts_as_gone(void **state)
+{
+	static const char *const drains[] = {REPORT("r", "z", "u-z"),
+					     DRAIN("r", "\"podName\":\"z\"", "\"phase\":\"Draining\",\"podUID\":\"u-z\"")};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(drains); i++) {
+		struct test test = {.theirs = FAILED_POD};
+
+		start(&test, "ticdc-0", drains[i]);
+		peer_run_for(&test.peer, 5000);
+		assert_non_null(strstr(td_buf_str(&test.story), "close r "));
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -369,6 +387,7 @@ int main(void)
 		cmocka_unit_test(reports_are_kept_for_a_week_whatever_the_clock_says),
 		cmocka_unit_test(one_that_cannot_be_closed_keeps_the_others_from_nothing),
 		cmocka_unit_test(finished_request_goes_when_its_time_to_live_is_over),
+		cmocka_unit_test(a_pod_that_has_ended_counts_as_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
