@@ -70,7 +70,7 @@ static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 		return TD_CAUSE_NO_SIDECAR;
 	if (status && status->help == TD_HELP_WANTED)
 		return TD_CAUSE_HELP_WANTED;
-	if (input->pod->is_node_lost)
+	if (input->pod->is_node_lost && !input->has_taken_back)
 		return TD_CAUSE_NODE_LOST;
 	if (input->pod->sidecar == TD_SIDECAR_DOWN)
 		return TD_CAUSE_SIDECAR_DOWN;
@@ -78,7 +78,9 @@ static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 		return TD_CAUSE_NO_STATUS;
 	if (input->port == TD_PORT_CLOSED)
 		return TD_CAUSE_PORT_CLOSED;
-	return input->port == TD_PORT_NEVER_OPEN ? TD_CAUSE_PORT_NEVER_OPEN : TD_CAUSE_NONE;
+	if (input->port == TD_PORT_NEVER_OPEN && !input->has_taken_back)
+		return TD_CAUSE_PORT_NEVER_OPEN;
+	return TD_CAUSE_NONE;
 }
 
 enum td_help_cause td_help_cause(const struct td_help_input *input)

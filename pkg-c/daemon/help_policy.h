@@ -32,6 +32,9 @@ struct td_help_input {
 	/* The pod of the helper that the object names, or NULL if it was not found. */
 	const struct td_pod *helper;
 	enum td_sidecar_port port;
+	/* The pod's own sidecar has taken the object back from this daemon, so it runs although its
+	 * node or its port suggests otherwise. */
+	bool has_taken_back;
 };
 
 enum td_help_cause td_help_cause(const struct td_help_input *input);

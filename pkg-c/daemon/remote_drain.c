@@ -25,8 +25,6 @@
 #define FRESH_MS 10000
 /* The pause before help begins again, after its object, address or process has changed. */
 #define RESTART_MS 1000
-/* The pause between two checks of a process that has not joined TiCDC. */
-#define JOIN_MS 5000
 /* The pause after a live read has failed. */
 #define RETRY_MS 3000
 /* The pause after a suspicion has turned out wrong. */
@@ -82,6 +80,10 @@ struct entry {
 	/* TiCDC ran while the pod was terminating, so the pod should have a report. */
 	bool needs_report;
 	bool has_report;
+	/* The pod's own sidecar has taken the object back from this daemon. */
+	bool has_taken_back;
+	/* When this daemon first saw the pod terminating, or 0. */
+	int64_t terminating_ms;
 };
 
 struct td_remote_drain {
@@ -181,7 +183,8 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 					    .object = object ? td_drainrequest_of(object) : NULL,
 					    .self = entry->remote->context->config->pod_name,
 					    .helper = helper ? td_pod_of(helper) : NULL,
-					    .port = td_sidecar_probe_port(entry->probe)};
+					    .port = td_sidecar_probe_port(entry->probe),
+					    .has_taken_back = entry->has_taken_back};
 	struct suspicion suspicion = {.cause = td_help_cause(&input),
 				      .object = td_hash_string(object ? object->name : "")};
 
@@ -202,7 +205,7 @@ static bool is_same_suspicion(const struct suspicion *a, const struct suspicion 
 	return a->object == b->object && strcmp(a->version, b->version) == 0;
 }
 
-/* Only the first daemon probes a sidecar. If TiCDC refuses that daemon, it calls for help. */
+/* The daemons begin to probe a sidecar by rank, so an ordinary stop is probed by one daemon. */
 static void start_probe_if_due(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
@@ -211,7 +214,11 @@ static void start_probe_if_due(struct entry *entry)
 	if (entry->probe || !pod->deletion_deadline_wall_ms || !pod->ip[0] ||
 	    pod->sidecar != TD_SIDECAR_RUNS)
 		return;
-	if (can_help(entry->remote) && rank_delay_ms(entry->remote) == 0)
+	if (!entry->terminating_ms)
+		entry->terminating_ms = now(entry);
+	if (!can_help(entry->remote))
+		return;
+	if (elapsed_or_requeue(entry, entry->terminating_ms + rank_delay_ms(entry->remote)))
 		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
 }
 
@@ -384,18 +391,6 @@ static bool has_old_failure(const struct entry *entry)
 	       now(entry) - core->entered_ms > FRESH_MS;
 }
 
-/* True if it is time to ask again about a process that had not joined TiCDC. It may have joined and
- * got work since, because the hook of a dead sidecar keeps it running for a minute. */
-static bool may_have_joined(const struct entry *entry)
-{
-	const struct td_core *core = td_target_core(entry->help.target);
-
-	if (core->state != TD_STATE_GONE || !core->desired.pod_terminating ||
-	    !td_core_looks_empty(core))
-		return false;
-	return elapsed_or_requeue(entry, core->entered_ms + JOIN_MS);
-}
-
 /* True if the help is still about the pod's current object. */
 static bool has_same_object(const struct entry *entry)
 {
@@ -437,8 +432,6 @@ static const char *find_change(struct entry *entry)
 		return "other_address";
 	if (has_old_failure(entry))
 		return "old_failure";
-	if (may_have_joined(entry))
-		return "not_registered";
 	return pin_process(entry) ? NULL : "other_process";
 }
 
@@ -462,8 +455,11 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 	td_target_sync_status(target, finality);
 	if (has_failed(core) && td_target_flush(target) == TD_FLUSH_DONE)
 		entry->help.is_failure_written = true;
-	if (td_target_must_step_back(target))
-		stop_help(entry, "other_writer", BACKOFF_MS);
+	if (!td_target_must_step_back(target))
+		return;
+	if (td_target_is_written_by_sidecar(target))
+		entry->has_taken_back = true;
+	stop_help(entry, "other_writer", BACKOFF_MS);
 }
 
 static void finish_stopping(struct entry *entry)

@@ -1,4 +1,5 @@
-/* Drains the pods whose own sidecar cannot: it is missing, down or hung, or TiCDC refuses it.
+/* Drains the pods whose own sidecar cannot: it is missing, down or has never reported, or TiCDC
+ * refuses it.
  *
  * Such a pod gets what its own sidecar would do, through the same kind of target. Its requests are
  * served. If it terminates, it is drained while its hook retries, and kept empty until it is gone.

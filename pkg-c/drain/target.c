@@ -386,7 +386,19 @@ static bool has_news_for_request(const struct td_target *target)
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* may_take_over: this daemon is the writer of the pod's report. */
+/* True if the request has its last status. A provisional proof is not that: work may come back. */
+static bool closes_request(const struct td_target *target)
+{
+	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
+
+	if (!target->termination.is_terminating)
+		return has_core_ended;
+	return target->finality == TD_FINAL ||
+	       (target->finality == TD_PROVISIONAL && has_core_ended);
+}
+
+/* Writes the active request. may_take_over is true if this daemon is the writer of the pod's
+ * report. */
 static enum td_write sync_request(struct td_target *target, bool may_take_over)
 {
 	const struct td_drainrequest *request = open_request(target);
@@ -395,8 +407,7 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 						       is_unchanged(target, target->request)};
 	struct td_status_update update = {.core = &target->shown.core,
 					  .status = &target->shown.status};
-	bool has_core_ended = !target->termination.is_terminating &&
-			      td_state_is_terminal(target->shown.core.state);
+
 	struct td_drain_status restarted;
 
 	if (request && has_outlived_its_process(target, request)) {
@@ -408,7 +419,7 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 	} else if (request && !has_news_for_request(target)) {
 		td_status_writer_sync(target->request, NULL);
 		return TD_WRITE_NOTHING;
-	} else if (has_core_ended || target->finality != TD_IN_PROGRESS) {
+	} else if (closes_request(target)) {
 		update.finality = TD_FINAL;
 	}
 	return sync_object(target, target->request, input, update);
@@ -467,6 +478,14 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
+/* True if the request of a terminating pod may follow its report. A helper first waits until the
+ * API server has accepted it as the report's writer. */
+static bool may_follow_report(const struct td_target *target)
+{
+	return !target->context->is_remote ||
+	       td_status_writer_flush(target->report) != TD_FLUSH_PENDING;
+}
+
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
 {
 	enum td_write decision;
@@ -479,12 +498,12 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 		decision = sync_request(target, false);
 	} else {
 		decision = sync_report(target);
-		if (writes(decision)) {
+		if (writes(decision))
 			record_end(target);
+		if (writes(decision) && may_follow_report(target))
 			(void)sync_request(target, true);
-		} else {
+		else
 			td_status_writer_sync(target->request, NULL);
-		}
 	}
 	sync_duplicate(target, writes(decision));
 	target->must_step_back = decision == TD_WRITE_STEP_BACK;
@@ -521,6 +540,13 @@ void td_target_take_over(struct td_target *target, const struct td_kube_object *
 bool td_target_must_step_back(const struct td_target *target)
 {
 	return target->must_step_back;
+}
+
+bool td_target_is_written_by_sidecar(const struct td_target *target)
+{
+	const struct td_drainrequest *object = previous_status(target);
+
+	return object && object->has_status && object->help == TD_HELP_NONE;
 }
 
 static void stop_driver(struct td_target *target)

@@ -48,6 +48,9 @@ void td_target_take_over(struct td_target *target, const struct td_kube_object *
 /* True if another daemon writes the object now, or the object is closed. */
 bool td_target_must_step_back(const struct td_target *target);
 
+/* True if the object names the pod's own sidecar as its writer. */
+bool td_target_is_written_by_sidecar(const struct td_target *target);
+
 /* Stops asking TiCDC, and only completes a final status that was sent. Call it again after each
  * change while td_target_flush() is pending. The target must not be reconciled any more. */
 void td_target_stop(struct td_target *target);

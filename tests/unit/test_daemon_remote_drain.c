@@ -265,6 +265,48 @@ static void a_failure_is_not_written_after_an_absence(void **state)
 	stop(&test);
 }
 
+/* Only the kubelet is lost. The sidecar has nothing new to write, but takes its report back. */
+static void a_sidecar_that_has_taken_its_report_back_keeps_it(void **state)
+{
+	struct test test;
+	int takeovers = 0;
+
+	(void)state;
+	start(&test, SELF ON_LOST_NODE, REPORT(1, DRAINING));
+	for (int second = 0; second < 120; second++) {
+		if (!cluster_run(&test.cluster, 1000)[0])
+			continue;
+		takeovers++;
+		cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
+	}
+	assert_int_equal(takeovers, 1);
+	stop(&test);
+}
+
+static void the_second_daemon_notices_a_dead_sidecar_if_the_first_does_not(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, POD(-1, "", RUNS, RUNS, READY) "," SELF HEALTHY, REPORT(1, DRAINING));
+	close_sidecar_port(&test);
+	assert_in_range(help_begins_s(&test), 20, 30);
+	stop(&test);
+}
+
+static void a_helper_that_loses_the_report_leaves_the_request_alone(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF SIDECAR_DOWN, REQUEST(1, "", DRAINING));
+	assert_int_equal(help_begins_s(&test), 5);
+	cluster_put(&test.cluster, test.cluster.pods, POD(2, "", RUNS, RUNS, READY));
+	cluster_put(&test.cluster, test.cluster.drains, REPORT(1, HELPED_BY("ticdc-2")));
+	assert_string_equal(cluster_run(&test.cluster, 20000), "");
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -277,6 +319,9 @@ int main(void)
 		cmocka_unit_test(a_report_names_a_lost_node_at_once),
 		cmocka_unit_test(a_pod_that_went_without_help_gets_a_final_report),
 		cmocka_unit_test(a_failure_is_not_written_after_an_absence),
+		cmocka_unit_test(a_sidecar_that_has_taken_its_report_back_keeps_it),
+		cmocka_unit_test(the_second_daemon_notices_a_dead_sidecar_if_the_first_does_not),
+		cmocka_unit_test(a_helper_that_loses_the_report_leaves_the_request_alone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

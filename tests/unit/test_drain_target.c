@@ -235,6 +235,22 @@ static void a_pod_whose_ticdc_does_not_run_is_called_so(void **state)
 	}
 }
 
+/* The pod may get work again, and a request cannot be reopened. */
+static void a_provisional_result_does_not_close_a_request(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, "", REQUEST(0, "", ""), NULL, true);
+	test.finality = TD_PROVISIONAL;
+	(void)cluster_run(&test.cluster, 3000);
+	assert_string_equal(cluster_field(&test.cluster, "r", "status.completionTime"), "");
+	test.finality = TD_FINAL;
+	(void)cluster_run(&test.cluster, 3000);
+	assert_string_not_equal(cluster_field(&test.cluster, "r", "status.completionTime"), "");
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -246,6 +262,7 @@ int main(void)
 		cmocka_unit_test(whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook),
 		cmocka_unit_test(a_request_ends_with_its_process),
 		cmocka_unit_test(a_pod_whose_ticdc_does_not_run_is_called_so),
+		cmocka_unit_test(a_provisional_result_does_not_close_a_request),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
