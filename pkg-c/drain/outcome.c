@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+/* A drained pod is read every 3 s, and an ordinary stop takes some seconds. */
+#define OLD_PROOF_MS 20000
+
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
 
 #define set_message(status, ...)                                                                   \
@@ -64,9 +67,21 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if an earlier writer has proven the pod empty, and this daemon can learn nothing newer. */
+/* True if the pod is gone, and was last read so long before that it may have got work again. */
+static bool has_old_proof(const struct td_outcome_input *input)
+{
+	const struct td_core *core = input->core;
+
+	if (!input->is_gone || core->state != TD_STATE_DRAINED)
+		return false;
+	return core->now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
+}
+
+/* True if the pod was proven empty earlier, and this daemon can learn nothing newer. */
 static bool keeps_previous_proof(const struct td_outcome_input *input)
 {
+	if (has_old_proof(input))
+		return true;
 	if (!is_terminating(input) || !input->previous || !input->previous->is_drained ||
 	    has_counts(input->core))
 		return false;

@@ -196,6 +196,13 @@ static void lose_node(struct pod *pod, const struct incident *incident)
 	pod_lose_node(pod);
 }
 
+static void lose_kubelet(struct pod *pod, const struct incident *incident)
+{
+	begin_trouble(pod, incident);
+	if (!pod->is_removed)
+		(void)api_patch("pods", pod->name, pod_not_ready_patch(pod));
+}
+
 static void restart_api_server(struct pod *pod, const struct incident *incident)
 {
 	(void)pod;
@@ -222,6 +229,7 @@ static const struct kind faults[] = {
 	{"a watch of pods is stale", 3, begin_trouble, TROUBLE_STALE_PODS},
 	{"a watch of DrainRequests is stale", 4, begin_trouble, TROUBLE_STALE_REQUESTS},
 	{"all watches of DrainRequests are stale", 3, begin_trouble_everywhere, TROUBLE_STALE_REQUESTS},
+	{"only a kubelet is lost", 2, lose_kubelet, TROUBLE_KUBELET_LOST},
 	{"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
 	{"requests to TiCDC are lost or late", 2, begin_trouble, TROUBLE_TICDC_LOSSY},
 	{0},

@@ -27,8 +27,11 @@ static void judge_numbers(const struct pod *pod, const struct ending *ending, co
 {
 	int moved = 0, total = 0;
 
-	if (sscanf(td_json_get_string_or(status, "tables", ""), "%d/%d", &moved, &total) != 2)
+	if (sscanf(td_json_get_string_or(status, "tables", ""), "%d/%d", &moved, &total) != 2) {
+		if (ending->tables_min > 0 && ending->at_ms > pod->deleted_ms + READ_MS)
+			sim_fail("the report of %s has no numbers, although its TiCDC could be read", pod->name);
 		return;
+	}
 	sim_count("report: its numbers were checked");
 	if (total - moved < ending->tables_min || total - moved > ending->tables_max)
 		sim_fail("the report of %s has old numbers: %d/%d, but it held %d to %d tables in its last seconds",
@@ -68,8 +71,9 @@ static void judge_witnessed_report(const struct pod *pod, const struct record *r
 	const struct ending *ending = &truth_of(pod)->ending;
 	const json_t *status = td_json_get_path(report->object, "status");
 	const char *message = td_json_get_string_or(status, "message", "");
-	/* A helper that has never read TiCDC can only say so. */
-	bool could_not_read = !ending->was_readable && strstr(message, "could read its TiCDC");
+	/* A helper that could not read TiCDC at its end can only say so. */
+	bool is_by_helper = td_json_find(td_json_get_path(status, "conditions"), "type", "Helped") != NULL;
+	bool could_not_read = is_by_helper && (!ending->was_readable || pod->node_lost_ms != NEVER);
 
 	if (is_guess(message) && !could_not_read)
 		sim_fail("%s has not written the last status of %s: %s", ending->witness->name, pod->name, message);
@@ -103,10 +107,10 @@ static void judge_report(const struct pod *pod)
 	/* A pod whose TiCDC had ended before the deletion held nothing while it stopped. */
 	if (ending->at_ms < pod->deleted_ms)
 		return;
-	if (says_drained && held_known_work && ending->witness)
+	if (says_drained && held_known_work && ending->witness && ending->was_readable)
 		sim_fail("%s stopped with work, and its report says Drained: %s", pod->name, message);
 	if (says_drained && held_known_work && !is_guess(message))
-		sim_fail("%s stopped with work and without a witness, and its report says Drained: %s", pod->name, message);
+		sim_fail("%s stopped with work that no sidecar saw, and its report says Drained: %s", pod->name, message);
 	if (ending->was_proven && states_work_was_left(message) && !timed_out_on_last_read(pod, report))
 		sim_fail("%s was proven empty, and its report says that work was left: %s", pod->name, message);
 	if (ending->witness)
@@ -138,6 +142,8 @@ static void judge_request(const struct record *request)
 		sim_fail("%s is not served: %s", name, td_json_get_string_or(status, "message", "it has no status"));
 	else if (pod->ended_ms != NEVER || !is_about_last_process(pod, status))
 		sim_fail("%s is open and says Drained of a process that has ended", name);
+	else if (holds_work(pod) && !is_recent(truth_of(pod)->empty_ms, 2 * READ_MS))
+		sim_fail("%s is open and says Drained of a process that holds work", name);
 }
 
 void judge_end(void)

@@ -3,7 +3,8 @@
  *
  *  - A gate opens over work only with a stated reason.
  *  - A sidecar drains another pod only if that is wanted, and the pod's own sidecar needs help.
- *  - A terminating pod whose sidecar is dead gets help.
+ *  - A terminating pod whose sidecar is dead gets help, and again if its helper dies.
+ *  - No resignation refills a drained terminating pod while the deadlines allow a wait.
  *  - A status names its writer. Another writer takes over by a conditional write, and for a cause.
  *  - The closed status of a removed pod stays closed. */
 #include "truth.h"
@@ -14,8 +15,9 @@
 
 /* A proof is valid for 2 s, so work that has arrived since then cannot be known. */
 #define PROOF_MS (TD_PROOF_VALID_MS + 500)
-/* The first helper has begun by then. */
+/* The first helper has begun by then, and each further helper a turn later. */
 #define HELP_MS (35 * SECOND)
+#define TURN_MS (10 * SECOND)
 
 /* ---- gates ---- */
 
@@ -61,6 +63,15 @@ static int64_t needed_help_ms(const struct pod *pod, bool is_about_request)
 	return is_about_request ? later(needed_ms, truth->stale_ms) : needed_ms;
 }
 
+/* True if the helper has emptied the terminating pod. A sidecar that comes back leaves that report to
+ * the helper until it releases its hook. */
+static bool keeps_pod_empty(const struct pod *helper, const struct pod *pod)
+{
+	const struct record *report = report_of(pod);
+
+	return report && report->writer == helper && td_json_string_equals(report->object, "status.phase", "Drained");
+}
+
 void judge_drain_call(const struct daemon *caller, int capture)
 {
 	const struct pod *pod = world.capture_pods[capture];
@@ -71,7 +82,7 @@ void judge_drain_call(const struct daemon *caller, int capture)
 		sim_fail("%s drains %s, which is neither terminating nor requested", caller->pod->name, pod->name);
 		return;
 	}
-	if (caller->pod == pod || is_refused)
+	if (caller->pod == pod || is_refused || keeps_pod_empty(caller->pod, pod))
 		return;
 	if (needed_help_ms(pod, truth->is_requested) < truth->wanted_ms - CAUSE_MS)
 		sim_fail("%s drains %s, whose own sidecar has never needed help", caller->pod->name, pod->name);
@@ -79,35 +90,95 @@ void judge_drain_call(const struct daemon *caller, int capture)
 		sim_fail("%s still drains %s, whose own sidecar needs no help", caller->pod->name, pod->name);
 }
 
-/* True if some pod could help, and no pod that may be ahead of it in rank has had any fault. */
-static bool are_helpers_sound(const struct pod *subject)
+/* True if the pod could have helped another pod at any moment of this span. */
+static bool has_been_able_to_help(const struct pod *pod, int64_t span_ms)
 {
-	bool has_helper = false;
+	const struct truth *truth = truth_of(pod);
 
+	if (pod->flaw != FLAW_NONE || !has_been_sound(pod, span_ms))
+		return false;
+	return !is_recent(later(truth->unfit_ms, truth->blind_ms), span_ms);
+}
+
+/* True if the turn of an able pod has passed since then. Each TiCDC pod with a lower number may be
+ * ahead of it, and every TiCDC pod may be ahead of the controller. */
+static bool is_help_overdue(const struct pod *subject, int64_t since_ms)
+{
 	FOR_EACH_POD (pod) {
-		const struct truth *truth = truth_of(pod);
-		bool is_long_gone = pod->is_removed && !is_recent(pod->removal_ms, HELP_MS);
+		int64_t span_ms = HELP_MS + (pod->ordinal < 0 ? 4 : pod->ordinal) * TURN_MS;
 
-		if (pod == subject || !pod->sidecar.name || is_long_gone)
-			continue;
-		if (!has_been_sound(pod, HELP_MS) || is_recent(later(truth->unfit_ms, truth->blind_ms), HELP_MS) ||
-		    pod->flaw != FLAW_NONE)
-			return false;
-		has_helper = true;
+		if (pod != subject && !is_recent(since_ms, span_ms) && has_been_able_to_help(pod, span_ms))
+			return true;
 	}
-	return has_helper;
+	return false;
+}
+
+/* Since when no running sidecar has been in charge of the pod's report. A hung helper is not found
+ * before it is not Ready, and a helper on a lost node not before the node controller says so. */
+static int64_t abandoned_ms(const struct pod *pod, const struct record *report)
+{
+	const struct pod *helper = report && report->writer != pod ? report->writer : NULL;
+	int64_t since_ms = later(pod->deleted_ms, truth_of(pod)->running_ms);
+
+	since_ms = later(since_ms, truth_of(pod)->blind_ms);
+	if (helper && helper->node_lost_ms != NEVER)
+		return later(since_ms, helper->node_lost_ms + NODE_MONITOR_MS);
+	return helper ? later(since_ms, truth_of(helper)->running_ms) : since_ms;
 }
 
 static void judge_help_comes(const struct pod *pod)
 {
-	const struct truth *truth = truth_of(pod);
 	const struct record *report = report_of(pod);
-	bool is_abandoned = !is_recent(later(pod->deleted_ms, truth->running_ms), HELP_MS) && !pod->daemon;
 
-	if (!pod->sidecar.name || !is_serving(&pod->ticdc) || !is_abandoned || is_recent(truth->blind_ms, HELP_MS))
+	if (!pod->sidecar.name || pod->daemon || !is_serving(&pod->ticdc))
 		return;
-	if ((!report || !report->writer || report->writer == pod) && are_helpers_sound(pod))
+	if (is_help_overdue(pod, abandoned_ms(pod, report)))
 		sim_fail("%s is terminating without a sidecar, and gets no help", pod->name);
+}
+
+/* ---- resignations ---- */
+
+/* True if a new coordinator would move tables to this pod, which has been drained and is about to stop. */
+static bool would_be_refilled(const struct pod *pod)
+{
+	const struct truth *truth = truth_of(pod);
+
+	if (pod->deleted_ms == NEVER || pod->is_removed || !is_serving(&pod->ticdc))
+		return false;
+	if (world.ticdc.arch != NATIVE || world.ticdc.captures[pod->capture].liveness != TD_STOPPING)
+		return false;
+	return !holds_work(pod) && !is_recent(truth->blind_ms, CAUSE_MS) && !is_recent(pod->deleted_ms, READ_MS);
+}
+
+/* True if a pod other than this pod has used up the time that it can wait for other pods: half of
+ * its deadline, or less after a shortened grace period. The deadline of a request is its user's. */
+static bool is_any_pod_short_of_time(const struct pod *drained)
+{
+	FOR_EACH_POD (pod) {
+		const struct truth *truth = truth_of(pod);
+		const struct record *report = report_of(pod);
+		int64_t grace_ms = pod->deleted_ms == NEVER ? world.grace_s * SECOND : pod->grace_ms;
+
+		if (pod == drained || truth->wanted_ms == NEVER || pod->ended_ms != NEVER)
+			continue;
+		/* A helper cannot count on more time than the minute for which a hook retries. */
+		if (report && report->writer && report->writer != pod)
+			return true;
+		if (truth->is_requested || !is_recent(truth->wanted_ms, grace_ms * 3 / 8 - SECOND))
+			return true;
+	}
+	return false;
+}
+
+void judge_resignation(const struct daemon *caller)
+{
+	const struct truth *truth = truth_of(caller->pod);
+
+	if (!has_been_sound(caller->pod, CAUSE_MS) || is_recent(truth->blind_ms, CAUSE_MS))
+		return;
+	FOR_EACH_POD (pod)
+		if (would_be_refilled(pod) && !is_any_pod_short_of_time(pod))
+			sim_fail("%s makes the coordinator resign, which refills %s", caller->pod->name, pod->name);
 }
 
 void judge_tick(void)
@@ -154,6 +225,17 @@ static bool writes_report(const struct pod *writer, const struct record *request
 	return report && report != request && report->writer == writer;
 }
 
+/* True if the helper has already seen that the pod's sidecar outlives its kubelet, and that sidecar is well. */
+static bool has_been_displaced(const struct pod *helper, const struct record *record, const json_t *before)
+{
+	const struct pod *pod = record->subject;
+
+	if (record->writer != pod || asks_for_help(before) || !has_been_sound(pod, CAUSE_MS) ||
+	    !has_been_sound(helper, 60 * SECOND))
+		return false;
+	return truth_of(pod)->displaced_helpers >> (helper - world.pods) & 1;
+}
+
 static void judge_takeover(const struct record *record, const struct pod *writer, const json_t *before,
 			   const struct api_request *cause)
 {
@@ -166,6 +248,8 @@ static void judge_takeover(const struct record *record, const struct pod *writer
 		sim_count("takeover: the pod's own sidecar, from a helper");
 	else if (has_ended(record->subject))
 		sim_count("takeover: after the pod's end"); /* judge_end.c looks at the result */
+	else if (has_been_displaced(writer, record, before))
+		sim_fail("%s and %s write %s by turns", writer->name, holder->name, name);
 	else if (!has_cause_for_takeover(record, before) && !writes_report(writer, record))
 		sim_fail("%s takes %s over from %s, which is well and has not asked for help", writer->name, name,
 			 holder->name);

@@ -12,13 +12,13 @@
 #define HOOK_SILENCE_MS (15 * SECOND)
 #define PROBE_MS SECOND
 #define PROBE_FAILURES 3
-#define NODE_MONITOR_MS (40 * SECOND)
 
 static void post_status(const struct pod *pod)
 {
 	bool is_frozen_status = pod->is_stopping && pod->ended_ms == NEVER;
+	bool has_kubelet = pod->node_lost_ms == NEVER && !has_trouble(pod, TROUBLE_KUBELET_LOST);
 
-	if (!pod->is_removed && !is_frozen_status && pod->node_lost_ms == NEVER)
+	if (!pod->is_removed && !is_frozen_status && has_kubelet)
 		(void)api_patch("pods", pod->name, pod_status_patch(pod));
 }
 
@@ -253,11 +253,18 @@ static void stop_pod(struct pod *pod)
 	begin_to_stop(pod, &pod->sidecar, pod->grace_ms);
 }
 
+/* Without a kubelet the processes run on, but no container is started or stopped. */
 static void run_pod(struct pod *pod)
 {
+	int64_t kubelet_back_ms = pod->trouble_until_ms[TROUBLE_KUBELET_LOST];
+
+	sidecar_tick(pod);
+	if (sim_now_ms() < kubelet_back_ms)
+		return;
+	if (kubelet_back_ms && sim_now_ms() < kubelet_back_ms + TICK_MS && !pod->is_removed)
+		(void)api_patch("pods", pod->name, pod_status_patch(pod));
 	if (sim_now_ms() >= pod->noticed_ms)
 		stop_pod(pod);
-	sidecar_tick(pod);
 	run_container(pod, &pod->ticdc);
 	run_container(pod, &pod->sidecar);
 	if (!pod->is_stopping && sim_now_ms() % PROBE_MS == 0)

@@ -371,6 +371,7 @@ struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_resign, deliver_answer};
 
+	judge_resignation((struct daemon *)client);
 	return send_simple(client, peer, &endpoint, TD_REQUEST_RESIGN, done, userdata);
 }
 

@@ -172,6 +172,8 @@ void truth_note_writer(struct record *record, struct pod *writer)
 		truth->ending.witness = NULL;
 	if (writer == record->subject)
 		truth->is_asking = asks_for_help(record->object);
+	if (writer == record->subject && record->writer && record->writer != writer)
+		truth->displaced_helpers |= UINT32_C(1) << (record->writer - world.pods);
 	record->writer = writer;
 }
 
@@ -217,6 +219,11 @@ void truth_note_served(const struct api_request *request)
 		cache->is_watched = cache->listed_ms >= world.api_started_ms && !is_cut_from_api_server(pod);
 }
 
+static bool is_ready_in_api(const struct pod *pod)
+{
+	return pod->is_ready && !has_trouble(pod, TROUBLE_KUBELET_LOST);
+}
+
 static void observe_sidecar(const struct pod *pod, struct truth *truth)
 {
 	int64_t now_ms = sim_now_ms();
@@ -230,9 +237,12 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 		truth->impaired_ms = now_ms;
 	if (!truth->requests.is_watched || has_trouble(pod, TROUBLE_STALE_REQUESTS))
 		truth->stale_ms = now_ms;
-	if (truth->is_asking)
+	if (!has_trouble(pod, TROUBLE_KUBELET_LOST))
+		truth->displaced_helpers = 0;
+	/* A lost kubelet looks like a lost node. */
+	if (truth->is_asking || has_trouble(pod, TROUBLE_KUBELET_LOST))
 		truth->asked_ms = now_ms;
-	if (!pod->is_ready || pod->deleted_ms != NEVER)
+	if (!is_ready_in_api(pod) || pod->deleted_ms != NEVER)
 		truth->unfit_ms = now_ms;
 	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) || pod->flaw == FLAW_TICDC_PORT)
 		truth->blind_ms = now_ms;

@@ -36,7 +36,7 @@ struct truth {
 	int64_t stale_ms;    /* its cache of DrainRequests may have been behind */
 	int64_t unfit_ms;    /* it was not Ready or was terminating, so it helped no other pod */
 	int64_t blind_ms;    /* its TiCDC did not respond, or its sidecar's requests to TiCDC were lost */
-	int64_t asked_ms;    /* it had asked for help, and had not written a status since */
+	int64_t asked_ms;    /* it had asked for help and not written since, or its node seemed lost */
 	int64_t empty_ms;
 	int64_t unknown_ms; /* it was empty, or had hung ever since then */
 	struct cache pods, requests;
@@ -45,6 +45,8 @@ struct truth {
 	int64_t wanted_ms; /* the first moment at which its drain was wanted; NEVER before */
 	bool is_requested; /* a user's DrainRequest has named it */
 	bool is_asking;
+	/* A bit for each helper from which its own sidecar has taken a status back, while its kubelet is lost. */
+	uint32_t displaced_helpers;
 	bool gate_said_empty;
 	struct ending ending;
 };

@@ -29,6 +29,7 @@
 #define PODS_MAX 32 /* of a whole life, with those that are gone */
 #define TICDC_PORT 8300
 #define GATE_PORT 8321
+#define NODE_MONITOR_MS (40 * SECOND) /* the node controller marks a silent node's pods then */
 
 /* A preStop hook: curl with the options of manifests/statefulset.yaml. */
 struct hook {
@@ -78,6 +79,7 @@ enum trouble {
 	TROUBLE_API_LOSSY,
 	TROUBLE_STALE_PODS,
 	TROUBLE_STALE_REQUESTS,
+	TROUBLE_KUBELET_LOST, /* the pod runs on, and the node controller has marked it */
 	TROUBLE_TICDC_HUNG,
 	TROUBLE_TICDC_LOSSY, /* this sidecar's requests to TiCDC are lost or late */
 	TROUBLE_COUNT
@@ -208,6 +210,7 @@ void judge_tick(void);
 void judge_write(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);
 void judge_gate_opened(struct pod *pod, const char *line);
 void judge_drain_call(const struct daemon *caller, int capture);
+void judge_resignation(const struct daemon *caller);
 void judge_end(void);
 
 #endif

@@ -211,6 +211,20 @@ static void ticdcs_error_brings_no_control_characters(void **state)
 	assert_ends_with(&test, "500  [2Jrow");
 }
 
+static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_DRAINED);
+	read_tables(&test, 0, 0);
+	test.input.is_gone = true;
+	test.core.now_ms = 5000;
+	assert_ends_with(&test, "ticdc-1 is empty");
+	test.core.now_ms = 50000;
+	assert_ends_with(&test, "ticdc-1 was empty at its last report");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -225,6 +239,7 @@ int main(void)
 		cmocka_unit_test(only_a_pod_that_a_request_has_drained_is_to_be_deleted),
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
 		cmocka_unit_test(ticdcs_error_brings_no_control_characters),
+		cmocka_unit_test(an_old_proof_of_a_pod_that_is_gone_is_called_old),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
