@@ -234,7 +234,7 @@ static void deliver_simple(struct td_ticdc_call *call, const struct td_error *er
 struct td_ticdc_call *
 td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 		     enum td_request_kind kind, const struct td_ticdc_request *request,
-		     td_ticdc_step_fn step, td_ticdc_answer_fn done, void *userdata)
+		     td_ticdc_step_fn step, td_ticdc_response_fn done, void *userdata)
 {
 	struct td_ticdc_call *call =
 		td_ticdc_call_new(client, endpoint, sizeof(*call), deliver_simple, NULL, userdata);

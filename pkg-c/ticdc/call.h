@@ -33,7 +33,7 @@ struct td_ticdc_call {
 	const char *require_local_ip;
 	td_ticdc_deliver_fn deliver;
 	/* The caller's callback of a simple call. */
-	td_ticdc_answer_fn done;
+	td_ticdc_response_fn done;
 	void (*release)(struct td_ticdc_call *call);
 	/* The request that is in flight, or NULL. */
 	struct td_http_call *http;
@@ -72,6 +72,6 @@ struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 struct td_ticdc_call *
 td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 		     enum td_request_kind kind, const struct td_ticdc_request *request,
-		     td_ticdc_step_fn step, td_ticdc_answer_fn done, void *userdata);
+		     td_ticdc_step_fn step, td_ticdc_response_fn done, void *userdata);
 
 #endif

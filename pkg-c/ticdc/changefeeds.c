@@ -17,7 +17,7 @@
 
 struct changefeeds_call {
 	struct td_ticdc_call call;
-	td_ticdc_running_fn done;
+	td_ticdc_changefeeds_fn done;
 	bool with_failing;
 	/* The names of the changefeeds, each ended by a 0 byte. */
 	struct td_buf names;
@@ -108,7 +108,7 @@ static void handle_list(struct td_ticdc_call *call, const struct td_http_respons
 
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint, bool with_failing,
-					td_ticdc_running_fn done, void *userdata)
+					td_ticdc_changefeeds_fn done, void *userdata)
 {
 	struct changefeeds_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
@@ -126,14 +126,14 @@ static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client,
 						       const struct td_ticdc_endpoint *endpoint,
-						       td_ticdc_running_fn done, void *userdata)
+						       td_ticdc_changefeeds_fn done, void *userdata)
 {
 	return start_list(client, endpoint, false, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
-						td_ticdc_running_fn done, void *userdata)
+						td_ticdc_changefeeds_fn done, void *userdata)
 {
 	return start_list(client, endpoint, true, done, userdata);
 }

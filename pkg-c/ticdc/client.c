@@ -20,7 +20,7 @@ static void handle_status(struct td_ticdc_call *call, const struct td_http_respo
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client,
 					  const struct td_ticdc_endpoint *endpoint,
-					  td_ticdc_answer_fn done, void *userdata)
+					  td_ticdc_response_fn done, void *userdata)
 {
 	static const struct td_ticdc_request request = {.method = "GET", .path = "/api/v1/status"};
 
@@ -42,7 +42,7 @@ static void handle_sharing(struct td_ticdc_call *call, const struct td_http_resp
 
 struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
-						td_ticdc_answer_fn done, void *userdata)
+						td_ticdc_response_fn done, void *userdata)
 {
 	static const struct td_ticdc_request request = {.method = "GET", .path = "/config"};
 
@@ -60,7 +60,7 @@ static void handle_drain(struct td_ticdc_call *call, const struct td_http_respon
 
 struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client,
 					 const struct td_ticdc_endpoint *endpoint,
-					 const char *capture, td_ticdc_answer_fn done,
+					 const char *capture, td_ticdc_response_fn done,
 					 void *userdata)
 {
 	char body[TD_ID_MAX + 32];
@@ -180,7 +180,7 @@ static void expect_accepted(struct td_ticdc_call *call, const struct td_http_res
 
 struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 					   const struct td_ticdc_endpoint *endpoint,
-					   td_ticdc_answer_fn done, void *userdata)
+					   td_ticdc_response_fn done, void *userdata)
 {
 	static const struct td_ticdc_request request = {.method = "POST",
 							.path = "/api/v1/owner/resign"};
@@ -199,7 +199,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       enum td_family family,
 					       const struct td_ticdc_endpoint *endpoint,
 					       const char *changefeed, struct td_table table,
-					       const char *to_capture, td_ticdc_answer_fn done,
+					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata)
 {
 	bool is_classic = family == TD_FAMILY_CLASSIC;
@@ -230,7 +230,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,
-						    td_ticdc_answer_fn done, void *userdata)
+						    td_ticdc_response_fn done, void *userdata)
 {
 	char path[256];
 	const struct td_ticdc_request request = {.method = "POST",

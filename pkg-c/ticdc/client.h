@@ -65,36 +65,36 @@ static inline bool td_ticdc_is_no_leader(const struct td_error *err)
 
 /* ---- calls whose value is a response for the core ---- */
 
-typedef void (*td_ticdc_answer_fn)(const struct td_response *response, const struct td_error *err,
-				   void *userdata);
+typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,
+				     void *userdata);
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client,
 					  const struct td_ticdc_endpoint *endpoint,
-					  td_ticdc_answer_fn done, void *userdata);
+					  td_ticdc_response_fn done, void *userdata);
 
 /* Reads from the process's configuration whether other captures read through its event broker. */
 struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
-						td_ticdc_answer_fn done, void *userdata);
+						td_ticdc_response_fn done, void *userdata);
 
 /* Detects TiCDC's family from its behaviour, as family.c describes. An unclear response is an
  * error, never a guess. */
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client,
 					     const struct td_ticdc_endpoint *endpoint,
-					     td_ticdc_answer_fn done, void *userdata);
+					     td_ticdc_response_fn done, void *userdata);
 
 /* Requests the drain of a capture from TiCDC's coordinator. The caller repeats this to follow the
  * drain. The response's `remaining` is TiCDC's own count, unchecked. With an error,
  * `unknown_capture` is true if TiCDC knows no capture with this ID. */
 struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client,
 					 const struct td_ticdc_endpoint *endpoint,
-					 const char *capture, td_ticdc_answer_fn done,
+					 const char *capture, td_ticdc_response_fn done,
 					 void *userdata);
 
 /* Makes TiCDC's current coordinator resign. Success means that the request was accepted. */
 struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 					   const struct td_ticdc_endpoint *endpoint,
-					   td_ticdc_answer_fn done, void *userdata);
+					   td_ticdc_response_fn done, void *userdata);
 
 /* Requests the move of a table. Success means that the request was accepted, not that the table
  * has moved. */
@@ -102,7 +102,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       enum td_family family,
 					       const struct td_ticdc_endpoint *endpoint,
 					       const char *changefeed, struct td_table table,
-					       const char *to_capture, td_ticdc_answer_fn done,
+					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata);
 
 /* Requests the move of a changefeed's maintainer with its trigger. Only the managed family has this
@@ -110,7 +110,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,
-						    td_ticdc_answer_fn done, void *userdata);
+						    td_ticdc_response_fn done, void *userdata);
 
 /* ---- captures ---- */
 
@@ -164,18 +164,19 @@ struct td_changefeed {
 	int64_t checkpoint_wall_ms;
 };
 
-typedef void (*td_ticdc_running_fn)(const struct td_changefeed *changefeeds, size_t count,
-				    const struct td_error *err, void *userdata);
+typedef void (*td_ticdc_changefeeds_fn)(const struct td_changefeed *changefeeds, size_t count,
+					const struct td_error *err, void *userdata);
 
 /* Lists the changefeeds in the state "normal", sorted by name. Each should have a maintainer. */
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client,
 						       const struct td_ticdc_endpoint *endpoint,
-						       td_ticdc_running_fn done, void *userdata);
+						       td_ticdc_changefeeds_fn done,
+						       void *userdata);
 
 /* Lists the changefeeds that are normal, wait for a retry or have failed, sorted by name. It leaves
  * out those that are stopped or finished. */
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
-						td_ticdc_running_fn done, void *userdata);
+						td_ticdc_changefeeds_fn done, void *userdata);
 
 #endif

@@ -73,7 +73,7 @@ static void handle_status(struct td_ticdc_call *call, const struct td_http_respo
 
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client,
 					     const struct td_ticdc_endpoint *endpoint,
-					     td_ticdc_answer_fn done, void *userdata)
+					     td_ticdc_response_fn done, void *userdata)
 {
 	static const struct td_ticdc_request request = {.method = "GET", .path = "/status"};
 

@@ -25,10 +25,10 @@ struct td_ticdc_call {
 	char address[TD_ADDRESS_MAX], expected_id[TD_ID_MAX];
 	struct td_timer *timer;
 	union {
-		td_ticdc_answer_fn status;
+		td_ticdc_response_fn status;
 		td_ticdc_load_fn load;
 		td_ticdc_captures_fn captures;
-		td_ticdc_running_fn changefeeds;
+		td_ticdc_changefeeds_fn changefeeds;
 	} done;
 	void *userdata;
 
@@ -231,7 +231,7 @@ static struct td_ticdc_call *start(struct td_ticdc_client *client, enum call_kin
 }
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					  td_ticdc_answer_fn done, void *userdata)
+					  td_ticdc_response_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = start(client, CALL_STATUS, peer, userdata);
 
@@ -259,7 +259,7 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, cons
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-						td_ticdc_running_fn done, void *userdata)
+						td_ticdc_changefeeds_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = start(client, CALL_CHANGEFEEDS, peer, userdata);
 

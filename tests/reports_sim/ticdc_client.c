@@ -35,11 +35,11 @@ struct td_ticdc_call {
 	int64_t deadline_ms;
 	bool has_arrived;
 	union {
-		td_ticdc_answer_fn answer;
+		td_ticdc_response_fn answer;
 		td_ticdc_captures_fn captures;
 		td_ticdc_load_fn load;
 		td_ticdc_tables_fn tables;
-		td_ticdc_running_fn running;
+		td_ticdc_changefeeds_fn running;
 	} done;
 	void *userdata;
 
@@ -265,8 +265,8 @@ static void deliver_answer(struct td_ticdc_call *call)
 }
 
 static struct td_ticdc_call *send_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					 const struct endpoint *endpoint, enum td_request_kind kind, td_ticdc_answer_fn done,
-					 void *userdata)
+					 const struct endpoint *endpoint, enum td_request_kind kind,
+					 td_ticdc_response_fn done, void *userdata)
 {
 	struct td_ticdc_call *call = send_request(client, peer, endpoint, TIMEOUT_MS, userdata);
 
@@ -285,7 +285,7 @@ static void serve_status(struct td_ticdc_call *call, int capture)
 }
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					  td_ticdc_answer_fn done, void *userdata)
+					  td_ticdc_response_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_PROCESS, serve_status, deliver_answer};
 
@@ -301,7 +301,7 @@ static void serve_sharing(struct td_ticdc_call *call, int capture)
 }
 
 struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-						td_ticdc_answer_fn done, void *userdata)
+						td_ticdc_response_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_PROCESS, serve_sharing, deliver_answer};
 
@@ -319,7 +319,7 @@ static void serve_family(struct td_ticdc_call *call, int capture)
 
 /* A classic process shows its family in its status. The others are probed with a drain call. */
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					     td_ticdc_answer_fn done, void *userdata)
+					     td_ticdc_response_fn done, void *userdata)
 {
 	static const struct endpoint by_status = {REACH_PROCESS, serve_family, deliver_answer};
 	static const struct endpoint by_probe = {REACH_COORDINATOR_WITH_PASSWORD, serve_family, deliver_answer};
@@ -347,7 +347,7 @@ static void serve_drain(struct td_ticdc_call *call, int capture)
 }
 
 struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					 const char *capture, td_ticdc_answer_fn done, void *userdata)
+					 const char *capture, td_ticdc_response_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_drain, deliver_answer};
 	struct td_ticdc_call *call = send_simple(client, peer, &endpoint, TD_REQUEST_DRAIN, done, userdata);
@@ -367,7 +367,7 @@ static void serve_resign(struct td_ticdc_call *call, int capture)
 }
 
 struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-					   td_ticdc_answer_fn done, void *userdata)
+					   td_ticdc_response_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_resign, deliver_answer};
 
@@ -400,7 +400,7 @@ static void serve_move(struct td_ticdc_call *call, int capture)
 
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, enum td_family family,
 					       const struct td_ticdc_endpoint *peer, const char *changefeed,
-					       struct td_table table, const char *to_capture, td_ticdc_answer_fn done,
+					       struct td_table table, const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_move, deliver_answer};
@@ -415,8 +415,8 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, e
 
 /* Only the managed family has this route. */
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-						    const char *changefeed, const char *to_capture, td_ticdc_answer_fn done,
-						    void *userdata)
+						    const char *changefeed, const char *to_capture,
+						    td_ticdc_response_fn done, void *userdata)
 {
 	(void)client;
 	(void)peer;
@@ -596,7 +596,7 @@ static void deliver_running(struct td_ticdc_call *call)
 }
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-						       td_ticdc_running_fn done, void *userdata)
+						       td_ticdc_changefeeds_fn done, void *userdata)
 {
 	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_running, deliver_running};
 	struct td_ticdc_call *call = send_request(client, peer, &endpoint, TIMEOUT_MS, userdata);
@@ -607,7 +607,7 @@ struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *c
 
 /* No changefeed of this world fails. */
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
-						td_ticdc_running_fn done, void *userdata)
+						td_ticdc_changefeeds_fn done, void *userdata)
 {
 	return td_ticdc_list_normal_changefeeds(client, peer, done, userdata);
 }
