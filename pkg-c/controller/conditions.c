@@ -479,7 +479,7 @@ void td_condition_eviction_allowed(struct td_condition *ret, const struct td_err
 {
 	if (err->code == TD_OK) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Allowed",
-				 "no PodDisruptionBudget forbids it");
+				 "no PodDisruptionBudget forbids the eviction of a TiCDC pod");
 	} else if (is_budget_refusal(err)) {
 		describe_budget_refusal(ret, err);
 	} else {
@@ -495,8 +495,16 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 {
 	const char *name = td_json_get_string_or(service, "metadata.name", "");
 
-	if (!service) {
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
+	if (!service && err->http_status == 404) {
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the Service for the pods' DNS names does not exist (%s).",
+				 err->text);
+		td_cure(ret, "Create it if TiCDC advertises those names. If TiCDC advertises IP "
+			     "addresses, it is not needed");
+	} else if (!service) {
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the Service for the pods' DNS names could not be checked (%s)",
+				 err->text);
 	} else if (json_is_true(td_json_get_path(service, "spec.publishNotReadyAddresses"))) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Published",
 				 "the Service publishes pods that are not Ready yet");

@@ -374,7 +374,7 @@ static void whether_a_pod_may_be_evicted(void **state)
 		const char *error;
 		struct expected allowed;
 	} cases[] = {
-		{NULL, IS(TRUE, "Allowed", "")},
+		{NULL, IS(TRUE, "Allowed", "forbids the eviction of a TiCDC pod")},
 		{BUDGET, IS(FALSE, "Refused", "kubectl edit poddisruptionbudgets")},
 		{TWO_BUDGETS, IS(FALSE, "Refused", "kubectl get poddisruptionbudgets")},
 		{WEBHOOK_FAILS, IS(FALSE, "WebhookFails", "validatingwebhookconfigurations")},
@@ -420,17 +420,19 @@ static void whether_the_service_publishes_new_pods(void **state)
 {
 	static const struct {
 		const char *service;
+		const char *error;
 		struct expected found;
 	} cases[] = {
-		{"{'spec': {'publishNotReadyAddresses': true}}", IS(TRUE, "Published", "")},
-		{"{'metadata': {'name': 's'}}", IS(FALSE, "Hidden", "kubectl patch service s -p")},
-		{NULL, IS(UNKNOWN, "NotKnown", "403")},
+		{"{'spec': {'publishNotReadyAddresses': true}}", NULL, IS(TRUE, "Published", "")},
+		{"{'metadata': {'name': 's'}}", NULL, IS(FALSE, "Hidden", "kubectl patch service s -p")},
+		{NULL, "403", IS(UNKNOWN, "NotKnown", "DNS names could not be checked (403)")},
+		{NULL, "404", IS(UNKNOWN, "NotKnown", "does not exist (404). Create it if")},
 	};
-	const struct td_error err = error_from("403");
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		json_t *service = parse_or_null(cases[i].service);
+		struct td_error err = error_from(cases[i].error);
 		struct td_condition condition;
 
 		td_condition_peers_found(&condition, service, &err);
