@@ -517,6 +517,23 @@ class Check(Managed):
             self.assertEqual(done.returncode, 1, done)
             self.assertRegex(done.stdout + done.stderr, "still have theirs: ticdc-0 ticdc-1.*helm install ticdc-drain .*rollout=Remove")
 
+    def test_status_says_that_the_template_is_gone(self):
+        self.install()
+        self.assertRegex(self.run_plugin("status").stdout, "^POD ")
+        self.add_pod("ticdc-2", annotations={"drain.ticdc.dev/made-with": self.text["spec"]["madeWith"]})
+        self.assertRegex(self.both_ways("status"), "^There is no SidecarTemplate, so new pods get no sidecar: .* check\nPOD ")
+        self.api.forbidden = {"sidecartemplates"}
+        self.assertRegex(self.run_plugin("status", way=1).stdout, "^POD ")
+
+    def test_a_drained_pod_that_still_runs_is_not_nothing(self):
+        self.install()
+        self.tell()
+        status = {"phase": "Drained", "reason": "ProvenEmpty", "podName": "ticdc-1", "podUID": "uid-of-ticdc-1"}
+        self.api.add("drainrequests", "by-hand", spec={"podName": "ticdc-1"}, status=status)
+        self.assertRegex(self.both_ways("check"), "^NOTE   ticdc-1 was drained by the request by-hand.* delete pod ticdc-1\nNEXT   delete ")
+        status["podUID"] = "earlier"
+        self.assertRegex(self.run_plugin("check").stdout, "^NEXT   there is nothing to do")
+
     def test_a_fall_back_to_look(self):
         """It is reported once, whether or not the controller knows the condition."""
         self.install()
@@ -673,6 +690,41 @@ class Explain(Managed):
             said = self.explain()
             self.assertRegex(said, f"{words}: kubectl .* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$")
             self.assertRegex(said, "Pending, WaitingForSlot: a message. The sidecar of another pod drains it")
+
+    def test_a_drain_that_has_just_begun(self):
+        self.install()
+        self.use_real_clock()
+        self.pod(ready=True, deletionTimestamp=ago(-600))
+        self.drain("MovingTables", phase="Draining", tables="0/40", startTime=ago(1))
+        said = self.explain()
+        self.assertRegex(said, "(?s)began less than a minute ago.* Wait.*--grace-period=5")
+        self.assertNotIn("Nothing has moved", said)
+
+    def test_the_hook_waits_for_a_dead_sidecar(self):
+        """The kubelet may not update the containers' states of a terminating pod. Then only the helper's report shows it."""
+        self.install()
+        self.use_real_clock()
+        hook = "the hook waits for up to a minute.* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$"
+        self.pod(ready=True, deletionTimestamp=ago(-400), deletionGracePeriodSeconds=600)
+        report = self.drain("ProvenEmpty", phase="Drained", completionTime=ago(35), conditions=[{"type": "Helped", "status": "True"}])
+        self.assertRegex(self.explain(), hook)
+        report["status"]["completionTime"] = ago(120)
+        self.assertIn("SIGTERM does not reach TiCDC", self.explain())
+
+        self.drain("MovingTables", phase="Draining")
+        for state, is_down in (({"terminated": {"exitCode": 137}}, True), ({"waiting": {"reason": "ErrImagePull"}}, True),
+                               ({"terminated": {"exitCode": 0}}, False)):
+            self.api.objects["pods"][0]["status"]["containerStatuses"][2].update(ready=False, state=state)
+            said = self.explain()
+            self.assertEqual((bool(re.search(hook, said)), "--grace-period" in said), (is_down, not is_down), said)
+
+    def test_a_missing_pod_has_no_log(self):
+        self.install()
+        self.api.add("drainrequests", "typo", spec={"podName": "ticdc-9"}, status={
+            "phase": "Failed", "reason": "NotFound", "message": "there is no TiCDC pod of that name"})
+        said = self.explain("ticdc-9")
+        self.assertIn("Failed, NotFound", said)
+        self.assertNotIn(" logs ", said)
 
     def test_a_lost_node(self):
         """Whether or not the caller may read nodes. Nothing is asked of that node's kubelet, and nothing is offered that needs it."""
