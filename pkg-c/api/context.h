@@ -37,7 +37,7 @@ void td_event_record_for(const struct td_context *context,
 
 extern const struct td_kube_resource td_events;
 
-/* Returns the body of such an Event, with a random name, for a caller that sends it itself. */
+/* Returns the body of an Event with a random name, for a caller that sends the Event itself. */
 json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject,
 		     const char *type, const char *reason, const char *message);
 

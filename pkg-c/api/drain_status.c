@@ -1,6 +1,6 @@
-/* Words the state of a drain for the person on call. The messages use the terms of TiCDC's users
- * (changefeed, table, capture). Normal progress never sounds like a fault, and lost work never
- * sounds like progress. */
+/* Writes the messages that describe a drain to the person on call. They use the terms of TiCDC's
+ * users (changefeed, table, capture). Normal progress never sounds like a fault, and lost work
+ * never sounds like progress. */
 #include "api/drain_status.h"
 
 #include "api/message.h"
@@ -308,7 +308,7 @@ static void describe_moving(const struct td_core *core, const char *pod,
 static void describe_drained(const struct td_core *core, const char *pod,
 			     struct td_drain_status *ret)
 {
-	/* A request that was deleted in the middle of its drain has proven nothing. */
+	/* If the DrainRequest was deleted during the drain, the capture is not proven empty. */
 	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
 	char initial[64];
 

@@ -24,7 +24,8 @@ const char *td_phase_name(enum td_phase phase);
 /* True if the drain has no result yet. */
 bool td_phase_is_progressing(enum td_phase phase);
 
-/* What the user could change. The right advice for it depends on more than the core knows. */
+/* The obstacle to a drain that the user could remove. drain/outcome.c adds the advice for it, which
+ * depends on more than the core knows. */
 enum td_obstacle {
 	TD_OBSTACLE_NONE,
 	/* The drain needed more time. */
@@ -53,7 +54,8 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 			     const char *const *changefeeds, int64_t now_ms,
 			     struct td_drain_status *ret);
 
-/* Turns the status in *ret into the final status of a pod that is gone. A result stays as it is. */
+/* Turns the status in *ret into the final status of a pod that is gone. A status that already has a
+ * result is not changed. */
 void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod,
 				     struct td_drain_status *ret);
 
@@ -61,8 +63,8 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 					   struct td_drain_status *ret);
 
-/* The message for a TiCDC container that restarts without a drain. counts: NULL if it is not
- * known. */
+/* Writes the message for a TiCDC container that restarts without a drain. counts is the work that
+ * it holds, or NULL if that is not known. */
 void td_drain_status_describe_restart(const char *pod, enum td_family family,
 				      const struct td_work_counts *counts,
 				      char into[TD_MESSAGE_MAX]);

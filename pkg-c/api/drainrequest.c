@@ -156,7 +156,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* A report that was reopened loses its mark only with a second write. */
+	/* A reopened report keeps its finished annotation until a second write. So for a report
+	 * that has a status, only completionTime counts. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -201,7 +202,7 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
-	/* An open report goes on if TiCDC has restarted during this termination. */
+	/* An open report stays current if TiCDC has restarted during this termination. */
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 

@@ -48,16 +48,17 @@ struct td_drainrequest {
 	/* True if the reason is NoAnswer. */
 	bool is_unresponsive;
 	bool is_finished;
-	/* The object has the annotation drain.ticdc.dev/ended, the end mark. */
+	/* True if the annotation drain.ticdc.dev/ended marks the object as finished. */
 	bool has_finished_annotation;
 	enum td_remote_drain_state help;
-	/* The hash of the name of the helper's pod. */
+	/* The hash of the name of the pod whose daemon drains this pod remotely (the "helper"). */
 	uint64_t helper;
 	/* status.captureID: the process that the status is about. */
 	char process[TD_ID_MAX];
-	/* The totals of status.changefeeds and status.tables. */
+	/* The work at the start of the drain: the totals in status.changefeeds and status.tables,
+	 * which have the form "moved/total". */
 	struct td_work_counts initial;
-	/* status.podUID: the pod that has taken the request up. */
+	/* status.podUID: the pod that serves the request. */
 	char taken_by[TD_UID_MAX];
 	/* The hash of status.selector, or 0. It tells TiCDC clusters in one namespace apart. */
 	uint64_t selector;
@@ -76,9 +77,10 @@ void td_drainrequest_from_json(const json_t *object, void *value);
 /* Returns the DrainRequest in a cached object. */
 const struct td_drainrequest *td_drainrequest_of(const struct td_kube_object *object);
 
-/* Returns the open request that this pod is to serve, or NULL. Drains come before dry runs, and
- * older requests first. capture is the pod's capture ID, or "" if it is not known. A request that
- * an earlier pod of the same name has taken up does not count. *ret_other is set to a further open
+/* Returns the open DrainRequest that this pod is to serve, or NULL. Drains come before dry runs,
+ * and older requests first. A request that is bound to an earlier pod of the same name is skipped.
+ *
+ * capture is the pod's capture ID, or "" if it is not known. *ret_other is set to another open
  * request for the pod, or to NULL. */
 const struct td_kube_object *
 td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod,
@@ -95,10 +97,11 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
  * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if a helper has closed this report, and has not confirmed that at the pod's end. */
+/* True if a remote drain has written a result into this report, but has not yet confirmed it after
+ * the pod stopped. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
-/* True if the daemon in this pod writes the object in a remote drain. */
+/* True if the condition Helped names this pod as the writer of the status, in a remote drain. */
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod);
 
 /* Returns the pod whose daemon writes the object in a remote drain, or "". object may be NULL. */
@@ -147,8 +150,9 @@ struct td_drainrequest_status_input {
 /* Returns a new merge patch for the status. */
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input);
 
-/* Returns a new merge patch for the end mark. This annotation outlives the status in a backup, so
- * that a restored request does not run again. A phase of NULL removes the mark. */
+/* Returns a new merge patch that sets the annotation drain.ticdc.dev/ended to phase, or removes it
+ * if phase is NULL. A backup keeps annotations even if it drops the status, so a restored request
+ * does not run again. */
 json_t *td_drainrequest_finished_patch(const char *phase);
 
 /* Makes the API server reject this patch unless the object has this resourceVersion. */

@@ -1,5 +1,5 @@
-/* Messages for users, in a status or an Event. Text from objects or from TiCDC stays text in
- * them. */
+/* Makes messages for a status or an Event safe. Text from objects or from TiCDC cannot inject a
+ * command or a control character into them. */
 #ifndef TD_API_MESSAGE_H
 #define TD_API_MESSAGE_H
 
@@ -18,9 +18,9 @@ const char *td_message_argument(const char *name, const char *placeholder);
  * line separators and its direction overrides. Text from TiCDC or from objects may contain them. */
 void td_message_sanitize(char *text);
 
-/* A new, sanitized string in which each kubectl command names the namespace. People copy these
- * commands, and their current namespace may have a pod of the same name. A command that names one
- * already stays as it is. */
+/* Returns a new, sanitized JSON string in which each kubectl command has "-n NAMESPACE". Users copy
+ * these commands, and their current namespace may have a pod of the same name. A command that
+ * already names a namespace is not changed. */
 json_t *td_message_with_namespace(const char *text, const char *namespace_);
 
 #endif

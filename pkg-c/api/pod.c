@@ -96,7 +96,7 @@ static bool calls_the_gate(const json_t *container)
 }
 
 /* Returns the name of the only container besides the sidecar, or NULL if there is none or several.
- * With at_the_gate, only containers whose hook calls the gate count. */
+ * With must_call_gate, only containers whose preStop hook calls the gate count. */
 static const char *find_only_container(const json_t *object, bool must_call_gate)
 {
 	const char *found = NULL;
@@ -167,7 +167,8 @@ static int64_t read_probe_grace_ms(const json_t *object)
 	return liveness_ms;
 }
 
-/* A container that waits for its restart has its end in lastState. */
+/* Returns when the container last terminated, or 0. A container that waits for its restart has that
+ * time in lastState. */
 static int64_t read_ended_wall_ms(const json_t *container)
 {
 	const char *state = td_json_get_path(container, "state.waiting") ? "lastState" : "state";

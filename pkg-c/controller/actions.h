@@ -1,5 +1,6 @@
-/* Carries out the plan's action: the only requests by which the controller changes a pod. One is in
- * flight at a time. Each names the uid of its object, and is repeated only with backoff. */
+/* Carries out the plan's action. These are the only requests by which the controller changes a pod.
+ * At most one request is in flight. Each names the uid of its object, and is retried with
+ * backoff. */
 #ifndef TD_CONTROLLER_ACTIONS_H
 #define TD_CONTROLLER_ACTIONS_H
 
@@ -23,7 +24,8 @@ struct td_actions {
 /* True if no action is in flight, and the wait after the last action is over. */
 bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock);
 
-/* plan: made from the observer's snapshot, with an action. */
+/* Sends the request for plan->action. The plan must come from the observer's current snapshot, and
+ * must have an action. */
 void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template,
 		      const struct td_plan *plan);
 

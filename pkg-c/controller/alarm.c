@@ -1,5 +1,5 @@
-/* Counts the pods that would lose their sidecar, lets protection.c judge, and reports each new
- * loss. */
+/* Counts the pods that would lose their sidecar when they are recreated, gets the condition from
+ * protection.c, and reports each new loss of protection. */
 #include "controller/alarm.h"
 
 #include "base/log.h"

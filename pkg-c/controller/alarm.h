@@ -1,5 +1,6 @@
-/* Rule 4: protection is never lost in silence. Keeps the condition NewPodsProtected, and records
- * the Event ProtectionLost, also when there is no SidecarTemplate that could carry a condition. */
+/* Reports when new TiCDC pods would no longer get a sidecar (rule 4 in docs/ARCHITECTURE.md). It
+ * maintains the condition NewPodsProtected and records the Event ProtectionLost. The Event is also
+ * recorded if the SidecarTemplate has been deleted. */
 #ifndef TD_CONTROLLER_ALARM_H
 #define TD_CONTROLLER_ALARM_H
 
@@ -16,8 +17,8 @@ struct td_alarm {
 	/* The condition, and the generation that it describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* The reason of the loss. NULL: there is none. It outlasts a generation until that is
-	 * assessed. */
+	/* Why the protection is lost, or NULL if it is not. After a new generation of the
+	 * SidecarTemplate, this keeps its value until that generation has been assessed. */
 	const char *reason;
 
 	struct td_streak template_absent;
@@ -32,7 +33,8 @@ struct td_alarm {
 	int64_t search_ms;
 };
 
-/* template, snapshot: both NULL if the SidecarTemplate does not exist. */
+/* Updates the condition, and records an Event for a new loss. template and snapshot are both NULL
+ * if the SidecarTemplate does not exist. */
 void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,
 		     const struct td_snapshot *snapshot, struct td_clock *clock);
 

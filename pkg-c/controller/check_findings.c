@@ -55,9 +55,9 @@ static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, 
 		td_streak_update(&prechecks->checks[id].result.refusals, is_refused, now_ms);
 }
 
-/* True if this refusal counts only when a later dry run repeats it. Just after a new spec,
- * admission may still use the old spec. And if a general refusal ends between a dry run and its
- * control, the sidecar looks like the cause although it is not. */
+/* True if this rejection counts only once a later dry run repeats it. Just after a change of the
+ * spec, admission may still use the old spec. And if an unrelated rejection ends between the dry
+ * runs with and without the sidecar, the sidecar wrongly looks like the cause. */
 static bool needs_confirmation(const struct td_prechecks *prechecks,
 			       const struct td_condition *admitted)
 {

@@ -1,5 +1,5 @@
-/* What the result of each check depends on. A result is valid only while all of that is unchanged.
- */
+/* Computes the key of each check: a hash of its inputs. A result is valid only while the key is
+ * unchanged. */
 #include "controller/prechecks_internal.h"
 
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)

@@ -1,6 +1,6 @@
-/* Sends the request of each check, and decides whether its response is an answer. An error that may
- * pass becomes an answer only when it has lasted while other requests have succeeded. So an API
- * server that is down or starting refuses nothing, and a webhook that fails closed does. */
+/* Sends the request of each check, and decides whether its outcome counts as the check's result. A
+ * transient error counts only if it persists while other requests succeed. So an API server that is
+ * down or starting fails no check, but a webhook that fails closed does. */
 #include "controller/prechecks_internal.h"
 
 #include "base/file.h"
@@ -35,7 +35,7 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-/* True if this release or another release looks after the pod, or the pod is terminating. */
+/* True if the pod is terminating, or if the SidecarTemplate of any release selects it. */
 static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
 {
 	if (pod->pod.deletion_deadline_wall_ms ||
@@ -79,7 +79,8 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* Without the Cluster or the owners, the rollout would miss a pause or a scale change. */
+	/* The operator's Cluster and the pods' owners show a pause or a change of scale. So the
+	 * rollout does not go on without them after a merely transient error. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
@@ -92,7 +93,8 @@ static bool is_definite(const struct check *check, const struct td_error *err)
 				    check->id == TD_CHECK_SERVICE || check->id == TD_CHECK_QUOTAS;
 	bool was_never_allowed = err->http_status == 403 && !check->answer.kept;
 
-	/* The pod is gone, which the watch will report. That is no refusal of its eviction. */
+	/* A 404 means that the pod is gone, which the watch will report. The eviction was not
+	 * denied. */
 	if (check->id == TD_CHECK_EVICTION && err->http_status == 404)
 		return false;
 	if (needs_optional_right && was_never_allowed && check->api_server_works)
@@ -111,8 +113,8 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.kind = TD_RESULT_ANSWERED;
 	check->result.key = check->sent_key;
 	td_query_answered(&check->result.time, check->sent_ms, now_ms);
-	/* A provisional expiry. td_check_schedule() sets the real expiry, which depends on the
-	 * pace. */
+	/* This expiry is provisional. td_check_schedule() replaces it, depending on how often the
+	 * check is repeated. */
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);

@@ -1,5 +1,6 @@
-/* When a check is repeated, for how long its result is valid, and when an error counts as a result.
- * A result belongs to a key: the generation, the pod, and whatever else it depends on. Pure. */
+/* Decides when a check is repeated, how long its result is valid, and when an error counts as a
+ * result. Each result has a key: a hash of the generation, the pod and its other inputs. It does no
+ * I/O. */
 #ifndef TD_CONTROLLER_CHECK_SCHEDULE_H
 #define TD_CONTROLLER_CHECK_SCHEDULE_H
 
@@ -39,7 +40,7 @@ struct td_check_result {
 	enum td_result_kind kind;
 	uint64_t key;
 	struct td_query_time time;
-	/* After this time the answer is too old to be reported. */
+	/* After this time the result is too old to be reported. */
 	int64_t expires_ms;
 	/* Since when the check's condition has been False. */
 	struct td_streak refusals;
@@ -53,8 +54,8 @@ struct td_check_demand {
 	enum td_pace pace;
 	/* Results of requests that were sent before the controller's last action are not fresh. */
 	int64_t action_ms;
-	/* For a list of workloads: how many kinds may own the pods, if this kind is among them.
-	 * Else 0. */
+	/* For a check that lists a kind of workload: the number of kinds that may own the pods. It
+	 * is 0 if this kind cannot own them, and for all other checks. */
 	unsigned owner_kinds;
 };
 
@@ -70,9 +71,9 @@ bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
 int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand);
 
-/* For how long such errors must last before they count as an answer. 0: at once. A 401 or 403
- * must last, too, because a starting API server sends them for every request.
- * is_urgent: a drained pod waits for this check. */
+/* Returns how long this error must persist before it counts as the check's result, or 0 if it
+ * counts immediately. Even a 401 or 403 must persist, because a starting API server returns them
+ * for every request. is_urgent is true if a drained pod waits for this check. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

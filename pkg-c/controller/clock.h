@@ -1,7 +1,8 @@
-/* The time as an argument. Pure code gets the present from a struct td_clock, and leaves in it when
- * its result will change without any event. So an idle controller sleeps until then.
+/* Time for code without I/O. Such code reads the current time from a struct td_clock, and records
+ * there when it must run again. An idle controller sleeps until then.
  *
- * A remembered result ends in two ways: it gets old, or its key changes. Both are defined here. */
+ * This file also defines the two things that invalidate a cached result: its age, and its key,
+ * which is a hash of its inputs. */
 #ifndef TD_CONTROLLER_CLOCK_H
 #define TD_CONTROLLER_CLOCK_H
 

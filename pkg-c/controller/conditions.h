@@ -1,5 +1,5 @@
-/* Turns responses of the API server into the conditions of a SidecarTemplate, each with its cause
- * and its cure. Pure. Every function overwrites *ret. */
+/* Turns responses of the API server into the conditions of a SidecarTemplate. A condition's message
+ * says what is wrong and how to fix it. It does no I/O. Every function overwrites *ret. */
 #ifndef TD_CONTROLLER_CONDITIONS_H
 #define TD_CONTROLLER_CONDITIONS_H
 
@@ -9,7 +9,8 @@
  * the API server or of a webhook. If it lasts, pass it to the functions below all the same. */
 bool td_error_is_transient(const struct td_error *err);
 
-/* PodRecreated. pod NULL: no pod was read. Causes: PAUSED. */
+/* Computes the condition PodRecreated. pod is NULL if no pod was read. The cause can be
+ * TD_CAUSE_PAUSED. */
 void td_condition_pod_recreated(struct td_condition *ret, const struct td_workload_cache *cache,
 				const struct td_workload_filter *filter, const json_t *pod);
 
@@ -23,7 +24,8 @@ struct td_dry_run {
 	/* The pod after admission. NULL: the request failed with err. */
 	const json_t *response;
 	const struct td_error *err;
-	/* The result of the control from td_dry_run_control(). Both NULL: none was sent. */
+	/* The result of the second dry run that td_dry_run_control() asks for. Both are NULL if
+	 * none was sent. */
 	const json_t *control_response;
 	const struct td_error *control_err;
 	/* The LIST response of ResourceQuotas. NULL: they may not be listed. */
@@ -34,15 +36,17 @@ struct td_dry_run {
 	const char *selector;
 };
 
-/* The second dry run that is needed to explain the first. It ignores the control's result. */
+/* Returns which second dry run is needed to explain the result of the first. It does not read
+ * control_response or control_err. */
 enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
 
-/* PodAdmitted. Causes: TOO_OLD, NO_SIDECAR, SIDECAR_REFUSED, OPTED_OUT. It is Unknown if a quota
- * has room only after the eviction. */
+/* Computes the condition PodAdmitted, with any enum td_cause but TD_CAUSE_PAUSED. The status is
+ * Unknown if a quota has room only after the eviction. */
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run);
 
-/* TiCDCUnchanged and GracePeriodKept warn of side effects, and stop no rollout. They are UNSET if
- * the dry run cannot tell. owner: from td_workloads_owner(). */
+/* Compute the conditions TiCDCUnchanged and GracePeriodKept. They warn of side effects, and stop no
+ * rollout. They are UNSET if the dry run cannot tell. owner is the result of
+ * td_workloads_owner(). */
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run,
 				  const json_t *owner);
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run);
@@ -50,12 +54,13 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dr
 /* EvictionAllowed, from the result of an eviction or of its dry run. */
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err);
 
-/* PeersFound. service: the Service that gives the pods their DNS names. NULL: err says why not. */
+/* Computes the condition PeersFound. service is the Service that gives the pods their DNS names. If
+ * it is NULL, err says why it could not be read. */
 void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 			      const struct td_error *err);
 
-/* SidecarsAuthorized, from the result of a request with the token in this Secret. err NULL: the
- * Secret has no token. */
+/* Computes the condition SidecarsAuthorized, from the result of a request with the token in this
+ * Secret. err is NULL if the Secret has no token. */
 void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret,
 				      const struct td_error *err);
 
@@ -76,7 +81,7 @@ struct td_pods_found_input {
 	bool has_other_templates;
 };
 
-/* PodsFound. */
+/* Computes the condition PodsFound. */
 void td_condition_pods_found(struct td_condition *ret, const struct td_pods_found_input *input);
 
 #endif

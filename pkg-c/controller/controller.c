@@ -27,7 +27,8 @@ struct td_controller {
 	struct td_dry_runs dry_runs;
 
 	char template_name[TD_MADE_WITH_MAX];
-	/* NULL: the release cannot have a SidecarTemplate. */
+	/* The informer of SidecarTemplates, or NULL if the release cannot have a
+	 * SidecarTemplate. */
 	struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	struct td_ticdc_probe *probe;
@@ -36,8 +37,8 @@ struct td_controller {
 	struct td_actions actions;
 	struct td_alarm alarm;
 
-	/* The API server has denied each list and watch of the SidecarTemplates, the last at
-	 * denied_ms. */
+	/* Since when the API server has denied every list and watch of the SidecarTemplates.
+	 * denied_ms is the time of the last denial. */
 	struct td_streak denials;
 	int64_t denied_ms;
 	struct td_error denial;

@@ -14,17 +14,20 @@
 
 struct td_controller;
 
-/* All arguments are borrowed.
- * context: its informer of pods keeps a struct td_pod_info of each.
- * made_with: the madeWith of the SidecarTemplate of this process' own version. The controller is
- * the canary: with a wrong image or option it does not run, and no pod is touched. "": the release
- * cannot have a SidecarTemplate, and the controller only keeps the dry runs. token_file: the
- * sidecars' own token. "": it is not mounted. */
+/* Creates the controller. All arguments are borrowed. The context's pod informer must store a
+ * struct td_pod_info for each pod.
+ *
+ * made_with is the spec.madeWith of the SidecarTemplate that belongs to this process's version. The
+ * controller rolls out only that version, and so acts as a canary: with a wrong image or option it
+ * does not start, and no pod is touched. If made_with is "", the release has no SidecarTemplate,
+ * and the controller only maintains the dry-run DrainRequests.
+ *
+ * token_file has the sidecars' token, or is "" if that is not mounted. */
 struct td_controller *td_controller_new(const struct td_context *context, const char *made_with,
 					const char *token_file);
 struct td_controller *td_controller_free(struct td_controller *controller);
 
-/* A pod or a DrainRequest has changed. */
+/* Queues a reconcile. Call it when a pod or a DrainRequest has changed. */
 void td_controller_enqueue(struct td_controller *controller);
 
 /* True if a new TiCDC pod should get a sidecar, and would get none. */

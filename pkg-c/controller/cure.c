@@ -1,4 +1,5 @@
-/* Composes the message of a condition from an explanation, which may be cut, and a cure. */
+/* Composes the message of a condition from an explanation and a suggested fix. Only the explanation
+ * is ever truncated. */
 #include "controller/cure.h"
 
 #include "base/text.h"

@@ -1,8 +1,9 @@
-/* Writes the text of a condition: what is wrong, and the command or chart value that cures it.
+/* Writes the text of a condition: what is wrong, and the "cure", which is the command or chart
+ * value that fixes it.
  *
  * Users paste commands into a shell, and the API server does not validate every name (those in
- * ownerReferences, for example). So this is the only way by which text from an object gets into a
- * command or a value, and it lets nothing pass that a shell or helm would interpret. Pure. */
+ * ownerReferences, for example). So text from an object gets into a command or a value only through
+ * these functions, which pass nothing that a shell or helm would interpret. They do no I/O. */
 #ifndef TD_CONTROLLER_CURE_H
 #define TD_CONTROLLER_CURE_H
 
@@ -15,16 +16,16 @@ const char *td_name_for_command(const char *name);
 void td_condition_set(struct td_condition *ret, enum td_condition_status status, const char *reason,
 		      const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Ends the message with the cure, which contains no text of an object. If there is no room, the
- * explanation is shortened, never the cure. */
+/* Appends the suggested fix to the condition's message. `cure` must contain no text from an object.
+ * If the message gets too long, the explanation is truncated, never the fix. */
 void td_cure(struct td_condition *condition, const char *cure);
 
-/* The same for the cure "BEFORE NAME AFTER", in which only the name may come from an object. */
+/* Like td_cure(), for the command "BEFORE NAME AFTER". Only name may come from an object. */
 void td_cure_command(struct td_condition *condition, const char *before, const char *name,
 		     const char *after);
 
-/* Sets the condition's `set`, unless the values are too long or have a character that no label,
- * name or quantity has. */
+/* Stores the suggested argument of helm's --set in condition->set. Leaves that empty if the text is
+ * too long, or has a character that is unsafe in a shell. */
 void td_cure_values(struct td_condition *condition, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

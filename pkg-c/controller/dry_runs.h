@@ -20,7 +20,7 @@ struct td_dry_runs {
 	uint64_t request_key;
 	unsigned repeats;
 	int64_t repeat_ms;
-	/* The dry runs of the pods up to this name were created by this process. */
+	/* This process has renewed the dry runs of all pods whose names sort up to this name. */
 	char renewed_through[TD_NAME_MAX];
 	/* The last pod that has got the Event NoSidecar. */
 	char warned_uid[TD_UID_MAX];

@@ -21,7 +21,8 @@ struct td_event_recorder {
 	int64_t retry_ms;
 };
 
-/* subject NULL: the controller's own pod. The Event is dropped if too many are pending. */
+/* Queues an Event about subject, or about the controller's own pod if subject is NULL. The Event is
+ * dropped if too many are pending. */
 void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject,
 		      const char *type, const char *reason, const char *message);
 

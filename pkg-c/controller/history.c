@@ -19,7 +19,7 @@
 
 /* If the sidecar has not restarted this long after an update, it already ran that image. */
 #define IMAGE_RESTART_MS 60000
-/* For this long after an update, the kubelet may still report the trouble of the previous image. */
+/* For this long after an image update, the kubelet may still report errors of the old image. */
 #define IMAGE_REPORT_MS 15000
 #define IMAGE_UPDATES_MAX 3
 #define IMAGE_RETRY_MS 600000
@@ -27,7 +27,8 @@
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
 
-/* After this many failures in a row an action is reported as refused: after some 3 s or 25 s. */
+/* An action is reported as refused after this many rejections in a row (about 3 s), or this many
+ * transient errors (about 25 s). */
 #define REFUSALS_THAT_COUNT 3
 #define ERRORS_THAT_COUNT 6
 
@@ -182,8 +183,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	int64_t overdue_ms;
 
 	if (key != history->drain_key) {
-		/* A failure from before this process is retried at once: new settings may have
-		 * cured it. */
+		/* A drain that failed before this controller started is not counted. So it is
+		 * retried immediately, because new settings may have fixed the cause. */
 		if (ret->phase == TD_DRAIN_FAILED && history->drain_key)
 			history->drain_failures++;
 		history->drain_key = key;

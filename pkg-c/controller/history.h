@@ -27,7 +27,7 @@ struct td_pod_history {
 	char image_refusal[TD_TEXT_MAX];
 	int64_t image_refused_ms;
 
-	/* Identifies the DrainRequest and its phase. 0: the pod has not been seen yet. */
+	/* A hash of the pod's DrainRequest and its phase, or 0 before the pod is first observed. */
 	uint64_t drain_key;
 	int64_t drain_since_ms;
 	/* The restarts of TiCDC's container at drain_since_ms. */
@@ -40,7 +40,8 @@ struct td_pod_history {
 	enum td_dry_drain dry_drain;
 	struct td_streak dry_drain_pending;
 
-	/* Actions that have failed in a row, and the last error once they count. */
+	/* The number of actions that have failed in a row. action_error is set once there are
+	 * enough failures to report. */
 	unsigned action_failures;
 	char action_error[sizeof(((struct td_error *)0)->text)];
 };
@@ -57,7 +58,7 @@ void td_history_done(struct td_history *history);
 void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
 		      size_t count, int64_t now_ms);
 
-/* NULL: the pod is gone. */
+/* Returns the history of the pod with this uid, or NULL if the pod is gone. */
 struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
 
 /* Forgets failed attempts, because they may succeed with a new spec. */
@@ -68,10 +69,11 @@ void td_history_forget_attempts(struct td_history *history);
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
 			   int64_t min_ready_ms, struct td_clock *clock,
 			   struct td_pod_snapshot *ret);
-/* timeout_ms: the DrainRequest's timeout. restarts: the restart count of TiCDC's container. */
+/* Follows the pod's DrainRequest, whose timeout is timeout_ms. restarts is the restart count of
+ * TiCDC's container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
-/* request: the pod's dry-run DrainRequest. NULL: there is none. */
+/* Follows the pod's dry-run DrainRequest. request is NULL if there is none. */
 void td_history_follow_dry_drain(struct td_pod_history *history,
 				 const struct td_drainrequest *request, int64_t now_ms,
 				 struct td_pod_snapshot *ret);

@@ -1,5 +1,6 @@
-/* Follows the target pod from its drain until its replacement exists. A replacement that does
- * not match becomes the next target, which is how the replacements of one pod are counted. */
+/* Follows the target, which is the pod being replaced, from its drain until its replacement exists.
+ * If the replacement does not match the SidecarTemplate either, it becomes the next target, and the
+ * attempt counts as futile. */
 #include "controller/ledger.h"
 
 #include "base/text.h"
@@ -9,10 +10,11 @@
 
 /* An owner creates a pod within this time, unless something is wrong. */
 #define MISSING_MS 60000
-/* If all wanted pods are there this long after the target has gone, it gets no replacement. */
+/* If the owner has all its replicas this long after the target is gone, it was scaled in, and no
+ * replacement is expected. */
 #define SCALED_IN_MS 30000
 #define FIRST_RETRY_MS 30000
-/* The last attempt must not be spent on the same short outage as the others. */
+/* The last retry waits long, so that one short outage cannot use up all attempts. */
 #define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
@@ -113,8 +115,9 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-/* Makes the newest pod the target, if the status has a count of futile replacements but no target.
- */
+/* Restores the target after a restart of the controller. The status says that the last replacement
+ * did not match the SidecarTemplate, but names no pod. That replacement is taken to be the newest
+ * pod. */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -138,7 +141,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 	/* A pod that runs no TiCDC is evicted without a DrainRequest. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
-	/* This process is not being drained, so any later drain of it is not the controller's. */
+	/* The pod's TiCDC process is not draining, so the controller's request has ended without
+	 * effect. A later drain of it is not the controller's. */
 	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
 		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
@@ -178,7 +182,7 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->futile && !ledger->target.uid[0])
 		recover_target(ledger, snapshot);
-	/* What stops a changefeed after the rollout has ended is not the rollout's doing. */
+	/* After the rollout has ended, a stalled changefeed is not blamed on it. */
 	if (snapshot->was_ready)
 		ledger->drain_wall_ms = 0;
 	if (ledger->target.uid[0])

@@ -1,6 +1,7 @@
-/* The ledger of one generation: which pod is being replaced, whether its replacement matches,
- * and how many pods there should be. It is written into the status before each action, and a new
- * controller reads it from there, so a restart resets no limit. Pure. */
+/* Tracks the rollout of one generation of the SidecarTemplate: which pod is being replaced (the
+ * "target"), whether its replacement matches the template, and how many pods there should be. This
+ * ledger is written into the status before each action. A new controller reads it from there, so a
+ * restart resets no limit. It does no I/O. */
 #ifndef TD_CONTROLLER_LEDGER_H
 #define TD_CONTROLLER_LEDGER_H
 
@@ -9,15 +10,15 @@
 
 /* The pod that is being replaced. */
 struct td_ledger_target {
-	/* Both "": there is none. */
+	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
 	/* The target's replacement is created after this time, by the API server's clock. */
 	int64_t after_wall_ms;
 	/* When the target's DrainRequest was created. 0: it has none. */
 	int64_t drain_wall_ms;
-	/* The ledger's counts before this target. With them, two controllers count the target only
-	 * once. */
+	/* The ledger's counters before this pod became the target. They keep two overlapping
+	 * controllers from counting the same replacement twice. */
 	int64_t replaced_before;
 	unsigned futile_before;
 	/* True if the controller has requested the target's drain, and its eviction. */
@@ -31,12 +32,13 @@ struct td_ledger_target {
 struct td_ledger {
 	struct td_ledger_target target;
 	int64_t replaced;
-	/* Replacements in a row that did not match either, and when the last of them came. */
+	/* The number of replacements in a row whose new pod still did not match the
+	 * SidecarTemplate, and the time of the last of them. */
 	unsigned futile;
 	int64_t futile_ms;
 	/* When the drain of the last replaced pod began. 0: no pod was drained and replaced. */
 	int64_t drain_wall_ms;
-	/* How many pods there should be, if no owner says it. */
+	/* How many pods there should be, for when no owner's replica count is known. */
 	int64_t most_pods;
 	struct td_streak missing;
 };
@@ -46,7 +48,7 @@ struct td_ledger_record {
 	int64_t pods;
 	int64_t replaced;
 	unsigned futile;
-	/* Both "": no pod was being replaced. */
+	/* The name and uid of the pod that was being replaced, or "". */
 	const char *target_name;
 	const char *target_uid;
 	bool target_drain_asked;
@@ -62,9 +64,9 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		      const struct td_pod_snapshot *pod, enum td_action action);
 
-/* Follows the pods, sets their is_target, and completes the snapshot. pods: those of the snapshot.
- * replicas: what the owners want, or -1. replicas_are_current: they were read since the pods
- * changed. */
+/* Updates the ledger from the snapshot's pods, sets their is_target, and fills in the snapshot's
+ * fields about missing and replaced pods. replicas is the owners' replica count, or -1.
+ * replicas_are_current is true if that count was read after the pods last changed. */
 void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 		      struct td_pod_snapshot *pods, int64_t replicas, bool replicas_are_current,
 		      struct td_clock *clock);

@@ -99,8 +99,8 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 	return drain->is_finished ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
-/* The controller's own request counts, unless it has ended and a user's request is open: a sidecar
- * serves only one request at a time. */
+/* Reads the pod's DrainRequest into *ret. That is the controller's own request, unless it has ended
+ * and a user's request is open: a sidecar serves only one request at a time. */
 static void read_request(const struct td_informer *drains, const struct td_kube_object *pod,
 			 struct td_drain_snapshot *ret)
 {
@@ -150,7 +150,8 @@ static uint64_t proof_key(const struct td_pod_history *history)
 	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
 }
 
-/* Compares the request's proof with what TiCDC has said since. */
+/* Checks a DrainRequest that says Drained against TiCDC's later responses: the process must be the
+ * same, and still empty. */
 static void verify_proof(const struct td_observer *observer, struct td_pod_history *history,
 			 const struct td_process *process, struct td_clock *clock,
 			 struct td_drain_snapshot *ret)

@@ -36,11 +36,11 @@ struct td_observer {
 	char stuck_changefeeds[TD_TEXT_MAX];
 };
 
-/* stored: the latest known status of the template. */
+/* Builds observer->snapshot. stored is the latest known status of the template. */
 void td_observe(struct td_observer *observer, const struct td_kube_object *template,
 		const struct td_stored_status *stored, struct td_clock *clock);
 
-/* A pod that stays, and for which a request of the controller is open. NULL: there is none. */
+/* Returns a pod that is not terminating and has an open DrainRequest of the controller, or NULL. */
 const struct td_kube_object *td_find_drained_pod(const struct td_context *context);
 
 void td_observer_done(struct td_observer *observer);

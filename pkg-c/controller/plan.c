@@ -40,8 +40,9 @@ static enum priority priority_of(const struct td_snapshot *snapshot,
 	return pod->is_target ? PRIORITY_TARGET : PRIORITY_OUTDATED;
 }
 
-/* Among equals the highest ordinal goes first, as in a StatefulSet's update. Among broken pods the
- * lowest does, because a StatefulSet creates no pod behind a pod that is not Ready. */
+/* True if a is updated before b. At equal priority the highest ordinal goes first, as in a
+ * StatefulSet's update. Among broken pods the lowest goes first, because a StatefulSet creates no
+ * pod while a lower ordinal is not Ready. */
 static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a,
 			const struct td_pod_snapshot *b)
 {
@@ -128,8 +129,8 @@ static struct td_plan report_failed_check(const struct td_condition *check,
 	return plan;
 }
 
-/* Every action is planned here. It is withheld, and fresh results are requested, until the checks
- * and the caller's evidence are fresh. */
+/* Returns a plan with this action, but only if the prechecks are fresh and evidence_is_fresh is
+ * true. Otherwise the plan has no action, and asks for fresh results. Every action passes here. */
 static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
 			  const struct td_pod_snapshot *pod, enum td_action action,
 			  bool evidence_is_fresh)
@@ -236,7 +237,8 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 	return drain(snapshot, pod);
 }
 
-/* Rule 2: waits for no other pod, and reports a refusal before the other checks have ended. */
+/* Continues a replacement whose drain has begun (rule 2). It waits for no other pod, and reports a
+ * failed check without waiting for the remaining checks. */
 static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
 					 const struct td_pod_snapshot *pod)
 {
@@ -369,7 +371,8 @@ static const struct td_condition *find_injection_fault(const struct td_snapshot 
 	return admitted;
 }
 
-/* A pod that is briefly not Ready still matches, so it does not end a finished rollout. */
+/* Returns a pod that keeps the rollout from being Complete, or NULL. Once the rollout has finished,
+ * a pod that is briefly not Ready does not count. */
 static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *stuck = find_pod(snapshot, is_stuck);

@@ -17,7 +17,7 @@ enum td_action {
 
 /* Each situation has one released state and one message: see plan_text.c. */
 enum td_situation {
-	/* The release and the SidecarTemplate. */
+	/* The SidecarTemplate does not fit the release, or does not select the right pods. */
 	TD_SITUATION_RELEASE_STARTS,
 	TD_SITUATION_TEMPLATE_OUTDATED,
 	TD_SITUATION_CONFLICT,
@@ -27,7 +27,7 @@ enum td_situation {
 	TD_SITUATION_SIDECARS_UNSELECTED,
 	TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE,
 
-	/* The checks. */
+	/* The prechecks (prechecks.h) are still running, or have failed. */
 	TD_SITUATION_CHECKING,
 	TD_SITUATION_CHECK_UNANSWERED,
 	TD_SITUATION_CHECK_FAILED,
@@ -73,7 +73,7 @@ enum td_situation {
 	TD_SITUATION_COUNT
 };
 
-/* The conditions Ready and Stalled. */
+/* Which of the conditions Ready and Stalled is True. While progressing, neither is. */
 enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
 
 /* Its pointers are borrowed from the snapshot. */
@@ -88,24 +88,24 @@ struct td_plan {
 	enum td_pace pace;
 };
 
-/* The subject, which is the pod that the checks are about: the next pod to touch, or else the pod
- * whose dry run says most about new pods. NULL: there is no pod. The choice depends on no check,
- * so a result cannot change the subject and thereby discard itself. */
+/* Returns the "subject", which is the pod that the prechecks run for, or NULL if there is no pod.
+ * It is the next pod to update, or else the pod that best represents new pods. The choice depends
+ * on no check, so a result cannot change the subject and thereby invalidate itself. */
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);
 
-/* status.reason */
+/* Returns the value of status.reason. */
 const char *td_situation_reason(enum td_situation situation);
 enum td_health td_situation_health(enum td_situation situation);
 
 #define TD_PLAN_MESSAGE_MAX 2048
 
-/* status.message: what is the case, and what helps. */
+/* Writes status.message: the current situation, and what the user can do about it. */
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX]);
 
-/* status.pods and status.updated */
+/* Return the values of status.pods and status.updated. */
 int64_t td_count_pods(const struct td_snapshot *snapshot);
 int64_t td_count_updated(const struct td_snapshot *snapshot);
 

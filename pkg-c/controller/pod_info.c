@@ -103,7 +103,8 @@ static bool has_label(const struct td_pod_info *pod, const char *key, const char
 	return contains(pod->labels, TD_LABELS_MAX, hash_label(key, value));
 }
 
-/* Helm charts set the instance label, too, but to the name of their release. */
+/* True if TiDB Operator manages the pod for the TidbCluster of this name. The instance label alone
+ * is not enough, because Helm charts set it to the name of their release. */
 static bool is_of_tidb_cluster(const struct td_pod_info *pod, const char *name)
 {
 	return has_label(pod, "app.kubernetes.io/managed-by", "tidb-operator") &&

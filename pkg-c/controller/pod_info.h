@@ -23,20 +23,22 @@
 
 struct td_container_info {
 	uint64_t name;
-	/* -1: the kubelet has not reported on the container. */
+	/* The restart count, or -1 if the kubelet has not reported on the container. */
 	int64_t restarts;
 	/* True if the kubelet reports the container as waiting or terminated. */
 	bool is_down;
 };
 
-/* Each uint64_t is a td_hash_string(). An array ends at its first 0. */
+/* The cached view of a pod. Strings are stored as td_hash_string() hashes (uint64_t). Each array of
+ * hashes ends at its first 0. */
 struct td_pod_info {
 	/* The first member, so that td_pod_of() works on this struct, too. */
 	struct td_pod pod;
 
-	/* "": the pod has no such annotation. */
+	/* The annotation TD_MADE_WITH, or "" if the pod has none. */
 	char made_with[TD_MADE_WITH_MAX];
-	/* For example "container ticdc: ErrImagePull". "": it is Ready, or no cause is known. */
+	/* Why the pod is not Ready, such as "container ticdc: ErrImagePull". It is "" if the pod is
+	 * Ready, or if no cause is known. */
 	char not_ready_reason[TD_TEXT_MAX];
 	/* The name of the pod's owner; for a ReplicaSet, the name of its Deployment. */
 	uint64_t owner;
@@ -63,14 +65,15 @@ struct td_pod_info {
 void td_pod_info_from_json(const json_t *object, void *value);
 const struct td_pod_info *td_pod_info_of(const struct td_kube_object *object);
 
-/* NULL: the pod has no container of this name. */
+/* Returns the pod's container of this name, or NULL. */
 const struct td_container_info *td_pod_info_container(const struct td_pod_info *pod,
 						      const char *name);
 
 /* True if the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name owns the pod. */
 bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
 
-/* True if the pod has every entry of these arrays, which the functions below fill. */
+/* True if the pod has all of these labels, or pull Secrets. td_hash_labels() and
+ * td_hash_pull_secrets() build the arrays. */
 bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX]);
 bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
 				  const uint64_t secrets[TD_PULL_SECRETS_MAX]);
@@ -78,7 +81,7 @@ bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
 void td_hash_labels(json_t *labels, uint64_t into[TD_LABELS_MAX]);
 void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_MAX]);
 
-/* These read a whole pod, or a pod template. */
+/* These predicates take the JSON of a pod or of a pod template. */
 bool td_pod_opts_out(const json_t *object);
 bool td_pod_is_meant_to_end(const json_t *object);
 

@@ -10,7 +10,8 @@
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define FORMER_GRACE_PERIOD "drain.ticdc.dev/former-grace-period-seconds"
 
-/* The member of this name, borrowed. If the object has none, it gets empty. Takes empty. */
+/* Returns the object's member of this name, borrowed. If it is missing, `empty` is added under that
+ * name. Takes ownership of `empty`. */
 static json_t *ensure_member(json_t *object, const char *name, json_t *empty)
 {
 	if (td_json_get_path(object, name))
@@ -83,7 +84,8 @@ static json_t *template_from_workload(const json_t *workload, const char *pod_na
 	return template;
 }
 
-/* Takes template and owners. Policies may forbid pods without an owner, so the pod has owners. */
+/* Builds a pod from a pod template, and takes ownership of template and owners. The pod gets
+ * ownerReferences because admission policies may forbid pods without an owner. */
 static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 {
 	json_t *metadata = json_object();
@@ -93,7 +95,7 @@ static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 	/* Setting blockOwnerDeletion would need a permission on the owner. */
 	for (size_t i = 0; i < json_array_size(owners); i++)
 		(void)json_object_del(json_array_get(owners, i), "blockOwnerDeletion");
-	/* The old name is still in use. */
+	/* The old pod still exists, so the dry run needs another name. */
 	(void)json_object_set_new(metadata, "name", json_sprintf("%.200s-new", old_name));
 	(void)json_object_set(metadata, "labels", td_json_get_path(template, "metadata.labels"));
 	(void)json_object_set(metadata, "annotations",
@@ -183,7 +185,7 @@ json_t *td_eviction_new(const char *name, const char *uid)
 	return eviction;
 }
 
-/* The pod keeps its NAME/SPEC, and gets the template's IMAGE. */
+/* Returns the pod's made-with annotation (NAME/SPEC.IMAGE) with the template's IMAGE hash. */
 static json_t *made_with_new(const struct td_sidecartemplate *template,
 			     const struct td_pod_info *pod)
 {
@@ -195,7 +197,8 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 	return td_json_string(text);
 }
 
-/* A sidecar that is not running just starts with the new image: there is no restart to wait for. */
+/* Returns the value for the annotation TD_RENEWED. It is null if the sidecar is not running: that
+ * sidecar starts with the new image, so there is no restart to wait for. */
 static json_t *renewed_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)

@@ -16,12 +16,15 @@
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter);
 
-/* A control is a second dry run that differs from the first in one thing. It isolates a cause. */
+/* A "control", as in an experiment, is a second dry run whose pod differs from the first in one
+ * respect. It shows whether that difference causes the result. */
 enum td_control {
 	TD_CONTROL_NONE,
-	/* Is it the sidecar that the API server rejects? */
+	/* The pod opts out of the sidecar. This shows whether the API server rejects the
+	 * sidecar. */
 	TD_CONTROL_OPTED_OUT,
-	/* Is it for its labels that the webhook does not see the pod? */
+	/* The pod has the default label. This shows whether the webhook's selector misses the
+	 * pod. */
 	TD_CONTROL_DEFAULT_LABEL,
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);

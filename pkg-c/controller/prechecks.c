@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A refusal that needs confirmation is repeated after this time. */
+/* A rejected dry run that needs confirmation is sent again after this time. */
 #define CONFIRMATION_PERIOD_MS 2000
 /* A watch that has differed from the lists for this long is not trusted. */
 #define WATCH_LAG_MS 10000
@@ -32,7 +32,7 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* The owner_kinds of the check's struct td_check_demand. */
+/* Returns the value of td_check_demand.owner_kinds for this check. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;
@@ -75,7 +75,8 @@ static bool watch_matches(const struct td_prechecks *prechecks)
 	return check->result.kind == TD_RESULT_ANSWERED && versions == check->answer.versions;
 }
 
-/* True if a refusal does not count until it is repeated. A backoff would delay its report. */
+/* True if the API server has rejected the dry run of a new pod, and a second dry run must confirm
+ * that. The second is sent without backoff, so that the rejection is reported soon. */
 static bool awaits_confirmation(const struct check *check)
 {
 	return check->id == TD_CHECK_ADMISSION && check->prechecks->admission_is_unconfirmed &&
@@ -217,7 +218,8 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 			 int64_t now_ms, struct td_check_snapshot *ret)
 {
 	set_subject(prechecks, subject);
-	/* A key can return to an earlier value, and with it a result that was not evaluated. */
+	/* The inputs can change back to earlier values, which makes an old result valid again. So a
+	 * change of the key needs a new evaluation, too. */
 	if (!prechecks->is_evaluated ||
 	    prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
 		td_checks_evaluate(prechecks, now_ms);

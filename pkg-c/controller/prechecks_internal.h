@@ -20,10 +20,10 @@ struct check {
 	struct td_prechecks *prechecks;
 	enum td_check id;
 	struct td_check_result result;
-	/* The last answer: the response, or the error that counts as an answer. */
+	/* The check's last result: the response, or an error that counts as a result. */
 	struct payload answer;
 	struct td_error answer_err;
-	/* The last error that did not count as an answer, and whether such errors have lasted. */
+	/* The last error that did not count as a result, and whether such errors persist. */
 	struct td_error err;
 	bool err_lasts;
 
@@ -31,7 +31,8 @@ struct check {
 	struct td_queue_call call;
 	uint64_t sent_key;
 	int64_t sent_ms;
-	/* True if another request succeeded between this check's first error and this request. */
+	/* True if the API server has served another request since this check began to fail. Then
+	 * the errors are not caused by a general outage. */
 	bool api_server_works;
 	struct payload incoming;
 };
@@ -50,7 +51,7 @@ struct td_prechecks {
 	uint64_t spec_key;
 	int64_t spec_since_ms;
 	uint64_t pod_set_key;
-	/* Both "": there is no pod. */
+	/* The name and uid of the pod that the checks run for, or "" if there is no pod. */
 	char pod_name[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
 	uint64_t pod_key;
@@ -104,7 +105,7 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);
 bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first,
 			 enum td_check last, int64_t now_ms);
 
-/* True if the check has an answer for its present key, however old. */
+/* True if the check has a response for its current inputs, even if that response has expired. */
 bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id);
 
 /* ---- check_requests.c ---- */
@@ -117,7 +118,8 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 
 /* ---- check_findings.c ---- */
 
-/* Updates cache, workloads and owners_key. It must follow each new answer that cache borrows. */
+/* Updates cache, workloads and owners_key. Call it after each new response about the pods' owners,
+ * because the cache points into those responses. */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
 /* Recomputes each condition whose checks are valid. The others keep their last value. */

@@ -21,7 +21,8 @@ struct td_progress {
 
 void td_progress_done(struct td_progress *progress);
 
-/* changefeeds: all that should replicate, sorted by name. */
+/* Records the current checkpoints. changefeeds has all changefeeds that should replicate, sorted by
+ * name. */
 void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
 			    size_t count, int64_t now_ms, int64_t wall_ms);
 

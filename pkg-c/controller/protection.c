@@ -1,4 +1,5 @@
-/* Words the condition NewPodsProtected: a cause and a cure for each way to lose the protection. */
+/* Builds the condition NewPodsProtected, with a cause and a fix for each reason why a new pod would
+ * get no sidecar. */
 #include "controller/protection.h"
 
 #include "controller/cure.h"

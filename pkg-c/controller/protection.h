@@ -1,12 +1,13 @@
-/* Rule 4: would a new TiCDC pod get a sidecar, where it should? It should if pods have sidecars, or
- * if the mode is NewPods or AllPods. Pure. */
+/* Decides whether new TiCDC pods are protected, which means that they would get a sidecar (rule 4
+ * in docs/ARCHITECTURE.md). That is expected if running pods have sidecars, or if the mode is
+ * NewPods or AllPods. It does no I/O. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 
 #include "controller/snapshot.h"
 
 struct td_protection_input {
-	/* NULL: the release's SidecarTemplate does not exist. */
+	/* The current snapshot, or NULL if the release's SidecarTemplate does not exist. */
 	const struct td_snapshot *snapshot;
 	/* How many pods have an injected sidecar that no other SidecarTemplate would add again. */
 	size_t exposed_pods;

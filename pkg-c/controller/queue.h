@@ -1,8 +1,8 @@
-/* The controller's work queue, and its only way to the API server beside the watches.
+/* The controller's work queue. All its requests to the API server pass here, except the watches.
  *
  * Requests are sent only during a reconcile, and each takes a token from one bucket. When the
- * bucket is empty, reconciles are postponed. So no fault, also none of the controller's own, sends
- * more than the bucket's size, the requests of one reconcile, and two requests a second. */
+ * bucket is empty, reconciles are postponed. So even a bug in the controller cannot send more than
+ * two requests a second, after a burst of the bucket's size plus one reconcile. */
 #ifndef TD_CONTROLLER_QUEUE_H
 #define TD_CONTROLLER_QUEUE_H
 
@@ -25,7 +25,7 @@ struct td_queue {
 
 typedef void (*td_queue_item_fn)(json_t *item, void *userdata);
 
-/* Room for one request in flight. Starts zeroed. */
+/* The state of one request in flight. Starts zeroed. */
 struct td_queue_call {
 	struct td_queue *queue;
 	struct td_kube_call *call;
@@ -58,7 +58,7 @@ void td_queue_list(struct td_queue *queue, struct td_queue_call *call,
 
 bool td_queue_is_busy(const struct td_queue_call *call);
 
-/* No callback follows. The call need not be busy. */
+/* Cancels the request, if any is in flight. Its callback is not called. */
 void td_queue_cancel(struct td_queue_call *call);
 
 #endif

@@ -14,7 +14,8 @@
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define RESOURCE_MAX 254
 
-/* Parses "2", "0.1", "100m", "1Gi" or "1e3". NAN: the text is NULL or no quantity. */
+/* Parses a quantity such as "2", "0.1", "100m", "1Gi" or "1e3". Returns NAN if the text is NULL or
+ * malformed. */
 static double parse_quantity(const char *text)
 {
 	static const struct {
@@ -36,7 +37,7 @@ static double parse_quantity(const char *text)
 	return NAN;
 }
 
-/* Allows for rounding errors. False if either number is NAN. */
+/* True if amount does not exceed limit, apart from rounding errors. False if either is NAN. */
 static bool is_within(double amount, double limit)
 {
 	return amount <= limit * (1 + 1e-12);
@@ -52,7 +53,8 @@ static double read_amount(const json_t *object, const char *path, const char *re
 	return isnan(amount) ? 0 : amount;
 }
 
-/* A missing request defaults to the limit. Kubernetes does that in pods, but not in templates. */
+/* Returns a container's request or limit. A missing request defaults to the limit: Kubernetes fills
+ * that in for pods, but not for pod templates. */
 static double container_amount(const json_t *container, const char *path, const char *resource)
 {
 	bool is_set = td_json_get_map_value(container, path, resource) != NULL;
@@ -81,7 +83,7 @@ static double containers_amount(const json_t *pod, const char *path, const char 
 	return fmax(peak, running);
 }
 
-/* Pod-level resources stand for all containers together. */
+/* Returns a pod's request or limit. Pod-level resources take precedence over the containers'. */
 static double pod_amount(const json_t *pod, const char *path, const char *resource)
 {
 	double amount = read_amount(td_json_get_path(pod, "spec"), path, resource);
@@ -94,7 +96,7 @@ static bool has_prefix(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* name: as in a quota, such as "pods", "memory" or "limits.cpu". */
+/* Returns how much the pod uses of a quota's resource, such as "pods", "memory" or "limits.cpu". */
 static double pod_usage(const json_t *pod, const char *name)
 {
 	bool is_limit = has_prefix(name, "limits.");
@@ -137,7 +139,7 @@ static const char *after(const char *text, const char *heading)
 	return found ? found + strlen(heading) : "";
 }
 
-/* NAN: the list does not have the resource. */
+/* Returns the quantity of a resource in a list such as "cpu=1,pods=1", or NAN if it is missing. */
 static double find_amount(const char *list, const char *wanted)
 {
 	char resource[RESOURCE_MAX];
@@ -164,7 +166,8 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 		double limit = find_amount(after(text, ", limited: "), resource);
 		double freed = pod_usage(old_pod, resource);
 
-		/* If less is used than the old pod has, the quota's scope excludes that pod. */
+		/* If the quota's usage is less than the old pod's, the quota does not count that
+		 * pod, and deleting it frees nothing. */
 		if (!is_within(freed, used) || !is_within(used - freed + requested, limit))
 			return false;
 	}
@@ -216,7 +219,8 @@ static bool has_string(const json_t *array, const char *wanted)
 	return false;
 }
 
-/* expression: of a scopeSelector. NULL stands for the operator Exists. */
+/* True if the PriorityClass matches this expression of a scopeSelector. A NULL expression acts as
+ * the operator Exists. */
 static bool matches_priority_class(const json_t *expression, const char *priority_class)
 {
 	bool is_listed = has_string(td_json_get_path(expression, "values"), priority_class);
@@ -230,7 +234,8 @@ static bool matches_priority_class(const json_t *expression, const char *priorit
 	return priority_class[0] != '\0';
 }
 
-/* Scopes that are not known here match, so that their quotas are checked. */
+/* True if the pod is in this scope of a quota. An unknown scope matches, so that its quota is
+ * checked. */
 static bool matches_scope(const char *scope, const json_t *expression, const json_t *pod,
 			  const char *priority_class)
 {

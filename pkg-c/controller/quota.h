@@ -7,8 +7,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* True if the error text is about an exceeded quota, and all that it names fits once the old pod
- * is gone. A text that is malformed or truncated does not fit. */
+/* True if the error is an "exceeded quota", and every resource that it names has room once the old
+ * pod is gone. False if the text is malformed or truncated. */
 bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod);
 
 /* The API server's error names only one quota, so the others are checked with this. Returns the

@@ -8,8 +8,9 @@
 
 #include <stdlib.h>
 
-/* The controller helps a pod before the third sidecar does. All sidecars have their password from
- * one Secret, so only the controller may have a different password. */
+/* Daemons take turns to start a remote drain, and the controller's turn comes before the third
+ * sidecar's. All sidecars share one TiCDC password, so if TiCDC rejects it, only the controller may
+ * still succeed. */
 #define HELPER_RANK_MAX 2
 
 struct process {
@@ -51,8 +52,8 @@ static const char *getenv_or_empty(const char *name)
 
 bool td_controller_start(const struct td_daemon_args *args, struct td_error *err)
 {
-	/* These are not options, because the image of an older release would not start with them.
-	 */
+	/* These settings are environment variables, because the image of an older release would not
+	 * start with an unknown option. */
 	const char *made_with = getenv_or_empty("TICDC_DRAIN_TEMPLATE");
 	const char *token_file = getenv_or_empty("TICDC_DRAIN_SIDECAR_TOKEN");
 	struct process *process = td_alloc(sizeof(*process));

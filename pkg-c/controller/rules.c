@@ -1,7 +1,8 @@
 /* The rollout's safety rules. docs/ARCHITECTURE.md has them in words, with the same numbers. */
 #include "controller/rules.h"
 
-/* Within this time, any other live capture responds or becomes coordinator. */
+/* If TiCDC has had no coordinator for this long, no other capture is left that could become
+ * coordinator. */
 #define LEADERLESS_MS 10000
 
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
@@ -16,8 +17,8 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 		return TD_NEED_NEW_POD;
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
 		return TD_NEED_IMAGE;
-	/* The client that has changed this pod's image would change that of each replacement, too.
-	 */
+	/* If another client has changed this pod's image, it would change the replacement's image,
+	 * too. So the pod is not replaced. */
 	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
 }
 
@@ -121,7 +122,8 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 					     const struct td_pod_snapshot *pod)
 {
-	/* The budget comes last: its message advises a deletion, which needs all others to pass. */
+	/* EvictionAllowed comes last: its message suggests deleting the pod, which is safe only if
+	 * all other checks pass. */
 	static const enum td_condition_type required[] = {
 		TD_CONDITION_POD_RECREATED,	  TD_CONDITION_POD_ADMITTED,
 		TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_PODS_FOUND,
@@ -189,7 +191,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		/* A pod with a known cause makes the better message. */
+		/* Prefer a pod that is stuck for a known reason, because the status can name that
+		 * reason. */
 		if (holds_back(snapshot, pod, next) && (!found || pod->stuck_reason[0]))
 			found = pod;
 	}

@@ -10,7 +10,8 @@
 
 enum td_need { TD_NEED_NOTHING, TD_NEED_IMAGE, TD_NEED_NEW_POD };
 
-/* What must happen to the pod. Look needs what AllPods would, and does none of it. */
+/* Returns what the pod needs to match the SidecarTemplate. The mode Look gets the same result as
+ * AllPods, although it never acts on it. */
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod);
 
 /* True if the pod has not been Ready for a while, on a node that works. */
@@ -30,8 +31,8 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 /* True if every check has a result that is fresh enough for an action. */
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
-/* True if this failed check only means that a new pod would be created without the right sidecar.
- */
+/* True if this failed check only means that a new pod would not get the right sidecar. The pod
+ * itself would be created. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
 /* The failed check that forbids replacing the pod. NULL: none of the valid results does. */

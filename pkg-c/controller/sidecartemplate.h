@@ -93,10 +93,11 @@ struct td_sidecartemplate {
 	char reason[24];
 	char pod[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
-	/* True if the refusal mark is set: real pods are created without a sidecar. */
+	/* True if status.sidecarRefusedGeneration names this generation: the API server rejects the
+	 * sidecar, so new pods are created without it. */
 	bool sidecar_refused;
 
-	/* Of the stored conditions, whatever generation they describe. */
+	/* The last transition of each stored condition, whatever generation it describes. */
 	struct td_last_transition last_transition[TD_CONDITION_COUNT];
 };
 

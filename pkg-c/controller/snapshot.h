@@ -1,5 +1,6 @@
-/* Everything that a decision is made of: the input of rules.h and plan.h. observe.c fills it in for
- * each reconcile. It has no history and no timers, so a test can write any situation down. */
+/* The snapshot is the whole input of the rollout's decision (rules.h and plan.h). observe.c builds
+ * it for each reconcile. It has no history and no timers, so a test can describe any situation as
+ * plain data. */
 #ifndef TD_CONTROLLER_SNAPSHOT_H
 #define TD_CONTROLLER_SNAPSHOT_H
 
@@ -95,8 +96,8 @@ struct td_pod_snapshot {
 	bool image_update_pending;
 	/* Why the image cannot be changed in place. "": it can, as far as is known. */
 	const char *image_refusal;
-	/* True if the pod has had the template's sidecar, and another client has changed its image.
-	 */
+	/* True if the pod got the template's sidecar, and another client has since changed that
+	 * sidecar's image. */
 	bool image_was_changed;
 
 	struct td_drain_snapshot drain;
@@ -112,14 +113,14 @@ struct td_pod_snapshot {
 
 /* What the API server has said about the subject pod, for this generation and this set of pods. */
 struct td_check_snapshot {
-	/* NULL: the checks behind that condition have no valid result. */
+	/* Each condition, or NULL if the checks behind it have no valid result. */
 	const struct td_condition *conditions[TD_CONDITION_COUNT];
 	/* True if every check has a valid result. */
 	bool complete;
 	/* The age of the oldest result that guards an action. A result from before the controller's
 	 * last action counts as very old. */
 	int64_t age_ms;
-	/* True if a LIST has shown the same pods as the watch, and how long ago that was. */
+	/* True if a LIST has shown the same pods as the watch. watch_age_ms is that LIST's age. */
 	bool watch_matches;
 	/* True if the LISTs have differed from the watch for a while. */
 	bool watch_lags;
@@ -138,7 +139,7 @@ struct td_ticdc_snapshot {
 	/* True if TiCDC was asked since the pods last changed. */
 	bool surveyed;
 	int64_t age_ms;
-	/* How long TiCDC has had no coordinator and no candidate. -1: it has either. */
+	/* How long TiCDC has had neither a coordinator nor a candidate for it, or -1. */
 	int64_t leaderless_ms;
 	/* Changefeeds that replicated before the last replacement and have not moved since. "":
 	 * none. */
@@ -150,7 +151,7 @@ struct td_ticdc_snapshot {
 
 struct td_snapshot {
 	enum td_rollout_mode mode;
-	/* spec.rolloutOnly */
+	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	const char *only;
 	const char *selector;
 	/* True if the SidecarTemplate is of this controller's version. */
@@ -162,7 +163,8 @@ struct td_snapshot {
 	bool watch_is_stale;
 	/* True if the stored status says Ready for this generation. */
 	bool was_ready;
-	/* True if the refusal mark is stored, so that a new pod is admitted without a sidecar. */
+	/* True if the stored status says that the API server rejects the sidecar. New pods are then
+	 * created without it. */
 	bool sidecar_is_left_out;
 
 	const struct td_pod_snapshot *pods;
@@ -171,13 +173,14 @@ struct td_snapshot {
 	int64_t expected;
 	/* True if there have been too few pods for a minute. */
 	bool missing_overdue;
-	/* True if a dry-run DrainRequest has not ended for too long. */
+	/* True if a dry-run DrainRequest has been open for too long. */
 	bool dry_drain_overdue;
 
-	/* The pod that has left and whose replacement has not come. Both "": none. */
+	/* The name and uid of the pod that is terminating or gone, and whose replacement does not
+	 * exist yet. Both are "" if there is none. */
 	const char *replaced_pod;
 	const char *replaced_uid;
-	/* How often in a row a replacement did not match the SidecarTemplate either. */
+	/* The number of replacements in a row whose new pod still did not match the template. */
 	unsigned futile_replacements;
 	bool futile_backoff_over;
 	/* True if no action is in flight, and the backoff after the last action is over. */

@@ -97,7 +97,8 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 
 /* ---- composing ---- */
 
-/* The refusal mark stays as it is while the dry run has no result. */
+/* True if the API server rejects the sidecar. While the dry run has no result, the stored value is
+ * kept. */
 static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 			       const struct td_stored_status *stored)
 {
@@ -138,7 +139,8 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
-	/* status.pod names the awaited pod first, because a new controller reads it from there. */
+	/* While the rollout waits for a replacement, status.pod names the replaced pod, because a
+	 * new controller restores its ledger from there. */
 	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE &&
 	    plan->pace == TD_PACE_WAITING) {
 		ret->pod = snapshot->replaced_pod;
@@ -269,14 +271,15 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 		td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
 }
 
-/* True if the status may be written only after a list has confirmed the watch, which is old after
- * an outage. A failed check or a drain needs no list, because its own evidence expires. */
+/* True if the status may be written only after a LIST has confirmed the pod watch, which can be
+ * stale after an outage. The status of a failed check or a drain needs no LIST, because its own
+ * evidence expires. */
 static bool needs_pod_list(const struct td_status_writer *writer, const struct td_plan *plan,
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* Another controller may have overwritten this state because it knows better. */
+	/* Another controller may have overwritten this state because it has newer data. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

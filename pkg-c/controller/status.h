@@ -2,8 +2,7 @@
  * stall.
  *
  * Each write names the resourceVersion that it was decided on, so a late write never replaces a
- * newer status. Another controller's status is overwritten only with backoff.
- */
+ * newer status. A status that another controller has written is overwritten only with backoff. */
 #ifndef TD_CONTROLLER_STATUS_H
 #define TD_CONTROLLER_STATUS_H
 
@@ -20,7 +19,7 @@ struct td_stored_status {
 	bool is_ready;
 	bool is_complete;
 	bool is_draining;
-	/* True if, in this state, status.pod is the pod that is being replaced. */
+	/* True if status.reason shows that status.pod is the pod being replaced. */
 	bool names_target;
 	unsigned futile_replacements;
 };
@@ -38,7 +37,7 @@ struct td_status_report {
 	int64_t replaced;
 };
 
-/* Keys of a status, to tell whether another status differs from it. */
+/* Hashes of a status, which show whether another status differs from it. */
 struct td_status_summary {
 	/* Identifies all of the status. 0: there is none. */
 	uint64_t key;
@@ -88,7 +87,7 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 						const struct td_kube_object *template);
 
 enum td_status_sync {
-	/* The object has had this status, so the plan's action may follow. */
+	/* This status has been stored, so the plan's action may follow. */
 	TD_STATUS_WRITTEN,
 	TD_STATUS_PENDING,
 	/* The status is not written until a list of the pods has confirmed the watch. */

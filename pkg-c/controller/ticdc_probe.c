@@ -25,10 +25,11 @@ static const int64_t load_periods_ms[] = {[TD_PACE_IDLE] = 240000,
 					  [TD_PACE_DRAINING] = 10000,
 					  [TD_PACE_ACTING] = 1500};
 
-/* A TiCDC process that a survey asks. An outsider is a capture that runs in none of the pods. */
+/* A TiCDC process whose status a survey requests. */
 struct member {
 	struct td_ticdc_probe *probe;
-	/* "": the member is an outsider. */
+	/* The uid of the process's pod, or "" for a capture that runs in none of the selected
+	 * pods. */
 	char pod_uid[TD_UID_MAX];
 	bool is_subject;
 	bool is_terminating;
@@ -40,7 +41,7 @@ struct member {
 struct survey {
 	uint64_t key;
 	int64_t sent_ms;
-	/* NULL: this survey has not been started. */
+	/* The processes of this survey, or NULL if it has not been started. */
 	struct member *members;
 	size_t member_count;
 	/* TiCDC's list of captures. NULL: that request has failed. */
@@ -64,7 +65,8 @@ struct td_ticdc_probe {
 	/* When the last survey ended. */
 	int64_t survey_ms;
 	struct td_streak leaderless;
-	/* The outsiders of the last list, because there is no list without a coordinator. */
+	/* The addresses of captures that run in none of the selected pods. They are kept from the
+	 * last list of captures, because TiCDC returns no list while it has no coordinator. */
 	char outsiders[OUTSIDERS_MAX][TD_ADDRESS_MAX];
 	size_t outsider_count;
 	struct td_progress progress;
@@ -78,7 +80,7 @@ struct td_ticdc_probe {
 	char load_error[TD_TEXT_MAX];
 };
 
-/* The name and the address that a peer points to. */
+/* A TiCDC endpoint, with the storage for its name and address. */
 struct endpoint {
 	char name[TD_ADDRESS_MAX];
 	char address[TD_ADDRESS_MAX];
@@ -90,7 +92,7 @@ static int64_t now_of(const struct td_ticdc_probe *probe)
 	return td_loop_now_ms(probe->queue->context->loop);
 }
 
-/* False if the pod has no address. */
+/* Fills in the endpoint of the pod's TiCDC. Returns false if the pod has no address. */
 static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *pod,
 			  struct endpoint *ret)
 {
@@ -259,7 +261,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	count_response(probe);
 }
 
-/* peer NULL: the member has no address. */
+/* Adds a process to the running survey, and requests its status. peer is NULL if the process has no
+ * address. */
 static struct member *add_member(struct td_ticdc_probe *probe, const struct td_ticdc_endpoint *peer)
 {
 	struct member *member = &probe->running.members[probe->running.member_count++];

@@ -18,22 +18,25 @@ struct td_ticdc_probe *td_ticdc_probe_free(struct td_ticdc_probe *probe);
 /* The process of one pod, in the last survey. */
 struct td_process {
 	enum td_process_state state;
-	/* "": it has not answered, or has no ID yet. Borrowed until the next survey ends. */
+	/* The capture ID, or "" if the process has not responded or has no ID yet. It is borrowed
+	 * until the next survey ends. */
 	const char *id;
 	int64_t asked_ms;
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
 
-/* Fills in load and load_age_ms, if the load was read for the proof of this key. */
+/* Fills in ret->load and ret->load_age_ms, if the process's work was read after the finished drain
+ * that proof_key identifies. */
 void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,
 			 struct td_drain_snapshot *ret);
 
 /* What the next results are wanted for. */
 struct td_probe_scope {
 	const struct td_snapshot *snapshot;
-	/* NULL: there is no pod. */
+	/* The pod that the checks run for, or NULL if there is no pod. */
 	const struct td_pod_snapshot *subject;
-	/* Changes whenever the subject, its drain or any pod's process may have. */
+	/* A hash that changes with the subject or its drain, and whenever the TiCDC process of any
+	 * pod may have changed. */
 	uint64_t survey_key;
 	/* Identifies the subject's finished drain. 0: there is none. */
 	uint64_t proof_key;
@@ -42,8 +45,8 @@ struct td_probe_scope {
 
 enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATION_FOUND };
 
-/* Fills in all of *ret that is not about changefeeds. Returns whether another capture than the
- * subject's takes work. */
+/* Fills in the members of *ret that are not about changefeeds. Returns whether another capture can
+ * take the work of the subject pod. */
 enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					  const struct td_probe_scope *scope, int64_t now_ms,
 					  struct td_ticdc_snapshot *ret);

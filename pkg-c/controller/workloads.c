@@ -21,7 +21,7 @@ const struct td_kube_resource td_operator_clusters = {"core.pingcap.com", "v1alp
 
 /* ---- whether a workload is TiCDC's ---- */
 
-/* In ascending order of certainty. */
+/* Whether a workload's pods match the selector, in ascending order of certainty. */
 enum match {
 	MATCH_NO,
 	/* The selector has a label that TiDB Operator may add, such as the cluster's ID. */
@@ -55,7 +55,8 @@ static json_t *group_pod_labels_new(const json_t *group)
 	return labels;
 }
 
-/* term: a selector from this term on. if_absent: the result if the labels lack the term's key. */
+/* Matches the labels against the first "key=value" of the selector text `term`. Returns if_absent
+ * if the labels lack that key. */
 static enum match match_term(const json_t *labels, const char *term, enum match if_absent)
 {
 	char key[318];
@@ -116,7 +117,7 @@ static enum match match(const json_t *workload, enum td_workload_kind kind,
 
 /* ---- the cache ---- */
 
-/* -1: the workload has no valid number. */
+/* Returns spec.replicas, which defaults to 1, or -1 if it is invalid. */
 static int64_t read_replicas(const json_t *workload)
 {
 	int64_t replicas = 1;
@@ -201,7 +202,8 @@ static void add_workload(struct td_workloads *summary, const json_t *workload,
 	}
 }
 
-/* Adds the workloads that match to exactly this degree. False: there are none. */
+/* Adds the workloads whose match equals `degree` to the summary. Returns false if there are
+ * none. */
 static bool add_matching(struct td_workloads *summary, const struct td_workload_cache *cache,
 			 const struct td_workload_filter *filter, enum match degree)
 {
@@ -243,7 +245,8 @@ const char *td_workloads_cluster_name(const struct td_workload_cache *cache,
 
 /* ---- the pods of a TiCDCGroup ---- */
 
-/* The operator uses the group's resources as both requests and limits. */
+/* Builds the TiCDC container of a TiCDCGroup's pod. It sets only limits, because the operator uses
+ * the group's resources as both requests and limits. */
 static json_t *group_container_new(const json_t *group)
 {
 	const char *image =
@@ -277,7 +280,8 @@ json_t *td_workloads_group_template_new(const json_t *group, const char *selecto
 	(void)json_object_update_recursive(template, overlay);
 	(void)json_object_set_new(td_json_get_path(template, "spec"), "containers",
 				  json_pack("[o]", container));
-	/* These entries may be incomplete, because they are merged into the operator's own. */
+	/* The overlay's init containers may be incomplete, because the operator merges them into
+	 * its own. So they are left out. */
 	(void)json_object_del(td_json_get_path(template, "spec"), "initContainers");
 	return template;
 }

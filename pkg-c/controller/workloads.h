@@ -65,8 +65,9 @@ json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const
  * the selector has a label whose value only the operator knows. */
 json_t *td_workloads_group_template_new(const json_t *group, const char *selector);
 
-/* The workload from whose current pod template this pod would be replaced, borrowed from the
- * cache. NULL: it is not known, or it holds its update back. Then the pod is the best guess. */
+/* Returns the workload whose current pod template this pod's replacement would get, borrowed from
+ * the cache. Returns NULL if the owner is unknown, is paused, or keeps the pod below a partition.
+ * Then the pod itself is the best model of its replacement. */
 const json_t *td_workloads_owner(const struct td_workload_cache *cache, const json_t *pod);
 
 #endif

@@ -15,7 +15,7 @@
 #define FIRST_TIMEOUT_MS 3000
 /* A core that is woken this late was suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-/* The remote drain of a terminating pod considers other drained pods only for this long. */
+/* A remote drain of a terminating pod waits at most this long for other drained pods to stop. */
 #define REMOTE_WAIT_MS 10000
 /* After this many errors in a row, or one timeout, requests switch between the local process and a
  * peer. */
@@ -216,8 +216,8 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	core->initial_known = true;
 }
 
-/* True if the local pod may be able to outlast a drained terminating pod. A remote pod cannot for
- * long: its hook gives up after a minute, whatever its grace period is. */
+/* True if the pod has time to wait until another drained pod has stopped. A pod in a remote drain
+ * has little time: its preStop hook gives up after a minute, whatever its grace period is. */
 static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
@@ -244,16 +244,17 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
 }
 
-/* True if this response may come from a TiCDC whose drain API only counts calls: it returns 0, and
- * 10 on every tenth call. While the family is unknown, such a 10 does not end a run of zeros. */
+/* True if this response may come from a TiCDC build whose drain API is a stub: it returns 0, and 10
+ * on every tenth call. While the family is unknown, such a 10 is treated like a 0. */
 static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
 	       remaining == (core->remaining ? 0 : 10);
 }
 
-/* True if the last drain response suggests that TiCDC is not draining the local capture. TiCDC
- * returns 1 while its slot is taken. In a running drain it returns the larger of the two counts. */
+/* True if the last drain response suggests that another capture holds TiCDC's drain slot. In that
+ * case TiCDC returns 1. During a real drain it returns the number of maintainers or of dispatchers,
+ * whichever is larger. */
 static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
@@ -263,7 +264,8 @@ static bool is_slot_taken(const struct td_core *core)
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
 }
 
-/* True if this drain response shows progress. A rise from 1 means that the drain has begun. */
+/* True if this drain response shows progress. TiCDC returns 1 while its drain slot is taken, so a
+ * rise from 1 means that the drain has begun. */
 static bool is_progress(const struct td_core *core, int64_t remaining)
 {
 	return core->remaining < 0 || remaining < core->remaining ||
@@ -284,7 +286,7 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	if (is_progress(core, remaining))
 		note_progress(core);
 	else if (remaining > core->remaining)
-		/* TiCDC counts work again that it had forgotten, so it may move that work. */
+		/* TiCDC's count has risen, so it may now move work that seemed unmovable. */
 		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
@@ -307,8 +309,8 @@ static void store_moves(struct td_core *core, const struct td_response *response
 	}
 }
 
-/* While this sidecar is cut off, the silence of a remote process says nothing about that process.
- */
+/* While this sidecar's own network is down, failed requests say nothing about a remote process. So
+ * the time for which that process has been unresponsive starts again. */
 static void store_network(struct td_core *core, bool connected)
 {
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
@@ -380,8 +382,8 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 	core->via_peer = !poll->via_peer;
 }
 
-/* Handles "no leader" from the local process. It has reached etcd, so a peer would not know
- * better. */
+/* Handles the error "no leader" from the local process. That process has reached etcd, so a retry
+ * through a peer would get the same error. */
 static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
 	poll->strikes = 0;
@@ -414,8 +416,8 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 	core->events++;
 	poll->in_flight = false;
 	if (poll->sent_event == 0)
-		/* A request is void if it was sent for another drain or process, or before a
-		 * suspension. */
+		/* Ignore the response: its request was sent for another drain or process, or before
+		 * the machine was suspended. */
 		return;
 	if (!error && returns_status(response->kind)) {
 		if (!response->status.id[0]) {

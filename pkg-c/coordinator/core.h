@@ -42,17 +42,18 @@ enum td_core_state {
 	TD_STATE_ASKING,
 	/* Work is moving to the peers. */
 	TD_STATE_MOVING,
-	/* The process was read as empty, and the proof is not complete. */
+	/* The last read found no work in the process, but that does not yet prove it empty. */
 	TD_STATE_PROVING,
-	/* A valid proof exists. */
+	/* The capture is proven empty (proof.h), and that proof has not expired. */
 	TD_STATE_EMPTY,
 	/* The process keeps running after its drain, so the drain request is repeated. */
 	TD_STATE_DRAINED,
 	/* TiCDC cannot drain. The movable work moves just before the pod stops. */
 	TD_STATE_HANDING_OFF,
 
-	/* The terminal states follow. They send no requests, except about a remote pod that has not
-	 * stopped yet. All but DryRun release a hook without a proof. */
+	/* The remaining states are terminal. They send no requests, except about a remote pod that
+	 * has not stopped yet. All but DryRun release the preStop hook although the capture is not
+	 * proven empty. */
 
 	/* The dry run has its result. */
 	TD_STATE_DRY_RUN,
@@ -131,7 +132,8 @@ struct td_request {
 	enum td_family family;
 	/* Send the request to a peer: the local process hangs or cannot reach the coordinator. */
 	bool via_peer;
-	/* For MOVE: the round of the hand-off, or 0. No table is moved twice in one round. */
+	/* For MOVE: the number of the round (struct td_hand_off), or 0 outside a hand-off. No table
+	 * is moved twice in one round. */
 	unsigned round;
 };
 
@@ -165,7 +167,7 @@ struct td_peers {
 
 /* The result of a direct probe of all peers. If both fields are false, all peers are lost. */
 struct td_peer_probe {
-	/* A peer responds and is not draining, or cannot be judged. */
+	/* A peer responds and is not draining, or the probe cannot tell whether it is alive. */
 	bool alive;
 	/* A capture may come soon: its pod is new, is being replaced, or was drained. */
 	bool starting;
@@ -173,7 +175,8 @@ struct td_peer_probe {
 
 struct td_response {
 	enum td_request_kind kind;
-	/* NULL on success. Otherwise the message, and only the next three fields are valid. */
+	/* NULL on success. Otherwise the error message, and of the fields below only refused,
+	 * unknown_capture and no_leader are valid. */
 	const char *error;
 	/* The port refused the connection. */
 	bool refused;
@@ -198,7 +201,7 @@ struct td_response {
 	bool unmovable;
 	/* For MOVE: TiCDC has accepted at least one move. */
 	bool moved;
-	/* For MOVE: the pass has reached the last table. */
+	/* For MOVE: this pass over the remaining tables has reached the last table. */
 	bool covers_all;
 	/* The result of PEERS. */
 	struct td_peer_probe probe;
@@ -224,7 +227,8 @@ struct td_peer_loss {
 	int64_t work_left_ms;
 };
 
-/* The progress of a hand-off. A round requests one move of each table of the local process. */
+/* The progress of a hand-off, in which the sidecar itself moves the tables of a capture that TiCDC
+ * cannot drain. Each round requests one move for each table of the local process. */
 struct td_hand_off {
 	/* The desired.since_ms of the drain that this hand-off belongs to. */
 	int64_t desired_since_ms;
@@ -250,7 +254,8 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN. */
 	int64_t sent_ms;
-	/* The event at which it was last sent. 0 makes a late response void. */
+	/* The logical time (td_core.events) at which the request was last sent. If this is 0, a
+	 * response that still arrives is ignored. */
 	uint64_t sent_event;
 	/* When the last successful request was sent, or 0. */
 	int64_t fresh_ms;
@@ -261,7 +266,7 @@ struct td_poll {
 	int64_t failing_ms;
 	/* When a request last failed. */
 	int64_t failed_ms;
-	/* Failures in a row on the current route. */
+	/* Failures in a row on the current route, which is the local process or a peer. */
 	unsigned strikes;
 	/* The last request went to a peer. */
 	bool via_peer;
@@ -278,7 +283,7 @@ struct td_core {
 
 	/* A logical clock. It orders requests, responses and states within a millisecond. */
 	uint64_t events;
-	/* The event at which the current state began. */
+	/* The logical time (events) at which the current state began. */
 	uint64_t entered_event;
 	struct td_poll polls[TD_REQUEST_COUNT];
 	/* The next requests to TiCDC's coordinator go through a peer. */
@@ -293,11 +298,12 @@ struct td_core {
 	/* The most work that the process has held in this drain. */
 	struct td_work_counts initial;
 	bool initial_known;
-	/* When the last request was sent that the process responded to, or INT64_MIN. */
+	/* The send time of the last request that the process responded to, or INT64_MIN. */
 	int64_t responded_ms;
-	/* When the last request was sent whose connection was refused, or INT64_MIN. */
+	/* The send time of the last request whose connection was refused, or INT64_MIN. */
 	int64_t refused_ms;
-	/* Other captures may use the local event broker. True until the process denies it. */
+	/* Other captures may read from the local event broker. This is assumed until the process
+	 * reports otherwise. */
 	bool shares_data;
 
 	/* ---- the last responses of TiCDC's coordinator ---- */
@@ -308,12 +314,13 @@ struct td_core {
 	char family_of[TD_ID_MAX];
 	/* The last response to the drain request, or -1. */
 	int64_t remaining;
-	/* The current coordinator has returned more than 1, so the local capture has its slot. */
+	/* The current coordinator has reported more than 1 unit of remaining work. That shows that
+	 * the local capture holds TiCDC's only drain slot. */
 	bool has_slot;
 
 	/* ---- history ---- */
 
-	/* When remaining or the counts last fell. */
+	/* When the drain last made progress: TiCDC's count or the local work counts fell. */
 	int64_t progress_ms;
 	/* When another terminating pod last disappeared, or INT64_MIN. */
 	int64_t peer_gone_ms;
@@ -336,7 +343,7 @@ struct td_core {
 	int64_t no_destination_ms;
 	/* Since when TiCDC has no coordinator. */
 	int64_t no_coordinator_ms;
-	/* Since when the drain request returns 0. */
+	/* Since when TiCDC responds to the drain request that no work remains. */
 	int64_t zero_ms;
 	/* Since when the drain response suggests that another capture has the drain slot. */
 	int64_t blocked_ms;
@@ -347,17 +354,21 @@ struct td_core {
 
 	/* Since when every read of the process was empty, or INT64_MAX. */
 	int64_t empty_ms;
-	/* The event broker's gauge has fallen since empty_ms, so it is current. */
+	/* True if the count of event broker entries has fallen since empty_ms. That shows that
+	 * TiCDC has refreshed this gauge. */
 	bool broker_fell;
-	/* The event from which the reads suffice and only TiCDC's 0 is missing, or 0. */
+	/* The logical time (events) at which the empty reads became sufficient for a proof, or 0.
+	 * The proof still needs a later drain request to return "no work remains". */
 	uint64_t settled_event;
-	/* Since when one coordinator has returned 0 and no error, or INT64_MAX. */
+	/* Since when the same coordinator has responded to every drain request that no work
+	 * remains, or INT64_MAX. */
 	int64_t first_zero_ms;
-	/* The time of the older evidence of the last proof, or INT64_MIN. */
+	/* When the older half of the last proof was obtained (the empty read, or TiCDC's
+	 * confirmation), or INT64_MIN. */
 	int64_t proof_ms;
 };
 
-/* What a restarted sidecar cannot learn from TiCDC again. {0} is an empty snapshot. */
+/* The state that a restarted sidecar cannot get from TiCDC again. {0} is an empty snapshot. */
 struct td_core_snapshot {
 	char capture[TD_ID_MAX];
 	/* When the process last responded, or 0. */
@@ -371,7 +382,7 @@ struct td_core_snapshot {
 	struct td_hand_off hand_off;
 };
 
-/* snapshot may be NULL. */
+/* Initializes the core. snapshot is the state from before a restart of the sidecar, or NULL. */
 void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms);
 void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret);
 
@@ -394,7 +405,7 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 /* Returns when td_core_next_request is due without a new input, or INT64_MAX for never. */
 int64_t td_core_wake_ms(const struct td_core *core);
 
-/* True if the last read of the process found no work. That is not a proof. */
+/* True if the last read of the process found no work. That alone does not prove it empty. */
 bool td_core_looks_empty(const struct td_core *core);
 
 /* True if the gate may open now: the hook waits, and the proof has not expired. */

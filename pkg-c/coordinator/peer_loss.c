@@ -1,5 +1,5 @@
-/* Tracks for how long all peers have been lost. In the worst case the drain ends after QUIET_MS
- * until the first probe, TD_PROBE_MS for its response, LOST_MS, and two more probes. */
+/* Tracks for how long all other captures have been lost. The drain then ends after at most the sum
+ * of QUIET_MS, TD_PROBE_MS, LOST_MS and the time for two more probes. */
 #include "coordinator/peer_loss.h"
 
 #include "coordinator/polling.h"
@@ -12,11 +12,13 @@
 /* The loss must last this long. In this time the kubelet can restart a container, and a deleted
  * pod's successor can appear. */
 #define LOST_MS 12000
-/* The loss must last only this long if TiCDC reports that no capture is a candidate for leader. */
+/* This shorter time replaces LOST_MS if TiCDC also reports that it has no coordinator. */
 #define LEADERLESS_MS 4000
-/* An empty capture gets the time for a proof that needs no coordinator. */
+/* The loss must last this long if the capture looks empty, so that td_proof_by_duration() can
+ * succeed first. */
 #define PROVING_MS 14000
-/* Work that left this recently has gone to a peer that may be alive behind a hung HTTP server. */
+/* If work has left within this time, a peer has taken it. That peer may be alive although its HTTP
+ * server hangs. */
 #define WORK_LEFT_MS 5000
 
 void td_peer_loss_reset(struct td_core *core)
@@ -40,8 +42,8 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* A capture that can still coordinate replicates meanwhile, so it can wait for a newcomer.
-	 */
+	/* A capture that can still become coordinator keeps replicating, so it can wait for a pod
+	 * that is starting. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If the local process is silent too, the fault may be in the prober's own network. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
@@ -128,7 +130,7 @@ bool td_peer_loss_is_confirmed(struct td_core *core)
 		return false;
 	}
 	td_poll_every(core, TD_REQUEST_PEERS, POLL_SLOW_MS);
-	/* After a pause of the whole machine the last probe is old. */
+	/* The last probe is too old to decide on, as after a suspension of the machine. */
 	if (core->now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
 		return false;
 	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_left_ms, WORK_LEFT_MS);

@@ -14,7 +14,7 @@
 
 #include "coordinator/core.h"
 
-/* Starts over: the peers count as alive now. */
+/* Resets the tracking, so that the peers count as alive now. */
 void td_peer_loss_reset(struct td_core *core);
 
 /* Records a successful response of any kind. Call it before the core stores the response. */

@@ -18,25 +18,26 @@
 /* Enters a state. This is the only writer of core->state. */
 void td_core_become(struct td_core *core, enum td_core_state state);
 
-/* Wants the request if it was last sent at least every_ms ago. */
+/* Schedules the request if it was last sent at least every_ms ago. */
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* Wants the request unless it was already sent after that event. */
+/* Schedules the request, unless it has been sent since the logical time `event`. */
 void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_t event);
 
-/* Wants the request when the state begins, and then every every_ms. */
+/* Schedules the request when the state begins, and then at intervals of every_ms. */
 void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
 /* True if span_ms have passed since from_ms, or if from_ms is INT64_MIN. Otherwise sets the wake-up
- * time. Use it for intervals and deadlines, and td_observed_for for how long a condition has
- * held. */
+ * time. Use this for intervals and deadlines. To test how long a condition has held, use
+ * td_observed_for(). */
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 
 /* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* True if a condition that has held since since_ms still held for a request sent span_ms later.
- * Only time in the current state counts, and the response must be recent. */
+/* True if responses show that a condition has held for span_ms: it began at since_ms, and a request
+ * sent span_ms later still saw it. Only time in the current state counts, and the response must be
+ * recent. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

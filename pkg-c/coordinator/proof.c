@@ -35,8 +35,9 @@ bool td_proof_by_duration(const struct td_core *core)
 	return has_been_empty_for(core, BY_DURATION_MS);
 }
 
-/* True if the empty reads suffice, so that only TiCDC's 0 is missing. The classic family has no
- * event broker, but needs two reads. */
+/* True if the reads of the process are sufficient for a proof, so that only TiCDC's confirmation is
+ * missing. Classic TiCDC needs two empty reads in a row. The other families need an empty event
+ * broker, too, if captures share data. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
 	if (core->family == TD_FAMILY_CLASSIC)
@@ -74,9 +75,9 @@ static bool is_reported_drained(const struct td_core *core)
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
 }
 
-/* True if the last read may be older than tables that TiCDC is placing. A capture that is not
- * draining can get work at any time, and a new coordinator returns its first 0 at the moment in
- * which it begins to place everything. */
+/* True if TiCDC may have assigned tables to the capture that the last read does not show yet. A
+ * capture that is not draining can get work at any time. A new coordinator first reports "no work
+ * remains" just as it begins to assign all tables. */
 static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)
@@ -106,7 +107,7 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* A proof is as old as the older of the read and the 0. */
+	/* A proof expires with its older part: the empty read, or TiCDC's confirmation. */
 	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;

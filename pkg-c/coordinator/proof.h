@@ -1,8 +1,9 @@
 /* Decides when a capture is proven empty. Only coordinator/ includes this file.
  *
- * A proof is a fresh empty read of the process, followed by a 0 from TiCDC that was requested after
- * that read. Neither suffices alone. TiCDC returns 0 for work that it does not count
- * (docs/ticdc.md), and an empty process can get new work until TiCDC treats it as drained. */
+ * A proof has two parts, in this order: a fresh read of the process finds no work, and then TiCDC
+ * responds to a new drain request that no work remains. Neither suffices alone. TiCDC does not
+ * count some work (docs/ticdc.md), and an empty process can get new work until TiCDC treats it as
+ * drained. */
 #ifndef TD_COORDINATOR_PROOF_H
 #define TD_COORDINATOR_PROOF_H
 
@@ -14,12 +15,13 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 /* Discards the earlier reads as evidence. */
 void td_proof_reset(struct td_core *core);
 
-/* True if every read for 15 s was empty. That is a proof without TiCDC's 0, which may never come:
- * TiCDC can keep counting a changefeed that waits for a retry and runs nowhere. */
+/* True if every read for 15 s found no work. That proves the capture empty without TiCDC's
+ * confirmation, which may never come: TiCDC can keep counting a changefeed that waits for a retry
+ * and runs nowhere. */
 bool td_proof_by_duration(const struct td_core *core);
 
-/* True if the proof is complete, and then sets core->proof_ms. Otherwise wants the missing
- * requests. */
+/* True if the capture is proven empty, and then sets core->proof_ms. Otherwise schedules the
+ * requests that the proof still needs. */
 bool td_proof_is_complete(struct td_core *core);
 
 #endif

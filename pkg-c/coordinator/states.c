@@ -16,21 +16,21 @@
 
 /* ---- poll intervals ---- */
 
-/* For a request that needs to succeed only once, or is not urgent. */
+/* The poll interval of a request that needs to succeed only once, or is not urgent. */
 #define RETRY_MS (2 * SECOND)
-/* Between two passes that move single tables. */
+/* The interval between two passes that move single tables. */
 #define MOVE_POLL_MS (2 * SECOND)
-/* For a terminating pod that may stop at any moment. */
+/* The poll interval for a terminating pod, which may stop at any moment. */
 #define TERMINATING_POLL_MS (3 * SECOND)
-/* For the status, which shows that a process with slow metrics is still responsive. */
+/* The poll interval of the status, which shows that a process with slow metrics is responsive. */
 #define STATUS_POLL_MS (5 * SECOND)
-/* For the list of captures, while the drain makes no progress. */
+/* The poll interval of the list of captures, while the drain makes no progress. */
 #define CAPTURES_POLL_MS (5 * SECOND)
 /* The initial backoff between two resignations. */
 #define RESIGN_MS (5 * SECOND)
-/* For facts that rarely change, and for repeating the drain request of a drained capture. */
+/* The poll interval of facts that rarely change, and of a drained capture's drain request. */
 #define REMIND_MS (10 * SECOND)
-/* For TiCDC's family, during a long drain. */
+/* How often TiCDC's family is detected again during a long drain. */
 #define FAMILY_POLL_MS (60 * SECOND)
 
 /* ---- how long TiCDC takes ---- */
@@ -56,31 +56,33 @@
 
 /* The terminating pod with the earliest deadline requests its drain this much earlier. */
 #define HEAD_START_MS (2 * SECOND)
-/* For the preStop hook of a terminating pod to arrive. */
+/* How long to wait for the preStop hook of a terminating pod to arrive. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* For the first proof, with a refresh of the event broker's gauge, before the slot is yielded. */
+/* How long a capture that has just become empty keeps TiCDC's drain slot to complete its proof.
+ * This includes one refresh of the event broker's gauge. */
 #define FIRST_PROOF_MS (8 * SECOND)
-/* For a response that the drain can do without. */
+/* How long to wait for a response that the drain can do without. */
 #define OPTIONAL_RESPONSE_MS (10 * SECOND)
-/* For the successor of a deleted pod to appear. */
+/* How long to wait for the replacement of a deleted pod to appear. */
 #define SUCCESSOR_MS (10 * SECOND)
 /* Without progress for this long, the core looks for the cause. */
 #define SLOW_MS (10 * SECOND)
-/* For a drain that an older TiCDC build prevents, if that build is not about to exit. */
+/* How long to wait while a capture of an older TiCDC build blocks the drain, unless that capture is
+ * about to exit. */
 #define OLDER_BUILD_MS (11 * SECOND)
-/* For a silent process, a resignation, or a hand-off without progress. */
+/* The timeout for an unresponsive process, a resignation, or a hand-off without progress. */
 #define GIVE_UP_MS (15 * SECOND)
-/* For a move that the core has requested itself. */
+/* The timeout for a table move that the core has requested itself. */
 #define OWN_MOVE_MS (20 * SECOND)
-/* For work that seems unmovable. */
+/* How long work must seem unmovable before the core gives up on it. */
 #define UNMOVABLE_MS (30 * SECOND)
-/* For a capture that is starting or restarting to become available. */
+/* How long to wait for a capture that is starting or restarting. */
 #define NEWCOMER_MS (60 * SECOND)
 /* Without progress for this long, TiCDC counts as stuck. */
 #define STANDSTILL_MS (60 * SECOND)
-/* For a complete hand-off. */
+/* The timeout for a whole hand-off. */
 #define HAND_OFF_MS (60 * SECOND)
-/* Outlasts a pod whose sidecar is down: its hook gives up after a minute. */
+/* A pod whose sidecar is down stops within this time: its preStop hook gives up after a minute. */
 #define HOOK_RETRIES_MS (75 * SECOND)
 /* The time kept for the local drain while the core waits for a drained pod to stop. */
 #define OWN_DRAIN_MS (40 * SECOND)
@@ -122,8 +124,8 @@ static bool is_marked(const struct td_core *core)
 	return core->status.liveness > TD_ALIVE;
 }
 
-/* True if the capture has just become empty, so that TiCDC's slot is still its own, and its first
- * proof needs TiCDC's 0. */
+/* True if the capture has just become empty, and still needs TiCDC's confirmation for its first
+ * proof. Until then it must not yield TiCDC's drain slot. */
 static bool awaits_first_proof(const struct td_core *core)
 {
 	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
@@ -142,7 +144,8 @@ bool td_core_yields_slot(const struct td_core *core)
 	       (!core->desired.pod_terminating || is_empty);
 }
 
-/* True if the local capture is TiCDC's coordinator. If its process is silent, the list decides. */
+/* True if the local capture is TiCDC's coordinator. If its process does not respond, TiCDC's list
+ * of captures decides. */
 static bool is_coordinator(const struct td_core *core)
 {
 	if (is_failing(core, TD_REQUEST_STATUS))
@@ -163,7 +166,7 @@ static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
 	int64_t since_ms = core->no_destination_ms;
-	/* Even a span of 0 needs a second list that shows the same. */
+	/* Even with a timeout of 0, a second list of captures must confirm the first. */
 	int64_t span_ms = 0;
 
 	if (peers->available && !core->desired.namespace_terminating)
@@ -262,8 +265,9 @@ static void identifying(struct td_core *core)
 	}
 }
 
-/* True if the deadline allows no further wait for other pods. They get half of the time, or more
- * if that outlasts a hook's retries: work that lands on a pod just before it stops is lost. */
+/* True if the deadline is too close to wait any longer for other pods. The wait gets half of the
+ * drain's time. It is extended to HOOK_RETRIES_MS if enough time remains for the local drain,
+ * because work that moves to a pod just before that pod stops is interrupted. */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
@@ -297,7 +301,7 @@ static void moving_ownership(struct td_core *core)
 {
 	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
-	/* While the coordinator waits, it gets the work of the pods that stop before it. */
+	/* While the local capture waits to resign, it gets the work of pods that stop before it. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
@@ -307,8 +311,9 @@ static void moving_ownership(struct td_core *core)
 		request_resignation(core, RETRY_MS);
 }
 
-/* True if a resignation would harm another terminating pod, and can wait. Two pods that both need
- * the slot would wait for each other, so the pod whose deadline comes first gives up. */
+/* True if the resignation should be postponed, because it would disturb the drain of another
+ * terminating pod. Two pods could wait for each other forever, so the pod with the earlier deadline
+ * stops waiting after STANDSTILL_MS. */
 static bool spares_terminating_pod(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
@@ -318,8 +323,9 @@ static bool spares_terminating_pod(struct td_core *core)
 	return peers->has_draining || (peers->has_drained && !is_short_of_time(core));
 }
 
-/* TiCDC keeps its one drain slot for a capture that was drained and stays. A new coordinator has
- * forgotten that, and drains the local capture. */
+/* Frees TiCDC's only drain slot if a drained pod that is not terminating holds it. TiCDC would keep
+ * the slot for that pod forever. A new coordinator starts with a free slot, so this asks the
+ * current coordinator to resign. */
 static void free_the_slot(struct td_core *core)
 {
 	if (core->desired.pod_terminating && core->peers.slot_pod_stays &&
@@ -339,7 +345,8 @@ static void diagnose_wait(struct td_core *core)
 		free_the_slot(core);
 }
 
-/* A drain can also begin with the response 1, but then the process soon reports Draining. */
+/* The response 1 usually means that the slot is taken, but a drain can also begin with it. So a
+ * later status must be read first: in a drain that has begun, it reports Draining. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
 	return !is_failing(core, TD_REQUEST_DRAIN) &&
@@ -367,9 +374,9 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if another sidecar drains this pod while TiCDC rejects the local detection of the family.
- * That sidecar may be able to drain what this core could only hand off. It may also have died, so
- * the core defers only while work leaves. */
+/* True if the core should wait for another sidecar's remote drain instead of moving tables itself.
+ * That applies if TiCDC rejects the local detection of its family, because the other sidecar may
+ * still get a real drain. The other sidecar may have died, so the wait ends when progress stops. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
@@ -520,9 +527,9 @@ static void moving(struct td_core *core)
 	}
 }
 
-/* True while an empty coordinator of the managed family is being asked to resign. It resigns this
- * late so that no other pod's drain is disturbed. It stops without resigning if no peer is
- * available, or if TiCDC ignores the request. */
+/* Asks an empty capture to resign if it is the coordinator of a managed TiCDC. Returns true while
+ * the drain must wait for that. Resigning last avoids disturbing the drains of other pods. The wait
+ * ends if no peer is available, or after GIVE_UP_MS. */
 static bool resign_before_stopping(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
@@ -570,9 +577,8 @@ static void drained(struct td_core *core)
 	}
 }
 
-/* True if the last round of a hand-off has had its effect, and tables now come back faster than
- * they leave. If the count has not fallen since the round began, the round first gets
- * MOVE_POLL_MS. */
+/* True if TiCDC moves tables back to the capture faster than they leave, after the last round of a
+ * hand-off has taken effect. A round that has shown no effect yet gets MOVE_POLL_MS to do so. */
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
@@ -583,9 +589,9 @@ static bool is_refilling(const struct td_core *core)
 	       hand_off->returned_ms > core->progress_ms;
 }
 
-/* Requests the rounds of a hand-off. Each maintainer balances on its own timer, so with many
- * changefeeds no read may ever be 0. The second round moves what has come back. More rounds would
- * only interrupt tables again. */
+/* Moves the tables in at most HAND_OFF_ROUNDS rounds. TiCDC moves tables back, each changefeed on
+ * its own timer, so with many changefeeds the capture may never be empty. The second round moves
+ * the tables that have come back. More rounds would only interrupt tables again. */
 static void move_in_rounds(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
@@ -593,7 +599,8 @@ static void move_in_rounds(struct td_core *core)
 	int64_t quiet_ms =
 		core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
-	/* The pod should stop at the lowest count, which lasts only a moment. */
+	/* Poll quickly after a round: the pod should stop when it holds the fewest tables, and that
+	 * lasts only a moment. */
 	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (hand_off->rounds >= HAND_OFF_ROUNDS)

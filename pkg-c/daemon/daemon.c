@@ -129,7 +129,8 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(daemon->args.loop),
 		.kube_failures = daemon->kube_failures,
 		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
-	/* A part that has not started is the likelier cause, but it makes no ready pod unready. */
+	/* A part that has not started is the likelier cause, so report that. It never makes a Ready
+	 * pod unready. */
 	if (failure)
 		ret->not_drainable = failure;
 	if (failure && ret->not_ready)

@@ -56,8 +56,8 @@ struct td_daemon_role {
 	void (*enqueue)(void *userdata);
 	/* Adds the role's own values to what the endpoints report. */
 	void (*add_state)(struct td_endpoints_state *state, void *userdata);
-	/* Opens the port that the role cannot do without, or is NULL. It is retried until it works.
-	 */
+	/* Opens the port that the role needs. It is retried until it succeeds. NULL if the role
+	 * needs no port. */
 	bool (*listen)(void *userdata, struct td_error *err);
 };
 

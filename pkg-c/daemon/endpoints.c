@@ -146,8 +146,8 @@ static bool append_stops(struct td_buf *out, const struct stops *stops, int figu
 	return fits;
 }
 
-/* True if this is the report of a pod that stops or has just stopped, and is safe to use in labels.
- */
+/* True if this is the report of a pod that is terminating or has just stopped, and the pod's name
+ * is safe to use as a label value. */
 static bool is_recent_stop(const struct td_drainrequest *drain, int64_t wall_ms)
 {
 	static const char name_characters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";

@@ -1,5 +1,5 @@
-/* The rules of help_policy.h. A sidecar that runs says so when it needs help. A sidecar that has
- * written no status hangs, or cannot reach the API server. */
+/* Implements help_policy.h. A working sidecar asks for help in the DrainRequest's status when it
+ * needs it. A sidecar that has written no status hangs, or cannot reach the API server. */
 #include "daemon/help_policy.h"
 
 static const struct {
@@ -11,15 +11,15 @@ static const struct {
 	[TD_CAUSE_HELPER_LOST] = {"helper_lost", 0},
 	[TD_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
 	[TD_CAUSE_HELP_WANTED] = {"help_wanted", 0},
-	/* Only the kubelet may be lost. A sidecar that still drains writes its progress every
-	 * second. */
+	/* The node may still run although its kubelet is unreachable. A sidecar that still drains
+	 * writes its progress every second. */
 	[TD_CAUSE_NODE_LOST] = {"node_lost", 3000},
 	/* The kubelet may restart the container. */
 	[TD_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
 	[TD_CAUSE_NO_STATUS] = {"no_status", 10000},
 	/* The supervisor may restart the daemon. */
 	[TD_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
-	/* The sidecar may be well, and listen elsewhere or lack its certificate. */
+	/* The sidecar may be healthy, and only listen on another port or lack its certificate. */
 	[TD_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
 };
 
@@ -62,7 +62,8 @@ static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 								    : TD_CAUSE_HELPER_LOST;
 }
 
-/* status: what the object says about the running process, or NULL. */
+/* Returns why the pod's own sidecar needs help, or TD_CAUSE_NONE. status is the DrainRequest if it
+ * is about the running process, else NULL. */
 static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 					   const struct td_drainrequest *status)
 {

@@ -1,5 +1,6 @@
-/* Decides whether a pod needs a remote drain, and how long its own sidecar gets first. Pure. The
- * same rules judge the cached objects and, before help begins, freshly read objects. */
+/* Decides whether a pod needs "help", which is a remote drain by the daemon of another pod, and how
+ * long to wait for its own sidecar first. It does no I/O. The same rules judge the cached objects
+ * and, before help begins, freshly read objects. */
 #ifndef TD_DAEMON_HELP_POLICY_H
 #define TD_DAEMON_HELP_POLICY_H
 

@@ -1,6 +1,6 @@
-/* Reads from the API server, past the caches, all that decides about a remote drain: the pod, its
- * DrainRequest, and the pod of the helper that the DrainRequest names. A watch can be minutes
- * behind without any sign of it. */
+/* Reads the objects that decide about a remote drain from the API server, bypassing the caches: the
+ * pod, its DrainRequest, and the pod of the daemon that the DrainRequest names as its helper. A
+ * watch can be minutes behind without any sign of it. */
 #ifndef TD_DAEMON_LIVE_READ_H
 #define TD_DAEMON_LIVE_READ_H
 
@@ -20,7 +20,7 @@ typedef void (*td_live_read_fn)(const struct td_live_objects *objects, void *use
 struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod,
 					const char *request, td_live_read_fn done, void *userdata);
 
-/* Returns the state of the port. Without a probe it counts as open. */
+/* Cancels the read, without a callback. Accepts NULL, and returns NULL. */
 struct td_live_read *td_live_read_cancel(struct td_live_read *read);
 
 #endif

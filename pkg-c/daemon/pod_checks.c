@@ -1,4 +1,4 @@
-/* Words the findings of pod_checks.h. Each message names the cause and the cure. */
+/* Implements pod_checks.h. Each message names the cause and the fix. */
 #include "daemon/pod_checks.h"
 
 #include "base/json.h"

@@ -19,8 +19,8 @@
 #include <string.h>
 
 #define RETRY_MS 2000
-/* How often a ready sidecar checks TiCDC's credentials again: half of the time that the alert
- * waits. */
+/* How often a ready sidecar checks TiCDC's credentials again. This is half of the alert rule's
+ * waiting time. */
 #define RECHECK_MS 300000
 #define RECHECK_RETRY_MS 30000
 /* How often the changefeeds are listed. Parsing 10,000 of them takes most of a second at
@@ -73,8 +73,8 @@ struct td_readiness {
 	bool is_recorded;
 	/* The pod has been ready. Later failures are reported, but do not make it unready. */
 	bool has_been_ready;
-	/* The sidecar's container has restarted. The pod was in service then, so lag must not keep
-	 * it unready. */
+	/* True if the sidecar's container has restarted. The pod was already in service, so it does
+	 * not wait for the changefeeds to catch up. */
 	bool has_restarted;
 };
 

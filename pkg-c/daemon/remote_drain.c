@@ -34,7 +34,8 @@
 
 enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 
-/* A reason to help. A write to the object is a sign of life, so it makes this another suspicion. */
+/* A suspected reason for a remote drain. A new write to the DrainRequest shows that its writer is
+ * alive, so it starts a new suspicion with a new timeout. */
 struct suspicion {
 	enum td_help_cause cause;
 	/* The hash of the DrainRequest's name. */
@@ -42,7 +43,7 @@ struct suspicion {
 	char version[TD_REFLECTOR_VERSION_MAX];
 };
 
-/* One stay in HELPING. */
+/* The state of one remote drain, from entering HELPING until it stops. */
 struct help {
 	struct td_target *target;
 	struct td_context context;
@@ -128,7 +129,7 @@ static bool can_help(const struct td_remote_drain *remote)
 	return self && td_help_is_available(td_pod_of(self));
 }
 
-/* How long this daemon leaves a pod to the daemons before it. */
+/* Returns how long this daemon waits, so that the daemons of lower rank can help first. */
 static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 {
 	unsigned rank = td_pod_rank(remote->context->pods, remote->context->pod_name);
@@ -196,7 +197,7 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 
 static bool is_same_suspicion(const struct suspicion *a, const struct suspicion *b)
 {
-	/* A sidecar in a crash loop is down and silent by turns. */
+	/* A sidecar in a crash loop alternates between causes, which must not restart the wait. */
 	bool is_still_absent =
 		td_help_patience_ms(a->cause) > 0 && td_help_patience_ms(b->cause) > 0;
 
@@ -245,7 +246,8 @@ static void observe_caches(struct entry *entry)
 
 /* ---- beginning to help ---- */
 
-/* What the object knows about the process. With its ID, even a hung TiCDC can be drained. */
+/* Builds a core snapshot from what the DrainRequest says about the process. With the capture ID,
+ * even a hung TiCDC can be drained. */
 static struct td_core_snapshot recall(const struct entry *entry,
 				      const struct td_kube_object *object)
 {
@@ -261,7 +263,8 @@ static struct td_core_snapshot recall(const struct entry *entry,
 	return memory;
 }
 
-/* object: the version that the target may take over, or NULL. */
+/* Creates the target of a remote drain. object is the DrainRequest that it may take over, or
+ * NULL. */
 static void create_target(struct entry *entry, const struct td_kube_object *object)
 {
 	struct help *help = &entry->help;
@@ -296,7 +299,7 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	       td_help_cause_name(entry->live.cause), NULL);
 }
 
-/* True if the live objects are those that the caches have led to. */
+/* True if the live read shows the same pod address and DrainRequest as the caches. */
 static bool matches_caches(const struct entry *entry, const struct td_live_objects *live)
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -315,7 +318,8 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 	       strcmp(object->uid, live->request->uid) == 0;
 }
 
-/* True if the live objects confirm a suspicion that has lasted. Stores what they suggest. */
+/* True if the live objects confirm the cached suspicion, or show a cause that needs no wait. Stores
+ * their suspicion in entry->live. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
 	struct suspicion suspicion =
@@ -368,7 +372,8 @@ static void free_target(struct entry *entry)
 	entry->help = (struct help){0};
 }
 
-/* why is for the log. pause_ms: the time before help may begin again for the same suspicion. */
+/* Stops the remote drain, and logs why. For the same suspicion, help does not begin again before
+ * pause_ms. */
 static void stop_help(struct entry *entry, const char *why, int64_t pause_ms)
 {
 	entry->state = STOPPING;
@@ -483,9 +488,9 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* Two reports are closed although this daemon has not helped: a report that no daemon has begun,
- * and the report of a pod whose node was lost, because request_gc.c would not know the node.
- * Returns true if there is a target for that now. */
+/* Creates a target that closes the report of an ended pod which this daemon has not drained. That
+ * is needed if no daemon has written a report, or if the pod's node was lost: request_gc.c could
+ * not name the node. Returns true if the target exists now. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);

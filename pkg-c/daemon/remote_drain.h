@@ -1,9 +1,9 @@
 /* Drains the pods whose own sidecar cannot: it is missing, down or has never reported, or TiCDC
- * refuses it.
+ * refuses it. The daemon that does such a remote drain is called the "helper".
  *
- * Such a pod gets what its own sidecar would do, through the same kind of target. Its requests are
- * served. If it terminates, it is drained while its hook retries, and kept empty until it is gone.
- * A helper never opens a gate.
+ * The helper does what the pod's own sidecar would, with the same code (drain/target.h). It serves
+ * the pod's DrainRequests. If the pod terminates, it drains it while the preStop hook retries, and
+ * keeps it empty until it is gone. A helper never releases a hook.
  *
  * The daemons take turns: the first sidecar by name that runs in a Ready pod, then a further daemon
  * every 10 s, and the controller after at most 20 s. The caches only raise the suspicion that a pod

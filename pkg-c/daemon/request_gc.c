@@ -27,7 +27,7 @@
  * yet. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* A helper's provisional proof is replaced only within this time. */
+/* A provisional Drained status from a remote drain is finalized only within this time. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -42,14 +42,13 @@ struct td_request_gc {
 	char pod_read_for[TD_NAME_MAX];
 	/* The object whose pod the API server does not have. */
 	char pod_missing_for[TD_NAME_MAX];
-	/* The object that this daemon handles if the daemons before it have not done so in their
-	 * time. */
+	/* The object that this daemon handles next, unless a daemon of lower rank does so first. */
 	char waiting_for[TD_NAME_MAX];
 	int64_t waiting_since_ms;
 	/* A cache has changed since the last write began. */
 	bool changed;
-	/* The age that the youngest object seemed to have. The local clock is ahead by at most this
-	 * much. */
+	/* An upper bound on how far the local clock is ahead of the API server's: the smallest age
+	 * that any object has seemed to have. */
 	int64_t clock_ahead_ms;
 };
 
@@ -81,9 +80,9 @@ static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_d
 	       drain->selector == td_hash_string(gc->context->config->pod_selector);
 }
 
-/* True if the object still needs its last status. A helper's proof does, because the pod may have
- * got work again after the helper died. An old proof is history: earlier releases never confirm
- * theirs. */
+/* True if the object still needs its final status. That includes a recent provisional Drained from
+ * a remote drain, because the pod may have got work after the helper died. An older provisional
+ * status is left alone: earlier releases never finalize theirs. */
 static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
@@ -92,8 +91,8 @@ static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainr
 				       age_ms < PROVISIONAL_MS);
 }
 
-/* True if the cache has this pod, and the pod has not ended. The object of an evicted pod may stay.
- */
+/* True if the cache has this pod, and the pod has not ended. An evicted pod can remain in the API
+ * after its containers have ended. */
 static bool pod_runs(const struct td_request_gc *gc, const char *uid)
 {
 	const struct td_kube_object *pod;

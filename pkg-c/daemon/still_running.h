@@ -1,4 +1,5 @@
-/* Records the Event TiCDCStillRunning for a pod that outlasts its drain by its former grace period.
+/* Records the Event TiCDCStillRunning for a pod that keeps running after its drain, for longer than
+ * the grace period that it had before the sidecar was injected.
  *
  * The raised grace period is meant for the drain, but the kubelet also grants it to a TiCDC that
  * ignores SIGTERM. That pod's own sidecar has exited by then, and keeping it would slow down every

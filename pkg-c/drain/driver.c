@@ -120,8 +120,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	deliver(driver, &response);
 }
 
-/* TiCDC never takes a drain back, so a silent capture keeps the liveness that it reported last. In
- * the managed family the Lease has the liveness. */
+/* Restores the last reported liveness of a capture that did not respond. That is safe because TiCDC
+ * never undoes a drain. In the managed family the Lease has the liveness instead. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =

@@ -1,5 +1,5 @@
-/* Starts from the core's own summary, corrects its verdict by what others have seen, and then adds
- * advice. Advice is given only where it is known to be true. */
+/* Starts from the core's view of the drain, corrects it with what the kubelet and earlier writers
+ * have reported, and then adds advice. Advice is given only where it is known to be true. */
 #include "drain/outcome.h"
 
 #include "api/message.h"
@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-/* A drained pod is read every 3 s, and an ordinary stop takes some seconds. */
+/* An empty read older than this no longer shows that a pod stopped empty. A drained pod is read
+ * every 3 s, and an ordinary stop takes some seconds. */
 #define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
@@ -26,7 +27,8 @@ static bool is_terminating(const struct td_outcome_input *input)
 	return input->core->desired.pod_terminating || input->is_gone;
 }
 
-/* A restarted sidecar, or a helper, finds less work than there was at first. */
+/* Raises the initial work counts to those in the existing status. A restarted sidecar or a remote
+ * drain joins late, and finds less work than there was at first. */
 static void add_previous_totals(const struct td_drainrequest *previous, struct td_core *core)
 {
 	struct td_work_counts *initial = &core->initial;
@@ -97,7 +99,8 @@ static void describe_capture_gone(const char *pod, const char *more, struct td_d
 		    pod, more);
 }
 
-/* No other port or certificate would help here, so the message does not suggest them. */
+/* Reports that TiCDC is not running. The message omits the usual advice about ports and
+ * certificates, which would not help here. */
 static void describe_not_running(const struct td_outcome_input *input,
 				 struct td_drain_status *status)
 {
@@ -134,8 +137,9 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	}
 }
 
-/* An empty successor does not make up for the work that the first process has lost. So the report
- * keeps that process's ID and totals, unless the successor loses work, too. */
+/* Keeps the report about the first process, after TiCDC has restarted during the drain. The first
+ * process's work was interrupted even if the new process is empty. The report switches to the new
+ * process only if that also stops undrained. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
@@ -168,8 +172,8 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
-/* Only a pod that a DrainRequest has drained is kept empty. An operator that has drained a pod may
- * let it get work again. */
+/* Suggests deleting the drained pod that holds TiCDC's drain slot, but only if a DrainRequest keeps
+ * it empty. A pod that an operator has drained may get work again. */
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_was_requested)
@@ -212,7 +216,7 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
-	/* Remembered totals do not say how much has moved. */
+	/* Without a current read, the initial counts do not show how much work has moved. */
 	if (!has_counts(input->core))
 		ret->core.initial_known = false;
 	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,

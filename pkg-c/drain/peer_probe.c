@@ -185,7 +185,8 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 				     (struct peer){.is_orphan = is_same_service(node->address,
 										local_address)});
 	}
-	/* Knowing of no peer is not knowing that all are lost: then TiCDC's list alone decides. */
+	/* If no peer is known, the probe cannot conclude that all are lost. TiCDC's list of
+	 * captures decides then. */
 	if (!prober->count && !prober->result.starting)
 		prober->result.alive = true;
 	prober->timer = td_timer_new(context->loop, finish, prober);

@@ -47,8 +47,9 @@ static unsigned count_starting(const struct view *view)
 	return count;
 }
 
-/* Adds a peer to the summary. A peer that is down, drained or stopping first counts as starting,
- * because it restarts or gets a successor. It stays listed until then, so the count has no gap. */
+/* Adds a peer to the summary. A peer that is down, is drained, or stops before the local pod counts
+ * as starting, because it will restart or be replaced. TiCDC lists it until then, so it is counted
+ * all the time. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
 		       struct td_peers *peers)

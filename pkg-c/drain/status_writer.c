@@ -1,5 +1,6 @@
-/* The steps behind status_writer.h, one request at a time: read the object if the copy is in doubt,
- * create a missing report, patch the status, and set the end mark, which a backup keeps. */
+/* Writes a DrainRequest, one API request at a time: reads the object if the local copy may be
+ * stale, creates a missing report, patches the status, and sets the annotation that marks the
+ * object as finished. That annotation survives a backup and restore, which may drop the status. */
 #include "drain/status_writer.h"
 
 #include "base/json.h"
@@ -20,7 +21,7 @@
 
 enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMARK };
 
-/* What decides whether two updates say the same. */
+/* The fields that are compared to decide whether an update needs a write. */
 struct content {
 	struct td_drain_status status;
 	enum td_finality finality;
@@ -29,7 +30,7 @@ struct content {
 	int64_t deadline_ms;
 };
 
-/* All that belongs to the selected object. */
+/* The writer's state for the DrainRequest that it currently writes. */
 struct selection {
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	bool is_report;
@@ -72,7 +73,8 @@ struct td_status_writer {
 
 /* ---- the copy ---- */
 
-/* A resourceVersion is a decimal number that grows. A wrong guess would only cost a conflict. */
+/* True if version is newer than `than`. This treats a resourceVersion as a growing decimal number.
+ * If that is wrong, it only costs a conflict. */
 static bool is_newer(const char *version, const char *than)
 {
 	if (strlen(version) != strlen(than))
@@ -94,8 +96,8 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 	selected->must_read = false;
 }
 
-/* Each cached version is offered once: after a restore of etcd the cache may look newer than it
- * is. */
+/* Takes the informer's copy of the object if that is newer. Each cached version is considered only
+ * once, because after a restore of etcd a stale version can have a higher number. */
 static void observe_cache(struct td_status_writer *writer)
 {
 	struct selection *selected = &writer->selected;
@@ -233,7 +235,7 @@ static bool is_written(const struct selection *selected, const struct content *c
 	return sent->deadline_ms == content->deadline_ms;
 }
 
-/* content: NULL if no status is to be written. */
+/* Returns the next API request to send. content is NULL if no status is to be written. */
 static enum step next_step(const struct selection *selected, const struct content *content)
 {
 	if (!selected->name[0] || (!content && !selected->owes_mark))

@@ -36,9 +36,10 @@ struct td_status_writer *td_status_writer_new(const struct td_context *context,
 /* Cancels its request; returns NULL. */
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
-/* Selects the object, and takes its cached copy if that is newer. A name of "" selects no object. A
- * uid of NULL selects the report of the context's pod, which is created if it is missing. Returns
- * false while the previous object still needs its end mark: the selection then stays as it was. */
+/* Selects the object to write, and takes its cached copy if that is newer. A name of "" selects no
+ * object. A uid of NULL selects the report of the context's pod, which is created if it is missing.
+ * Returns false, and keeps the selection, while the previous object still needs the annotation that
+ * marks it as finished. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
 /* Offers a copy of the selected object that was read elsewhere. It is taken if it is newer. */
@@ -48,11 +49,11 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 const struct td_drainrequest *td_status_writer_object(const struct td_status_writer *writer);
 const char *td_status_writer_version(const struct td_status_writer *writer);
 
-/* Sends the next request that makes the object say this. A new phase is written immediately,
- * progress once a second. With an update of NULL it only completes a final status. */
+/* Sends the next request that brings the object to this update. A new phase is written immediately,
+ * progress once a second. If update is NULL, it only completes the write of a final status. */
 void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
 
-/* As of the last td_status_writer_sync(). */
+/* Returns whether writes are still pending, as of the last td_status_writer_sync(). */
 enum td_flush td_status_writer_flush(const struct td_status_writer *writer);
 
 /* True if this writer has written a status into the selected object. */

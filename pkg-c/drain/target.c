@@ -1,8 +1,10 @@
-/* Joins the parts behind target.h: the goal goes to the driver, outcome.c turns the core into a
- * status, write_policy.c decides whether this daemon writes it, and status_writer.c sends it.
+/* Joins the parts behind target.h: the desired state goes to the driver, outcome.c turns the core
+ * into a status, write_policy.c decides whether this daemon writes it, and status_writer.c sends
+ * it.
  *
- * The main object of a target is the report while its pod terminates, and otherwise its request.
- * The writer of the main object also answers the pod's other requests. */
+ * A target's main DrainRequest is the pod's report while the pod terminates, and otherwise the
+ * request that it serves. The daemon that writes the main DrainRequest also writes the status of
+ * the pod's other requests. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -20,11 +22,11 @@
  * now. */
 #define LATE_PROOF_MS 10000
 
-/* The request that the target serves. */
+/* The DrainRequest that the target serves. */
 struct active_request {
 	/* The request's name and uid are "" if there is no request. */
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
-	/* When the request's first writer took it up. */
+	/* When the drain for this DrainRequest began, which may have been in another daemon. */
 	int64_t since_ms;
 	/* When the request times out, or 0. */
 	int64_t deadline_ms;
@@ -60,7 +62,7 @@ struct td_target {
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
 	bool must_step_back;
 	enum td_core_state logged_state;
-	/* The phase of the last Event about the end of the pod's stop, or TD_PHASE_PENDING. */
+	/* The phase in the last Event that reported the drain's result, or TD_PHASE_PENDING. */
 	enum td_phase recorded_phase;
 };
 
@@ -160,7 +162,7 @@ static const struct td_drainrequest *previous_status(const struct td_target *tar
 	return is_report_outdated(target) ? NULL : td_status_writer_object(target->report);
 }
 
-/* ---- the goal ---- */
+/* ---- the desired state ---- */
 
 static void add_request_to_desired(const struct td_target *target, struct td_desired *desired)
 {
@@ -199,8 +201,9 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 	       td_loop_wall_ms(target->context->loop) - (now_ms - responded_ms);
 }
 
-/* The kubelet reports nothing new about a terminating pod until all of its containers have ended.
- * But TiCDC's hook ends with its container, and then the sidecar's hook waits alone. */
+/* Sets is_down and has_ended in *desired. The kubelet reports nothing new about a terminating pod
+ * until all its containers have ended. But TiCDC's preStop hook ends with its container, so a
+ * sidecar hook that waits alone also shows that TiCDC is down. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {
@@ -375,18 +378,21 @@ static enum td_write sync_report(struct td_target *target)
 	return sync_object(target, target->report, input, update);
 }
 
-/* True if the core has something to say in the active request. */
+/* True if the status of the active DrainRequest should be updated from the core. */
 static bool has_news_for_request(const struct td_target *target)
 {
 	if (target->finality != TD_IN_PROGRESS)
 		return true;
 	if (target->shown.core.state == TD_STATE_IDLE)
-		return false; /* it is not known yet which process runs in the pod */
-	/* A drained pod that stops is only proven once more. */
+		/* It is not known yet which process runs in the pod. */
+		return false;
+	/* A drained pod that terminates is only proven empty again, so its request keeps its
+	 * status. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* True if the request has its last status. A provisional proof is not that: work may come back. */
+/* True if the DrainRequest gets its final status now. A provisional Drained from a remote drain is
+ * not final, because work may come back. */
 static bool closes_request(const struct td_target *target)
 {
 	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
@@ -459,8 +465,8 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 			  (struct td_status_update){.status = &status, .finality = TD_FINAL});
 }
 
-/* Records how the pod's stop has ended. A helper first waits until the API server has accepted it
- * as the writer. */
+/* Records an Event with the result of a terminating pod's drain. In a remote drain it waits for its
+ * own first successful status write, so that competing daemons do not all record it. */
 static void record_end(struct td_target *target)
 {
 	const struct td_drain_status *status = &target->shown.status;

@@ -1,6 +1,6 @@
-/* One pod's capture and its drain: what is wanted of it, the core that does it, and the objects
- * that report it. A sidecar has a target for its own pod, and a daemon has a target for each remote
- * drain (daemon/remote_drain.h). */
+/* A target is the drain of one pod's capture: its desired state, the coordinator core that drains
+ * it, and the DrainRequests that report it. A sidecar has a target for its own pod, and a daemon
+ * has a target for each remote drain (daemon/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
 
@@ -11,8 +11,8 @@
 
 struct td_target;
 
-/* memory: see td_core_init(). changed is called from the loop when the target needs to be
- * reconciled. */
+/* Creates a target. memory is the snapshot for td_core_init(), or NULL. changed is called from the
+ * loop when the target needs to be reconciled. */
 struct td_target *td_target_new(const struct td_context *context,
 				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
@@ -20,16 +20,18 @@ struct td_target *td_target_new(const struct td_context *context,
 /* Cancels all requests; NULL is fine; returns NULL. */
 struct td_target *td_target_free(struct td_target *target);
 
-/* Gives the core what the pod's termination and its open request want now. hook_waits: TiCDC's
- * preStop hook waits at the gate. */
+/* Updates the core's desired state from the pod's termination and its open DrainRequest. hook_waits
+ * is true if TiCDC's preStop hook waits at the gate. */
 void td_target_reconcile(struct td_target *target, const struct td_termination *termination,
 			 bool hook_waits);
 
-/* Brings the report and the requests up to the last reconcile. finality is that of the pod's stop.
- * The first final status stays, although the core goes on to see TiCDC shut down. */
+/* Writes the outcome of the last reconcile into the pod's report and requests. finality says
+ * whether the pod's drain is over. The first final status is kept, although the core goes on to see
+ * TiCDC shut down. */
 void td_target_sync_status(struct td_target *target, enum td_finality finality);
 
-/* The worst state of the target's objects, as of the last td_target_sync_status() or _stop(). */
+/* Returns whether any status write is pending or failing, as of the last td_target_sync_status() or
+ * td_target_stop(). */
 enum td_flush td_target_flush(const struct td_target *target);
 
 /* Starts the scheduling that a TiCDC of the managed family needs also between drains. */
@@ -37,7 +39,7 @@ void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
 
-/* As of the last reconcile. */
+/* Returns the drain's status as of the last reconcile. */
 const struct td_drain_status *td_target_status(const struct td_target *target);
 
 /* ---- only for a remote drain ---- */

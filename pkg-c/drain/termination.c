@@ -4,7 +4,7 @@
 
 #include <strings.h>
 
-/* A hook that arrives late still gets this time for a proof. */
+/* A preStop hook that arrives late still gets this long to prove the capture empty. */
 #define LATE_PROOF_MS 10000
 
 /* What one update sees. */
@@ -96,8 +96,8 @@ static void follow_grace_period(struct td_termination *termination, const struct
 	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
 }
 
-/* A kubelet that was away runs the hook again, with a new grace period. So there is time for a
- * proof. */
+/* Extends the deadline for a preStop hook that arrives late. A kubelet that was down runs the hook
+ * again with a new grace period, so there is time to prove the capture empty. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
 	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);

@@ -1,5 +1,6 @@
-/* The rules of write_policy.h. The pod's own sidecar has priority whenever TiCDC serves it. A
- * helper takes only an object whose writer it has found absent, or that asks for help. */
+/* Implements write_policy.h. A "helper" is a daemon in another pod that drains this pod remotely.
+ * The pod's own sidecar has priority whenever TiCDC accepts its requests. A helper takes over only
+ * an object whose writer it has found absent, or whose status asks for help. */
 #include "drain/write_policy.h"
 
 /* After this time it is known whether TiCDC refuses a daemon. */
@@ -37,14 +38,15 @@ static bool is_closed(const struct td_write_input *input)
 	if (!object || !object->is_finished || input->is_outdated)
 		return false;
 	if (!object->report_of[0])
-		return true; /* a request never runs twice */
+		/* A finished request is never reopened. */
+		return true;
 	if (object->help == TD_HELP_GIVEN)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The sidecar that reports a stop knows best: it corrects what others write, and reopens
-	 * its report for a restarted TiCDC. But an open report of a removed pod would be closed
-	 * again. */
+	/* The sidecar that has written this report keeps it: it corrects what others write, and
+	 * reopens it if TiCDC restarts. But it does not reopen the report of a deleted pod, because
+	 * request_gc.c would close that again. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -55,7 +57,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* A call for help stays until a daemon can answer it, or has a result. */
+/* Decides for an object whose status asks for help. That status stays until a daemon can reach
+ * TiCDC, or has a final result. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
@@ -91,7 +94,7 @@ static enum td_write decide_for_helper(const struct td_write_input *input, enum 
 		return answer_call_for_help(input);
 	if (is_taken && !input->is_unchanged)
 		return TD_WRITE_STEP_BACK;
-	/* Knowing nothing yet, a helper would only replace a better status. */
+	/* A helper that has no response from TiCDC yet would only overwrite a better status. */
 	if (input->access == TD_ACCESS_UNKNOWN && (is_taken || input->finality == TD_IN_PROGRESS))
 		return TD_WRITE_NOTHING;
 	return write_as_writer(input);

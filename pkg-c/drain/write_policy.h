@@ -21,7 +21,7 @@ enum td_finality {
 	TD_FINAL,
 };
 
-/* How well TiCDC serves this daemon. */
+/* Whether TiCDC accepts this daemon's requests. */
 enum td_access {
 	/* The daemon has only begun to ask, and has nothing to report yet. */
 	TD_ACCESS_UNKNOWN,
@@ -54,7 +54,7 @@ enum td_write {
 	TD_WRITE_NOTHING,
 	/* Write the status, with this daemon as the writer. */
 	TD_WRITE_STATUS,
-	/* Write the status, and leave the object to a daemon that TiCDC serves. */
+	/* Write the status, and ask for help from a daemon whose requests TiCDC accepts. */
 	TD_WRITE_HELP_WANTED,
 	/* Write nothing, and end the remote drain. */
 	TD_WRITE_STEP_BACK,
@@ -62,7 +62,7 @@ enum td_write {
 
 enum td_write td_write_decide(const struct td_write_input *input);
 
-/* summary: the summary of this core. */
+/* Returns whether TiCDC accepts this core's requests. status must be computed from that core. */
 enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *status,
 			    int64_t now_ms);
 

@@ -51,7 +51,7 @@ enum td_kube_verb {
 struct td_kube_request {
 	enum td_kube_verb verb;
 	const struct td_kube_resource *resource;
-	/* NULL: the namespace of this pod. */
+	/* The object's namespace, or NULL for the namespace of this pod. */
 	const char *namespace_;
 	/* The object's name. NULL for a list, a watch, and a create without a subresource. */
 	const char *name;

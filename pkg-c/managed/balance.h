@@ -1,5 +1,5 @@
-/* The balance scheduler of a managed cluster: decides where an empty capture gets its share
- * from. */
+/* Rebalances a managed cluster: chooses the capture from which an empty capture takes its fair
+ * share of the work. */
 #ifndef TD_MANAGED_BALANCE_H
 #define TD_MANAGED_BALANCE_H
 

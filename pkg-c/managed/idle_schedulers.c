@@ -1,6 +1,7 @@
-/* A job runs in rounds. Each round lists the changefeeds and the captures, which shows the missing
- * maintainers and the load. The first round that finds something to do acquires the Lease, and the
- * first that finds nothing releases it. */
+/* Repairs and rebalances a managed cluster between drains. One such run is a "job", and it works in
+ * rounds. Each round lists the changefeeds and the captures, which shows the missing maintainers
+ * and the load. The first round that finds something to do acquires the Lease, and the first round
+ * that finds nothing releases it. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
@@ -15,7 +16,7 @@
 /* A job begins when no pod has been terminating for this long. */
 #define QUIET_MS 30000
 #define ROUND_MS 3000
-/* A job that takes longer is abandoned until the next time, which frees the Lease. */
+/* A job that takes longer than this is abandoned, which frees the Lease. */
 #define JOB_MS (5 * 60 * 1000)
 #define PROBE_TIMEOUT_MS 30000
 
@@ -25,7 +26,8 @@ struct td_idle_schedulers {
 	char capture[TD_ID_MAX];
 	/* A job is due: a pod has terminated since the last job, or the local process is new. */
 	bool is_due;
-	/* This job has seen the local capture empty, so it gives that capture its share. */
+	/* True if this job has found the local capture empty. It then moves work there until the
+	 * load is balanced. */
 	bool is_share_due;
 	/* Since when no pod is terminating. */
 	int64_t quiet_ms;
@@ -42,7 +44,8 @@ struct td_idle_schedulers {
 	/* The round waits for the list of captures. */
 	bool awaits_probe;
 	struct td_executor *executor;
-	/* The address of the capture that the share is taken from, or "" while placing. */
+	/* The address of the capture that work is taken from for rebalancing, or "" while missing
+	 * maintainers are placed. */
 	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
@@ -126,8 +129,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 	return missing.count > 0;
 }
 
-/* Moves work to the local capture if it was empty. Returns true while it has less than its
- * share. */
+/* Rebalances work to the local capture if that was empty. Returns true while it has less than its
+ * fair share. */
 static bool take_share(struct td_idle_schedulers *idle)
 {
 	const struct td_nodes *nodes = idle->options->nodes;
@@ -199,14 +202,14 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True if the next round must wait. A balance reads its source itself, but a placement needs the
- * next round to see its result. */
+/* True if the next round must wait. Rebalancing follows its own progress, so rounds pause for it.
+ * Placing maintainers needs the next round to see its result. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);
 }
 
-/* Stops the job and releases the Lease. The next holder finishes the job. */
+/* Stops the job and releases the Lease, so that the next holder of the Lease can finish it. */
 static void abandon_job(struct td_idle_schedulers *idle)
 {
 	td_idle_schedulers_stop(idle);

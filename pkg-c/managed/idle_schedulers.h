@@ -23,8 +23,8 @@ struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *id
 void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
 			     bool any_terminating, bool lease_is_taken);
 
-/* Takes in a list of all captures. maintained has the changefeeds with a maintainer, or is NULL if
- * a capture has not responded. */
+/* Processes a new list of all captures. maintained has the changefeeds that have a maintainer, or
+ * is NULL if a capture has not responded. */
 void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
 /* Stops immediately, to make way for a drain. It does not release the Lease. */

@@ -30,9 +30,9 @@
 #define IDLE_HOLDER_MS (2 * SECOND)
 /* A terminating pod waits this long for a Lease whose holder's drain makes no progress. */
 #define STUCK_HOLDER_MS (5 * SECOND)
-/* TiCDC's coordinator leaves a free Lease to other terminating pods for this long. */
-/* The interval for listing the captures while work moves. */
+/* The pod of TiCDC's coordinator lets other terminating pods take a free Lease for this long. */
 #define COORDINATOR_YIELD_MS (3 * POLL_MS)
+/* The interval for listing the captures while work moves. */
 #define PROBE_MS (10 * SECOND)
 /* A drain that the core has not requested for this long is abandoned. */
 #define ABANDONED_MS (30 * SECOND)
@@ -130,8 +130,8 @@ static void probe_captures(struct td_managed *managed)
 	managed->options.request_probe(TD_LOADS_MS, managed->options.userdata);
 }
 
-/* Makes drained captures available again. For a terminating pod they are better than no
- * destination. */
+/* Marks drained captures as available again. For a terminating pod, a drained destination is better
+ * than no destination. */
 static void recover_drained(const struct td_managed *managed, struct td_peers *peers)
 {
 	struct td_nodes *nodes = managed->options.nodes;
@@ -151,7 +151,7 @@ static void report_lease_holder(const struct td_managed *managed, struct td_peer
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* With no peer available, the summary keeps naming the drained pod that must
+		/* No peer is available, so slot_pod keeps naming the drained pod that must
 		 * restart. */
 		return;
 	peers->slot_pod_stays = false;

@@ -44,9 +44,9 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture);
  * through is the capture that forwards the moves to TiCDC. Its strings are borrowed. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* Takes in a list of all captures. maintained is as in td_captures_probe_fn. Adds to peers what
- * only the Lease shows: which pod's drain goes first, and whether a drained capture must take the
- * work for lack of any other. */
+/* Processes a new list of all captures. maintained is as in td_captures_probe_fn. Adds to peers
+ * what only the Lease shows: which pod's drain goes first, and whether a drained capture must take
+ * the work because no other capture can. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

@@ -150,8 +150,8 @@ void td_executor_observe(struct td_executor *executor, const struct td_capture_l
 	run_planner(executor);
 }
 
-/* Schedules the next read. Slow metrics lengthen the pause, but only by a quarter of their time,
- * because open moves wait for the read. */
+/* Handles a read of the source, and schedules the next read. Slow metrics lengthen the pause, but
+ * only to a quarter of their duration, because open moves wait for the read. */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_executor *executor = userdata;

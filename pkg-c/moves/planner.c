@@ -139,8 +139,9 @@ static void expire_moves(struct td_planner *planner, int64_t now_ms)
 	}
 }
 
-/* Closes the moves whose changefeed has no such work at the source any more. For other moves the
- * count shows only how many have finished, so the oldest are closed. */
+/* Closes the moves that have finished. A move has finished if its changefeed has no such work at
+ * the source any more. Otherwise the metrics show only how many moves have finished, so the oldest
+ * are closed. */
 static void end_finished_moves(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS];
@@ -227,8 +228,9 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
 	return true;
 }
 
-/* Plans the move of a table whose changefeed has room in the batch, or else the next list. A list
- * is always free for that: if all had waiting tables, the batch would be full. */
+/* Plans the move of a table whose changefeed has room in the batch, or else lists the tables of the
+ * next changefeed. A slot in planner->lists is always free for that: if all slots had waiting
+ * tables, the batch would be full. */
 static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;

@@ -109,7 +109,7 @@ void td_loop_run(struct td_loop *loop)
 {
 	while (!loop->must_stop) {
 		loop->cached_time = (struct timeval){0};
-		/* If polling itself fails, the loop cannot wait for anything any more. */
+		/* If waiting for events fails, the loop cannot continue. */
 		if (event_base_loop(loop->base, EVLOOP_ONCE | EVLOOP_NO_EXIT_ON_EMPTY) < 0)
 			break;
 	}

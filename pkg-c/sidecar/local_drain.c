@@ -10,10 +10,11 @@
 #include <stdlib.h>
 
 #define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
-/* A hook can arrive before the watch shows the deletion. After this time it is probably alone. */
+/* A hook can arrive before the watch shows the pod's deletion. If no deletion shows within this
+ * time, only the container is probably restarting. */
 #define PROBABLY_ALONE_MS 1000
 
-/* What TiCDC holds while its container is about to restart without a drain. */
+/* The work that TiCDC holds while its container is about to restart without a drain. */
 struct restart {
 	/* The arrival time of the hook for which TiCDC was read. */
 	int64_t hook_ms;
@@ -47,7 +48,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		restart->counts = load->counts;
 }
 
-/* Reads TiCDC once while its hook waits alone. Returns when to call again. */
+/* Reads TiCDC's work once if only its container is about to restart, for the Event
+ * RestartedUndrained. Returns when to call again. */
 static int64_t read_before_restart(struct td_local_drain *drain,
 				   const struct td_prestop_input *input)
 {

@@ -7,8 +7,8 @@
 
 struct td_local_drain;
 
-/* All is borrowed. The pointers to state lead into the memory that outlives a restart of the
- * daemon. */
+/* All members are borrowed. The non-const state lies in shared memory, which outlives a restart of
+ * the daemon. */
 struct td_local_drain_options {
 	const struct td_context *context;
 	struct td_gate *gate;

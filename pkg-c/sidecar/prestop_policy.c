@@ -1,10 +1,10 @@
-/* The rules of prestop_policy.h. No report and no other daemon has a say in them. */
+/* Implements prestop_policy.h. No DrainRequest status and no other daemon can release a hook. */
 #include "sidecar/prestop_policy.h"
 
 #include <string.h>
 
-/* The sidecar stays this long for the hook of a container that has ended, because it may
- * restart. */
+/* If TiCDC's preStop hook never came, the sidecar stays for this long. The kubelet may restart
+ * TiCDC's container, whose hook then needs the sidecar. */
 #define RESTART_MS 5000
 /* The kubelet waits at least this long between SIGTERM and SIGKILL, whatever the hook has used
  * up. */
@@ -32,8 +32,9 @@ static struct td_prestop_decision release_after(const struct td_prestop_input *i
 				  : hold;
 }
 
-/* How long TiCDC's hook waits for the sidecar's. The kubelet counts that time into the grace period
- * of a failed probe, and a hung TiCDC must not be killed later than without the hook. */
+/* Returns how long TiCDC's preStop hook waits for the sidecar's hook, which would show that the
+ * whole pod stops. After a failed probe, the wait counts against the probe's grace period, and it
+ * must not delay the kill of a hung TiCDC. */
 static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 {
 	int64_t free_ms = probe_grace_ms - KUBELET_MIN_GRACE_MS;
@@ -76,8 +77,9 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* Finishes a drain without TiCDC's hook, once that can no longer be expected: its container has
- * ended. Returns when to decide again. */
+/* Marks an ended drain as finished although TiCDC's preStop hook has not come. That hook is no
+ * longer expected once TiCDC is down, or the sidecar's hook has waited alone for TD_HOOK_ALONE_MS.
+ * Returns when to decide again. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;

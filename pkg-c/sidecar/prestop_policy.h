@@ -40,7 +40,8 @@ struct td_prestop_decision {
 struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop,
 						   const struct td_prestop_input *input);
 
-/* Call it after td_prestop_decide_ticdc(). is_reported: the final status needs no more waiting. */
+/* Decides about the sidecar's own hook. Call it after td_prestop_decide_ticdc(). is_reported is
+ * true once the final status is written, or its write keeps failing. */
 struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop,
 						     const struct td_prestop_input *input,
 						     bool is_reported);

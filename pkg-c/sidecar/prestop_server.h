@@ -1,17 +1,16 @@
-/* The gate: what the preStop hooks wait at. Plain HTTP, on loopback alone, so that only this pod's
- *containers reach it.
+/* The gate: the HTTP server at which the preStop hooks wait until the drain is over. It speaks
+ * plain HTTP and listens only on loopback, so that only this pod's containers reach it.
  *
- *	GET /stop		TiCDC's container: curl, with the options of
- *manifests/statefulset.yaml GET /stop/sidecar	the sidecar's own container: ticdc-drain-sidecar
- *wait
+ * GET /stop is for TiCDC's container: curl, with the options in manifests/statefulset.yaml.
+ * GET /stop/sidecar is for the sidecar's own container: `ticdc-drain-sidecar wait`.
  *
- * The answer is held back, with a line of progress every 2 s. Its regular end is the permission to
- *stop; on any other end the connection is cut, so that the hook asks again. A hook that comes
- *again, or a second one, is told the same. Nothing is remembered: who comes later waits anew.
+ * The response streams a line of progress every 2 s. Its regular end permits the container to stop.
+ * In any other case the connection is aborted, so that the hook retries. All connections of a hook
+ * get the same response. A release is not remembered: a hook that arrives later waits again.
  *
- * A hook belongs to the pod that it runs in. On the node's own network the port may be another
- *pod's: there, and only there, a hook with a header "Pod: NAMESPACE/NAME" of another pod is
- *refused. Elsewhere that name is one from before the pod was copied or restored. */
+ * On the host network the port may belong to another pod's sidecar. There the gate rejects a hook
+ * whose header "Pod: NAMESPACE/NAME" names another pod. On the pod network it accepts such a hook,
+ * because the name is only left over from before the pod was copied or restored. */
 #ifndef TD_SIDECAR_PRESTOP_SERVER_H
 #define TD_SIDECAR_PRESTOP_SERVER_H
 

@@ -55,8 +55,9 @@ static const struct td_daemon_role role = {
 	.listen = listen_at_gate,
 };
 
-/* The connection settings stay until newer settings have reached TiCDC, too. After a restart of the
- * container they are those of the options, because the file may have become wrong meanwhile. */
+/* Loads the settings. The last working connection settings stay in use until newer settings have
+ * reached TiCDC. After a restart of the container, those of the command line are used, because the
+ * file may have become wrong meanwhile. */
 static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
 {
 	td_settings_load(&sidecar->config, args->options, &args->shared->settings);

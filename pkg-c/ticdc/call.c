@@ -101,7 +101,8 @@ static void on_response(const struct td_http_response *response, const struct td
 	}
 	err.http_status = response->status;
 	if (call->http)
-		return; /* The step has sent the next request. */
+		/* The step has sent the next request. */
+		return;
 	if (err.code != TD_OK)
 		td_error_wrap(&err, "%s", call->error_prefix);
 	LIST_REMOVE(call, link);

@@ -22,7 +22,7 @@ typedef void (*td_ticdc_deliver_fn)(struct td_ticdc_call *call, const struct td_
 struct td_ticdc_call {
 	/* The caller's argument for its `done`. */
 	void *userdata;
-	/* The steps of a simple call put its value here. */
+	/* The result of a call that td_ticdc_call_simple() has created. */
 	struct td_response result;
 
 	/* Only call.c uses the members from here on. */
@@ -32,7 +32,7 @@ struct td_ticdc_call {
 	char connect_to[TD_ADDRESS_MAX];
 	const char *require_local_ip;
 	td_ticdc_deliver_fn deliver;
-	/* The caller's callback of a simple call. */
+	/* The callback of a call that td_ticdc_call_simple() has created. */
 	td_ticdc_response_fn done;
 	void (*release)(struct td_ticdc_call *call);
 	/* The request that is in flight, or NULL. */

@@ -238,7 +238,7 @@ static void merge_list(json_t *pod, const json_t *template, const char *list)
 static void inject(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
 	annotate(pod, ANNOTATION_MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
-	/* The controller reads this from its dry run, to see that the webhook knows the modes. */
+	/* This annotation tells the controller that the webhook supports spec.rollout. */
 	if (request->is_dry_run)
 		annotate(pod, ANNOTATION_ROLLOUT, rollout_mode(template));
 	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), ANNOTATION_LEFT_OUT);

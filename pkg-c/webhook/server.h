@@ -1,7 +1,7 @@
 /* A mutating admission webhook, for clusters whose API server cannot add the sidecar by itself
  * (Kubernetes before 1.36). It keeps no state: for each new pod it lists the SidecarTemplates of
- * the pod's namespace. So any number of replicas may run, and no client can influence another pod.
- */
+ * the pod's namespace. So any number of replicas may run, and one client's request cannot influence
+ * another pod. */
 #ifndef TD_WEBHOOK_SERVER_H
 #define TD_WEBHOOK_SERVER_H
 
