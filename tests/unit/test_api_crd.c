@@ -164,7 +164,7 @@ static void a_rollout_fits_and_fills_the_schemas(void **state)
 
 static void people_find_every_phase_and_reason(void **state)
 {
-	static char guide[32768];
+	static char guide[131072];
 	FILE *file = fopen("docs/operations.md", "r");
 
 	(void)state;
