@@ -103,7 +103,7 @@ static struct td_plan report(enum td_situation situation, const struct td_pod_sn
 	return plan;
 }
 
-static struct td_plan rest(enum td_situation situation)
+static struct td_plan settled(enum td_situation situation)
 {
 	return (struct td_plan){.situation = situation, .pace = TD_PACE_IDLE};
 }
@@ -336,7 +336,7 @@ static bool awaits_dry_drain(const struct td_pod_snapshot *pod)
 	return pod->dry_drain == TD_DRY_DRAIN_PENDING;
 }
 
-static struct td_plan look(const struct td_snapshot *snapshot)
+static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *subject = td_plan_subject(snapshot);
 	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_dry_drain);
@@ -409,7 +409,7 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 		return report_failed_check(fault, NULL);
 	if (snapshot->mode == TD_ROLLOUT_ALL_PODS && changed)
 		return report(TD_SITUATION_IMAGE_CHANGED, changed);
-	return rest(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
+	return settled(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
 }
 
 static struct td_plan without_pods(const struct td_snapshot *snapshot)
@@ -441,6 +441,6 @@ struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 	if (snapshot->conflicting_template[0] && !leaves_pods_alone)
 		return report(TD_SITUATION_CONFLICT, NULL);
 	if (snapshot->mode == TD_ROLLOUT_LOOK)
-		return look(snapshot);
+		return plan_look_mode(snapshot);
 	return next ? update_pod(snapshot, next) : conclude(snapshot);
 }

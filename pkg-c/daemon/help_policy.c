@@ -5,22 +5,22 @@
 static const struct {
 	const char *name;
 	int64_t patience_ms;
-} causes[TD_CAUSE_COUNT] = {
-	[TD_CAUSE_NONE] = {"none", 0},
-	[TD_CAUSE_RESUME] = {"resume", 0},
-	[TD_CAUSE_HELPER_LOST] = {"helper_lost", 0},
-	[TD_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
-	[TD_CAUSE_HELP_WANTED] = {"help_wanted", 0},
+} causes[TD_HELP_CAUSE_COUNT] = {
+	[TD_HELP_CAUSE_NONE] = {"none", 0},
+	[TD_HELP_CAUSE_RESUME] = {"resume", 0},
+	[TD_HELP_CAUSE_HELPER_LOST] = {"helper_lost", 0},
+	[TD_HELP_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
+	[TD_HELP_CAUSE_HELP_WANTED] = {"help_wanted", 0},
 	/* The node may still run although its kubelet is unreachable. A sidecar that still drains
 	 * writes its progress every second. */
-	[TD_CAUSE_NODE_LOST] = {"node_lost", 3000},
+	[TD_HELP_CAUSE_NODE_LOST] = {"node_lost", 3000},
 	/* The kubelet may restart the container. */
-	[TD_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
-	[TD_CAUSE_NO_STATUS] = {"no_status", 10000},
+	[TD_HELP_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
+	[TD_HELP_CAUSE_NO_STATUS] = {"no_status", 10000},
 	/* The supervisor may restart the daemon. */
-	[TD_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
+	[TD_HELP_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
 	/* The sidecar may be healthy, and only listen on another port or lack its certificate. */
-	[TD_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
+	[TD_HELP_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
 };
 
 int64_t td_help_patience_ms(enum td_help_cause cause)
@@ -57,31 +57,31 @@ static bool is_closed(const struct td_drainrequest *object)
 static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 {
 	if (td_drainrequest_is_helped_by(input->object, input->self))
-		return TD_CAUSE_RESUME;
-	return input->helper && td_help_is_available(input->helper) ? TD_CAUSE_NONE
-								    : TD_CAUSE_HELPER_LOST;
+		return TD_HELP_CAUSE_RESUME;
+	return input->helper && td_help_is_available(input->helper) ? TD_HELP_CAUSE_NONE
+								    : TD_HELP_CAUSE_HELPER_LOST;
 }
 
-/* Returns why the pod's own sidecar needs help, or TD_CAUSE_NONE. status is the DrainRequest if it
- * is about the running process, else NULL. */
+/* Returns why the pod's own sidecar needs help, or TD_HELP_CAUSE_NONE. status is the DrainRequest
+ * if it is about the running process, else NULL. */
 static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 					   const struct td_drainrequest *status)
 {
 	if (input->pod->sidecar == TD_SIDECAR_NONE)
-		return TD_CAUSE_NO_SIDECAR;
+		return TD_HELP_CAUSE_NO_SIDECAR;
 	if (status && status->help == TD_HELP_WANTED)
-		return TD_CAUSE_HELP_WANTED;
+		return TD_HELP_CAUSE_HELP_WANTED;
 	if (input->pod->is_node_lost && !input->has_taken_back)
-		return TD_CAUSE_NODE_LOST;
+		return TD_HELP_CAUSE_NODE_LOST;
 	if (input->pod->sidecar == TD_SIDECAR_DOWN)
-		return TD_CAUSE_SIDECAR_DOWN;
+		return TD_HELP_CAUSE_SIDECAR_DOWN;
 	if (!status || !status->has_status)
-		return TD_CAUSE_NO_STATUS;
+		return TD_HELP_CAUSE_NO_STATUS;
 	if (input->port == TD_PORT_CLOSED)
-		return TD_CAUSE_PORT_CLOSED;
+		return TD_HELP_CAUSE_PORT_CLOSED;
 	if (input->port == TD_PORT_NEVER_OPEN && !input->has_taken_back)
-		return TD_CAUSE_PORT_NEVER_OPEN;
-	return TD_CAUSE_NONE;
+		return TD_HELP_CAUSE_PORT_NEVER_OPEN;
+	return TD_HELP_CAUSE_NONE;
 }
 
 enum td_help_cause td_help_cause(const struct td_help_input *input)
@@ -91,9 +91,9 @@ enum td_help_cause td_help_cause(const struct td_help_input *input)
 		object && !td_drainrequest_is_outdated(object, input->pod) ? object : NULL;
 
 	if (!is_drainable(input->pod) || (!object && !input->pod->deletion_deadline_wall_ms))
-		return TD_CAUSE_NONE;
+		return TD_HELP_CAUSE_NONE;
 	if (status && is_closed(status))
-		return TD_CAUSE_NONE;
+		return TD_HELP_CAUSE_NONE;
 	if (object && object->help == TD_HELP_GIVEN && !is_closed(object))
 		return cause_with_helper(input);
 	return cause_in_sidecar(input, status);

@@ -328,7 +328,7 @@ static bool confirm(struct entry *entry, const struct td_live_objects *live)
 			  is_same_suspicion(&suspicion, &entry->live);
 
 	entry->live = suspicion;
-	return suspicion.cause != TD_CAUSE_NONE &&
+	return suspicion.cause != TD_HELP_CAUSE_NONE &&
 	       (has_lasted || td_help_patience_ms(suspicion.cause) == 0);
 }
 
@@ -354,9 +354,9 @@ static void watch(struct entry *entry)
 	int64_t due_ms = entry->since_ms + td_help_patience_ms(cause);
 	char name[TD_NAME_MAX];
 
-	if (cause == TD_CAUSE_NONE || entry->read || !can_help(entry->remote))
+	if (cause == TD_HELP_CAUSE_NONE || entry->read || !can_help(entry->remote))
 		return;
-	if (cause != TD_CAUSE_RESUME)
+	if (cause != TD_HELP_CAUSE_RESUME)
 		due_ms += rank_delay_ms(entry->remote);
 	if (!elapsed_or_requeue(entry, due_ms) || !elapsed_or_requeue(entry, entry->next_read_ms))
 		return;
@@ -497,7 +497,7 @@ static bool adopt_orphan(struct entry *entry)
 	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
 	bool is_lost = entry->pod.is_node_lost && !has_helper;
 	/* After a forced deletion the pod's own sidecar runs on for a moment. */
-	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_CAUSE_NO_STATUS);
+	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {
 		entry->state = CLOSED;

@@ -43,7 +43,7 @@ struct td_driver {
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
 	/* The tables that the current round of a hand-off has moved, and that round's number. */
-	struct td_ledger ledger;
+	struct td_move_set moved;
 	unsigned round;
 
 	/* The captures of the last list. */
@@ -258,8 +258,7 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 						    .process = &driver->move_endpoint,
 						    .capture = request->capture,
 						    .family = request->family,
-						    .ledger =
-							    request->round ? &driver->ledger : NULL,
+						    .moved = request->round ? &driver->moved : NULL,
 						    .pass_finished = on_pass_finished,
 						    .userdata = driver};
 	bool is_counted = driver->core.polls[TD_REQUEST_COUNTS].fresh_ms > 0;
@@ -271,7 +270,7 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 	if (!next_available_node(driver) || !driver->changefeeds.count)
 		return false;
 	if (request->round != driver->round)
-		td_ledger_done(&driver->ledger);
+		td_move_set_done(&driver->moved);
 	driver->round = request->round;
 	driver->move_endpoint = *through;
 	driver->executor = td_executor_new(&options);
@@ -434,7 +433,7 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 	td_managed_free(driver->managed);
 	td_strv_done(&driver->changefeeds);
 	td_strv_done(&driver->started);
-	td_ledger_done(&driver->ledger);
+	td_move_set_done(&driver->moved);
 	free(driver->nodes.at);
 	td_timer_free(driver->timer);
 	free(driver);

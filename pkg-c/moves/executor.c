@@ -62,8 +62,8 @@ static void on_move_response(const struct td_response *response, const struct td
 		       err->text, NULL);
 	if (!accepted && executor->first_error.code == TD_OK)
 		executor->first_error = *err;
-	if (accepted && executor->options.ledger)
-		td_ledger_add(executor->options.ledger, post->move.changefeed, post->move.table);
+	if (accepted && executor->options.moved)
+		td_move_set_add(executor->options.moved, post->move.changefeed, post->move.table);
 	if (executor->options.pass_finished) {
 		executor->accepted_count += accepted;
 		td_planner_forget(&executor->planner, &post->move);
@@ -96,16 +96,16 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 			move->changefeed, move->table, move->to, on_move_response, post);
 }
 
-/* Gives the planner the listed tables that are not in the ledger. */
+/* Gives the planner the listed tables that this round has not moved yet. */
 static void plan_tables(struct td_executor *executor, const struct td_table *tables, size_t count)
 {
-	const struct td_ledger *ledger = executor->options.ledger;
+	const struct td_move_set *moved = executor->options.moved;
 	struct td_table *kept = td_alloc(count * sizeof(*kept));
 	size_t kept_count = 0;
 
 	for (size_t i = 0; i < count; i++)
-		if (!ledger ||
-		    !td_ledger_has(ledger, executor->planner.listing->changefeed, tables[i]))
+		if (!moved ||
+		    !td_move_set_has(moved, executor->planner.listing->changefeed, tables[i]))
 			kept[kept_count++] = tables[i];
 	td_planner_listed(&executor->planner, kept, kept_count);
 	free(kept);

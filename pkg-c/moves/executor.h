@@ -4,7 +4,7 @@
 #define TD_MOVES_EXECUTOR_H
 
 #include "coordinator/core.h"
-#include "moves/ledger.h"
+#include "moves/move_set.h"
 #include "moves/planner.h"
 #include "api/context.h"
 
@@ -24,7 +24,7 @@ struct td_executor_options {
 	/* How much work of each kind stays at the source, or NULL for none. */
 	const uint32_t *keep;
 	/* The tables to skip, or NULL. Each table whose move TiCDC accepts is added. */
-	struct td_ledger *ledger;
+	struct td_move_set *moved;
 	/* Called after each read of the source. load is NULL if the read failed. It may free the
 	 * executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
