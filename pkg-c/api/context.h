@@ -41,8 +41,9 @@ extern const struct td_kube_resource td_events;
 json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject,
 		     const char *type, const char *reason, const char *message);
 
-/* Records a Warning that several daemons may notice. The Event's name follows from the subject's
- * uid and the reason, so the API server keeps the first and rejects the rest. */
+/* Records a Warning that several daemons may try to record. The Event's name is derived from the
+ * object's uid and the reason, so the API server stores the first Event and rejects the
+ * duplicates. */
 void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
 			const char *reason, const char *message);
 

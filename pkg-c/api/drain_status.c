@@ -51,8 +51,9 @@ bool td_phase_is_progressing(enum td_phase phase)
 #define set_message(status, ...)                                                                   \
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
 
-/* Formats an amount of work, as in "2 changefeeds and 40 tables". The classic family has only
- * tables. The dispatchers of schema changes are named only if nothing else is left. */
+/* Formats an amount of work, as in "2 changefeeds and 40 tables". For TiCDC's classic architecture
+ * only tables are named. The tasks that replicate schema changes (counts->triggers) are named only
+ * if no other work is left. */
 static const char *format_work(enum td_family family, const struct td_work_counts *counts,
 			       char into[64])
 {
@@ -71,7 +72,7 @@ static const char *format_work(enum td_family family, const struct td_work_count
 	return into;
 }
 
-/* The message while no capture can take the work, but a capture may be able to soon. */
+/* Writes the message for a drain that waits until another capture can take the work. */
 static void describe_no_destination(const struct td_core *core, const char *pod,
 				    struct td_drain_status *ret)
 {
@@ -88,7 +89,8 @@ static void describe_no_destination(const struct td_core *core, const char *pod,
 	}
 }
 
-/* A transient error, as during an election or TiCDC's start, is over within this time. */
+/* How long a request to TiCDC must keep failing before the status reports it. Shorter failures are
+ * normal during an election or TiCDC's start. */
 #define TRANSIENT_MS 5000
 
 static void describe_waiting(const struct td_core *core, const char *pod,
@@ -133,8 +135,8 @@ static bool holds_work(const struct td_core *core)
 }
 
 /* True if TiCDC keeps rejecting this daemon's requests. A failing status request counts only while
- * the capture ID is unknown, because other captures can be asked after that. Without a coordinator
- * every daemon gets errors, so an election gets extra time. */
+ * the capture ID is unknown: with the ID, the drain can go through other captures. While TiCDC has
+ * no coordinator, every daemon gets errors, so the limit is extended by the time of an election. */
 static bool is_refused(const struct td_core *core)
 {
 	bool has_coordinator = core->peers.coordinator[0] &&
@@ -169,7 +171,7 @@ static void describe_out_of_time(const struct td_core *core, const char *pod, co
 		    format_unmoved(core, work));
 }
 
-/* The message for a drain that has ended without a proof. */
+/* Writes the message for a drain that has ended before the capture was verified to be empty. */
 static void describe_undrained(const struct td_core *core, const char *pod, int64_t now_ms,
 			       struct td_drain_status *ret)
 {
@@ -219,7 +221,8 @@ static void describe_undrained(const struct td_core *core, const char *pod, int6
 			    format_unmoved(core, work));
 }
 
-/* The status of a dry run that got no result. Its phase is Failed, because no drain was wanted. */
+/* Writes the status of a dry run that got no result. The phase is Failed and not Undrained, because
+ * no drain was requested. */
 static void describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
 				    struct td_drain_status *ret)
 {
@@ -239,7 +242,8 @@ static void describe_failed_dry_run(const struct td_core *core, const char *pod,
 			    pod, core->last_error);
 }
 
-/* Appends as many whole names as fit into the first half of the message. The rest is for advice. */
+/* Appends the names of the changefeeds that cannot be moved, as many as fit into the first half of
+ * the message buffer. The second half is reserved for advice. */
 static void append_changefeeds(const char *const *changefeeds, struct td_drain_status *ret)
 {
 	size_t used = strlen(ret->message);

@@ -1,5 +1,6 @@
-/* Computes the phase, reason and message of a drain from its core. The same words go into the
- * object's status, the Events, the log and the hook's output. Pure. */
+/* Computes the phase, reason and message of a drain from the core, the drain's state machine. The
+ * same text goes into the DrainRequest's status, the Events, the log and the preStop hook's output.
+ * It does no I/O. */
 #ifndef TD_API_DRAIN_STATUS_H
 #define TD_API_DRAIN_STATUS_H
 
@@ -24,13 +25,13 @@ const char *td_phase_name(enum td_phase phase);
 /* True if the drain has no result yet. */
 bool td_phase_is_progressing(enum td_phase phase);
 
-/* The obstacle to a drain that the user could remove. drain/outcome.c adds the advice for it, which
- * depends on more than the core knows. */
+/* An obstacle to a drain that the user could remove. drain/outcome.c adds the advice to the
+ * message, because the advice depends on facts that the core does not have. */
 enum td_obstacle {
 	TD_OBSTACLE_NONE,
 	/* The drain needed more time. */
 	TD_OBSTACLE_TIME,
-	/* A drained pod that is not terminating is in the way. */
+	/* Another pod was drained and keeps running. It blocks this drain until it restarts. */
 	TD_OBSTACLE_SLOT_POD,
 };
 

@@ -156,8 +156,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* A reopened report keeps its finished annotation until a second write. So for a report
-	 * that has a status, only completionTime counts. */
+	/* When a report is reopened, its "finished" annotation is removed only by a second write.
+	 * So if a report has a status, ignore the annotation and use only completionTime. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -421,14 +421,15 @@ static void add_capture_fields(json_t *fields, const struct td_drainrequest_stat
 
 	set_field(fields, "startTime", format_date(input, core->desired.since_ms));
 	set_field(fields, "deadline", format_date(input, core->desired.deadline_ms));
-	/* A restarted daemon does not know the ID yet, and must not erase the ID that the totals
-	 * belong to. */
+	/* Write captureID only if it is known. A restarted daemon does not know it yet, and must
+	 * not erase the stored ID, which says which process the stored totals belong to. */
 	if (core->status.id[0])
 		set_field(fields, "captureID", json_string(core->status.id));
 	set_field(fields, "family", json_string(td_family_name(core->family)));
 	if (!core->initial_known)
 		return;
-	/* In the classic family a changefeed runs at no single capture. */
+	/* In TiCDC's classic architecture a changefeed does not belong to one capture, so there is
+	 * no count of changefeeds. */
 	if (core->family == TD_FAMILY_CLASSIC)
 		set_field(fields, "changefeeds", json_null());
 	else

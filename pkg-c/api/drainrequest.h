@@ -18,7 +18,8 @@ extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64
 
-/* The condition Helped: absent, False or True. See drain/write_policy.h. */
+/* Whether a remote drain (by another pod's daemon) is not needed, wanted, or under way. In the
+ * status, the condition Helped is then absent, False, or True. See drain/write_policy.h. */
 enum td_remote_drain_state { TD_HELP_NONE, TD_HELP_WANTED, TD_HELP_GIVEN };
 
 /* What the cache keeps of a DrainRequest. Strings are "" and times are 0 if the field is not
@@ -29,7 +30,8 @@ struct td_drainrequest {
 	/* The process that the request is bound to: spec.captureID, or the capture that it has
 	 * drained. If it is "", the request is for any process in the pod. */
 	char capture[TD_ID_MAX];
-	/* spec.podUID. If it is set, the object is that pod's report and never starts a drain. */
+	/* spec.podUID. If it is set, the DrainRequest is a "report": it only shows the drain of
+	 * that terminating pod, and never starts a drain. */
 	char report_of[TD_UID_MAX];
 	bool dry_run;
 	/* spec.timeoutSeconds, or 0 for no limit. */
@@ -63,15 +65,17 @@ struct td_drainrequest {
 	/* The hash of status.selector, or 0. It tells TiCDC clusters in one namespace apart. */
 	uint64_t selector;
 	int64_t created_wall_ms, began_wall_ms, finished_wall_ms;
-	/* The phase and reason of a closed report, if they consist only of letters. */
+	/* The phase and reason of a finished report, for use as metric labels. Each is "" for any
+	 * other DrainRequest, and if the value has characters other than letters. */
 	char phase[16], reason[32];
 };
 
-/* Hashes a string that is only compared. The caches may hold thousands of objects. */
+/* Hashes a string that is only ever compared for equality. Storing the hash saves memory, because
+ * the caches may hold thousands of objects. */
 uint64_t td_hash_string(const char *text);
 
-/* The informer's transform. value is a zeroed struct td_drainrequest. Invalid fields of the status
- * count as missing. */
+/* Fills value, a zeroed struct td_drainrequest, from a DrainRequest's JSON. The informer calls it
+ * for each object. Invalid fields of the status count as missing. */
 void td_drainrequest_from_json(const json_t *object, void *value);
 
 /* Returns the DrainRequest in a cached object. */
@@ -87,7 +91,8 @@ td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod
 			       const char *pod_uid, const char *capture,
 			       const struct td_kube_object **ret_other);
 
-/* The name of a pod's report, and that report in the cache, or NULL. */
+/* The first function writes the name of a pod's report. The second returns that report from the
+ * cache, or NULL. */
 void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX]);
 const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_informer *drains,
 							    const char *pod, const char *pod_uid);
@@ -135,15 +140,18 @@ struct td_drainrequest_status_input {
 	const char *namespace_, *pod, *pod_uid;
 	/* The value of --pod-selector. */
 	const char *selector;
-	/* If core is NULL, the patch keeps what the status says about the capture. */
+	/* If core is NULL, the patch leaves the status fields that describe the capture
+	 * unchanged. */
 	const struct td_core *core;
 	const struct td_drain_status *status;
 	bool is_finished;
 	/* The patch erases what the status says about an earlier process. */
 	bool is_new_process;
-	/* The name of the helper's pod, or NULL if the pod's own sidecar writes. */
+	/* In a remote drain, the name of the pod whose daemon writes the status. NULL if the pod's
+	 * own sidecar writes it. */
 	const char *helper;
-	/* The current time on both clocks, to turn the core's times into dates. */
+	/* The current time on the monotonic clock and on the wall clock. The pair converts the
+	 * core's monotonic times into timestamps. */
 	int64_t now_ms, wall_ms;
 };
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A limit that none of our messages reaches. */
+/* The size limit of a message after the namespace is inserted. No real message is this long. */
 #define MESSAGE_MAX 16384
 
 #define DNS_NAME_MAX 253

@@ -7,15 +7,16 @@
 #include <stdbool.h>
 
 /* True if name could be a Kubernetes object's: at most 253 lower-case letters, digits, '-' and '.',
- * with a letter or digit first. Neither a shell nor kubectl reads anything else into such a
- * word. */
+ * with a letter or digit first. Such a name is safe in a command, because it has no shell syntax
+ * and cannot be a kubectl option. */
 bool td_is_dns_name(const char *name);
 
 /* Returns name if it may stand in a printed command, otherwise the placeholder ("POD"). */
 const char *td_message_argument(const char *name, const char *placeholder);
 
-/* Replaces with spaces what would break the line or steer a terminal: control characters, Unicode's
- * line separators and its direction overrides. Text from TiCDC or from objects may contain them. */
+/* Replaces with spaces the characters that could break a line or control a terminal: control
+ * characters, and Unicode's line separators and direction overrides. Text from TiCDC or from
+ * Kubernetes objects may contain them. */
 void td_message_sanitize(char *text);
 
 /* Returns a new, sanitized JSON string in which each kubectl command has "-n NAMESPACE". Users copy

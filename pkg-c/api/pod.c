@@ -74,7 +74,7 @@ static bool has_hook(const json_t *container, const char *wanted)
 	return false;
 }
 
-/* True if the container's preStop command contains the gate's URL, as in
+/* True if the container's preStop command contains the URL of the sidecar's hook server, as in
  * "http://localhost:8321/stop". Any port counts, but a longer path such as /stop.sh does not. */
 static bool calls_the_gate(const json_t *container)
 {
@@ -96,7 +96,7 @@ static bool calls_the_gate(const json_t *container)
 }
 
 /* Returns the name of the only container besides the sidecar, or NULL if there is none or several.
- * With must_call_gate, only containers whose preStop hook calls the gate count. */
+ * With must_call_gate, only containers whose preStop hook calls the sidecar count. */
 static const char *find_only_container(const json_t *object, bool must_call_gate)
 {
 	const char *found = NULL;
@@ -195,9 +195,10 @@ static const json_t *find_condition(const json_t *object, const char *type)
 	return td_json_find(td_json_get_path(object, "status.conditions"), "type", type);
 }
 
-/* True if the control plane, and not the kubelet, has marked the pod. The node controller sets
- * Ready to False and leaves ContainersReady alone; a kubelet does that only for a readiness gate.
- * The pod garbage collector deletes the pods of a node that is gone or out of service. */
+/* True if the pod's conditions show that its node is lost. There are two signs. The pod garbage
+ * collector has deleted the pod, as it does when a node is gone or out of service. Or Ready is
+ * False while ContainersReady is True: the node controller leaves a pod in that state, and a
+ * kubelet does so only for a readiness gate. */
 static bool is_node_lost(const json_t *object)
 {
 	const json_t *ready = find_condition(object, "Ready");

@@ -26,8 +26,9 @@ enum td_network { TD_NETWORK_UNKNOWN, TD_NETWORK_POD, TD_NETWORK_HOST };
 
 /* What the cache keeps of a pod. The name and the uid are in its struct td_kube_object. */
 struct td_pod {
-	/* The deletionTimestamp, or 0 if the pod is not terminating. An unreadable timestamp is
-	 * INT64_MAX. It orders the pods, and is never compared with a local clock. */
+	/* The deletionTimestamp, or 0 if the pod is not terminating, or INT64_MAX if it cannot be
+	 * parsed. The value is used to order terminating pods. It is never compared with the local
+	 * clock. */
 	int64_t deletion_deadline_wall_ms;
 	/* The grace period of the deletion, or that of the spec before a deletion. */
 	int64_t grace_ms;
@@ -64,12 +65,12 @@ struct td_pod {
 	int64_t started_wall_ms;
 	/* The grace period that the pod had before it got the sidecar. */
 	int64_t former_grace_ms;
-	/* The shortest grace period after a failed probe of TiCDC's container, or 0 if none is
-	 * set. */
+	/* The smaller terminationGracePeriodSeconds of the liveness and startup probes of TiCDC's
+	 * container, in ms, or 0 if neither sets it. */
 	int64_t probe_grace_ms;
 };
 
-/* The informer's transform. value is a zeroed struct td_pod. */
+/* Fills value, a zeroed struct td_pod, from a pod's JSON. The informer calls it for each pod. */
 void td_pod_from_json(const json_t *object, void *value);
 
 /* Returns the pod in a cached object. */
@@ -87,8 +88,8 @@ bool td_pod_is_terminal(const json_t *object);
 /* Returns the sidecar's container in the pod's spec, or NULL. */
 const json_t *td_pod_find_sidecar(const json_t *object);
 
-/* Returns the status of TiCDC's container, or NULL if it has none or cannot be told from the
- * others. */
+/* Returns the status of TiCDC's container. Returns NULL if there is no status yet, or if it is
+ * unclear which container is TiCDC's. */
 const json_t *td_pod_find_ticdc(const json_t *object);
 
 /* True if a container has a preStop command that contains the wanted string. containers is
@@ -98,16 +99,17 @@ bool td_pod_has_hook(const json_t *object, const char *containers, const char *w
 /* Formats "IP:port", with the port of the address port_of ("host:port"). */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
-/* Finds the TiCDC of another pod. It listens on the same port as the configured TiCDC, and its
- * certificate has the same form. ret_name is the name to verify, ret_address the "IP:port" to
- * dial. */
+/* Computes how to reach the TiCDC in another pod. It is assumed to listen on the same port as the
+ * configured TiCDC, and to have a certificate name of the same pattern. ret_name is the name to
+ * verify in the certificate, and ret_address is the "IP:port" to connect to. */
 void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod,
 		     char ret_name[TD_ADDRESS_MAX], char ret_address[TD_ADDRESS_MAX]);
 
-/* True if the capture that advertises this "host:port" runs in this pod. The host is the pod's IP,
- * its name, or a DNS name that begins with its name. Pods in other namespaces or clusters may have
- * the same name, so the domain must be that of own, the local capture's address ("" if unknown).
- * This is only for counting peers: the local capture is never identified by its address. */
+/* True if the capture that advertises this address ("host:port") runs in this pod. The host must be
+ * the pod's IP, its name, or a DNS name that begins with its name. A pod in another namespace or
+ * cluster may have the same name, so a DNS name must also have the same domain as `own`. `own` is
+ * the local capture's address, or "" if that is unknown. Use this function only for peers: the
+ * local capture is never identified by its address. */
 bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own);
 
 /* Returns the pod of the capture with this address, or NULL. See td_pod_has_address(). */
@@ -130,8 +132,9 @@ int64_t td_pod_sidecar_restarts(const json_t *object);
 const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name,
 					 const char *uid);
 
-/* Returns the rank of this pod's daemon for a task that only one daemon should do. Ready pods that
- * stay and have a running sidecar are ranked by name, from 0. Any other pod comes after them. */
+/* Returns the rank of this pod's daemon: its position in the order in which the daemons try a task
+ * that only one of them should do. Pods that are Ready, are not terminating and have a running
+ * sidecar are ranked by name, from 0. Any other pod comes after them. */
 unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name);
 
 #endif

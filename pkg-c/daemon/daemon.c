@@ -129,8 +129,9 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(daemon->args.loop),
 		.kube_failures = daemon->kube_failures,
 		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
-	/* A part that has not started is the likelier cause, so report that. It never makes a Ready
-	 * pod unready. */
+	/* If a part of the daemon has failed to start, report that error, because it is the
+	 * likelier cause. The error replaces an existing reason for not being ready, but never
+	 * makes a Ready pod unready. */
 	if (failure)
 		ret->not_drainable = failure;
 	if (failure && ret->not_ready)
@@ -194,7 +195,8 @@ static void record_start_failure(const struct td_daemon *daemon, const struct td
 	td_event_record(&daemon->context, "Warning", "NotReady", err->text);
 }
 
-/* Starts each missing part independently: a drain goes on with the parts that there are. */
+/* Tries to start each part that is not running yet. One part's failure does not stop the others, so
+ * a drain can go on with the parts that work. */
 static void start_missing_parts(void *userdata)
 {
 	struct td_daemon *daemon = userdata;

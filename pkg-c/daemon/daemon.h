@@ -1,8 +1,9 @@
 /* The part that the sidecar and the controller have in common: the clients and caches, the settings
  * file, the HTTP endpoints, and the tasks that every daemon does for other pods.
  *
- * A role embeds a struct td_daemon, and says in a struct td_daemon_role how it differs. Nothing is
- * ever freed: all of it ends with the process. */
+ * The sidecar and the controller are the two "roles". Each embeds a struct td_daemon, and describes
+ * its own behavior in a struct td_daemon_role. A daemon is never freed, because it lives as long as
+ * the process. */
 #ifndef TD_DAEMON_DAEMON_H
 #define TD_DAEMON_DAEMON_H
 
@@ -14,14 +15,16 @@
 #include "settings/config.h"
 #include "settings/reload.h"
 
-/* The state that outlives a daemon's process. It lies in memory that the supervisor shares with
- * each process that it starts, and starts zeroed. */
+/* The state that survives a restart of the daemon. The supervisor (the parent process, which
+ * restarts the daemon) keeps it in shared memory. It starts zeroed. */
 struct td_shared_state {
-	/* Grows while the event loop runs. It is 0 until a daemon has started successfully. */
+	/* A counter that grows while the event loop runs. It is 0 until a daemon has started
+	 * successfully. */
 	uint64_t heartbeats;
 	struct td_termination termination;
 	bool was_ready;
-	/* TiCDC's family, as the readiness check has found it. */
+	/* The family (kind of version) of the local TiCDC, as the readiness check has detected
+	 * it. */
 	enum td_family family;
 	struct td_core_snapshot process;
 	/* The last valid settings file. */
@@ -34,7 +37,7 @@ struct td_shared_state {
 	enum td_network network;
 };
 
-/* What a role is started with. All of it is borrowed. */
+/* The arguments for starting a role (the sidecar or the controller). All pointers are borrowed. */
 struct td_daemon_args {
 	struct td_loop *loop;
 	/* The command-line options, without the settings file. */
@@ -47,7 +50,8 @@ struct td_daemon_args {
 typedef bool (*td_daemon_start_fn)(const struct td_daemon_args *args, struct td_error *err);
 
 struct td_daemon_role {
-	/* What the pod cache keeps. The value must begin with a struct td_pod. */
+	/* The size of a value in the pod cache, and the function that fills it from a pod's JSON.
+	 * The value must begin with a struct td_pod. */
 	size_t pod_size;
 	void (*pod_from_json)(const json_t *object, void *value);
 	enum td_readiness_scope readiness;
@@ -61,7 +65,7 @@ struct td_daemon_role {
 	bool (*listen)(void *userdata, struct td_error *err);
 };
 
-/* What can fail to start, and is then retried. */
+/* The parts of a daemon that can fail to start. A failed part is retried. */
 enum td_daemon_part { TD_PART_ROLE_PORT, TD_PART_SERVICE_ACCOUNT, TD_PART_SERVER, TD_PART_COUNT };
 
 /* A role may read args, context and readiness. The other fields are private. */
@@ -92,11 +96,13 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 		    const struct td_config *config, const struct td_daemon_role *role,
 		    void *userdata, struct td_error *err);
 
-/* Opens the ports and starts the heartbeat. It fails only if the role's port cannot be opened, and
- * no daemon has ever run in this container. */
+/* Opens the ports and starts the heartbeat. Returns false only if the role's port cannot be opened
+ * and no daemon has run in this container before. Any other failure is retried in the
+ * background. */
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
-/* Returns a context without caches that reaches TiCDC as this config says. */
+/* Returns a context whose TiCDC client uses the address, TLS files and user in config. The context
+ * has no caches. */
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 					const struct td_config *config);
 

@@ -1,6 +1,7 @@
-/* Serves the drain API. A PUT has three steps: a dry run, so that 401 and 403 come before 404; a
- * check that TiCDC knows the capture; and the creation of the request. If the request already
- * exists, it is the response, so a capture is drained once.
+/* Serves the drain API. A PUT has three steps. First, a dry run of creating the DrainRequest checks
+ * the caller's permission, so that an unauthorized caller gets 401 or 403 and not 404. Second,
+ * TiCDC is asked whether the capture exists. Third, the DrainRequest is created. If it already
+ * exists, its status is returned, so a capture is drained only once.
  *
  * Errors have TiCDC's own form: {"error_msg": ..., "error_code": ...}. */
 #include "daemon/drain_api.h"
@@ -167,7 +168,7 @@ static void on_disconnected(void *userdata)
 	request_free(userdata);
 }
 
-/* True if the ID can be a capture's, and can end the name of an object. */
+/* True if id has the form of a capture ID, and is valid as the end of a DrainRequest's name. */
 static bool is_capture_id(const char *id, size_t len)
 {
 	if (len == 0 || len >= TD_ID_MAX)
@@ -175,7 +176,8 @@ static bool is_capture_id(const char *id, size_t len)
 	return strspn(id, "0123456789abcdef-") >= len && id[len - 1] != '-';
 }
 
-/* Validates the HTTP request. Returns NULL if it has already been rejected. */
+/* Validates the HTTP request, and returns the state for serving it. If the request is invalid,
+ * sends the error response and returns NULL. */
 static struct request *accept_request(struct td_http_exchange *exchange,
 				      const struct td_context *context)
 {

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #define METRICS_MAX 65536
-/* ticdc_drain_stopping shows a stopped pod for this time, which is longer than any scrape
- * interval. */
+/* How long the metric ticdc_drain_stopping keeps showing a pod after it has stopped. This is longer
+ * than any scrape interval. */
 #define STOPPING_SHOWN_MS 300000
 #define STOPPING_SERIES_MAX 200
 #define SAME_EVERYWHERE " All sidecars report the same value: use max, not sum."
@@ -19,7 +19,8 @@ static void reply_text(struct td_http_exchange *exchange, int status, const char
 	td_http_reply(exchange, status, "text/plain; charset=utf-8", text, strlen(text));
 }
 
-/* Responds whenever the event loop runs. A restart of the daemon would cure no other fault. */
+/* Always responds with 200, which shows that the event loop runs. The liveness probe checks nothing
+ * else, because a restart would fix no other fault. */
 static void healthz(struct td_http_exchange *exchange, void *userdata)
 {
 	(void)userdata;
@@ -55,8 +56,8 @@ static bool append_version(struct td_buf *out, const char *version)
 	       td_buf_append_format(out, "ticdc_drain_build_info{version=\"%s\"} 1\n", version);
 }
 
-/* Appends a gauge of remaining work. It has no sample until TiCDC was read, because unknown is not
- * 0. */
+/* Appends a gauge of remaining work. The gauge has no sample until TiCDC has been read, because 0
+ * would wrongly say that no work is left. */
 static bool append_remaining(struct td_buf *out, const char *name, const char *help,
 			     const struct td_core *core, uint32_t remaining)
 {
@@ -83,8 +84,9 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
-/* The closed reports, grouped by phase and reason. There are more rows than ticdc-drain has
- * reasons. Further reasons that other clients invent are left out. */
+/* The finished reports, with one row for each pair of phase and reason. The array has room for all
+ * reasons that ticdc-drain writes. If other clients write more reasons than fit, the rest is left
+ * out. */
 struct stops {
 	struct {
 		/* The first report of this row. It supplies the labels. */
@@ -159,8 +161,8 @@ static bool is_recent_stop(const struct td_drainrequest *drain, int64_t wall_ms)
 	return drain->phase[0] && drain->finished_wall_ms >= wall_ms - STOPPING_SHOWN_MS;
 }
 
-/* Appends a series for each pod that stops or has just stopped. A drain may be shorter than the
- * scrape interval. */
+/* Appends a series for each pod that is stopping or has just stopped. Stopped pods are included
+ * because a whole drain can fall between two scrapes. */
 static bool append_stopping(struct td_buf *out, const struct td_informer *drains, int64_t wall_ms)
 {
 	const struct td_kube_object *object;
@@ -203,8 +205,8 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	td_buf_init(&out, METRICS_MAX);
 	endpoints->get_state(&state, endpoints->userdata);
 	stops = group_reports(state.drains);
-	/* The response is complete or an error, because a missing line would look like an absent
-	 * metric. */
+	/* Send either all metrics or an error. In a truncated response, the missing metrics would
+	 * look as if they did not exist. */
 	if (append_version(&out, state.version) &&
 	    append_metric(&out, "ticdc_drain_ready", "gauge",
 			  "1 while everything is there that a drain of this pod needs.",

@@ -11,14 +11,14 @@ struct td_endpoints_state {
 	const char *version;
 	/* Why the pod is not ready, or NULL. */
 	const char *not_ready;
-	/* What a drain would lack now, or NULL. */
+	/* Why a drain of this pod would fail now, or NULL if no reason is known. */
 	const char *not_drainable;
 	const struct td_core *core;
 	const struct td_informer *drains;
 	int64_t wall_ms;
 	uint64_t kube_failures;
 	bool hook_waits, settings_are_valid;
-	/* The metric of protection_lost exists only if knows_protection is set. */
+	/* The metric ticdc_drain_protection_lost is exported only if knows_protection is true. */
 	bool knows_protection;
 	bool protection_lost;
 };

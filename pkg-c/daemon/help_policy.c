@@ -1,5 +1,6 @@
-/* Implements help_policy.h. A working sidecar asks for help in the DrainRequest's status when it
- * needs it. A sidecar that has written no status hangs, or cannot reach the API server. */
+/* Implements help_policy.h. A running sidecar that cannot drain its pod asks for help in the
+ * DrainRequest's status. If a sidecar has written no status at all, it hangs or cannot reach the
+ * API server. */
 #include "daemon/help_policy.h"
 
 static const struct {
@@ -11,15 +12,17 @@ static const struct {
 	[TD_HELP_CAUSE_HELPER_LOST] = {"helper_lost", 0},
 	[TD_HELP_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
 	[TD_HELP_CAUSE_HELP_WANTED] = {"help_wanted", 0},
-	/* The node may still run although its kubelet is unreachable. A sidecar that still drains
-	 * writes its progress every second. */
+	/* Wait 3 s, because the node may still run although its kubelet is unreachable. In that
+	 * case its sidecar writes the drain's progress every second. */
 	[TD_HELP_CAUSE_NODE_LOST] = {"node_lost", 3000},
-	/* The kubelet may restart the container. */
+	/* Wait, because the kubelet may restart the sidecar's container. */
 	[TD_HELP_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
 	[TD_HELP_CAUSE_NO_STATUS] = {"no_status", 10000},
-	/* The supervisor may restart the daemon. */
+	/* Wait, because the supervisor process in the sidecar's container may restart the
+	 * daemon. */
 	[TD_HELP_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
-	/* The sidecar may be healthy, and only listen on another port or lack its certificate. */
+	/* Wait longest, because the sidecar may be healthy: it may listen on another port, or lack
+	 * the certificate for this port. */
 	[TD_HELP_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
 };
 
@@ -48,7 +51,7 @@ static bool is_drainable(const struct td_pod *pod)
 	       (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
 
-/* True if the object needs no writer any more. */
+/* True if the DrainRequest has its final status, so that no daemon needs to write it any more. */
 static bool is_closed(const struct td_drainrequest *object)
 {
 	return object->is_finished && !td_drainrequest_is_provisional(object);

@@ -1,6 +1,6 @@
 /* Decides whether a pod needs "help", which is a remote drain by the daemon of another pod, and how
- * long to wait for its own sidecar first. It does no I/O. The same rules judge the cached objects
- * and, before help begins, freshly read objects. */
+ * long to wait for its own sidecar first. It does no I/O. The rules are applied twice: to the
+ * cached objects, and to freshly read objects just before the remote drain begins. */
 #ifndef TD_DAEMON_HELP_POLICY_H
 #define TD_DAEMON_HELP_POLICY_H
 
@@ -25,27 +25,29 @@ enum td_help_cause {
 
 struct td_help_input {
 	const struct td_pod *pod;
-	/* The report of a terminating pod, or the request of a pod that stays. NULL if there is
-	 * none. */
+	/* The pod's DrainRequest: its report if the pod is terminating, otherwise its open request.
+	 * NULL if there is none. */
 	const struct td_drainrequest *object;
 	/* The name of this daemon's pod. */
 	const char *self;
-	/* The pod of the helper that the object names, or NULL if it was not found. */
+	/* The pod whose daemon already drains this pod remotely, according to the DrainRequest.
+	 * NULL if there is none or it was not found. */
 	const struct td_pod *helper;
 	enum td_sidecar_port port;
-	/* The pod's own sidecar has taken the object back from this daemon, so it runs although its
-	 * node or its port suggests otherwise. */
+	/* True if the pod's own sidecar has replaced this daemon as the writer of the DrainRequest.
+	 * So that sidecar is alive, even if its node looks lost or its port was never open. */
 	bool has_taken_back;
 };
 
 enum td_help_cause td_help_cause(const struct td_help_input *input);
 
-/* How long the cause must last, while the object does not change, before help begins. */
+/* Returns how long the cause must last before a remote drain begins. Any write to the DrainRequest
+ * restarts that wait. */
 int64_t td_help_patience_ms(enum td_help_cause cause);
 
 const char *td_help_cause_name(enum td_help_cause cause);
 
-/* True if the daemon in this pod may help other pods. */
+/* True if the daemon in this pod may drain other pods remotely. */
 bool td_help_is_available(const struct td_pod *pod);
 
 #endif

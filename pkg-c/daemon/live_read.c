@@ -1,5 +1,5 @@
-/* Sends the GETs of live_read.h one after the other. The pod comes last, so that its address is as
- * fresh as possible when TiCDC is asked there. */
+/* Sends the GET requests of live_read.h one after the other. The pod is read last, so that its IP
+ * is as fresh as possible when the remote drain connects to it. */
 #include "daemon/live_read.h"
 
 #include "api/drainrequest.h"
@@ -35,8 +35,8 @@ static void finish(struct td_live_read *read, bool is_complete)
 	td_live_read_cancel(read);
 }
 
-/* Stores the response in *into. Returns false unless it is an object, or says that there is
- * none. */
+/* Stores the object of a response in *into. Returns true if the response is a valid object or a
+ * 404. After a 404, *into stays NULL. */
 static bool store(const json_t *json, const struct td_error *err, size_t value_size,
 		  void (*project)(const json_t *object, void *value), struct td_kube_object **into)
 {

@@ -8,13 +8,14 @@
 
 struct td_live_read;
 
-/* An object that does not exist is NULL. The pods hold a struct td_pod, the request a struct
- * td_drainrequest. */
+/* The objects that were read. A member is NULL if its object does not exist. The values of pod and
+ * helper are a struct td_pod, and the value of request is a struct td_drainrequest. */
 struct td_live_objects {
 	struct td_kube_object *pod, *request, *helper;
 };
 
-/* objects is borrowed for the call. It is NULL if a read has failed. The handle is gone by then. */
+/* The callback of a live read. objects is valid only during the call, and is NULL if a GET has
+ * failed. The struct td_live_read frees itself afterwards, so the callback must not cancel it. */
 typedef void (*td_live_read_fn)(const struct td_live_objects *objects, void *userdata);
 
 struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod,

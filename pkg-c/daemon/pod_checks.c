@@ -10,7 +10,8 @@
 
 #define NAME_IN_COMMAND_MAX 80
 
-/* Returns the pod's name for a command. A name that might be cut off could be another pod's. */
+/* Returns the pod's name for use in a suggested kubectl command. Returns "POD" if the name is
+ * unsafe or too long, because a truncated name could be the name of another pod. */
 static const char *pod_argument(const json_t *pod)
 {
 	const char *name = td_json_get_string_or(pod, "metadata.name", "");
@@ -83,8 +84,8 @@ static bool names_another_pod(const char *argument, const char *namespace_, cons
 		(argument[6 + len] && strcmp(argument + 6 + len, name) != 0));
 }
 
-/* On the host network the gate's port may be another pod's, and only the header Pod tells the hooks
- * apart. */
+/* This check applies only on the host network. There a hook may reach the sidecar of another pod on
+ * the node, so the sidecar rejects a hook whose header "Pod" names a different pod. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const char *name = td_json_get_string(pod, "metadata.name"),

@@ -1,5 +1,6 @@
-/* Finds problems in a pod's object that would hinder its drain. Pure. Each function returns true if
- * it has found its problem, and then writes a message with the cure. */
+/* Finds problems in a pod's spec and status that would hinder its drain. It does no I/O. Each
+ * function returns true if it finds its problem, and then writes a message with the fix to
+ * `into`. */
 #ifndef TD_DAEMON_POD_CHECKS_H
 #define TD_DAEMON_POD_CHECKS_H
 
@@ -13,7 +14,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX]);
 /* Checks whether the grace period leaves TiCDC less than the reserve for its own shutdown. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX]);
 
-/* Checks whether the gate would reject the hook because it names another pod. */
+/* Checks whether the preStop hook names another pod in its header "Pod". On the host network the
+ * sidecar rejects such a hook. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX]);
 
 #endif

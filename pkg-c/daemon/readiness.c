@@ -26,19 +26,22 @@
 /* How often the changefeeds are listed. Parsing 10,000 of them takes most of a second at
  * 100m CPU. */
 #define LAG_POLL_MS 3000
-/* Up to so many changefeeds are listed more often during the startup. */
+/* With at most this many changefeeds, the list is cheap, and is polled every STARTUP_RETRY_MS
+ * during the startup. */
 #define FEW_CHANGEFEEDS 500
 #define SIDECAR_HOOK "ticdc-drain-sidecar"
-/* After this time the pod is ready although TiCDC has not joined, or gives no clear response. A
- * process of the new architecture joins only when all older processes have left, so its pod must
- * not block that rollout. */
+/* How long the checks wait for TiCDC to join its cluster and to say whether it can be drained.
+ * After this time the pod becomes ready anyway. In an upgrade to TiCDC's new architecture, a new
+ * process joins only after all old processes have left, so waiting longer would block the
+ * rollout. */
 #define TICDC_TIMEOUT_MS 60000
-/* Failures in this time after the start are normal, because all containers start
- * together. */
+/* The length of the startup period. Failed checks are normal in this time, because all containers
+ * start together. They are retried quickly, and no Event is recorded. */
 #define STARTUP_MS 10000
 #define STARTUP_RETRY_MS 300
 #define PROBE_NAME "ticdc-drain-probe"
-/* A pod of the same name that terminated longer ago than this is not this pod's predecessor. */
+/* The maximum age of a "predecessor", the earlier pod of the same name that this pod replaces. A
+ * pod that terminated longer ago is ignored. */
 #define PREDECESSOR_MS (60 * 60 * 1000)
 
 enum step {
@@ -97,7 +100,8 @@ static int64_t retry_delay_ms(const struct td_readiness *readiness, int64_t usua
 	return is_starting(readiness) ? STARTUP_RETRY_MS : usual_ms;
 }
 
-/* Records what is missing, once for each message and not during the startup. */
+/* Records an Event with the reason why the pod is not ready. Each message is recorded once, and
+ * none during the startup. */
 static void record_missing(struct td_readiness *readiness, const char *type, const char *reason)
 {
 	if (readiness->is_recorded || is_starting(readiness))
@@ -246,8 +250,9 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	}
 }
 
-/* Handles the dry run of a report. An admission policy may reject it with any status. A webhook
- * that does not support dry runs is no rejection, and only the error's text tells that case. */
+/* Handles the response to the dry run of creating a report. An admission policy may reject the
+ * report with any HTTP status. The check still passes if a webhook merely does not support dry
+ * runs, which only the error's text shows. */
 static void on_report_dry_run(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_readiness *readiness = userdata;
@@ -366,8 +371,9 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 /* ---- the TiCDC cluster ---- */
 
-/* True if TiCDC has rejected the credentials, and then schedules a retry. Some families require a
- * user for a drain, and all require it for a move, so both requests are probed. */
+/* True if TiCDC has rejected the credentials. In that case a retry is scheduled. Both the drain
+ * request and the move request are probed: only some TiCDC versions require a user for a drain, but
+ * all require one for a move. */
 static bool retry_if_unauthorized(struct td_readiness *readiness, const struct td_error *err)
 {
 	const struct td_config *config = readiness->context->config;

@@ -13,11 +13,12 @@ struct td_readiness;
 enum td_readiness_scope {
 	/* All checks, for a pod with a TiCDC. */
 	TD_READY_WHEN_DRAINABLE,
-	/* Only the first check, for a pod without a TiCDC. */
+	/* Only the check that pods can be listed, for a pod without a TiCDC. */
 	TD_READY_WHEN_PODS_LISTED,
 };
 
-/* *was_ready and *family are read and set, and outlive a restart of the daemon. */
+/* Starts the checks. They read and update *was_ready and *family, which must lie in memory that
+ * survives a restart of the daemon. */
 struct td_readiness *td_readiness_new(const struct td_context *context,
 				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family);
@@ -29,8 +30,9 @@ const char *td_readiness_not_ready_reason(const struct td_readiness *readiness);
 /* True once the local TiCDC process has responded. */
 bool td_readiness_ticdc_responds(const struct td_readiness *readiness);
 
-/* Returns what a drain would lack now, or NULL. It is for the alert: a ready sidecar checks every 5
- * minutes whether TiCDC still accepts its credentials. */
+/* Returns why a drain of this pod would fail now, or NULL. The result feeds the metric
+ * ticdc_drain_ready and its alert. It can change after the pod is Ready, because the sidecar checks
+ * every 5 minutes whether TiCDC still accepts its credentials. */
 const char *td_readiness_not_drainable_reason(const struct td_readiness *readiness);
 
 #endif

@@ -3,8 +3,9 @@
  *	WATCHING -> HELPING -> STOPPING -> WATCHING	while the pod runs
  *	any state -> CLOSING -> CLOSED			when all of its containers have ended
  *
- * One stay in HELPING is about one object, one address and one TiCDC process. If any of them
- * changes, the help stops, and begins again only after another live read. */
+ * HELPING means that this daemon drains the pod remotely. Each remote drain is bound to one
+ * DrainRequest, one pod IP and one TiCDC process. If any of them changes, the remote drain stops.
+ * It begins again only after another direct read from the API server. */
 #include "daemon/remote_drain.h"
 
 #include "base/log.h"
@@ -19,23 +20,27 @@
 #include <string.h>
 #include <sys/queue.h>
 
-/* Each daemon gets this time before the daemon of the next rank tries, too. */
+/* The daemons start a remote drain one after the other, in the order of td_pod_rank(). This is the
+ * delay between two of them. */
 #define RANK_DELAY_MS 10000
-/* A live read, or a failed drain, counts as current for this time. */
+/* How long a direct read of the pod from the API server is trusted. It also limits how long after a
+ * drain's failure that failure may still be written. */
 #define FRESH_MS 10000
-/* The pause before help begins again, after its object, address or process has changed. */
+/* The pause before a remote drain begins again after its DrainRequest, pod IP or TiCDC process has
+ * changed. */
 #define RESTART_MS 1000
-/* The pause after a live read has failed. */
+/* The pause after a direct read from the API server has failed. */
 #define RETRY_MS 3000
-/* The pause after a suspicion has turned out wrong. */
+/* The pause before the next direct read, after a remote drain has turned out to be unnecessary. */
 #define BACKOFF_MS 10000
-/* A final status is retried for this time. */
+/* How long the write of an ended pod's final status is retried. */
 #define CLOSING_MS 300000
 
 enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 
-/* A suspected reason for a remote drain. A new write to the DrainRequest shows that its writer is
- * alive, so it starts a new suspicion with a new timeout. */
+/* A "suspicion" is a reason to think that a pod needs a remote drain. The reason must last for a
+ * while before the drain begins. A write to the DrainRequest shows that its writer is alive, so a
+ * new resourceVersion makes a new suspicion and restarts the wait. */
 struct suspicion {
 	enum td_help_cause cause;
 	/* The hash of the DrainRequest's name. */
@@ -64,9 +69,10 @@ struct entry {
 	struct td_pod pod;
 	enum state state;
 
-	/* The suspicion according to the caches, and according to the last live read. */
+	/* Why the pod may need a remote drain: according to the caches, and according to the last
+	 * direct read from the API server. */
 	struct suspicion cached, live;
-	/* When the cached suspicion arose, or when CLOSING began. */
+	/* When the value of `cached` last changed, or when the state CLOSING began. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -76,12 +82,13 @@ struct entry {
 	struct td_termination termination;
 	/* The ID of a process that no longer runs in the pod. */
 	char ended_capture[TD_ID_MAX];
-	/* A live read has found the pod gone, although the cache may still have it. */
+	/* A direct read from the API server has found the pod gone, although the cache may still
+	 * have it. */
 	bool is_gone;
 	/* TiCDC ran while the pod was terminating, so the pod should have a report. */
 	bool needs_report;
 	bool has_report;
-	/* The pod's own sidecar has taken the object back from this daemon. */
+	/* The pod's own sidecar has replaced this daemon as the writer of the DrainRequest. */
 	bool has_taken_back;
 	/* When this daemon first saw the pod terminating, or 0. */
 	int64_t terminating_ms;
@@ -129,7 +136,8 @@ static bool can_help(const struct td_remote_drain *remote)
 	return self && td_help_is_available(td_pod_of(self));
 }
 
-/* Returns how long this daemon waits, so that the daemons of lower rank can help first. */
+/* Returns how long this daemon waits before a remote drain, so that the daemons before it in
+ * td_pod_rank() can start first. */
 static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 {
 	unsigned rank = td_pod_rank(remote->context->pods, remote->context->pod_name);
@@ -141,7 +149,8 @@ static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 
 /* ---- what the caches say ---- */
 
-/* Returns the report of a terminating pod, or the request of a pod that stays, or NULL. */
+/* Returns the pod's DrainRequest from the cache: its report if the pod is terminating, otherwise
+ * its open request. Returns NULL if there is none. */
 static const struct td_kube_object *cached_object(const struct entry *entry)
 {
 	const struct td_informer *drains = entry->remote->context->drains;
@@ -152,7 +161,8 @@ static const struct td_kube_object *cached_object(const struct entry *entry)
 	return td_drainrequest_active_for_pod(drains, entry->name, entry->uid, "", &other);
 }
 
-/* The name of that object. A report has a name before it exists. */
+/* Writes the name of the pod's DrainRequest: of its report if the pod is terminating, even if the
+ * report does not exist yet. Otherwise of its open request, or "" if there is none. */
 static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -206,7 +216,8 @@ static bool is_same_suspicion(const struct suspicion *a, const struct suspicion 
 	return a->object == b->object && strcmp(a->version, b->version) == 0;
 }
 
-/* The daemons begin to probe a sidecar by rank, so an ordinary stop is probed by one daemon. */
+/* Starts to probe the port of a terminating pod's sidecar. Each daemon first waits for its rank
+ * delay, so in an ordinary, short stop only one daemon probes. */
 static void start_probe_if_due(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
@@ -246,8 +257,8 @@ static void observe_caches(struct entry *entry)
 
 /* ---- beginning to help ---- */
 
-/* Builds a core snapshot from what the DrainRequest says about the process. With the capture ID,
- * even a hung TiCDC can be drained. */
+/* Builds the core's initial state from the capture ID and the work totals in the DrainRequest. A
+ * hung TiCDC cannot report its ID, but with the stored ID it can still be drained. */
 static struct td_core_snapshot recall(const struct entry *entry,
 				      const struct td_kube_object *object)
 {
@@ -318,8 +329,9 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 	       strcmp(object->uid, live->request->uid) == 0;
 }
 
-/* True if the live objects confirm the cached suspicion, or show a cause that needs no wait. Stores
- * their suspicion in entry->live. */
+/* True if the freshly read objects confirm that the pod needs a remote drain: they show the same
+ * cause as the caches or the previous read, or a cause that needs no wait. Stores their cause in
+ * entry->live. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
 	struct suspicion suspicion =
@@ -372,8 +384,8 @@ static void free_target(struct entry *entry)
 	entry->help = (struct help){0};
 }
 
-/* Stops the remote drain, and logs why. For the same suspicion, help does not begin again before
- * pause_ms. */
+/* Stops the remote drain, and logs why. The drain does not begin again for pause_ms, unless the
+ * caches show a new reason for it. */
 static void stop_help(struct entry *entry, const char *why, int64_t pause_ms)
 {
 	entry->state = STOPPING;
@@ -386,8 +398,9 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if a failure could not be written while it was fresh. This daemon may have been cut off, and
- * TiCDC may have finished the drain meanwhile. */
+/* True if the drain failed more than FRESH_MS ago, and that failure is still not written. It must
+ * not be written now: this daemon may have been cut off from the network while TiCDC finished the
+ * drain. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -396,7 +409,8 @@ static bool has_old_failure(const struct entry *entry)
 	       now(entry) - core->entered_ms > FRESH_MS;
 }
 
-/* True if the help is still about the pod's current object. */
+/* True if the DrainRequest that the remote drain began with is still the pod's current
+ * DrainRequest. */
 static bool has_same_object(const struct entry *entry)
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -409,8 +423,9 @@ static bool has_same_object(const struct entry *entry)
 	       (object && strcmp(object->uid, entry->help.object_uid) == 0);
 }
 
-/* Remembers the process that the core talks to. Returns false if that may be another pod's: the
- * address of a pod that is gone is reused, and only a live read shows whose it is. */
+/* Remembers the capture ID of the process that is being drained. Returns false if the ID has
+ * changed, or was first learned more than FRESH_MS after the pod was read. The process may then
+ * belong to another pod, because the IP of a deleted pod is reused. */
 static bool pin_process(struct entry *entry)
 {
 	struct help *help = &entry->help;
@@ -426,7 +441,7 @@ static bool pin_process(struct entry *entry)
 	return now(entry) - help->began_ms < FRESH_MS;
 }
 
-/* Returns why the help must stop, or NULL. */
+/* Returns why the remote drain must stop, or NULL if it may go on. */
 static const char *find_change(struct entry *entry)
 {
 	if (!can_help(entry->remote))
@@ -488,15 +503,17 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* Creates a target that closes the report of an ended pod which this daemon has not drained. That
- * is needed if no daemon has written a report, or if the pod's node was lost: request_gc.c could
- * not name the node. Returns true if the target exists now. */
+/* Creates a target only to write the final report of a pod that has ended, and that this daemon was
+ * not draining. That is needed if no daemon has written a report. It is also needed if the pod's
+ * node was lost, because request_gc.c would close the report without naming the node. Returns true
+ * if the target was created. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);
 	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
 	bool is_lost = entry->pod.is_node_lost && !has_helper;
-	/* After a forced deletion the pod's own sidecar runs on for a moment. */
+	/* Unless the node is lost, give the pod's own sidecar time to write the report: it runs on
+	 * for a moment after a forced deletion. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {

@@ -8,7 +8,8 @@
 /* The changefeeds that are behind. */
 struct laggards {
 	size_t count;
-	/* The slowest changefeed that counts, whether it is behind or not. NULL if none counts. */
+	/* The changefeed with the oldest checkpoint, apart from those that were already behind
+	 * before the previous pod terminated. NULL if there is none. */
 	const struct td_changefeed *slowest;
 };
 
@@ -31,8 +32,9 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	return found;
 }
 
-/* Ends a lap and begins the next. Returns true unless the lap was at least a quarter shorter than
- * the lap before it: a smaller gain is chance. */
+/* Ends a lap (the time to replicate all changes from before its start) and begins the next. Returns
+ * true if the lag is steady, which means that the lap was not at least a quarter shorter than the
+ * previous lap. A smaller gain may be noise. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;

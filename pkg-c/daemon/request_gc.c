@@ -1,5 +1,6 @@
 /* Each reconcile does one action that is due, and then sleeps until the next action is due. The
- * object that was tried comes last in the next round, so that it cannot block the others.
+ * next reconcile continues after the object that was just tried, so an object that keeps failing
+ * cannot block the others.
  *
  * Another TiCDC cluster in the namespace has pods that the cache does not hold. So a pod counts as
  * missing only when the API server confirms it.
@@ -22,12 +23,14 @@
 #include <string.h>
 
 #define RANK_DELAY_MS 10000LL
+/* How long the daemons have to write the first status of a new DrainRequest. */
 #define FIRST_STATUS_MS 10000
-/* Another TiCDC cluster gets this time to serve a request for a pod that has no sidecar
- * yet. */
+/* How long a request for an existing pod outside the cache stays open if that pod has no sidecar.
+ * The daemons of another TiCDC cluster in the namespace may still serve the request. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* A provisional Drained status from a remote drain is finalized only within this time. */
+/* A remote drain writes Drained provisionally while the pod still runs. The garbage collector makes
+ * that status final only if it is younger than this. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -35,20 +38,23 @@ struct td_request_gc {
 	const struct td_context *context;
 	struct td_timer *timer;
 	struct td_kube_call *call;
-	/* The object that was written or skipped last. If it is "", a round begins at the first
-	 * object. */
+	/* The name of the DrainRequest that was last written or skipped. The next reconcile
+	 * continues after it, or at the first DrainRequest if it is "". */
 	char last_tried[TD_NAME_MAX];
-	/* The object whose pod was read last, or "" if another action has followed. */
+	/* The name of the DrainRequest whose pod was last read from the API server, or "" if
+	 * another action has followed. */
 	char pod_read_for[TD_NAME_MAX];
-	/* The object whose pod the API server does not have. */
+	/* The name of the DrainRequest whose pod the API server has confirmed to be gone, or "". */
 	char pod_missing_for[TD_NAME_MAX];
-	/* The object that this daemon handles next, unless a daemon of lower rank does so first. */
+	/* The name of the DrainRequest that this daemon handles once its rank delay has passed,
+	 * unless another daemon is faster. */
 	char waiting_for[TD_NAME_MAX];
 	int64_t waiting_since_ms;
 	/* A cache has changed since the last write began. */
 	bool changed;
-	/* An upper bound on how far the local clock is ahead of the API server's: the smallest age
-	 * that any object has seemed to have. */
+	/* An upper bound on how far the local clock is ahead of the API server's. It is the
+	 * smallest difference ever seen between the local time and an object's
+	 * creationTimestamp. */
 	int64_t clock_ahead_ms;
 };
 
@@ -65,24 +71,26 @@ struct action {
 #define set_message(action, ...)                                                                   \
 	td_snprintf_utf8((action)->status.message, TD_MESSAGE_MAX, __VA_ARGS__)
 
-/* Returns until when a daemon has time to write the object's first status. */
+/* Returns the time, on the local wall clock, by which some daemon should have written the
+ * DrainRequest's first status. */
 static int64_t first_status_due_ms(const struct td_request_gc *gc,
 				   const struct td_drainrequest *drain)
 {
 	return drain->created_wall_ms + gc->clock_ahead_ms + FIRST_STATUS_MS;
 }
 
-/* True if the object's pod would be in the cache if it existed. An older CRD prunes the
- * selector. */
+/* True if the DrainRequest belongs to this TiCDC cluster, so that its pod would be in the cache if
+ * it existed. Also true without status.selector, because an older CRD prunes that field. */
 static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	return !drain->selector ||
 	       drain->selector == td_hash_string(gc->context->config->pod_selector);
 }
 
-/* True if the object still needs its final status. That includes a recent provisional Drained from
- * a remote drain, because the pod may have got work after the helper died. An older provisional
- * status is left alone: earlier releases never finalize theirs. */
+/* True if the DrainRequest still needs its final status. That includes a recent, provisional
+ * Drained from a remote drain: the draining daemon may have died, and the pod may have got work
+ * afterwards. An old provisional status is left alone, because earlier releases of ticdc-drain
+ * never made that status final. */
 static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
@@ -182,8 +190,8 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		set_message(ret, "spec.podName \"%s\": no TiCDC pod has this name", drain->pod);
 		return;
 	}
-	/* Only the capture's own sidecar knows its ID, and that sidecar may hang until it is
-	 * restarted. */
+	/* The request names a capture ID. Only the capture's own sidecar can recognize that ID, so
+	 * allow extra time for the watchdog to restart a hung sidecar. */
 	ret->due_wall_ms += TD_WATCHDOG_TIMEOUT_MS;
 	set_message(ret, "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture",
 		    drain->capture);
@@ -210,8 +218,9 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* ---- pods of other TiCDC clusters ---- */
 
-/* True if the DrainRequest waits for this pod. For a request that no pod has taken up, that is any
- * pod that a daemon may still serve. */
+/* True if the pod in `object` is the pod that the DrainRequest is about, and has not ended. A
+ * request that no pod has taken up has no pod uid to compare. Then the pod counts if it has a
+ * sidecar, or if the request is younger than OTHER_CLUSTER_MS. */
 static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 const json_t *object)
 {
@@ -258,8 +267,8 @@ static void on_written(json_t *object, const struct td_error *err, void *userdat
 	(void)object;
 	(void)err;
 	gc->call = NULL;
-	/* The object looks due until the watch shows the write, so the next reconcile waits for a
-	 * change. */
+	/* The cache shows the old object until the watch delivers the write. So wait for a cache
+	 * change or for RETRY_MS, or the next reconcile would repeat the action. */
 	td_timer_arm(gc->timer, gc->changed ? 0 : RETRY_MS);
 }
 
@@ -299,8 +308,10 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 	gc->call = td_kube_start(gc->context->kube, &request, on_written, gc);
 }
 
-/* True if the daemons of lower rank have had their time. Otherwise arms the timer for the remaining
- * time. A pod's helper comes before all ranks, because it knows what became of the pod. */
+/* True if this daemon has waited long enough for the daemons before it in td_pod_rank() to act.
+ * Otherwise arms the timer for the remaining time. If the pod has a remote drain, every daemon
+ * waits one step longer: the draining daemon should write first, because it knows what became of
+ * the pod. */
 static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *name,
 					  const struct td_drainrequest *drain)
 {
@@ -363,7 +374,8 @@ static void reconcile(void *userdata)
 		if (action.due_wall_ms < next_ms)
 			next_ms = action.due_wall_ms;
 	}
-	/* A pod that exists is read again only after a pause. */
+	/* If an action is still due, start again from the first object. Pause first if a pod was
+	 * just read and not found missing, so that it is not read in a tight loop. */
 	if (next_ms <= wall_ms)
 		td_timer_arm(gc->timer, gc->pod_read_for[0] ? RETRY_MS : 0);
 	else if (next_ms != NEVER)

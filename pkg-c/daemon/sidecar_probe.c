@@ -1,5 +1,5 @@
-/* Sends TiCDC's status request to the sidecar's port. A sidecar rejects it, which is a sign of
- * life. */
+/* Probes a sidecar's port by sending it TiCDC's status request. The sidecar does not serve that
+ * request, but even its error response shows that it is alive. */
 #include "daemon/sidecar_probe.h"
 
 #include "base/memory.h"
@@ -55,7 +55,7 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 	probe->context = context;
 	probe->changed = changed;
 	probe->userdata = userdata;
-	/* The kubelet's readiness probe uses the same port. */
+	/* If the pod is Ready, the port has been open: the kubelet's readiness probe uses it. */
 	probe->was_open = pod->ready;
 	(void)snprintf(port, sizeof(port), ":%u", pod->sidecar_port);
 	td_pod_address(pod->ip, pod->sidecar_port ? port : context->config->listen, probe->address);

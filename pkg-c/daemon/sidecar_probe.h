@@ -16,13 +16,13 @@ enum td_sidecar_port {
 	TD_PORT_NEVER_OPEN,
 };
 
-/* changed is called when the state of the port has changed. */
+/* Starts to probe the pod's sidecar. changed is called when the state of the port has changed. */
 struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 					      const struct td_pod *pod,
 					      void (*changed)(void *userdata), void *userdata);
 struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe);
 
-/* Returns the state of the port. Without a probe it counts as open. */
+/* Returns the state of the sidecar's port. Returns TD_PORT_OPEN if probe is NULL. */
 enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe);
 
 #endif

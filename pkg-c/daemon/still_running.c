@@ -1,5 +1,6 @@
-/* Keeps a list of the pods that still run after their final report. Their time is counted on this
- * daemon's clock, and the API server confirms the pod before the Event is recorded. */
+/* Keeps a list of the pods that still run after their report has become final. The waiting time is
+ * measured on this daemon's clock. Before the Event is recorded, the pod is read from the API
+ * server, because the cache may be stale. */
 #include "daemon/still_running.h"
 
 #include "api/drainrequest.h"
@@ -13,7 +14,8 @@
 #include <string.h>
 #include <sys/queue.h>
 
-/* Even an ordinary stop takes some seconds, whatever the former grace period was. */
+/* The minimum wait before the Event, even if the pod's original grace period was shorter. An
+ * ordinary stop also takes some seconds. */
 #define PATIENCE_MIN_MS 5000
 #define RETRY_MS 10000
 
@@ -22,7 +24,7 @@ struct lingering_pod {
 	struct td_still_running *watch;
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	int64_t since_ms;
-	/* When the pod is to be read. It is INT64_MAX once that has begun. */
+	/* When to read the pod from the API server. INT64_MAX once the read has been sent. */
 	int64_t due_ms;
 	struct td_kube_call *call;
 };

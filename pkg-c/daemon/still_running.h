@@ -1,9 +1,10 @@
 /* Records the Event TiCDCStillRunning for a pod that keeps running after its drain, for longer than
  * the grace period that it had before the sidecar was injected.
  *
- * The raised grace period is meant for the drain, but the kubelet also grants it to a TiCDC that
- * ignores SIGTERM. That pod's own sidecar has exited by then, and keeping it would slow down every
- * ordinary stop. So all other daemons watch for this, and the API server keeps the first Event. */
+ * Injection raises the grace period to leave time for the drain. But a TiCDC that ignores SIGTERM
+ * then also runs for all of that time. The pod's own sidecar cannot report this, because it has
+ * already exited; keeping it alive would slow down every ordinary stop. So all other daemons watch
+ * for such pods. They give the Event the same name, so only the first is stored. */
 #ifndef TD_DAEMON_STILL_RUNNING_H
 #define TD_DAEMON_STILL_RUNNING_H
 
@@ -14,7 +15,7 @@ struct td_still_running;
 struct td_still_running *td_still_running_new(const struct td_context *context);
 struct td_still_running *td_still_running_free(struct td_still_running *watch);
 
-/* Call it when a pod or a DrainRequest has changed. */
+/* Schedules a reconcile. Call this function when a pod or a DrainRequest has changed. */
 void td_still_running_enqueue(struct td_still_running *watch);
 
 #endif

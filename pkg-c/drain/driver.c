@@ -2,8 +2,8 @@
  * cancels the old request.
  *
  * Requests go to the local process, which forwards them to TiCDC's coordinator. If the core asks
- * for a route through a peer, the driver takes the captures of the last list in turn, or else the
- * other pods. */
+ * for a route through a peer, the driver picks one of TiCDC's listed captures in round robin. If no
+ * listed capture is available, the driver picks another pod. */
 #include "drain/driver.h"
 
 #include "base/memory.h"
@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The timeout for the status of each listed capture. */
+/* The timeout for the status request that is sent to each capture in TiCDC's list. */
 #define PEER_STATUS_MS 1000
 /* The timeout for the request that checks the network. */
 #define NETWORK_MS 3000
@@ -32,30 +32,34 @@ struct td_driver {
 
 	/* The requests in flight that are a single call to TiCDC. */
 	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
-	/* The list of captures in flight. The core and the managed schedulers share it. */
+	/* The request in flight that lists TiCDC's captures, or NULL. The core and the schedulers
+	 * of the managed family share its result. */
 	struct td_captures_probe *listing;
 	bool lists_via_peer;
-	/* The pass that moves single tables, or NULL, and the capture that gets its requests. */
+	/* executor moves tables one by one, and is NULL while it is not running. move_endpoint is
+	 * the capture that the executor sends its move requests to. */
 	struct td_executor *executor;
 	struct td_ticdc_endpoint move_endpoint;
 	/* NULL unless TiCDC is known to be of the managed family. */
 	struct td_managed *managed;
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
-	/* The tables that the current round of a hand-off has moved, and that round's number. */
+	/* A hand-off moves the tables one by one, in numbered rounds. moved holds the tables that
+	 * the current round has moved, and round is the number of that round. */
 	struct td_move_set moved;
 	unsigned round;
 
-	/* The captures of the last list. */
+	/* The captures that TiCDC listed most recently. */
 	struct td_nodes nodes;
 	/* The sorted uids of the pods whose capture has ever responded. */
 	struct td_strv started;
-	/* The positions of the round robins over nodes and pods that pick a peer. */
+	/* The round-robin positions for picking a peer: among the listed captures, and among the
+	 * pods. */
 	size_t node_cursor;
 	unsigned pod_cursor;
 	/* The storage for the address of the peer that was picked last. */
 	char peer_address[TD_ADDRESS_MAX];
-	/* The changefeeds that had tables in the process at its last read. */
+	/* The changefeeds that had tables in the TiCDC process when the process was last read. */
 	struct td_strv changefeeds;
 };
 
@@ -78,7 +82,8 @@ static void deliver(struct td_driver *driver, const struct td_response *response
 	schedule_tick(driver, 0);
 }
 
-/* Adds the liveness from the Lease, because a managed TiCDC does not know of drains. */
+/* Raises status->liveness (alive, draining, stopping) to the value in the sidecars' Lease. A TiCDC
+ * of the managed family does not know that it is being drained, so only the Lease has that fact. */
 static void apply_managed_liveness(const struct td_driver *driver, const char *capture,
 				   struct td_capture_status *status)
 {
@@ -96,7 +101,8 @@ static void on_response(const struct td_response *response, const struct td_erro
 
 	adjusted.no_leader = td_ticdc_is_no_leader(err);
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
-	/* A peer may belong to another TiCDC cluster, so its "unknown capture" does not count. */
+	/* Ignore the response "unknown capture" if the drain request went through a peer. The peer
+	 * may belong to another TiCDC cluster. */
 	adjusted.unknown_capture =
 		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (adjusted.family == TD_FAMILY_MANAGED)
@@ -120,8 +126,9 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	deliver(driver, &response);
 }
 
-/* Restores the last reported liveness of a capture that did not respond. That is safe because TiCDC
- * never undoes a drain. In the managed family the Lease has the liveness instead. */
+/* Gives a capture that did not respond the liveness (alive, draining, stopping) that it last
+ * reported. The old value is safe to use, because TiCDC never undoes a drain. The managed family is
+ * skipped, because its liveness comes from the Lease. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =
@@ -179,7 +186,8 @@ static void on_probed(const struct td_peer_probe *probe, void *userdata)
 	deliver(driver, &(struct td_response){.kind = TD_REQUEST_PEERS, .probe = *probe});
 }
 
-/* Any response of the API server shows that the network works, also an error. */
+/* Handles the result of the network check. Any HTTP response from the API server, even an error,
+ * shows that the network works. */
 static void on_network_checked(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_driver *driver = userdata;
@@ -326,8 +334,8 @@ static void on_probe_requested(int64_t timeout_ms, void *userdata)
 		list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
-/* In the managed family the drain request goes to the local scheduler, which responds
- * immediately. */
+/* Starts the drain of a TiCDC of the managed family. The request goes to the scheduler in this
+ * daemon and not to TiCDC, so the core gets the response immediately. */
 static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
 	struct td_response response = {.kind = TD_REQUEST_DRAIN};

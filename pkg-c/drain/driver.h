@@ -1,5 +1,5 @@
-/* Connects the coordinator core to the network: sends the requests that the core wants, and gives
- * it the responses and the time. */
+/* The driver does the I/O for the core, which is the state machine of a drain. The driver sends the
+ * requests that the core wants, and gives the core the responses and the time. */
 #ifndef TD_DRAIN_DRIVER_H
 #define TD_DRAIN_DRIVER_H
 
@@ -8,8 +8,9 @@
 
 struct td_driver;
 
-/* changed is called whenever the core may have changed: from the loop, never from inside a function
- * of this header. snapshot may be NULL. */
+/* Creates a driver. changed is called whenever the core may have changed: always from the event
+ * loop, never from inside a function of this header. snapshot is the core's saved state, or
+ * NULL. */
 struct td_driver *td_driver_new(const struct td_context *context,
 				const struct td_core_snapshot *snapshot,
 				void (*changed)(void *userdata), void *userdata);
@@ -20,14 +21,16 @@ void td_driver_set_desired(struct td_driver *driver, const struct td_desired *de
 /* Reports that TiCDC's container has restarted. */
 void td_driver_capture_restarted(struct td_driver *driver);
 
-/* Starts the schedulers of the managed family, which also work between drains. It is idempotent.
- * Without this call they start with the first drain. */
+/* Starts the schedulers for a TiCDC of the managed family, whose work is placed by the sidecars.
+ * The schedulers also run between drains. Without this call they start with the first drain. A
+ * second call does nothing. */
 void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);
 
-/* Returns the "keyspace/name" of the changefeeds that had tables in the process at its last read.
- * The list ends with NULL, and is valid until the next iteration of the loop. */
+/* Returns the "keyspace/name" of each changefeed that had tables in the TiCDC process when the
+ * process was last read. The list ends with NULL, and is valid until the next iteration of the
+ * event loop. */
 const char *const *td_driver_changefeeds(const struct td_driver *driver);
 
 #endif

@@ -7,8 +7,9 @@
 
 #include <string.h>
 
-/* An empty read older than this no longer shows that a pod stopped empty. A drained pod is read
- * every 3 s, and an ordinary stop takes some seconds. */
+/* The maximum age of the last read that found the capture empty. An older read does not show that
+ * the pod was still empty when it stopped. A drained pod is read every 3 s, and an ordinary stop
+ * takes some seconds. */
 #define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
@@ -50,8 +51,9 @@ static bool reports_work(const struct td_drainrequest *previous)
 	       td_work_counts_nonzero(&previous->initial);
 }
 
-/* True if the kubelet has restarted TiCDC's container in the middle of this drain. A classic
- * capture also gets a new ID without a restart, so there the ID proves nothing. */
+/* True if the kubelet has restarted TiCDC's container in the middle of this drain, which shows as a
+ * new capture ID. Always false for TiCDC's classic architecture, where a capture can get a new ID
+ * without a restart. */
 static bool was_replaced(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->family == TD_FAMILY_CLASSIC ||
@@ -60,7 +62,8 @@ static bool was_replaced(const struct td_outcome_input *input)
 	return strcmp(input->previous->process, input->core->status.id) != 0;
 }
 
-/* True if the capture has left TiCDC before this daemon could read it, and probably with work. */
+/* True if the capture left the TiCDC cluster before this daemon could read its work counts, and
+ * probably still held work. */
 static bool has_vanished(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->state != TD_STATE_GONE ||
@@ -69,7 +72,8 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if the pod is gone, and was last read so long before that it may have got work again. */
+/* True if the pod was drained and is gone, but its last read is older than OLD_PROOF_MS. The pod
+ * may have received new work after that read. */
 static bool has_old_proof(const struct td_outcome_input *input)
 {
 	const struct td_core *core = input->core;
@@ -137,9 +141,9 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	}
 }
 
-/* Keeps the report about the first process, after TiCDC has restarted during the drain. The first
- * process's work was interrupted even if the new process is empty. The report switches to the new
- * process only if that also stops undrained. */
+/* Handles a restart of TiCDC during the drain: the report goes on describing the old process,
+ * because that process's work was interrupted even if the new process is empty. The report
+ * describes the new process only if the new process also stops undrained. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
@@ -172,8 +176,9 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
-/* Suggests deleting the drained pod that holds TiCDC's drain slot, but only if a DrainRequest keeps
- * it empty. A pod that an operator has drained may get work again. */
+/* Suggests deleting the drained pod that blocks this drain (TiCDC drains one capture at a time).
+ * The advice is given only if a DrainRequest keeps that pod empty. A pod that was drained in
+ * another way may have work again. */
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_was_requested)

@@ -1,5 +1,6 @@
-/* Computes what a report says about a drain. It combines what the core knows with what only others
- * have seen: the kubelet, the node controller, and earlier writers of the same object. Pure. */
+/* Computes the status that a DrainRequest shows for a drain. It combines the state of the core with
+ * facts from the kubelet, the node controller, and earlier writers of the DrainRequest. It does no
+ * I/O. */
 #ifndef TD_DRAIN_OUTCOME_H
 #define TD_DRAIN_OUTCOME_H
 
@@ -18,7 +19,8 @@ struct td_outcome_input {
 	const char *const *changefeeds;
 	/* All containers of the pod have ended. */
 	bool is_gone;
-	/* A DrainRequest has drained the pod that holds TiCDC's drain slot. */
+	/* True if an open DrainRequest has drained the pod that holds TiCDC's drain slot. (TiCDC
+	 * drains one capture at a time, and that capture "holds the slot".) */
 	bool slot_pod_was_requested;
 	int64_t now_ms;
 };

@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* With more peers than this, some are not asked, and those count as alive. */
+/* The most peers that one probe asks. Any further peer is assumed to be alive. */
 #define PEERS_MAX 100
-/* A container that has run for this long without listening is not starting a TiCDC. */
+/* How long a new container may take until TiCDC listens. After this time the peer no longer counts
+ * as starting. */
 #define START_MS (2 * 60 * 1000)
 
 struct td_prober {
@@ -50,8 +51,9 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* A drained pod takes work again when its user restarts it. That is not worth waiting for
-	 * once another peer is lost. */
+	/* A drained peer takes work again after a user restarts it, so it counts as starting. But
+	 * if any other peer is lost or has not responded, the drain should not wait for that
+	 * restart. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);
@@ -70,7 +72,8 @@ static void on_status(const struct td_response *response, const struct td_error 
 	struct peer *peer = userdata;
 	struct td_prober *prober = peer->prober;
 	struct td_peer_probe *result = &prober->result;
-	/* Pods on the host network can share an address. */
+	/* The response may come from the local capture, because pods on the host network can share
+	 * an address. */
 	bool is_local = err->code == TD_OK && strcmp(response->status.id, prober->capture) == 0;
 	bool is_absent = is_local || err->sys_errno == ECONNREFUSED;
 	bool is_drained = !is_local && err->code == TD_OK && response->status.liveness > TD_ALIVE;
@@ -106,8 +109,9 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_endpoin
 	prober->pending++;
 }
 
-/* True if the pod's TiCDC has not come up yet. A process that has run and crashed is lost: the
- * kubelet may restart it, but with a backoff of up to five minutes. */
+/* True if the pod's TiCDC is starting for the first time. False for a TiCDC that has run and
+ * crashed: the kubelet may restart it, but with a backoff of up to five minutes, so it counts as
+ * lost. */
 static bool is_in_first_start(const struct td_prober_options *options,
 			      const struct td_kube_object *object)
 {
@@ -124,7 +128,8 @@ static bool is_in_first_start(const struct td_prober_options *options,
 	return !td_strv_contains((const char *const *)started->at, started->count, object->uid);
 }
 
-/* The pod's IP is dialled, because the DNS name of a lost pod may no longer resolve. */
+/* Sends a status request to the TiCDC in another pod. The request goes to the pod's IP, because the
+ * DNS name of a lost pod may no longer resolve. */
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options,
 		      const struct td_kube_object *pod, const char *local_address)
 {
@@ -185,8 +190,8 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 				     (struct peer){.is_orphan = is_same_service(node->address,
 										local_address)});
 	}
-	/* If no peer is known, the probe cannot conclude that all are lost. TiCDC's list of
-	 * captures decides then. */
+	/* If no peer is known, report "alive": the probe has no evidence that all peers are lost.
+	 * The core then relies on TiCDC's list of captures. */
 	if (!prober->count && !prober->result.starting)
 		prober->result.alive = true;
 	prober->timer = td_timer_new(context->loop, finish, prober);

@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-/* The load of a capture that has not responded. It gets work only if no other capture can. */
+/* The load that is assumed for a capture that has not responded. The value is so high that the
+ * capture gets work only if no other capture can take it. */
 #define UNKNOWN_LOAD (UINT32_MAX / 2)
 
 /* The inputs of a summary. */
@@ -47,9 +48,9 @@ static unsigned count_starting(const struct view *view)
 	return count;
 }
 
-/* Adds a peer to the summary. A peer that is down, is drained, or stops before the local pod counts
- * as starting, because it will restart or be replaced. TiCDC lists it until then, so it is counted
- * all the time. */
+/* Adds a peer to the summary. A peer that is down, is drained, or stops before the local pod cannot
+ * take work now. It counts as "starting", because it will restart or be replaced. TiCDC keeps
+ * listing the peer until then, so the count has no gap. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
 		       struct td_peers *peers)
@@ -65,7 +66,8 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	if (node->liveness > TD_ALIVE) {
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
-		/* A pod that can yield the slot is named in preference to others. */
+		/* slot_pod names a peer that is draining or drained, and so may block our drain. If
+		 * there are several, prefer a drained pod that is not terminating. */
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),
 					      pod ? pod->name : probed->capture.id);

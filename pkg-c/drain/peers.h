@@ -1,5 +1,6 @@
-/* Combines TiCDC's list of captures with the pods: which peers can take the local capture's work,
- * and which hold the drain slot or go first. */
+/* Combines TiCDC's list of captures with the pod cache. The result says which peers can take the
+ * local capture's work, and which peers are drained before the local capture. (TiCDC drains one
+ * capture at a time.) */
 #ifndef TD_DRAIN_PEERS_H
 #define TD_DRAIN_PEERS_H
 
@@ -8,9 +9,10 @@
 #include "api/context.h"
 #include "ticdc/captures.h"
 
-/* Summarizes a list for the local capture, whose ID may be "". ret_nodes must have room for count
- * nodes. A node in it is Alive only if it may get work. Returns false if the list has failed.
- * TiCDC's response that it has no coordinator is not a failure. */
+/* Summarizes TiCDC's list of captures into *ret. capture is the local capture's ID, or "" if that
+ * is not known. ret_nodes must have room for count nodes. A node is TD_ALIVE there only if it may
+ * be given work. Returns false if the list request has failed. TiCDC's response that it has no
+ * coordinator does not count as a failure. */
 bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_probed_capture *probed, size_t count,
 			const struct td_error *err, struct td_nodes *ret_nodes,

@@ -12,11 +12,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The minimum time between two writes of progress, and before the retry of a failed request. */
 #define PACE_MS 1000
-/* After so many failures a final status is retried slowly. */
+/* After this many failures in a row, a final status is retried only every SLOW_PACE_MS. */
 #define FINAL_TRIES 5
 #define SLOW_PACE_MS 10000
-/* So many conflicts in a row are resolved without a pause. */
+/* The number of conflicts (409) in a row that are retried without a pause. */
 #define FREE_CONFLICTS 2
 
 enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMARK };
@@ -40,7 +41,7 @@ struct selection {
 	struct td_drainrequest copy;
 	/* The resourceVersion of the copy. */
 	char version[TD_REFLECTOR_VERSION_MAX];
-	/* The resourceVersion that the cache last had. */
+	/* The resourceVersion that was last seen in the informer's cache. */
 	char cached_version[TD_REFLECTOR_VERSION_MAX];
 
 	struct content sent;
@@ -51,7 +52,7 @@ struct selection {
 	bool has_written;
 	bool owes_mark;
 
-	/* The finality of the last update. */
+	/* Whether the status in the last update was in progress, provisional or final. */
 	enum td_finality finality;
 	/* The request that is in flight or due. */
 	enum step step;
@@ -73,8 +74,8 @@ struct td_status_writer {
 
 /* ---- the copy ---- */
 
-/* True if version is newer than `than`. This treats a resourceVersion as a growing decimal number.
- * If that is wrong, it only costs a conflict. */
+/* True if version is newer than `than`. Kubernetes calls a resourceVersion opaque, but this
+ * function compares it as a decimal number. A wrong result only causes a write conflict. */
 static bool is_newer(const char *version, const char *than)
 {
 	if (strlen(version) != strlen(than))
@@ -148,7 +149,8 @@ static void handle_failure(struct td_status_writer *writer, const struct td_erro
 	bool is_conflict = err->http_status == 409;
 	bool is_rejected = err->http_status >= 400 && err->http_status < 500;
 
-	/* A write without a clear rejection may have taken effect. */
+	/* Read the object again after a conflict, and after any error but a 4xx: a write that timed
+	 * out or got a 5xx may still have taken effect. */
 	if (is_conflict || !is_rejected)
 		selected->must_read = true;
 	if (is_rejected && selected->step == STEP_STATUS)

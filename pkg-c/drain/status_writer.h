@@ -1,8 +1,8 @@
 /* Keeps a copy of one DrainRequest, and writes its status.
  *
  * Every write is conditional on the copy's resourceVersion. After a conflict the writer reads the
- * object, and its owner decides again. The writer repeats nothing by itself, so no old decision is
- * ever sent. A status that cannot be written changes nothing about the drain. */
+ * object, and the caller decides again what to write. The writer never retries a write by itself,
+ * so it never sends an outdated status. A failed status write does not affect the drain. */
 #ifndef TD_DRAIN_STATUS_WRITER_H
 #define TD_DRAIN_STATUS_WRITER_H
 
@@ -12,7 +12,7 @@
 struct td_status_writer;
 
 struct td_status_update {
-	/* If core is NULL, the object keeps what it says about the capture. */
+	/* If core is NULL, the status fields that describe the capture are left unchanged. */
 	const struct td_core *core;
 	const struct td_drain_status *status;
 	enum td_finality finality;
@@ -20,7 +20,7 @@ struct td_status_update {
 	bool is_new_process;
 };
 
-/* Ordered from worst to best. */
+/* The state of a writer's pending writes. The values are ordered from worst to best. */
 enum td_flush {
 	TD_FLUSH_PENDING,
 	/* The write has failed so often that a stopping pod should not wait for it. */
@@ -28,29 +28,32 @@ enum td_flush {
 	TD_FLUSH_DONE,
 };
 
-/* changed is called from the loop when a response has come or a write is due. The owner then calls
- * td_status_writer_sync() again. */
+/* Creates a writer. changed is called from the event loop when a response has arrived or a write is
+ * due. The caller must then call td_status_writer_sync() again. */
 struct td_status_writer *td_status_writer_new(const struct td_context *context,
 					      void (*changed)(void *userdata), void *userdata);
 
-/* Cancels its request; returns NULL. */
+/* Cancels the API request in flight, frees the writer, and returns NULL. */
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
-/* Selects the object to write, and takes its cached copy if that is newer. A name of "" selects no
- * object. A uid of NULL selects the report of the context's pod, which is created if it is missing.
- * Returns false, and keeps the selection, while the previous object still needs the annotation that
- * marks it as finished. */
+/* Selects the DrainRequest to write, and takes the informer's copy if that is newer than the
+ * writer's. A name of "" selects nothing. A uid of NULL selects the report of the context's pod,
+ * which is created if it is missing. Returns false, and changes nothing, while the previously
+ * selected DrainRequest still needs the annotation that marks it as finished. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
-/* Offers a copy of the selected object that was read elsewhere. It is taken if it is newer. */
+/* Gives the writer a copy of the selected DrainRequest that was read elsewhere. The writer keeps
+ * the newer of the two copies. */
 void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object);
 
-/* The newest known copy. The object is NULL if there is none. */
+/* These two functions return the newest known copy of the selected DrainRequest, and its
+ * resourceVersion. The copy is NULL if the DrainRequest is not known to exist. */
 const struct td_drainrequest *td_status_writer_object(const struct td_status_writer *writer);
 const char *td_status_writer_version(const struct td_status_writer *writer);
 
-/* Sends the next request that brings the object to this update. A new phase is written immediately,
- * progress once a second. If update is NULL, it only completes the write of a final status. */
+/* Sends the next API request that is needed to store this update in the DrainRequest. A new phase
+ * is written immediately, and mere progress at most once a second. If update is NULL, the function
+ * only sets the "finished" annotation after a final status. */
 void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
 
 /* Returns whether writes are still pending, as of the last td_status_writer_sync(). */

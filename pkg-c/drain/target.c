@@ -18,8 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A request that is taken up after its deadline gets this time, because the pod may be empty by
- * now. */
+/* The time limit for a DrainRequest whose deadline has already passed when this daemon starts to
+ * serve it. The pod may be empty by now, and this is enough time to verify that. */
 #define LATE_PROOF_MS 10000
 
 /* The DrainRequest that the target serves. */
@@ -28,9 +28,10 @@ struct active_request {
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	/* When the drain for this DrainRequest began, which may have been in another daemon. */
 	int64_t since_ms;
-	/* When the request times out, or 0. */
+	/* When the request times out, or 0 if it has no timeout. */
 	int64_t deadline_ms;
-	/* The process that the request has drained, or "". */
+	/* The capture ID of the TiCDC process that the request has drained, or "" if there is none
+	 * yet. */
 	char drained_capture[TD_ID_MAX];
 };
 
@@ -46,7 +47,7 @@ struct td_target {
 	struct active_request active;
 
 	struct td_termination termination;
-	/* The pod as it was last seen. It is zeroed before that. */
+	/* The pod as it was last seen. All fields are zero until the pod is first seen. */
 	struct td_pod pod;
 	enum presence presence;
 	/* The restart count of TiCDC's container, or -1 if it is not known. */
@@ -56,7 +57,7 @@ struct td_target {
 	struct td_outcome outcome;
 	/* The outcome that the DrainRequests are to show. */
 	struct td_outcome shown;
-	/* The finality of the shown outcome. */
+	/* Whether the outcome in `shown` is in progress, provisional or final. */
 	enum td_finality finality;
 
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
@@ -130,7 +131,8 @@ static void select_request(struct td_target *target)
 		memcpy(target->active.drained_capture, request->process, sizeof(request->process));
 }
 
-/* True if the request is about one process, and another process runs in the pod now. */
+/* True if the request is bound to a TiCDC process that has since been replaced by another process
+ * in the pod. */
 static bool has_outlived_its_process(const struct td_target *target,
 				     const struct td_drainrequest *request)
 {
@@ -141,7 +143,8 @@ static bool has_outlived_its_process(const struct td_target *target,
 	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
 }
 
-/* True if the report was written about an earlier process, before this target began to report. */
+/* True if the pod's report describes an earlier TiCDC process, and this target has not written to
+ * the report yet. */
 static bool is_report_outdated(const struct td_target *target)
 {
 	const struct td_drainrequest *report = td_status_writer_object(target->report);
@@ -154,7 +157,9 @@ static bool is_report_outdated(const struct td_target *target)
 	return td_drainrequest_is_outdated(report, &target->pod);
 }
 
-/* Returns what the main object says about this drain so far, or NULL. */
+/* Returns the DrainRequest that holds this drain's status so far: the report if the pod is
+ * terminating, otherwise the open request. Returns NULL if there is none, or if the report is
+ * outdated. */
 static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
 	if (!target->termination.is_terminating)
@@ -176,16 +181,18 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	desired->since_ms = target->active.since_ms;
 	/* Work that comes back to a drained pod is moved without a deadline. */
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
-	/* A request that has drained a process waits until it is known whether that process still
-	 * runs. */
+	/* A dry run starts no drain. If the request has already drained a process, wait until the
+	 * current capture ID is known: TiCDC may have restarted, and the new process must not be
+	 * drained. */
 	if (request->dry_run || (was_drained && !is_identified))
 		return;
 	desired->requested = !has_outlived_its_process(target, request);
 }
 
-/* True if the kubelet says that TiCDC's container does not run. The container status can be stale:
- * an end counts only if it is after TiCDC's last response, and a container that has never run only
- * if TiCDC has not responded since the pod began to terminate. */
+/* True if the pod is terminating and the kubelet reports that TiCDC's container is not running. The
+ * container status can be stale, so it is compared with TiCDC's last response. A container that has
+ * exited must have done so after that response. A container that has never run is believed only if
+ * TiCDC has not responded since the pod began to terminate. */
 static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -201,9 +208,9 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 	       td_loop_wall_ms(target->context->loop) - (now_ms - responded_ms);
 }
 
-/* Sets is_down and has_ended in *desired. The kubelet reports nothing new about a terminating pod
- * until all its containers have ended. But TiCDC's preStop hook ends with its container, so a
- * sidecar hook that waits alone also shows that TiCDC is down. */
+/* Sets is_down and has_ended in *desired. The kubelet does not update the status of a terminating
+ * pod until all its containers have ended, so the preStop hooks are a second source. TiCDC's hook
+ * dies with its container. If the sidecar's hook waits and TiCDC's hook does not, TiCDC is down. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {
@@ -214,8 +221,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* A process that ended before the deletion has already lost its work to other
-		 * captures. */
+		/* has_ended is set only if TiCDC exited after the pod's deletion. If it exited
+		 * earlier, other captures have already taken over its work. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
@@ -340,7 +347,8 @@ static enum td_access shown_access(const struct td_target *target)
 	return access;
 }
 
-/* Completes the input from the writer and the update, asks the policy, and acts on its decision. */
+/* Asks write_policy.c whether this daemon may write the DrainRequest, and writes the update if so.
+ * Fills in the remaining fields of input first. Returns the policy's decision. */
 static enum td_write sync_object(struct td_target *target, struct td_status_writer *writer,
 				 struct td_write_input input, struct td_status_update update)
 {
@@ -372,7 +380,8 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* A target that only closes the report has never run its core. */
+	/* Leave out the core if it has never run, as in a target that was created only to close the
+	 * report of an ended pod. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
@@ -386,13 +395,13 @@ static bool has_news_for_request(const struct td_target *target)
 	if (target->shown.core.state == TD_STATE_IDLE)
 		/* It is not known yet which process runs in the pod. */
 		return false;
-	/* A drained pod that terminates is only proven empty again, so its request keeps its
-	 * status. */
+	/* When an already drained pod terminates, the core only verifies again that it is empty.
+	 * The request keeps its status Drained meanwhile. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* True if the DrainRequest gets its final status now. A provisional Drained from a remote drain is
- * not final, because work may come back. */
+/* True if the active request gets its final status now. In the remote drain of a terminating pod,
+ * Drained is not yet final, because TiCDC may give the pod work again. */
 static bool closes_request(const struct td_target *target)
 {
 	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
@@ -431,7 +440,8 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 	return sync_object(target, target->request, input, update);
 }
 
-/* Returns a further request for the pod that the active request makes needless, or NULL. */
+/* Returns a second open request for the pod, which is redundant because the active request already
+ * drains the pod. Returns NULL if there is none. */
 static const struct td_kube_object *find_duplicate(const struct td_target *target)
 {
 	const struct td_core *core = td_target_core(target);
@@ -440,7 +450,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
-	/* If the process has ended, the further request may be meant for its successor. */
+	/* If the TiCDC process may have ended, the second request may be meant for the next
+	 * process, and is not a duplicate. */
 	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
 	    target->pod.is_down)
 		return NULL;
@@ -465,8 +476,9 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 			  (struct td_status_update){.status = &status, .finality = TD_FINAL});
 }
 
-/* Records an Event with the result of a terminating pod's drain. In a remote drain it waits for its
- * own first successful status write, so that competing daemons do not all record it. */
+/* Records an Event with the result of a terminating pod's drain. In a remote drain, a daemon
+ * records the Event only after it has written the report, so that competing daemons do not all
+ * record it. */
 static void record_end(struct td_target *target)
 {
 	const struct td_drain_status *status = &target->shown.status;
@@ -484,8 +496,9 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* True if the request of a terminating pod may follow its report. A helper first waits until the
- * API server has accepted it as the report's writer. */
+/* True if the status in a terminating pod's report may also be written to the pod's request. In a
+ * remote drain, the daemon first waits for its pending write of the report, which decides whether
+ * it is the writer. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||

@@ -1,6 +1,7 @@
-/* A target is the drain of one pod's capture: its desired state, the coordinator core that drains
- * it, and the DrainRequests that report it. A sidecar has a target for its own pod, and a daemon
- * has a target for each remote drain (daemon/remote_drain.h). */
+/* A "target" is the drain of one pod's capture. It holds the desired state, the core (the state
+ * machine of the drain), and the DrainRequests that show the drain's status. A sidecar has a target
+ * for its own pod. A daemon also has a target for each other pod that it drains remotely
+ * (daemon/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
 
@@ -17,17 +18,17 @@ struct td_target *td_target_new(const struct td_context *context,
 				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
 
-/* Cancels all requests; NULL is fine; returns NULL. */
+/* Cancels all requests in flight and frees the target. Accepts NULL, and returns NULL. */
 struct td_target *td_target_free(struct td_target *target);
 
 /* Updates the core's desired state from the pod's termination and its open DrainRequest. hook_waits
- * is true if TiCDC's preStop hook waits at the gate. */
+ * is true if TiCDC's preStop hook is waiting for the sidecar's response. */
 void td_target_reconcile(struct td_target *target, const struct td_termination *termination,
 			 bool hook_waits);
 
 /* Writes the outcome of the last reconcile into the pod's report and requests. finality says
- * whether the pod's drain is over. The first final status is kept, although the core goes on to see
- * TiCDC shut down. */
+ * whether the pod's drain is over. A final status is frozen: the core later sees TiCDC shut down,
+ * and that must not change the result. */
 void td_target_sync_status(struct td_target *target, enum td_finality finality);
 
 /* Returns whether any status write is pending or failing, as of the last td_target_sync_status() or
@@ -44,21 +45,25 @@ const struct td_drain_status *td_target_status(const struct td_target *target);
 
 /* ---- only for a remote drain ---- */
 
-/* Allows the target to take over this version of the pod's report or request. */
+/* Allows the target to replace the current writer of this DrainRequest's status. The permission
+ * holds only while the DrainRequest keeps this resourceVersion. */
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object);
 
-/* True if another daemon writes the object now, or the object is closed. */
+/* True if this daemon must end its remote drain: another daemon now writes the DrainRequest's
+ * status, or the DrainRequest is finished. */
 bool td_target_must_step_back(const struct td_target *target);
 
 /* True if the object names the pod's own sidecar as its writer. */
 bool td_target_is_written_by_sidecar(const struct td_target *target);
 
-/* Stops asking TiCDC, and only completes a final status that was sent. Call it again after each
- * change while td_target_flush() is pending. The target must not be reconciled any more. */
+/* Stops sending requests to TiCDC, and only completes the write of a final status that has begun.
+ * Call this function again after each change while td_target_flush() returns TD_FLUSH_PENDING. The
+ * target must not be reconciled any more. */
 void td_target_stop(struct td_target *target);
 
 /* Stops the target of a pod whose containers have all ended, and writes the final status. pod is
- * the pod as it was last seen. Call it again after each change until the target is flushed. */
+ * the pod as it was last seen. Call this function again after each change until td_target_flush()
+ * returns TD_FLUSH_DONE. */
 void td_target_close(struct td_target *target, const struct td_pod *pod);
 
 #endif

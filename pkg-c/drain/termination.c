@@ -4,10 +4,11 @@
 
 #include <strings.h>
 
-/* A preStop hook that arrives late still gets this long to prove the capture empty. */
+/* The time that is granted to verify that the capture is empty, if TiCDC's preStop hook arrives
+ * near or after the deadline. */
 #define LATE_PROOF_MS 10000
 
-/* What one update sees. */
+/* The arguments of one call of td_termination_update(). */
 struct observed {
 	/* NULL if the cache does not have the pod. */
 	const struct td_kube_object *pod;
@@ -31,8 +32,8 @@ static bool is_deleted(const struct observed *observed)
 	return observed->pod && td_pod_is_terminating(observed->pod);
 }
 
-/* True if the whole pod is terminating. For a pod that the API server has never shown, TiCDC's hook
- * alone is enough, because a deletion would go unseen. */
+/* True if the whole pod is terminating. If the cache does not have the pod, its deletionTimestamp
+ * cannot be seen. Then it is enough that TiCDC's preStop hook has waited for TD_HOOK_ALONE_MS. */
 static bool is_terminating(const struct observed *observed)
 {
 	if (is_deleted(observed))
@@ -61,7 +62,8 @@ static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int
 	return since_ms + grace_ms - min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
 }
 
-/* Begins the termination if there is a sign of it. An assumed termination keeps its start. */
+/* Starts the termination if the pod is terminating, and otherwise resets it. A termination that was
+ * only assumed until now keeps its start time. */
 static void detect(struct td_termination *termination, const struct observed *observed)
 {
 	int64_t grace_ms = known_grace_ms(termination, observed);
@@ -83,7 +85,8 @@ static void detect(struct td_termination *termination, const struct observed *ob
 		.deadline_ms = deadline_ms(observed->config, since_ms, grace_ms)};
 }
 
-/* A shorter grace period counts from now, as it does for the kubelet. */
+/* Makes the deadline earlier if the pod's grace period was shortened. The new grace period counts
+ * from now, as it does for the kubelet. */
 static void follow_grace_period(struct td_termination *termination, const struct observed *observed)
 {
 	int64_t grace_ms = known_grace_ms(termination, observed);

@@ -1,8 +1,9 @@
-/* Decides whether a pod is terminating, and how long its drain may take. Pure.
+/* Decides whether a pod is terminating, and how long its drain may take. It does no I/O.
  *
- * A pod terminates if it has a deletionTimestamp, or if the preStop hooks of both containers wait:
- * neither a node shutdown nor an eviction by the kubelet sets a deletionTimestamp. A hook that
- * waits alone belongs to a container that restarts, and nothing is moved for that. */
+ * A pod is terminating if it has a deletionTimestamp, or if the preStop hooks of both containers
+ * are waiting. The second rule is needed because a node shutdown or an eviction by the kubelet sets
+ * no deletionTimestamp. If only one hook waits, only its container is restarting, and the pod is
+ * not drained. */
 #ifndef TD_DRAIN_TERMINATION_H
 #define TD_DRAIN_TERMINATION_H
 
@@ -11,7 +12,8 @@
 #include "api/pod.h"
 #include "settings/config.h"
 
-/* How long a hook waits for the other hook. A node that evicts pods can be slow. */
+/* How long the preStop hook of one container waits for the hook of the other container, which would
+ * show that the whole pod stops. A node that is evicting pods can be slow to start both hooks. */
 #define TD_HOOK_ALONE_MS 10000
 /* The time for writing the final status before the sidecar stops. */
 #define TD_LAST_REPORT_MS 3000
@@ -21,12 +23,14 @@ struct td_termination {
 	bool is_terminating;
 	/* The grace period was shortened during the termination. */
 	bool is_grace_shortened;
-	/* The gate stays shut at the deadline, because of --on-timeout=Hold. A shortened grace
-	 * period ends that. */
+	/* True if TiCDC's preStop hook is not released at the deadline, because of
+	 * --on-timeout=Hold. It becomes false if the grace period is shortened. */
 	bool holds_gate;
-	/* The termination is only assumed, from TiCDC's hook in a pod that was never seen. */
+	/* True if the termination is only inferred from TiCDC's preStop hook, because the API
+	 * server has never shown the pod. */
 	bool is_assumed;
-	/* Since when the sidecar's hook waits without TiCDC's hook, or 0. */
+	/* When the sidecar's preStop hook began to wait without TiCDC's hook, or 0 if it is not
+	 * waiting alone. */
 	int64_t sidecar_hook_alone_ms;
 	/* When the termination was first noticed. */
 	int64_t since_ms;
@@ -35,13 +39,14 @@ struct td_termination {
 	/* When TiCDC must get SIGTERM: the end of the grace period, less a reserve for its
 	 * shutdown. */
 	int64_t deadline_ms;
-	/* When the drain ends: at the deadline, or nearly at the end of the grace period if the
-	 * gate stays shut. */
+	/* When the drain gives up. This equals deadline_ms, unless holds_gate is set: then it is
+	 * shortly before the end of the grace period. */
 	int64_t until_ms;
 };
 
-/* Updates the termination. pod is NULL if the cache does not have it. The hook times say since when
- * each hook waits, and are INT64_MAX if it does not. config has the defaults for an unseen pod. */
+/* Updates *termination. pod is NULL if the cache does not have the pod. ticdc_hook_ms and
+ * sidecar_hook_ms say when each preStop hook began to wait, and are INT64_MAX for a hook that is
+ * not waiting. config supplies the grace period of a pod that was never seen. */
 void td_termination_update(struct td_termination *termination, const struct td_kube_object *pod,
 			   int64_t ticdc_hook_ms, int64_t sidecar_hook_ms,
 			   const struct td_config *config, int64_t now_ms);

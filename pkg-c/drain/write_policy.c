@@ -1,9 +1,11 @@
 /* Implements write_policy.h. A "helper" is a daemon in another pod that drains this pod remotely.
- * The pod's own sidecar has priority whenever TiCDC accepts its requests. A helper takes over only
- * an object whose writer it has found absent, or whose status asks for help. */
+ * The pod's own sidecar has priority whenever TiCDC accepts its requests. A helper takes over a
+ * DrainRequest only if it has found that the current writer is gone, or if the status asks for
+ * help. */
 #include "drain/write_policy.h"
 
-/* After this time it is known whether TiCDC refuses a daemon. */
+/* How long a daemon may try to reach TiCDC for the first time. Until then its access counts as
+ * unknown. */
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
@@ -30,7 +32,7 @@ static enum writer named_writer(const struct td_write_input *input)
 	return object->help == TD_HELP_WANTED ? WRITER_WANTED : WRITER_SIDECAR;
 }
 
-/* True if the object has its last status, as far as this daemon is concerned. */
+/* True if this daemon must not write the DrainRequest any more, because it is finished. */
 static bool is_closed(const struct td_write_input *input)
 {
 	const struct td_drainrequest *object = input->object;
@@ -44,9 +46,10 @@ static bool is_closed(const struct td_write_input *input)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The sidecar that has written this report keeps it: it corrects what others write, and
-	 * reopens it if TiCDC restarts. But it does not reopen the report of a deleted pod, because
-	 * request_gc.c would close that again. */
+	/* The report is finished, and this sidecar has written it. The sidecar may still write: to
+	 * correct what other daemons write, and to reopen the report if TiCDC restarts. But the
+	 * sidecar must not reopen the report of a pod that is gone, because request_gc.c would
+	 * close it again. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -57,8 +60,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* Decides for an object whose status asks for help. That status stays until a daemon can reach
- * TiCDC, or has a final result. */
+/* Decides for a DrainRequest whose status asks for help. A daemon overwrites that status only if
+ * TiCDC accepts its requests, or if it has a result for the drain. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
@@ -80,7 +83,8 @@ static enum td_write decide_for_sidecar(const struct td_write_input *input, enum
 		return write_as_writer(input);
 	if (input->access != TD_ACCESS_WORKS)
 		return TD_WRITE_NOTHING;
-	/* The helper has emptied the terminating pod, and the sidecar only proves that again. */
+	/* Another daemon has already drained the terminating pod. Keep its status Drained while the
+	 * sidecar verifies again that the pod is empty. */
 	if (reports_empty_pod(input) && input->finality != TD_FINAL)
 		return TD_WRITE_NOTHING;
 	return TD_WRITE_STATUS;
@@ -94,7 +98,8 @@ static enum td_write decide_for_helper(const struct td_write_input *input, enum 
 		return answer_call_for_help(input);
 	if (is_taken && !input->is_unchanged)
 		return TD_WRITE_STEP_BACK;
-	/* A helper that has no response from TiCDC yet would only overwrite a better status. */
+	/* A daemon that has no response from TiCDC yet writes nothing, because the existing status
+	 * says more than it could. */
 	if (input->access == TD_ACCESS_UNKNOWN && (is_taken || input->finality == TD_IN_PROGRESS))
 		return TD_WRITE_NOTHING;
 	return write_as_writer(input);

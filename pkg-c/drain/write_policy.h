@@ -1,13 +1,15 @@
-/* Decides which daemon writes the status of a DrainRequest, and what it writes. Pure.
+/* Decides which daemon writes the status of a DrainRequest, and what it writes. It does no I/O.
  *
- * The object names its writer in the condition Helped, which every released CRD stores:
+ * The condition Helped in the status names the current writer. A condition is used because every
+ * released version of the CRD stores conditions:
  *
  *	no condition	the pod's own sidecar
  *	True		the daemon of the pod that the condition's message names
  *	False		help is wanted: TiCDC refuses the last writer
  *
  * Every write names its author in this way, and is conditional on the resourceVersion that the
- * decision saw. So a takeover is an ordinary write, and the API server picks between rivals. */
+ * decision was based on. So a daemon takes over with an ordinary write. If two daemons try at once,
+ * the API server accepts only the first. */
 #ifndef TD_DRAIN_WRITE_POLICY_H
 #define TD_DRAIN_WRITE_POLICY_H
 
@@ -17,13 +19,14 @@ enum td_finality {
 	TD_IN_PROGRESS,
 	/* A remote drain has ended, but the pod still runs and may get work again. */
 	TD_PROVISIONAL,
-	/* Nothing more will happen to this TiCDC process. */
+	/* The status will not change again for this TiCDC process. */
 	TD_FINAL,
 };
 
 /* Whether TiCDC accepts this daemon's requests. */
 enum td_access {
-	/* The daemon has only begun to ask, and has nothing to report yet. */
+	/* The daemon has only just sent its first requests to TiCDC, and has nothing to report
+	 * yet. */
 	TD_ACCESS_UNKNOWN,
 	/* The daemon has something to report, but has not shown that it can drain the pod. */
 	TD_ACCESS_UNPROVEN,
@@ -44,9 +47,10 @@ struct td_write_input {
 	bool is_outdated;
 	/* This daemon has written the object before. */
 	bool has_written;
-	/* The object is still as it was when this daemon decided to help. */
+	/* The DrainRequest has not changed since this daemon decided to start a remote drain. */
 	bool is_unchanged;
-	/* The pod was removed. After a forced deletion its sidecar runs on for a moment. */
+	/* The pod object no longer exists. A sidecar can see this, because it runs on for a moment
+	 * after a forced deletion. */
 	bool is_pod_gone;
 };
 

@@ -16,7 +16,8 @@
 
 /* The work that TiCDC holds while its container is about to restart without a drain. */
 struct restart {
-	/* The arrival time of the hook for which TiCDC was read. */
+	/* The arrival time of the preStop hook that caused the read of TiCDC's work. It ensures one
+	 * read for each hook. */
 	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;
@@ -48,8 +49,9 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		restart->counts = load->counts;
 }
 
-/* Reads TiCDC's work once if only its container is about to restart, for the Event
- * RestartedUndrained. Returns when to call again. */
+/* Reads how much work TiCDC holds if only its container is about to restart. The Event
+ * RestartedUndrained reports that amount. Returns the time at which to call again, or INT64_MAX if
+ * no call is needed. */
 static int64_t read_before_restart(struct td_local_drain *drain,
 				   const struct td_prestop_input *input)
 {
@@ -102,8 +104,8 @@ static void release_ticdc_hook(struct td_local_drain *drain)
 	td_gate_release(drain->options.gate, TD_HOOK_TICDC, status->message);
 }
 
-/* Releases the hooks that are due, and writes the status between them. Returns when to call
- * again. */
+/* Releases TiCDC's preStop hook if it is due, writes the status, and then releases the sidecar's
+ * hook if it is due. Returns the time at which to call again, or INT64_MAX. */
 static int64_t release_hooks_and_report(struct td_local_drain *drain,
 					const struct td_prestop_input *input)
 {

@@ -1,4 +1,6 @@
-/* The drain of the sidecar's own pod: it joins the pod's termination, its target and the gate. */
+/* Drains the sidecar's own pod. It connects three parts: the detection that the pod is terminating
+ * (drain/termination.h), the drain (drain/target.h), and the server at which the preStop hooks wait
+ * (prestop_server.h). */
 #ifndef TD_SIDECAR_LOCAL_DRAIN_H
 #define TD_SIDECAR_LOCAL_DRAIN_H
 
@@ -16,14 +18,16 @@ struct td_local_drain_options {
 	struct td_core_snapshot *process;
 	/* *network is set once the pod has been seen. */
 	enum td_network *network;
-	/* TiCDC's family, as the readiness check has found it. */
+	/* The family (kind of version) of the local TiCDC, as the readiness check has detected
+	 * it. */
 	const enum td_family *family;
 };
 
 struct td_local_drain *td_local_drain_new(const struct td_local_drain_options *options);
 struct td_local_drain *td_local_drain_free(struct td_local_drain *drain);
 
-/* Call it when a pod, a DrainRequest or a hook has changed. */
+/* Schedules a reconcile. Call this function when a pod, a DrainRequest or a preStop hook has
+ * changed. */
 void td_local_drain_enqueue(struct td_local_drain *drain);
 
 const struct td_core *td_local_drain_core(const struct td_local_drain *drain);

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-/* If TiCDC's preStop hook never came, the sidecar stays for this long. The kubelet may restart
- * TiCDC's container, whose hook then needs the sidecar. */
+/* How long the sidecar's own preStop hook waits at least if TiCDC's hook never came. The kubelet
+ * may restart TiCDC's container, whose hook then needs the sidecar. */
 #define RESTART_MS 5000
-/* The kubelet waits at least this long between SIGTERM and SIGKILL, whatever the hook has used
- * up. */
+/* The kubelet waits at least this long between SIGTERM and SIGKILL, even if the preStop hook has
+ * used up the grace period. */
 #define KUBELET_MIN_GRACE_MS 2000
 /* Two hooks that the kubelet starts together arrive within this time, unless the node is slow. */
 #define HOOK_ALONE_MIN_MS 2000
@@ -33,8 +33,8 @@ static struct td_prestop_decision release_after(const struct td_prestop_input *i
 }
 
 /* Returns how long TiCDC's preStop hook waits for the sidecar's hook, which would show that the
- * whole pod stops. After a failed probe, the wait counts against the probe's grace period, and it
- * must not delay the kill of a hung TiCDC. */
+ * whole pod stops. The kubelet also runs TiCDC's hook after a failed probe. So the wait is
+ * shortened to fit into the probe's grace period, and does not delay the kill of a hung TiCDC. */
 static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 {
 	int64_t free_ms = probe_grace_ms - KUBELET_MIN_GRACE_MS;
@@ -44,7 +44,8 @@ static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 	return free_ms > HOOK_ALONE_MIN_MS ? free_ms : HOOK_ALONE_MIN_MS;
 }
 
-/* True if the time is up, and --on-timeout=Hold keeps TiCDC's hook. */
+/* True if the drain has timed out, but TiCDC's preStop hook is not released because of
+ * --on-timeout=Hold. */
 static bool is_held(const struct td_prestop_input *input)
 {
 	return input->core->state == TD_STATE_TIMED_OUT && input->core->desired.hook_waits &&

@@ -1,39 +1,43 @@
-/* Decides when the preStop hooks that wait at the gate are released. Pure.
+/* Decides when the sidecar releases the waiting preStop hooks, which lets their containers stop. It
+ * does no I/O.
  *
- * While the pod terminates, TiCDC's hook is released only by a valid proof or by an end of the
- * drain. The sidecar's hook follows, so that the sidecar outlives the drain and writes the final
- * status. In a pod that stays, a hook belongs to a container that restarts, and is released without
- * a drain. */
+ * In a terminating pod, TiCDC's hook is released only when the capture is verified to be empty, or
+ * when the drain has ended in another way, such as a timeout. The sidecar's hook is released after
+ * that, so that the sidecar outlives the drain and writes the final status. If the pod is not
+ * terminating, a hook means that only its container restarts, and it is released without a
+ * drain. */
 #ifndef TD_SIDECAR_PRESTOP_POLICY_H
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
 #include "drain/termination.h"
 #include "sidecar/prestop_server.h"
 
-/* Starts as {0}. */
+/* The state that the decisions keep between calls. It starts zeroed. */
 struct td_prestop {
 	/* The drain is over: TiCDC's hook was released, or is no longer expected. */
 	bool is_finished;
 	int64_t finished_ms;
 	/* TiCDC's hook has come, and was released. */
 	bool was_released;
-	/* The process whose drain is over. */
+	/* The capture ID of the TiCDC process whose drain is over. */
 	char capture[TD_ID_MAX];
 };
 
 struct td_prestop_input {
 	const struct td_core *core;
 	const struct td_termination *termination;
-	/* Since when each hook waits, or INT64_MAX. */
+	/* When each preStop hook began to wait, or INT64_MAX for a hook that is not waiting. */
 	int64_t waiting_since_ms[TD_HOOK_COUNT];
-	/* The grace period after a failed probe of TiCDC's container, or 0. */
+	/* The terminationGracePeriodSeconds of the liveness or startup probe of TiCDC's container,
+	 * in ms, or 0 if none is set. */
 	int64_t probe_grace_ms;
 	int64_t now_ms;
 };
 
 struct td_prestop_decision {
 	bool release;
-	/* When to decide again, or INT64_MAX if only a change can matter. */
+	/* When to decide again, or INT64_MAX if only a change of the input can change the
+	 * decision. */
 	int64_t wake_ms;
 };
 

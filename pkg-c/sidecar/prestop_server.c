@@ -73,8 +73,8 @@ static void add_waiter(struct td_http_exchange *exchange, struct td_gate *gate, 
 {
 	struct waiter *waiter = td_alloc(sizeof(*waiter));
 
-	/* Only the first hook arms the timer. A hook that keeps reconnecting must not delay the
-	 * others' progress. */
+	/* Arm the progress timer only for the first waiting hook. Otherwise a hook that keeps
+	 * reconnecting would keep postponing the progress lines of the other hooks. */
 	if (!gate->waiters)
 		td_timer_arm(gate->timer, PROGRESS_MS);
 	*waiter = (struct waiter){
@@ -97,8 +97,9 @@ static bool names_this_pod(const struct td_http_exchange *exchange, const struct
 			(pod[len + 1] == '\0' || strcmp(pod + len + 1, gate->pod_name) == 0));
 }
 
-/* Returns the pod's network. Before the API server has shown the pod, the host name tells: it is
- * the pod's name, except on the host network. */
+/* Returns whether the pod uses its own network or the host's. Until the API server has shown the
+ * pod, the host name is used: if it equals the pod's name, the pod has its own network. Otherwise
+ * the result is TD_NETWORK_UNKNOWN. */
 static enum td_network find_network(const struct td_gate *gate)
 {
 	char host[HOST_NAME_MAX + 1] = "";

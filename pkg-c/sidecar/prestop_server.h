@@ -4,9 +4,10 @@
  * GET /stop is for TiCDC's container: curl, with the options in manifests/statefulset.yaml.
  * GET /stop/sidecar is for the sidecar's own container: `ticdc-drain-sidecar wait`.
  *
- * The response streams a line of progress every 2 s. Its regular end permits the container to stop.
- * In any other case the connection is aborted, so that the hook retries. All connections of a hook
- * get the same response. A release is not remembered: a hook that arrives later waits again.
+ * The response streams a line of progress every 2 s. When the response ends normally, the hook
+ * exits and its container may stop. If the gate shuts down before that, it aborts the connection,
+ * so that the hook retries. All connections of a hook get the same response. A release is not
+ * remembered: a hook that arrives later waits again.
  *
  * On the host network the port may belong to another pod's sidecar. There the gate rejects a hook
  * whose header "Pod: NAMESPACE/NAME" names another pod. On the pod network it accepts such a hook,
@@ -22,14 +23,15 @@ enum td_hook { TD_HOOK_TICDC, TD_HOOK_SIDECAR, TD_HOOK_COUNT };
 
 struct td_gate;
 
-/* Creates the gate. The names and *network are borrowed, and may change. changed is called when a
- * hook has arrived or has disconnected. */
+/* Creates the gate, the server at which the preStop hooks wait. namespace_, pod_name and *network
+ * are borrowed, and their values may change later. changed is called when a hook has arrived or has
+ * disconnected. */
 struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
 			    const enum td_network *network, void (*changed)(void *userdata),
 			    void *userdata);
 
-/* Starts to accept hooks. Returns false with *err set, as when the port is in use. It may be
- * retried. */
+/* Starts to accept hooks. Returns false and sets *err on failure, for example if the port is in
+ * use. The caller may then try again. */
 bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
 
 /* Aborts the waiting hooks and frees the gate. Accepts NULL, and returns NULL. */

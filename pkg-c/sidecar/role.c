@@ -1,4 +1,5 @@
-/* Adds the gate, the drain of the local pod and the probe of new settings to a daemon. */
+/* The sidecar is a daemon with three more parts: the server for the preStop hooks, the drain of the
+ * local pod, and the probe that tests new connection settings. */
 #include "sidecar/role.h"
 
 #include "base/memory.h"
@@ -10,12 +11,14 @@
 
 struct sidecar {
 	struct td_daemon daemon;
-	/* The settings in use. Their connection settings are the last that have worked. */
+	/* The settings in use. For the connection to TiCDC, they keep the last values that have
+	 * worked. */
 	struct td_config config;
 	/* The settings with the newest connection settings, which are being probed. */
 	struct td_config candidate;
 	struct td_context candidate_context;
-	/* Why the candidate does not work. The code is TD_OK if nothing is known against it. */
+	/* Why the probe of the candidate settings has failed. The code is TD_OK if no failure is
+	 * known. */
 	struct td_error candidate_error;
 	struct td_gate *gate;
 	struct td_local_drain *local_drain;
@@ -55,9 +58,10 @@ static const struct td_daemon_role role = {
 	.listen = listen_at_gate,
 };
 
-/* Loads the settings. The last working connection settings stay in use until newer settings have
- * reached TiCDC. After a restart of the container, those of the command line are used, because the
- * file may have become wrong meanwhile. */
+/* Loads the settings into sidecar->config and sidecar->candidate. New connection settings go only
+ * into the candidate, until a probe has reached TiCDC with them. config keeps the last that have
+ * worked. After a restart of the container these are forgotten, so config gets the command line's
+ * values: the settings file may have become wrong meanwhile. */
 static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
 {
 	td_settings_load(&sidecar->config, args->options, &args->shared->settings);

@@ -32,8 +32,9 @@ static void finish(struct td_settings_probe *probe, const struct td_error *err)
 
 /* ---- TiCDC's user ---- */
 
-/* True if TiCDC has rejected the credentials, and then ends the probe. The probe names a capture
- * that does not exist, so it always fails. Only 401 means that the credentials are wrong. */
+/* True if TiCDC has rejected the credentials. In that case this try ends with an error. The probe
+ * names a capture that does not exist, so its request always fails. Only 401 means that the
+ * credentials are wrong. */
 static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct td_error *err)
 {
 	struct td_error wrapped = *err;
@@ -55,8 +56,9 @@ static void on_moved(const struct td_response *response, const struct td_error *
 		finish(probe, &(struct td_error){.code = TD_OK});
 }
 
-/* Some families require a user for a drain, and all require it for a move. So the move is probed
- * also if the family stays unknown, as in a cluster of one capture. */
+/* Goes on to probe the move request. Only some TiCDC versions require a user for a drain, but all
+ * require one for a move. So the move is probed even if TiCDC's family could not be detected, as in
+ * a cluster of one capture. */
 static void on_family(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {

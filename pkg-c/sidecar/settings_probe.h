@@ -8,9 +8,9 @@
 
 struct td_settings_probe;
 
-/* Starts to probe the settings of the context, whose informers are not used. in_use are the current
- * settings. done is called after each try, until a try succeeds. Its error names the wrong
- * setting. */
+/* Starts to probe the settings in context->config. The context needs no informers. in_use are the
+ * current settings. done is called after each try, until a try succeeds. The error that done gets
+ * names the wrong setting. */
 struct td_settings_probe *
 td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
 		      void (*done)(const struct td_error *err, void *userdata), void *userdata);
