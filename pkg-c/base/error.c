@@ -35,7 +35,8 @@ void td_error_clear(struct td_error *err)
 enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format,
 				...)
 {
-	/* One spare byte lets td_strlcpy_utf8() truncate the text, at a character boundary. */
+	/* This buffer is one byte larger than err->text, so that td_strlcpy_utf8() notices a text
+	 * that is too long, and cuts it at a character boundary. */
 	char text[TD_ERROR_TEXT_MAX + 1];
 	va_list args;
 

@@ -30,14 +30,14 @@ enum td_error_code {
 	TD_ERR_COUNT
 };
 
-/* The size of an error message. An "exceeded quota" error must fit. */
+/* The buffer size of an error message. The API server's long "exceeded quota" message must fit. */
 #define TD_ERROR_TEXT_MAX 1024
 
 struct td_error {
 	enum td_error_code code;
-	/* 0 if there was no HTTP response. */
+	/* The response's HTTP status, or 0 if there was no response. */
 	int http_status;
-	/* 0 if no system call has failed. */
+	/* The errno of the failed system call, or 0 if none has failed. */
 	int sys_errno;
 	/* The server's Retry-After. -1 if it has sent none. */
 	int64_t retry_after_ms;

@@ -160,6 +160,6 @@ bool td_file_has_bom(const char *path)
 		return false;
 	read_len = read(fd, &first, 1);
 	(void)close(fd);
-	/* The mark begins with 0xEF in UTF-8, and with 0xFE or 0xFF in UTF-16. */
+	/* A byte order mark begins with 0xEF in UTF-8, and with 0xFE or 0xFF in UTF-16. */
 	return read_len == 1 && (first == 0xEF || first >= 0xFE);
 }

@@ -20,7 +20,8 @@ json_t *td_json_string(const char *text);
 /* The node at a dotted path such as "metadata.deletionTimestamp". NULL if it is missing or null. */
 json_t *td_json_get_path(const json_t *root, const char *path);
 
-/* The string at path. If it is missing or has another type: NULL, or the fallback. */
+/* Return the string at path. If it is missing or has another type, the first function returns NULL,
+ * and the second returns the fallback. */
 const char *td_json_get_string(const json_t *root, const char *path);
 const char *td_json_get_string_or(const json_t *root, const char *path, const char *fallback);
 

@@ -11,9 +11,10 @@
 
 #include <string.h>
 
-/* A first attempt is abandoned after this time. A retry gets the caller's full timeout. */
+/* The timeout for the first attempt of a request. A retry gets the caller's full timeout. */
 #define FIRST_TIMEOUT_MS 3000
-/* A core that is woken this late was suspended, for example with its whole machine. */
+/* If the core runs this much later than its wake-up time, it assumes that the sidecar was
+ * suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
 /* A remote drain of a terminating pod waits at most this long for other drained pods to stop. */
 #define REMOTE_WAIT_MS 10000
@@ -55,7 +56,8 @@ static void forget_responses(struct td_core *core)
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	/* A loss of peers is kept: it does not depend on the drain, and it expires by itself. */
+	/* peer_loss.since_ms is kept: whether the peers are reachable does not depend on the drain,
+	 * and an old value expires by itself. */
 	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
@@ -96,8 +98,8 @@ void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot,
 	core->initial_known = snapshot->is_marked;
 	if (snapshot->has_lost_peers)
 		core->peer_loss = snapshot->peer_loss;
-	/* The snapshot does not say which tables an interrupted round has moved, so that round
-	 * counts as complete. */
+	/* The restart may have interrupted a round of table moves. The snapshot does not say which
+	 * tables that round has moved, so the round counts as complete. */
 	core->hand_off = snapshot->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
@@ -191,7 +193,7 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 		*since_ms = core->now_ms;
 }
 
-/* Records that work has left, which also shows that it is movable. */
+/* Records that work has left the capture. That also shows that its work can be moved. */
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->now_ms;
@@ -228,7 +230,7 @@ static bool can_wait_for_drained_pod(const struct td_core *core)
 static void store_peers(struct td_core *core, const struct td_peers *peers)
 {
 	if (strcmp(peers->coordinator, core->peers.coordinator) != 0) {
-		/* A new coordinator knows of no drain. */
+		/* A newly elected TiCDC coordinator does not know of earlier drain requests. */
 		core->has_slot = false;
 		core->first_zero_ms = INT64_MAX;
 	}
@@ -356,8 +358,8 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	}
 }
 
-/* True if such a request may be slow, and its errors do not show a bad route to TiCDC's
- * coordinator. */
+/* True if a request of this kind may be slow. Its failures then do not mean that the route to
+ * TiCDC's coordinator is broken. */
 static bool may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
@@ -392,7 +394,7 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 		core->no_coordinator_ms = core->now_ms;
 }
 
-/* True if the response to such a request has the status of the local process. */
+/* True if the response to this kind of request includes the status of the local process. */
 static bool returns_status(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS;
@@ -482,7 +484,8 @@ static void run_states(struct td_core *core)
 	} while (core->state != before);
 }
 
-/* True if TiCDC forwards such a request, so that any capture can receive it. */
+/* True if TiCDC forwards this kind of request to its coordinator, so that it can be sent to any
+ * capture. */
 static bool is_forwarded(enum td_request_kind kind)
 {
 	return !returns_status(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS &&

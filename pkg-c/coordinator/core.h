@@ -28,7 +28,8 @@
 #define TD_PROOF_VALID_MS 2000
 /* The time allowed for an election. TiCDC needs up to 15 s for a new coordinator. */
 #define TD_ELECTION_MS 20000
-/* A peer that takes longer to respond to a probe is silent. This is below the connect timeout. */
+/* A peer that takes longer than this to respond to a probe counts as unresponsive ("silent"). The
+ * value is below the connect timeout. */
 #define TD_PROBE_MS 1800
 
 enum td_core_state {
@@ -46,9 +47,11 @@ enum td_core_state {
 	TD_STATE_PROVING,
 	/* The capture is proven empty (proof.h), and that proof has not expired. */
 	TD_STATE_EMPTY,
-	/* The process keeps running after its drain, so the drain request is repeated. */
+	/* The drained process keeps running. The core repeats the drain request, so that TiCDC does
+	 * not give the process new work. */
 	TD_STATE_DRAINED,
-	/* TiCDC cannot drain. The movable work moves just before the pod stops. */
+	/* This TiCDC has no working drain, so the sidecar itself moves the tables just before the
+	 * pod stops (a "hand-off"). */
 	TD_STATE_HANDING_OFF,
 
 	/* The remaining states are terminal. They send no requests, except about a remote pod that
@@ -75,20 +78,22 @@ enum td_core_state {
 /* What Kubernetes and the user want of the local capture, and what they know about its pod. */
 struct td_desired {
 	bool pod_terminating;
-	/* The pod is terminating, and TiCDC's preStop hook waits at the gate. */
+	/* The pod is terminating, and TiCDC's preStop hook waits for the sidecar's response. */
 	bool hook_waits;
 	/* A DrainRequest wants the capture drained although its pod stays. */
 	bool requested;
 	/* A DrainRequest wants to know what a drain would move. The core only reads. */
 	bool dry_run;
 	bool namespace_terminating;
-	/* The kubelet reports that the process which responded last is not running. */
+	/* The kubelet reports that the TiCDC process which the sidecar last reached is not
+	 * running. */
 	bool is_down;
 	/* The process is down, and was still running when the pod began to terminate. */
 	bool has_ended;
 	/* Another pod's sidecar is draining the capture, because local requests fail. */
 	bool drained_remotely;
-	/* The process runs in another pod. The driver sets this, and it never changes. */
+	/* True in a remote drain: the TiCDC process runs in another pod than this sidecar. The
+	 * value is set by drain/driver.c, and never changes. */
 	bool is_remote;
 	/* When the drain or the dry run was first wanted. */
 	int64_t since_ms;
@@ -115,7 +120,7 @@ enum td_request_kind {
 	TD_REQUEST_RESIGN,
 	/* Asks TiCDC to drain the local capture, and returns the remaining work. */
 	TD_REQUEST_DRAIN,
-	/* Moves the remaining tables one by one, in one pass. */
+	/* Goes once through the remaining tables, and requests a move for each. */
 	TD_REQUEST_MOVE,
 	/* Probes the other pods and captures directly, to see if any is alive. */
 	TD_REQUEST_PEERS,
@@ -126,14 +131,15 @@ enum td_request_kind {
 
 struct td_request {
 	enum td_request_kind kind;
-	/* The local capture's ID. Until it is known it is "", and only the status is requested. */
+	/* The local capture's ID, or "" while it is unknown. Without an ID the core requests only
+	 * the status. */
 	char capture[TD_ID_MAX];
 	/* TiCDC's family, if it is known. */
 	enum td_family family;
 	/* Send the request to a peer: the local process hangs or cannot reach the coordinator. */
 	bool via_peer;
-	/* For MOVE: the number of the round (struct td_hand_off), or 0 outside a hand-off. No table
-	 * is moved twice in one round. */
+	/* For MOVE: the number of the current round of a hand-off (see struct td_hand_off), or 0
+	 * outside a hand-off. No table is moved twice in one round. */
 	unsigned round;
 };
 
@@ -144,14 +150,15 @@ struct td_peers {
 	bool registered;
 	/* The ID of TiCDC's coordinator. It is "" if there is none, or more than one. */
 	char coordinator[TD_ID_MAX];
-	/* Peers that can take work: they are not draining, and their pod stays or stops after the
-	 * local pod. A silent peer counts for as long as TiCDC lists it. */
+	/* The number of peers that can take work: they are not draining, and their pod stays or
+	 * stops after the local pod. An unresponsive peer counts for as long as TiCDC lists it. */
 	unsigned available;
-	/* Peers that may become available after they register or restart. */
+	/* The number of peers that may become available after they register or restart. */
 	unsigned starting;
 	/* A listed peer does not respond. */
 	bool has_unresponsive;
-	/* A terminating pod still has a capture. A pod that is stuck in Terminating has none. */
+	/* True if another terminating pod still runs a capture. A pod that is merely stuck in
+	 * Terminating, without a capture, does not count. */
 	bool has_terminating;
 	/* A terminating pod with a capture has an earlier deadline, so its drain goes first. */
 	bool has_earlier_deadline;
@@ -159,9 +166,10 @@ struct td_peers {
 	bool has_draining;
 	/* TiCDC has finished draining the capture of a terminating pod. */
 	bool has_drained;
-	/* The pod, or else the capture, that holds TiCDC's only drain slot. "" if none is known. */
+	/* TiCDC drains one capture at a time: that capture holds the "drain slot". This is the name
+	 * of its pod, or the capture itself if the pod is unknown. "" if no holder is known. */
 	char slot_pod[TD_NAME_MAX];
-	/* slot_pod is drained and is not terminating, so it can yield the slot. */
+	/* True if slot_pod is drained but not terminating, so it can give up TiCDC's drain slot. */
 	bool slot_pod_stays;
 };
 
@@ -169,7 +177,7 @@ struct td_peers {
 struct td_peer_probe {
 	/* A peer responds and is not draining, or the probe cannot tell whether it is alive. */
 	bool alive;
-	/* A capture may come soon: its pod is new, is being replaced, or was drained. */
+	/* A peer may be available soon: its pod is new, is being replaced, or was drained. */
 	bool starting;
 };
 
@@ -201,7 +209,7 @@ struct td_response {
 	bool unmovable;
 	/* For MOVE: TiCDC has accepted at least one move. */
 	bool moved;
-	/* For MOVE: this pass over the remaining tables has reached the last table. */
+	/* For MOVE: the request went through all remaining tables, and did not stop early. */
 	bool covers_all;
 	/* The result of PEERS. */
 	struct td_peer_probe probe;
@@ -211,7 +219,7 @@ struct td_response {
 
 /* ---- the core ---- */
 
-/* For how long all peers have been lost. peer_loss.c maintains it. */
+/* Tracks for how long no other capture has been reachable. peer_loss.c updates it. */
 struct td_peer_loss {
 	/* When a peer last showed a sign of life. */
 	int64_t seen_ms;
@@ -236,12 +244,12 @@ struct td_hand_off {
 	unsigned begun;
 	/* The number of rounds that are complete. */
 	unsigned rounds;
-	/* When the final pass of the last complete round began. */
+	/* When the last complete round sent its final MOVE request. A round can need several. */
 	int64_t began_ms;
 	/* When the last complete round had sent all its requests. */
 	int64_t ended_ms;
-	/* Tables that TiCDC has put back since the first move. This is a lower bound: a table that
-	 * comes back while another leaves is not seen. */
+	/* The number of tables that TiCDC has moved back to the local capture since the first move.
+	 * This is a lower bound: a table that comes back while another leaves is not seen. */
 	uint32_t returned;
 	/* When the count of tables last rose. */
 	int64_t returned_ms;
@@ -254,19 +262,20 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN. */
 	int64_t sent_ms;
-	/* The logical time (td_core.events) at which the request was last sent. If this is 0, a
-	 * response that still arrives is ignored. */
+	/* The value of the counter td_core.events when the request was last sent. 0 means that a
+	 * response which still arrives is outdated, and is ignored. */
 	uint64_t sent_event;
-	/* When the last successful request was sent, or 0. */
+	/* When the last successful request was sent: as a time, and as a value of td_core.events.
+	 * Both are 0 if no request has succeeded. */
 	int64_t fresh_ms;
 	uint64_t fresh_event;
 	/* When the last successful response arrived. */
 	int64_t received_ms;
-	/* Since when the requests fail, or INT64_MAX. */
+	/* Since when the requests fail, or INT64_MAX if the last request did not fail. */
 	int64_t failing_ms;
 	/* When a request last failed. */
 	int64_t failed_ms;
-	/* Failures in a row on the current route, which is the local process or a peer. */
+	/* The number of failures in a row on the current route (direct, or through a peer). */
 	unsigned strikes;
 	/* The last request went to a peer. */
 	bool via_peer;
@@ -298,9 +307,9 @@ struct td_core {
 	/* The most work that the process has held in this drain. */
 	struct td_work_counts initial;
 	bool initial_known;
-	/* The send time of the last request that the process responded to, or INT64_MIN. */
+	/* When the last request that the process responded to was sent, or INT64_MIN for never. */
 	int64_t responded_ms;
-	/* The send time of the last request whose connection was refused, or INT64_MIN. */
+	/* When the last request that got "connection refused" was sent, or INT64_MIN for never. */
 	int64_t refused_ms;
 	/* Other captures may read from the local event broker. This is assumed until the process
 	 * reports otherwise. */
@@ -310,9 +319,9 @@ struct td_core {
 
 	struct td_peers peers;
 	enum td_family family;
-	/* The coordinator under which the family was detected. */
+	/* The ID of the capture that was TiCDC's coordinator when the family was detected. */
 	char family_of[TD_ID_MAX];
-	/* The last response to the drain request, or -1. */
+	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
 	int64_t remaining;
 	/* The current coordinator has reported more than 1 unit of remaining work. That shows that
 	 * the local capture holds TiCDC's only drain slot. */
@@ -322,15 +331,15 @@ struct td_core {
 
 	/* When the drain last made progress: TiCDC's count or the local work counts fell. */
 	int64_t progress_ms;
-	/* When another terminating pod last disappeared, or INT64_MIN. */
+	/* When another terminating pod last disappeared, or INT64_MIN for never. */
 	int64_t peer_gone_ms;
-	/* When another terminating pod was last seen draining, or 0. */
+	/* When another terminating pod was last seen draining, or 0 for never. */
 	int64_t peer_draining_ms;
-	/* When another terminating pod was last seen draining or drained, or 0. */
+	/* When another terminating pod was last seen draining or drained, or 0 for never. */
 	int64_t peer_marked_ms;
-	/* When TiCDC last accepted the move of a single table, or INT64_MIN. */
+	/* When TiCDC last accepted the move of a single table, or INT64_MIN for never. */
 	int64_t moved_ms;
-	/* The number of resignations requested in this drain. */
+	/* How often this drain has asked TiCDC's coordinator to resign. */
 	unsigned resigns;
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
@@ -352,19 +361,22 @@ struct td_core {
 
 	/* ---- the evidence for the proof (proof.c) ---- */
 
-	/* Since when every read of the process was empty, or INT64_MAX. */
+	/* Since when every read of the process's metrics has found no work. INT64_MAX if the last
+	 * read found work, or if no read counts yet. */
 	int64_t empty_ms;
 	/* True if the count of event broker entries has fallen since empty_ms. That shows that
 	 * TiCDC has refreshed this gauge. */
 	bool broker_fell;
-	/* The logical time (events) at which the empty reads became sufficient for a proof, or 0.
-	 * The proof still needs a later drain request to return "no work remains". */
+	/* The value of the counter `events` when the process's metrics had shown no work for long
+	 * enough, or 0 if they have not yet. To prove the capture empty, a drain request sent after
+	 * that point must also return "no work remains". */
 	uint64_t settled_event;
 	/* Since when the same coordinator has responded to every drain request that no work
 	 * remains, or INT64_MAX. */
 	int64_t first_zero_ms;
-	/* When the older half of the last proof was obtained (the empty read, or TiCDC's
-	 * confirmation), or INT64_MIN. */
+	/* The time of the last proof that the capture is empty, or INT64_MIN if there was none. A
+	 * proof has two parts, a read that found no work and TiCDC's confirmation. This is the time
+	 * of the older part. */
 	int64_t proof_ms;
 };
 
@@ -391,7 +403,7 @@ void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret);
  * must set it again if it applies to the new process. */
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms);
 
-/* True if both are equal. Ignores is_remote, which never changes. */
+/* True if a and b are equal. Ignores is_remote, which never changes. */
 bool td_desired_equal(const struct td_desired *a, const struct td_desired *b);
 
 /* Reports that TiCDC's container has restarted, so another process runs in it. */
@@ -408,7 +420,8 @@ int64_t td_core_wake_ms(const struct td_core *core);
 /* True if the last read of the process found no work. That alone does not prove it empty. */
 bool td_core_looks_empty(const struct td_core *core);
 
-/* True if the gate may open now: the hook waits, and the proof has not expired. */
+/* True if the waiting preStop hook may be released now: the capture was proven empty less than
+ * TD_PROOF_VALID_MS ago. */
 bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms);
 
 /* True if TiCDC's only drain slot is held by another capture, or has not been freed yet. */

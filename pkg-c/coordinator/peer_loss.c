@@ -6,19 +6,19 @@
 
 #include <string.h>
 
-/* Probes begin after this time without a sign of life. It is longer than the intervals of the drain
- * request and of the list. */
+/* The core begins to probe the peers after this time without a sign of life from any of them. It is
+ * longer than the poll intervals of the drain request and of the list of captures. */
 #define QUIET_MS 6000
-/* The loss must last this long. In this time the kubelet can restart a container, and a deleted
- * pod's successor can appear. */
+/* The drain ends when all peers have been unreachable for this long. In this time the kubelet can
+ * restart a container, and a deleted pod's replacement can appear. */
 #define LOST_MS 12000
 /* This shorter time replaces LOST_MS if TiCDC also reports that it has no coordinator. */
 #define LEADERLESS_MS 4000
-/* The loss must last this long if the capture looks empty, so that td_proof_by_duration() can
- * succeed first. */
+/* This longer time replaces LOST_MS if the capture looks empty, so that td_proof_by_duration() can
+ * prove it empty before the drain gives up. */
 #define PROVING_MS 14000
-/* If work has left within this time, a peer has taken it. That peer may be alive although its HTTP
- * server hangs. */
+/* The drain does not give up on the peers for this long after work has left the capture. A peer has
+ * taken that work, and may be alive although its HTTP server hangs. */
 #define WORK_LEFT_MS 5000
 
 void td_peer_loss_reset(struct td_core *core)
@@ -27,8 +27,9 @@ void td_peer_loss_reset(struct td_core *core)
 	core->peer_loss.since_ms = INT64_MAX;
 }
 
-/* True if the local capture cannot coordinate TiCDC before it restarts. A managed TiCDC does not
- * know that a capture is draining. */
+/* True if the local capture cannot be elected TiCDC's coordinator until it restarts, because it is
+ * draining or drained. In the managed family it still can: there TiCDC does not know that a capture
+ * is draining. */
 static bool needs_restart(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
@@ -45,7 +46,7 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	/* A capture that can still become coordinator keeps replicating, so it can wait for a pod
 	 * that is starting. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
-	/* If the local process is silent too, the fault may be in the prober's own network. */
+	/* If the local process is unreachable too, this sidecar's network may be at fault. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
 	bool has_gap = core->now_ms - loss->probed_ms >= TD_STALE_MS;
 
@@ -58,7 +59,7 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 					      .least_work = total(&core->counts)};
 	loss->probed_ms = core->now_ms;
 	loss->newcomer = probe->starting;
-	/* No peer could forward a request. */
+	/* All peers are unreachable, so stop sending requests through them. */
 	core->via_peer = false;
 }
 
@@ -72,7 +73,8 @@ static void observe_counts(struct td_core *core, const struct td_work_counts *co
 	core->peer_loss.work_left_ms = core->now_ms;
 }
 
-/* True if a peer has served this response. In the managed family the drain call is local. */
+/* True if this response shows that another capture is alive. In the managed family a drain response
+ * does not show that, because the sidecar computes it itself. */
 static bool is_sign_of_life(const struct td_core *core, const struct td_response *response)
 {
 	const struct td_peers *peers = &response->peers;

@@ -5,10 +5,11 @@
 
 #include "coordinator/core.h"
 
-/* A response that is this old says nothing about the present. */
+/* A response that is at least this old is stale, and no longer counts as evidence. */
 #define TD_STALE_MS 15000
 
-/* The poll interval when the next response may open the gate or win TiCDC's drain slot. */
+/* The poll interval when the next response may release the preStop hook, or when TiCDC may be about
+ * to accept this drain after another. */
 #define POLL_FAST_MS 250
 /* The poll interval when a short-lived state waits for the response. */
 #define POLL_MEDIUM_MS 500
@@ -21,7 +22,7 @@ void td_core_become(struct td_core *core, enum td_core_state state);
 /* Schedules the request if it was last sent at least every_ms ago. */
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* Schedules the request, unless it has been sent since the logical time `event`. */
+/* Schedules the request, unless it was sent since core->events had the value `event`. */
 void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_t event);
 
 /* Schedules the request when the state begins, and then at intervals of every_ms. */

@@ -10,7 +10,7 @@
 
 #define BROKER_REFRESH_MS 5200
 #define BY_DURATION_MS 15000
-/* The time from a coordinator's decision to place a table until the metrics show that table. */
+/* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
 
 bool td_work_counts_nonzero(const struct td_work_counts *counts)
@@ -68,8 +68,8 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* True if the process reports a finished drain. The classic family never reports that for a capture
- * that was empty, so it needs no such report. */
+/* True if the process reports a finished drain (liveness Stopping). Always true in the classic
+ * family, which never reports Stopping for a capture that was already empty. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
@@ -107,7 +107,8 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* A proof expires with its older part: the empty read, or TiCDC's confirmation. */
+	/* The proof is as old as its older part: the read that found no work, or TiCDC's
+	 * confirmation. */
 	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;

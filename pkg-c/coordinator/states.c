@@ -18,15 +18,16 @@
 
 /* The poll interval of a request that needs to succeed only once, or is not urgent. */
 #define RETRY_MS (2 * SECOND)
-/* The interval between two passes that move single tables. */
+/* The interval between two MOVE requests, each of which moves the remaining tables one by one. */
 #define MOVE_POLL_MS (2 * SECOND)
 /* The poll interval for a terminating pod, which may stop at any moment. */
 #define TERMINATING_POLL_MS (3 * SECOND)
-/* The poll interval of the status, which shows that a process with slow metrics is responsive. */
+/* The poll interval of the status request. Its response shows that the process is alive even when
+ * its metrics are slow. */
 #define STATUS_POLL_MS (5 * SECOND)
 /* The poll interval of the list of captures, while the drain makes no progress. */
 #define CAPTURES_POLL_MS (5 * SECOND)
-/* The initial backoff between two resignations. */
+/* The initial backoff between two requests that TiCDC's coordinator resign. */
 #define RESIGN_MS (5 * SECOND)
 /* The poll interval of facts that rarely change, and of a drained capture's drain request. */
 #define REMIND_MS (10 * SECOND)
@@ -39,13 +40,14 @@
 #define BATCH_MS SECOND
 /* Most drains finish within this time. */
 #define USUAL_DRAIN_MS (2 * SECOND)
-/* TiCDC begins a drain within this time if its slot is free. */
+/* TiCDC begins a drain within this time, unless it is draining another capture. */
 #define BEGIN_MS 2500
 /* The longest pause between two batches of moves. */
 #define BATCH_PAUSE_MS (5 * SECOND)
-/* TiCDC keeps its drain slot for at least this long after the drained capture exits. */
+/* TiCDC drains one capture at a time. After the drained capture exits, TiCDC begins no other drain
+ * for at least this long: its "drain slot" is still busy. */
 #define SLOT_BUSY_MS (5 * SECOND)
-/* By this time TiCDC has freed the slot and begun the next drain. */
+/* Within this time after a drained capture exits, TiCDC has begun the next drain. */
 #define SLOT_FREE_MS (10 * SECOND)
 /* TiCDC acts on a drain request within this time. */
 #define TAKE_EFFECT_MS (10 * SECOND)
@@ -54,7 +56,8 @@
 
 /* ---- timeouts of the core ---- */
 
-/* The terminating pod with the earliest deadline requests its drain this much earlier. */
+/* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
+ * so that TiCDC drains the more urgent pod first. */
 #define HEAD_START_MS (2 * SECOND)
 /* How long to wait for the preStop hook of a terminating pod to arrive. */
 #define HOOK_WAIT_MS (10 * SECOND)
@@ -65,7 +68,7 @@
 #define OPTIONAL_RESPONSE_MS (10 * SECOND)
 /* How long to wait for the replacement of a deleted pod to appear. */
 #define SUCCESSOR_MS (10 * SECOND)
-/* Without progress for this long, the core looks for the cause. */
+/* After this long without progress, the core polls the list of captures to find the cause. */
 #define SLOW_MS (10 * SECOND)
 /* How long to wait while a capture of an older TiCDC build blocks the drain, unless that capture is
  * about to exit. */
@@ -80,18 +83,19 @@
 #define NEWCOMER_MS (60 * SECOND)
 /* Without progress for this long, TiCDC counts as stuck. */
 #define STANDSTILL_MS (60 * SECOND)
-/* The timeout for a whole hand-off. */
+/* The timeout for a whole hand-off, in which the sidecar itself moves the tables. */
 #define HAND_OFF_MS (60 * SECOND)
 /* A pod whose sidecar is down stops within this time: its preStop hook gives up after a minute. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-/* The time kept for the local drain while the core waits for a drained pod to stop. */
+/* The time before the deadline that is reserved for the local drain, when the core first waits for
+ * another drained pod to stop. */
 #define OWN_DRAIN_MS (40 * SECOND)
 
 /* TiCDC moves this many maintainers, or tables of a changefeed, at a time. */
 #define BATCH_SIZE 10
 /* The backoff between two resignations doubles at most this many times. */
 #define BACKOFF_STEPS_MAX 6
-/* A hand-off requests at most this many moves of a table. */
+/* In a hand-off the sidecar itself moves the tables. It moves each at most this many times. */
 #define HAND_OFF_ROUNDS 2
 
 /* True if the last request of this kind has failed. */
@@ -166,7 +170,8 @@ static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
 	int64_t since_ms = core->no_destination_ms;
-	/* Even with a timeout of 0, a second list of captures must confirm the first. */
+	/* How long no peer must have been available before the drain gives up. Even with 0, a
+	 * second list of captures must confirm the first. */
 	int64_t span_ms = 0;
 
 	if (peers->available && !core->desired.namespace_terminating)
@@ -178,7 +183,7 @@ static bool check_destination(struct td_core *core)
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* The time in the queue behind another pod's drain does not count. */
+		/* Time spent waiting for another pod's drain does not count as timeout. */
 		if (peers->has_earlier_deadline && !is_marked(core) &&
 		    core->peer_draining_ms > since_ms)
 			since_ms = core->peer_draining_ms;
@@ -202,9 +207,9 @@ static bool ensure_family(struct td_core *core)
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, OPTIONAL_RESPONSE_MS);
 }
 
-/* Learns the capture ID early, because a process that hangs later can be drained only by its ID.
- * Also watches the status for a while: the drain request of an earlier sidecar may still take
- * effect. */
+/* The state Idle. Reads the capture ID before any drain, because a process that hangs later can be
+ * drained only if its ID is known. Also polls the status for a while: a drain request sent before
+ * this sidecar restarted may still take effect. */
 static void idle(struct td_core *core)
 {
 	if (wants_drain(core) || core->desired.dry_run)
@@ -246,7 +251,7 @@ static void identifying(struct td_core *core)
 		return;
 	if (wants_drain(core) &&
 	    td_core_failing_for(core, TD_REQUEST_CAPTURES, OPTIONAL_RESPONSE_MS)) {
-		/* The drain request may succeed although the list fails. */
+		/* The drain request may succeed although listing the captures fails. */
 		td_core_become(core, TD_STATE_ASKING);
 	} else if (!td_core_is_fresh(core, TD_REQUEST_CAPTURES)) {
 		return;
@@ -265,9 +270,10 @@ static void identifying(struct td_core *core)
 	}
 }
 
-/* True if the deadline is too close to wait any longer for other pods. The wait gets half of the
- * drain's time. It is extended to HOOK_RETRIES_MS if enough time remains for the local drain,
- * because work that moves to a pod just before that pod stops is interrupted. */
+/* True if the deadline is too close to wait any longer for other pods to stop. The core waits for
+ * half of the time that the drain has. It waits at least HOOK_RETRIES_MS if that leaves
+ * OWN_DRAIN_MS for the local drain. Waiting is worthwhile because work that moves to a pod just
+ * before that pod stops is interrupted. */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
@@ -279,8 +285,9 @@ static bool is_short_of_time(struct td_core *core)
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
 }
 
-/* True if the local capture may resign. A new coordinator knows of no drain: it would abandon a
- * running drain, and would refill a drained pod that has not stopped yet. */
+/* True if the local capture may resign as TiCDC's coordinator without harming another pod's drain.
+ * A new coordinator does not know of earlier drains: it would abandon a running drain, and would
+ * move work back to a drained pod that has not stopped yet. */
 static bool may_resign(struct td_core *core)
 {
 	return !core->peers.has_terminating ||
@@ -345,8 +352,9 @@ static void diagnose_wait(struct td_core *core)
 		free_the_slot(core);
 }
 
-/* The response 1 usually means that the slot is taken, but a drain can also begin with it. So a
- * later status must be read first: in a drain that has begun, it reports Draining. */
+/* TiCDC reports a remaining work of 1 while it drains another capture, but a real drain can also
+ * begin with 1. To tell the two apart, this waits for a later status response: if the local drain
+ * has begun, the status is Draining. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
 	return !is_failing(core, TD_REQUEST_DRAIN) &&
@@ -366,7 +374,8 @@ static int64_t drain_interval_ms(struct td_core *core)
 }
 
 /* True if the drain response shows that the drain has begun, before the status does. A native TiCDC
- * returns 1 while its slot is taken. A classic TiCDC has no slot. */
+ * returns 1 while it drains another capture, so only a higher count shows it. A classic TiCDC does
+ * not queue drains, so any response shows it. */
 static bool has_begun(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_DRAIN) &&
@@ -374,9 +383,10 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if the core should wait for another sidecar's remote drain instead of moving tables itself.
- * That applies if TiCDC rejects the local detection of its family, because the other sidecar may
- * still get a real drain. The other sidecar may have died, so the wait ends when progress stops. */
+/* True if another pod's sidecar is draining this capture, and the core should wait for that instead
+ * of moving tables itself. This applies only if the core could not detect TiCDC's family, because
+ * the other sidecar may still get a real drain from TiCDC. The other sidecar may have died, so the
+ * wait ends when progress stops. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
@@ -428,7 +438,8 @@ static void asking(struct td_core *core)
 	if (core->peers.has_terminating)
 		td_poll_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	if (is_marked(core) || has_begun(core)) {
-		/* Work may have come and gone since the last read, leaving event broker entries. */
+		/* Discard earlier reads that found no work. Work may have come and gone since then,
+		 * and left entries in the event broker. */
 		td_proof_reset(core);
 		td_core_become(core, TD_STATE_MOVING);
 	} else if (must_resign(core)) {
@@ -447,8 +458,9 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if the process has long reported only maintainers that TiCDC does not count. The sidecar
- * cannot move those, and TiCDC's gauge of maintainers can be too high. */
+/* True if, for UNMOVABLE_MS, TiCDC has counted no remaining work while the process's metrics still
+ * show work, but no tables. That work is maintainers. The sidecar cannot move them, and TiCDC's
+ * gauge of maintainers can be too high. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -468,8 +480,8 @@ static void move_leftovers(struct td_core *core)
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
-/* True if the coordinator is an older build that drains nothing. The family is detected again from
- * time to time, because a newer build may have led only briefly. */
+/* True if TiCDC's coordinator is now an older build that drains nothing. Also detects the family
+ * again from time to time, because a newer build may have been the coordinator only briefly. */
 static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
@@ -560,8 +572,9 @@ static void empty(struct td_core *core)
 		td_core_become(core, TD_STATE_PROVING);
 }
 
-/* Repeats the drain request, because a new coordinator would give the capture work. A terminating
- * pod is read more often, because its report needs the counts from when it stops. */
+/* The state Drained. Repeats the drain request, because a new coordinator would give the capture
+ * work. The work of a terminating pod is read more often, because the pod's DrainRequest must show
+ * the work that was left when it stopped. */
 static void drained(struct td_core *core)
 {
 	/* Only the status shows that another process has replaced the drained process. */
@@ -599,8 +612,8 @@ static void move_in_rounds(struct td_core *core)
 	int64_t quiet_ms =
 		core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
-	/* Poll quickly after a round: the pod should stop when it holds the fewest tables, and that
-	 * lasts only a moment. */
+	/* Poll quickly after a round of moves. The pod should stop when it holds the fewest tables,
+	 * and TiCDC soon moves tables back. */
 	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (hand_off->rounds >= HAND_OFF_ROUNDS)
@@ -625,9 +638,10 @@ static bool is_hand_off_over(struct td_core *core, bool resigns_first)
 	       td_elapsed(core, core->entered_ms, HAND_OFF_MS);
 }
 
-/* Moves the tables of a capture that TiCDC cannot drain. They come back within seconds, so the
- * moves begin only when the hook waits and the capture has resigned. A new coordinator may be able
- * to drain, and then the hand-off ends. */
+/* The state HandingOff: the sidecar itself moves the tables of a capture that TiCDC cannot drain.
+ * TiCDC moves them back within seconds, so the moves begin as late as possible: when the preStop
+ * hook waits and the capture has resigned as coordinator. If the new coordinator is able to drain,
+ * the hand-off ends. */
 static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
@@ -687,17 +701,19 @@ bool td_state_is_terminal(enum td_core_state state)
 	return !states[state].run;
 }
 
-/* True if TiCDC has long counted no work, and no move of the core can still be running. Tables
- * that are known to be unmovable end the drain as Undrainable, which is the better reason. */
+/* True if TiCDC has counted no remaining work for GIVE_UP_MS, and no table move that the core
+ * requested can still be running. False if tables are known to be unmovable: that drain should end
+ * as Undrainable, which tells the user more than Unresponsive. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
 
-/* True if the core should give up on a silent process. It keeps waiting while the work still
- * moves. If it never learned the capture ID, it waits twice as long, so that another sidecar can
- * start a remote drain. A remote drain also checks its own network meanwhile. */
+/* True if the core should give up on an unresponsive TiCDC process. The core keeps waiting while
+ * the work still moves. If it never learned the capture ID, it waits twice as long, so that another
+ * pod's sidecar can take over the drain. When the core drains another pod, this also schedules a
+ * check of the sidecar's own network. */
 static bool is_unresponsive(struct td_core *core)
 {
 	if (core->desired.is_remote && is_failing(core, TD_REQUEST_STATUS))
@@ -748,8 +764,9 @@ static bool check_exits(struct td_core *core)
 	return false;
 }
 
-/* True if a remote drain has given up on a terminating pod that still runs. Its hook keeps it for
- * up to a minute, and its last status needs the work that it holds then. */
+/* True if this sidecar has given up draining another pod, which is terminating but still runs. That
+ * pod's preStop hook keeps it running for up to a minute, and its final status must show the work
+ * that it holds at the end. */
 static bool outlives_remote_drain(const struct td_core *core)
 {
 	bool has_given_up = core->state == TD_STATE_UNDRAINABLE ||
@@ -760,8 +777,8 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* Restarts a remote drain when its process registers late. The process can get work while the hook
- * of a dead sidecar keeps its terminating pod. */
+/* Restarts the drain of another pod if its TiCDC process joins the cluster late. That pod's own
+ * sidecar is down, so its preStop hook keeps retrying, and meanwhile the process can get work. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

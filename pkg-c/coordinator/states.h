@@ -4,8 +4,8 @@
 
 #include "coordinator/core.h"
 
-/* Runs the current state, which marks the requests that it wants and may change the state. Call it
- * again after a change. */
+/* Runs the function of the current state, which schedules requests and may change the state. Call
+ * td_core_run_state again if the state has changed. */
 void td_core_run_state(struct td_core *core);
 
 /* True if the local capture is already drained and another pod is terminating. TiCDC drains one

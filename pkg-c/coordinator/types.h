@@ -14,8 +14,8 @@
 #define TD_NAME_MAX 254
 #define TD_TEXT_MAX 320
 
-/* How a TiCDC can be drained. The sidecar detects it by behaviour, because the version does not
- * show it. */
+/* A "family" is a group of TiCDC builds that are drained in the same way. The sidecar detects the
+ * family from TiCDC's behaviour, because the version does not show it. */
 enum td_family {
 	TD_FAMILY_UNKNOWN,
 	/* The new architecture, with a drain API that moves all work. */

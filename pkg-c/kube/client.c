@@ -18,7 +18,7 @@
 
 #define CONNECT_TIMEOUT_MS 3000
 #define BODY_MAX (4u << 20)
-/* Label selectors can make a URL long. Servers accept about this many bytes. */
+/* The size limit of a URL, which label selectors can make long. Servers accept about this much. */
 #define URL_MAX 16384
 
 #define CONTENT_JSON "Content-Type: application/json"
@@ -209,7 +209,8 @@ static bool append_query(struct td_buf *url, const char *const *query)
 	return true;
 }
 
-/* True for "", "." and "..". Names come from objects, and these would change the URL's path. */
+/* True if the name is "", "." or "..". In a URL these would change the path, and names can come
+ * from untrusted objects. */
 static bool is_unsafe_segment(const char *name)
 {
 	if (!name)

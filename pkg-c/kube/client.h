@@ -61,7 +61,7 @@ struct td_kube_request {
 	const char *const *query;
 	/* td_kube_start() takes over this reference. May be NULL. */
 	json_t *body;
-	/* The timeout of the whole call. 0: 60 s for a list, and 10 s for a single object. */
+	/* The timeout of the whole call. 0 means 60 s for a list, and 10 s for a single object. */
 	int64_t timeout_ms;
 	/* A bearer token to send instead of the token of this pod's ServiceAccount. May be NULL. */
 	const char *token;

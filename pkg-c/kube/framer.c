@@ -7,7 +7,7 @@
 
 /* The size limit of a list without its items. */
 #define REST_MAX 65536
-/* A list's items are nested in the list object and in its array. */
+/* The nesting depth of a list's items: inside the list object, and inside its array. */
 #define ITEMS_DEPTH 2
 
 void td_framer_init(struct td_framer *framer, enum td_framer_kind kind, size_t object_max)

@@ -160,7 +160,8 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	return false;
 }
 
-/* True if the framer has removed all of a list's items. It leaves those that are no objects. */
+/* True if the list's "items" is empty or null. The framer has taken out every item that is a JSON
+ * object, so anything left is invalid. */
 static bool has_no_items_left(const json_t *list)
 {
 	const json_t *items = json_object_get(list, "items");
@@ -206,7 +207,7 @@ static void end_call(struct td_informer *informer)
 		is_failure = td_reflector_ended(&informer->reflector, &informer->error, now_ms);
 	if (!is_failure || informer->error.code == TD_OK)
 		return;
-	/* A failed list is not resumed, so its items need no memory during the backoff. */
+	/* A failed list is not resumed, so free its items before the backoff. */
 	td_store_done(&informer->pending_list);
 	options->failed(&informer->error, options->userdata);
 }

@@ -45,7 +45,7 @@ struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client 
 /* Frees the informer, and returns NULL. Its own callbacks must not call this. */
 struct td_informer *td_informer_free(struct td_informer *informer);
 
-/* The time since the API server last confirmed the cache, by a list, an event or a bookmark. -1
+/* The time since a list, an event or a bookmark last showed that the cache is current. It is -1
  * until the first list is complete. Bookmarks normally keep it below 75 s. If they do not arrive,
  * repeated lists keep it below three minutes. */
 int64_t td_informer_staleness_ms(const struct td_informer *informer);

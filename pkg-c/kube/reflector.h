@@ -5,14 +5,15 @@
 
 #include "base/error.h"
 
-/* The size of a buffer for a resourceVersion. Those of etcd have at most 20 digits. */
+/* The size of a buffer for a resourceVersion. With etcd, a version has at most 20 digits. */
 #define TD_REFLECTOR_VERSION_MAX 64
 /* The range of the backoff. A Retry-After can exceed it. */
 #define TD_REFLECTOR_BACKOFF_MIN_MS 800
 #define TD_REFLECTOR_BACKOFF_MAX_MS 30000
 #define TD_REFLECTOR_BACKOFF_RESET_MS 120000
 #define TD_REFLECTOR_RETRY_AFTER_MAX_MS 300000
-/* The cache is fresh for this long after a confirmation. Bookmarks arrive every minute. */
+/* The cache counts as current for this long after the last list, event or bookmark. Bookmarks
+ * arrive every minute. */
 #define TD_REFLECTOR_FRESH_MS 80000
 /* The range of a watch's random timeoutSeconds. */
 #define TD_REFLECTOR_WATCH_MIN_S 300
@@ -34,7 +35,7 @@ struct td_reflector {
 	char version[TD_REFLECTOR_VERSION_MAX];
 	/* When the current list or watch started. */
 	int64_t started_ms;
-	/* When the API server last confirmed the cache. -1: never. */
+	/* When a list, an event or a bookmark last showed that the cache is current, or -1. */
 	int64_t confirmed_ms;
 	/* The length of the next backoff, without jitter. */
 	int64_t backoff_ms;

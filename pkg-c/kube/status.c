@@ -18,7 +18,7 @@ static void describe_status(struct td_error *err, int http_status, const json_t 
 {
 	const char *reason = td_json_get_string_or(status, "reason", "");
 	const char *message = td_json_get_string_or(status, "message", "");
-	/* Only the cause names the PodDisruptionBudget that has refused an eviction. */
+	/* When an eviction is refused, only details.causes names the PodDisruptionBudget. */
 	const json_t *causes = td_json_get_path(status, "details.causes");
 	const char *cause = td_json_get_string_or(json_array_get(causes, 0), "message", "");
 

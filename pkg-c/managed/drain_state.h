@@ -10,12 +10,12 @@
 
 #define TD_STOPPING_MAX 32
 
-/* Starts as {0}. */
+/* Which captures are being drained or are drained. Initialize it with {0}. */
 struct td_drain_state {
 	/* The capture that is Draining, or "". */
 	char target[TD_ID_MAX];
 	int64_t start_wall_ms;
-	/* The target's work when its drain began. */
+	/* The work of the Draining capture when its drain began. */
 	struct td_work_counts initial;
 	/* The captures that are Stopping. They get no work. */
 	char stopping[TD_STOPPING_MAX][TD_ID_MAX];
@@ -32,8 +32,8 @@ bool td_drain_state_begin(struct td_drain_state *state, const char *capture, int
 /* Marks a capture as Stopping: it is empty, is shutting down, or its drain was abandoned. */
 void td_drain_state_mark_stopping(struct td_drain_state *state, const char *capture);
 
-/* Removes the captures that TiCDC no longer lists. A target that is the only capture left becomes
- * Alive again, so that work can run at all. */
+/* Removes the captures that TiCDC no longer lists. If the Draining capture is the only capture
+ * left, it becomes Alive again, because the work has nowhere else to run. */
 void td_drain_state_prune(struct td_drain_state *state, const struct td_node *registered,
 			  size_t count);
 

@@ -33,15 +33,15 @@ struct td_idle_schedulers {
 	int64_t quiet_ms;
 	/* When the job began, not counting its wait for the Lease. */
 	int64_t begun_ms;
-	/* When the last round began. */
+	/* When the job last began to list the changefeeds and the captures (a "round"). */
 	int64_t round_ms;
 
 	struct td_ticdc_call *listing;
 	/* The sorted changefeeds that should have a maintainer. */
 	struct td_strv running;
-	/* The sorted changefeeds that had no maintainer in the last round. */
+	/* The sorted changefeeds that had no maintainer when the captures were last listed. */
 	struct td_strv missing;
-	/* The round waits for the list of captures. */
+	/* True while the job waits for the list of captures that it has requested. */
 	bool awaits_probe;
 	struct td_executor *executor;
 	/* The address of the capture that work is taken from for rebalancing, or "" while missing
@@ -71,7 +71,7 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	struct td_idle_schedulers *idle = userdata;
 
 	if (!load || td_executor_is_done(idle->executor))
-		/* The next round decides whether more work must move. */
+		/* The next list of captures shows whether more work must move. */
 		idle->executor = td_executor_free(idle->executor);
 }
 
@@ -98,8 +98,9 @@ static bool contains(const struct td_strv *sorted, const char *name)
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
-/* Places the maintainers that were missing in two rounds: a maintainer that is moving is missing
- * briefly, too. Returns true if any is missing in this round. */
+/* Assigns a capture to each changefeed that had no maintainer in two lists in a row. One list is
+ * not enough, because a maintainer that is moving is missing briefly, too. Returns true if any
+ * maintainer is missing in this list. */
 static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
 	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
@@ -129,8 +130,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 	return missing.count > 0;
 }
 
-/* Rebalances work to the local capture if that was empty. Returns true while it has less than its
- * fair share. */
+/* Moves work to the local capture if this job has found it empty. Returns true while the local
+ * capture has less than its fair share. */
 static bool take_share(struct td_idle_schedulers *idle)
 {
 	const struct td_nodes *nodes = idle->options->nodes;
@@ -202,8 +203,9 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True if the next round must wait. Rebalancing follows its own progress, so rounds pause for it.
- * Placing maintainers needs the next round to see its result. */
+/* True if the job must not list the changefeeds and captures again yet: a list is in flight, or
+ * work is being rebalanced. Rebalancing tracks its own progress. Placing maintainers does not count
+ * as busy, because only the next list shows its result. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);

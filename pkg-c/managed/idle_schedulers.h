@@ -18,8 +18,8 @@ struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_option
 /* Returns NULL. */
 struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *idle);
 
-/* Takes the next step. Call it every second while the local capture is not being drained. capture
- * is its ID, or "" if it is unknown or must get no work. */
+/* Runs the schedulers. Call it every second while the local capture is not being drained. `capture`
+ * is the local capture's ID, or "" if the ID is unknown or the capture must get no work. */
 void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
 			     bool any_terminating, bool lease_is_taken);
 

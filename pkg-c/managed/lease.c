@@ -100,7 +100,8 @@ static void update_view(struct td_lease *lease, const json_t *object)
 	view->exists = true;
 	if (!version || strcmp(version, lease->version) != 0) {
 		view->changed_ms = td_loop_now_ms(lease->context->loop);
-		/* A write has succeeded since, so the API server accepts writes. */
+		/* The version is new, so some write has succeeded: the API server accepts
+		 * writes. */
 		lease->write_failed = false;
 	}
 	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);
@@ -124,7 +125,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	if (object) {
 		update_view(lease, object);
 	} else if (err->http_status == 404) {
-		/* The state is kept, so that the next write restores it. */
+		/* The Lease does not exist. Keep view->state, so that the next write restores
+		 * it. */
 		view->exists = false;
 		lease->version[0] = '\0';
 	}

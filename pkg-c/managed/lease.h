@@ -26,13 +26,13 @@ struct td_lease_view {
 	struct td_drain_state state;
 	/* When this version of the Lease was first seen. */
 	int64_t changed_ms;
-	/* When the API server last returned the Lease or its absence, or INT64_MIN. */
+	/* When the API server last returned the Lease or a 404, or INT64_MIN for never. */
 	int64_t read_ms;
-	/* Since when reads or writes of the Lease fail, or INT64_MAX. */
+	/* Since when reads or writes of the Lease fail, or INT64_MAX while they succeed. */
 	int64_t failing_ms;
 };
 
-/* changed is called from the loop after each request, also if it failed. */
+/* The callback `changed` runs from the event loop after each request, also if it failed. */
 struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata),
 			      void *userdata);
 /* Returns NULL. */
@@ -43,14 +43,15 @@ const struct td_lease_view *td_lease_view(const struct td_lease *lease);
 /* True while a request is in flight. Meanwhile td_lease_read and td_lease_write do nothing. */
 bool td_lease_is_busy(const struct td_lease *lease);
 void td_lease_read(struct td_lease *lease);
-/* Acquires or releases the Lease, and stores state. The write succeeds only if the Lease is
- * unchanged since the last read. The view shows the result. */
+/* Acquires (hold is true) or releases the Lease, and stores `state` in it. The write succeeds only
+ * if the Lease is unchanged since the last read. td_lease_view() shows the result later. */
 void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_state *state);
 
 /* Renews the Lease if the local pod holds it and a renewal is due. */
 void td_lease_renew(struct td_lease *lease);
 
-/* Parses the annotation. Invalid text gives an empty state. It is public for the tests. */
+/* Parses the Lease's annotation with the drain state. Invalid text gives an empty state. The
+ * function is public only for the tests. */
 void td_lease_decode(const char *text, struct td_drain_state *ret);
 
 #endif

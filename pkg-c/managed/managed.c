@@ -26,9 +26,11 @@
 #define API_OUTAGE_MS (10 * SECOND)
 /* A terminating pod waits for the Lease at most this long. */
 #define QUEUE_MS (60 * SECOND)
-/* A terminating pod waits this long for a Lease whose holder drains no capture. */
+/* If the Lease's holder is not draining a capture, a terminating pod waits only this long, and then
+ * moves its work without the Lease. */
 #define IDLE_HOLDER_MS (2 * SECOND)
-/* A terminating pod waits this long for a Lease whose holder's drain makes no progress. */
+/* If the drain of the Lease's holder makes no progress for this long, a terminating pod moves its
+ * work without the Lease. */
 #define STUCK_HOLDER_MS (5 * SECOND)
 /* The pod of TiCDC's coordinator lets other terminating pods take a free Lease for this long. */
 #define COORDINATOR_YIELD_MS (3 * POLL_MS)
@@ -59,13 +61,13 @@ struct td_managed {
 	int64_t requested_ms;
 	/* The local capture's work at its last read. */
 	int64_t remaining;
-	/* Since when the Lease is free, or INT64_MAX. */
+	/* Since when the Lease is free, or INT64_MAX if it is not known to be free. */
 	int64_t free_ms;
 
 	/* When a list of the captures was last requested, and how many pods were terminating. */
 	int64_t probe_requested_ms;
 	unsigned peers_terminating;
-	/* When the last list arrived. */
+	/* When the last list of captures arrived. */
 	int64_t probed_ms;
 	/* The work of the capture that the Lease's holder drains, and when that last changed. */
 	uint32_t target_load;
@@ -144,8 +146,8 @@ static void recover_drained(const struct td_managed *managed, struct td_peers *p
 	}
 }
 
-/* Reports the Lease's holder as the holder of the drain slot. A managed TiCDC keeps no slot for a
- * drained capture. */
+/* Tells the core which pod is being drained now (peers->slot_pod): the holder of the Lease. Unlike
+ * in a native TiCDC, a capture that is already drained does not block the next drain. */
 static void report_lease_holder(const struct td_managed *managed, struct td_peers *peers)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
@@ -280,7 +282,8 @@ static void wait_for_lease(struct td_managed *managed)
 		become_idle(managed);
 		return;
 	}
-	/* The list takes each capture's liveness from the Lease, so the Lease is read first. */
+	/* List the captures only after the Lease was read, or its read has failed: each capture's
+	 * liveness comes from the Lease. */
 	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))

@@ -22,9 +22,10 @@ struct td_managed_options {
 	const struct td_context *context;
 	/* The desired and the observed state of the local capture. */
 	const struct td_core *core;
-	/* The captures of the last list. */
+	/* The captures that TiCDC listed last. */
 	struct td_nodes *nodes;
-	/* Requests a list of all captures with their work. Each has timeout_ms to respond. */
+	/* Requests a list of all captures with their work. Each capture must respond within
+	 * timeout_ms. */
 	void (*request_probe)(int64_t timeout_ms, void *userdata);
 	void *userdata;
 };
@@ -44,9 +45,10 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture);
  * through is the capture that forwards the moves to TiCDC. Its strings are borrowed. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* Processes a new list of all captures. maintained is as in td_captures_probe_fn. Adds to peers
- * what only the Lease shows: which pod's drain goes first, and whether a drained capture must take
- * the work because no other capture can. */
+/* Processes a new list of all captures. `maintained` has the changefeeds that have a maintainer, or
+ * is NULL if a capture has not responded. Adds to `peers` what only the Lease shows: which pod's
+ * drain goes first, and whether a drained capture must take the work because no other capture
+ * can. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

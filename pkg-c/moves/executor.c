@@ -11,7 +11,8 @@
 
 /* The shortest pause between two reads of the source. */
 #define READ_MS 250
-/* The most moves in a single pass. TiCDC does not report how many it is still working on. */
+/* An executor that does not wait for its moves (options.pass_finished) stops after TiCDC has
+ * accepted this many. TiCDC does not report how many moves it is still working on. */
 #define ACCEPTED_MAX 200
 
 struct td_executor {
@@ -80,7 +81,7 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 
 	while (post < executor->posts + TD_BATCH_MAX && post->call)
 		post++;
-	/* Requests that hang can fill all entries. */
+	/* No entry is free, because earlier move requests still hang. */
 	if (post == executor->posts + TD_BATCH_MAX) {
 		td_planner_move_failed(&executor->planner, move, now(executor));
 		return;
@@ -96,7 +97,7 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 			move->changefeed, move->table, move->to, on_move_response, post);
 }
 
-/* Gives the planner the listed tables that this round has not moved yet. */
+/* Gives the planner the listed tables, except those that are already in options.moved. */
 static void plan_tables(struct td_executor *executor, const struct td_table *tables, size_t count)
 {
 	const struct td_move_set *moved = executor->options.moved;
@@ -150,8 +151,9 @@ void td_executor_observe(struct td_executor *executor, const struct td_capture_l
 	run_planner(executor);
 }
 
-/* Handles a read of the source, and schedules the next read. Slow metrics lengthen the pause, but
- * only to a quarter of their duration, because open moves wait for the read. */
+/* Handles a read of the source's metrics, and schedules the next read. After a slow read the pause
+ * is longer, but only a quarter of the read's duration, because only a read shows that moves have
+ * finished. */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_executor *executor = userdata;

@@ -23,20 +23,22 @@ struct td_executor_options {
 	enum td_family family;
 	/* How much work of each kind stays at the source, or NULL for none. */
 	const uint32_t *keep;
-	/* The tables to skip, or NULL. Each table whose move TiCDC accepts is added. */
+	/* The tables that were already moved and are skipped, or NULL. The executor adds each table
+	 * whose move TiCDC accepts. */
 	struct td_move_set *moved;
 	/* Called after each read of the source. load is NULL if the read failed. It may free the
 	 * executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
-	/* If NULL, the executor watches each move until its work has left, pass after pass.
-	 * Otherwise it makes one pass, leaves the moves to TiCDC, and calls this with the response
-	 * to TD_REQUEST_MOVE. It may free the executor. */
+	/* Selects the mode. If this callback is NULL, the executor watches each move until its work
+	 * has left, and retries until the source is done. Otherwise the executor goes through the
+	 * work once (one "pass"), does not wait for the moves, and calls this with the response to
+	 * TD_REQUEST_MOVE. The callback may free the executor. */
 	void (*pass_finished)(const struct td_response *response, void *userdata);
 	void *userdata;
 };
 
 struct td_executor *td_executor_new(const struct td_executor_options *options);
-/* Moves that TiCDC has accepted continue. Accepts NULL, and returns NULL. */
+/* Frees the executor. Moves that TiCDC has accepted continue. Accepts NULL, and returns NULL. */
 struct td_executor *td_executor_free(struct td_executor *executor);
 
 /* Sets the captures that may get work. */

@@ -1,13 +1,15 @@
-/* A set of tables: those whose move TiCDC has accepted in one round of a hand-off. A round can take
- * several passes, and a table that is slow or has come back is listed again in the next pass.
+/* The set of tables whose move TiCDC has accepted in one round of a hand-off (struct td_hand_off in
+ * coordinator/core.h). A round can list the tables several times. The set keeps a table that moves
+ * slowly, or has come back, from being moved twice in that round.
  *
- * It grows by at most 200 tables in each pass of 2 s, and a hand-off takes at most a minute. */
+ * The set stays small: it grows by at most 200 tables every 2 s, and a hand-off takes at most a
+ * minute. */
 #ifndef TD_MOVES_MOVE_SET_H
 #define TD_MOVES_MOVE_SET_H
 
 #include "coordinator/types.h"
 
-/* Starts as {0}. */
+/* Initialize the set with {0}. */
 struct td_move_set {
 	void *root;
 };

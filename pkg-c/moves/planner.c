@@ -9,11 +9,11 @@
 #include <string.h>
 
 #define MOVE_TIMEOUT_MS 5000
-/* A failed move stays in the batch for this long, which limits the rate of failures. */
+/* A failed move counts as unfinished for this long, which limits the rate of failing requests. */
 #define FAILURE_PAUSE_MS 1000
-/* The shortest time from the start of one pass to the start of the next. */
+/* The shortest time between the starts of two passes through all changefeeds. */
 #define PASS_MS 1000
-/* The most tables kept from one list. The next pass lists the others. */
+/* The limit for the tables kept from one changefeed's list. The others are listed again later. */
 #define LIST_MAX 10000
 
 /* ---- destinations ---- */
@@ -228,9 +228,9 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
 	return true;
 }
 
-/* Plans the move of a table whose changefeed has room in the batch, or else lists the tables of the
- * next changefeed. A slot in planner->lists is always free for that: if all slots had waiting
- * tables, the batch would be full. */
+/* Plans the move of a table whose changefeed has fewer than TD_BATCH_PART open moves, or else lists
+ * the tables of the next changefeed. An entry of planner->lists is always free for that: if every
+ * entry had tables waiting, TD_BATCH_MAX moves would be open, and this would not be called. */
 static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;

@@ -17,9 +17,9 @@
 #include "base/buf.h"
 #include "coordinator/types.h"
 
-/* The most open moves in total. */
+/* The limit for all open moves, which are moves that were requested and have not finished. */
 #define TD_BATCH_MAX 100
-/* The most open moves of maintainers, or of the tables of one changefeed. */
+/* The limit for unfinished moves of maintainers, and for those of one changefeed's tables. */
 #define TD_BATCH_PART 10
 #define TD_LISTS_MAX (TD_BATCH_MAX / TD_BATCH_PART)
 #define TD_DESTINATIONS_MAX 100
@@ -28,7 +28,8 @@
 struct td_node {
 	char id[TD_ID_MAX], address[TD_ADDRESS_MAX];
 	enum td_liveness liveness;
-	/* The liveness that the capture reported. The field liveness also reflects its pod. */
+	/* The liveness that the capture itself reported. The field `liveness` above also takes the
+	 * state of the capture's pod into account. */
 	enum td_liveness reported;
 	/* The capture's pod is terminating. */
 	bool terminating;
@@ -75,16 +76,17 @@ struct td_planner {
 
 	/* The source's work at the last read. */
 	uint32_t counts[TD_WORK_COUNT];
-	/* The names of the changefeeds of that work, each terminated by NUL. */
+	/* For each kind of work, the changefeeds that have such work at the source. Each name ends
+	 * with a NUL. */
 	struct td_buf names[TD_WORK_COUNT];
 	/* The offset of the next name in names[phase]. */
 	size_t cursor;
-	/* The kind of work that the pass is moving. */
+	/* The kind of work that is being moved now: first maintainers, then dispatchers. */
 	enum td_work_kind phase;
-	/* The changefeed that the pass has reached. */
+	/* The changefeed that was handled last. The planner goes through them by name. */
 	char changefeed[TD_NAME_MAX];
 	bool pass_is_over;
-	/* When the pass began. */
+	/* When the planner last began a pass through all changefeeds, or INT64_MIN for never. */
 	int64_t pass_ms;
 	/* For some changefeeds, the tables that the source held when they were listed. */
 	struct td_list {
@@ -105,8 +107,8 @@ void td_planner_done(struct td_planner *planner);
 size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes,
 				   size_t count, const char *source);
 
-/* Reports a read of the source. It closes finished moves, and begins a new pass if the last pass is
- * over. */
+/* Reports the work that the source holds now. Closes the moves that have finished. If the last pass
+ * through all changefeeds is over, begins a new pass. */
 void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load,
 			int64_t now_ms);
 
@@ -119,7 +121,7 @@ void td_planner_move_failed(struct td_planner *planner, const struct td_move *mo
 /* Closes a move without waiting for its work to leave. */
 void td_planner_forget(struct td_planner *planner, const struct td_move *move);
 
-/* True if the source holds no more than it keeps, and no move is open. */
+/* True if the source holds no more work than it should keep, and no move is unfinished. */
 bool td_planner_is_done(const struct td_planner *planner);
 
 #endif

@@ -19,9 +19,11 @@
 
 #define HEADER_BYTES_MAX 65536
 #define RETRY_AFTER_S_MAX 86400
-/* DNS results expire quickly, because a recreated pod keeps its name and gets a new address. */
+/* How long DNS results are cached. It is short, because a recreated pod keeps its name and gets a
+ * new address. */
 #define DNS_CACHE_S 5L
-/* An older connection is not reused, so that a busy client also picks up rotated certificates. */
+/* A connection older than this is not reused, so that a busy client also picks up rotated
+ * certificates. */
 #define CONNECTION_AGE_S_MAX 300L
 
 /* ---- libcurl's callbacks ---- */
@@ -34,8 +36,8 @@ static int response_status(CURL *easy)
 	return (int)status;
 }
 
-/* True if the request may be sent on this connection. A connection to a local address has that same
- * address as its source. */
+/* True if the request may be sent on this connection (see require_local_ip). The server is in this
+ * pod if both ends of the connection have the same IP. */
 static bool is_allowed_peer(const struct td_http_call *call, const char *remote_ip,
 			    const char *local_ip)
 {
@@ -127,8 +129,9 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 
 /* ---- the result ---- */
 
-/* Returns libcurl's detailed message if it is useful. For a failed connection and for a timeout it
- * contains the elapsed milliseconds, which would make every such error look like a new error. */
+/* Returns libcurl's detailed message, or its generic message for a failed connection or a timeout.
+ * For those two the detailed message contains the elapsed milliseconds, which would make each
+ * repetition look like a new error. */
 static const char *describe_failure(const struct td_http_call *call, CURLcode code)
 {
 	bool has_elapsed_time = code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT;

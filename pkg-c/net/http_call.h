@@ -41,7 +41,7 @@ struct td_http_call {
 	/* The empty line after the headers of the latest response has arrived. */
 	bool has_all_headers;
 	struct td_buf body;
-	/* Why this client, and not libcurl, has failed the call. Its code is TD_OK until then. */
+	/* The error with which this client itself, not libcurl, has failed the call, or TD_OK. */
 	struct td_error abort_error;
 	td_http_data_fn on_data;
 	td_http_done_fn done;

@@ -27,7 +27,7 @@ struct td_http_client {
 	/* The timer that libcurl sets through on_want_timer(). */
 	struct td_timer *timer;
 	LIST_HEAD(http_calls, td_http_call) calls;
-	/* libcurl is on the stack, and must not be called again. */
+	/* True while a function of libcurl is running. libcurl must not be called again then. */
 	bool is_in_curl;
 };
 

@@ -41,9 +41,10 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* If set, the server must run in this pod: its address must be this IP, which may be "", or
-	 * a local address. Otherwise nothing is sent, and the request fails with TD_ERR_CONNECT.
-	 * The string must stay valid until the request has ended. */
+	/* If not NULL, the server must run in this pod: its address must be a local address, or
+	 * this IP. With "", only a local address is allowed. For any other address nothing is sent,
+	 * and the request fails with TD_ERR_CONNECT. The string must stay valid until the request
+	 * has ended. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */

@@ -32,8 +32,8 @@ struct td_loop {
 	struct event_base *base;
 	struct signal_watch *signals;
 	bool must_stop;
-	/* libevent's cached time when now_ms and wall_ms were read. It changes with each iteration,
-	 * also when one call of event_base_loop() runs several iterations. */
+	/* The value of libevent's cached time when now_ms and wall_ms were read. A different value
+	 * shows that a new iteration has begun, also within one call of event_base_loop(). */
 	struct timeval cached_time;
 	int64_t now_ms;
 	int64_t wall_ms;

@@ -12,10 +12,10 @@ struct td_loop;
 struct td_timer;
 struct event_base;
 
-/* Also makes the process ignore SIGPIPE. */
+/* Creates the event loop. Also makes the process ignore SIGPIPE. */
 struct td_loop *td_loop_new(void);
 
-/* Free the loop's timers, clients and servers first. Returns NULL. */
+/* Frees the loop, and returns NULL. Its timers, clients and servers must be freed before. */
 struct td_loop *td_loop_free(struct td_loop *loop);
 
 /* Runs callbacks until td_loop_stop() is called. */

@@ -13,9 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The kubelet updates a mounted file in several steps, which are over after this time. */
+/* The delay between a change and reading the file. The kubelet updates a mounted file in several
+ * steps, which are over after this time. */
 #define SETTLE_MS 1000
-/* The file is polled while it cannot be watched or read. */
+/* The interval for polling the settings file while it cannot be watched or read. */
 #define POLL_MS 10000
 
 struct td_settings_file {
@@ -80,7 +81,8 @@ static void on_change(void *userdata)
 	td_timer_arm(file->timer, SETTLE_MS);
 }
 
-/* Renews the watch before it reads the file, so that no change between the two is missed. */
+/* Reads and validates the settings file. Creates a new watch before the read, so that no change is
+ * missed. */
 static void check_file(void *userdata)
 {
 	struct td_settings_file *file = userdata;
@@ -91,7 +93,7 @@ static void check_file(void *userdata)
 
 	td_file_watch_free(file->watch);
 	file->watch = td_file_watch_new(options->loop, options->config->settings, on_change, file);
-	/* A read error stands in for the content, so the same error is reported only once. */
+	/* Treat a read error's text as the file's content, so that it is reported only once. */
 	if (read_text(&current, options->config->settings, &err) != TD_OK)
 		current.len = (size_t)snprintf(current.text, sizeof(current.text), "%s", err.text);
 	if (!file->watch || err.code != TD_OK)

@@ -9,8 +9,8 @@
 
 #include <stddef.h>
 
-/* The content of a settings file. The text in use outlives the daemon, so that its successor has
- * settings even if the file is invalid by then. {0} means no settings. */
+/* The content of a settings file. The text that is in use survives a restart of the daemon, so the
+ * new daemon has settings even if the file is invalid by then. {0} means no settings. */
 struct td_settings_text {
 	size_t len;
 	char text[TD_FILE_MAX + 1];
@@ -42,7 +42,7 @@ struct td_settings_file_options {
 	void *userdata;
 };
 
-/* Checks the file in the loop's next turn, and again after each change. */
+/* Checks the settings file in the event loop's next iteration, and again after each change. */
 struct td_settings_file *td_settings_file_new(const struct td_settings_file_options *options);
 
 /* Accepts NULL, and returns NULL. */

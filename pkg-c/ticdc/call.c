@@ -18,9 +18,10 @@
 
 #define CONNECT_TIMEOUT_MS 2000
 #define DEFAULT_TIMEOUT_MS 5000
-/* With many tables, the first byte of the metrics can take 11 s. */
+/* The longest time without data from TiCDC. With many tables, the first byte of the metrics can
+ * take 11 s. */
 #define IDLE_TIMEOUT_MS 60000
-/* The table list of a changefeed with 330,000 tables takes 3 MiB. */
+/* The size limit of a response body. The list of a changefeed's 330,000 tables takes 3 MiB. */
 #define BODY_MAX ((size_t)12 * 1024 * 1024)
 #define URL_MAX ((size_t)8 * 1024)
 
@@ -60,7 +61,7 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 	call->require_local_ip = endpoint->require_local_ip;
 	call->deliver = deliver;
 	call->release = release;
-	/* A truncated address could be another host's. An empty name fails the call. */
+	/* A truncated address could name another host. So clear the name, which fails the call. */
 	if (!td_strlcpy_utf8(call->name, sizeof(call->name), endpoint->name))
 		call->name[0] = '\0';
 	if (!td_strlcpy_utf8(call->connect_to, sizeof(call->connect_to), endpoint->connect_to))
@@ -186,8 +187,8 @@ static bool read_credentials(const struct td_ticdc_options *options, char **ret_
 	return *ret_password != NULL;
 }
 
-/* The prefix shows the address that is dialled, because the endpoint's name may serve only the
- * certificate check. */
+/* Builds the "METHOD URL" prefix of the call's errors. It shows the address that is dialled,
+ * because the endpoint's name may be used only for the certificate check. */
 static void set_error_prefix(struct td_ticdc_call *call, const char *method, const char *scheme,
 			     const char *url)
 {

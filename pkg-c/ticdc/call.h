@@ -20,7 +20,7 @@ typedef void (*td_ticdc_step_fn)(struct td_ticdc_call *call,
 typedef void (*td_ticdc_deliver_fn)(struct td_ticdc_call *call, const struct td_error *err);
 
 struct td_ticdc_call {
-	/* The caller's argument for its `done`. */
+	/* The argument that is passed to the caller's `done` callback. */
 	void *userdata;
 	/* The result of a call that td_ticdc_call_simple() has created. */
 	struct td_response result;
@@ -54,7 +54,7 @@ struct td_ticdc_request {
 	const char *body;
 	/* The timeout of the whole request, or 0 for the default. */
 	int64_t total_ms;
-	/* If set, it receives the body in pieces, with the call as its userdata. */
+	/* If set, this callback receives the body in pieces, with the call as its userdata. */
 	td_http_data_fn on_data;
 };
 
@@ -64,7 +64,8 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 			size_t size, td_ticdc_deliver_fn deliver,
 			void (*release)(struct td_ticdc_call *call), void *userdata);
 
-/* Sends a call's first request or, from a step, its next request. Returns the call. */
+/* Sends a call's first request, or its next request when called from a `step` callback. `step`
+ * handles the response. Returns the call. */
 struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 				    const struct td_ticdc_request *request, td_ticdc_step_fn step);
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Further captures are listed, but not probed. */
+/* At most this many captures are probed. Further captures are only listed. */
 #define CAPTURES_MAX 1000
 
 /* The request to a single capture. */

@@ -36,9 +36,10 @@ struct td_captures_probe_options {
 	int64_t timeout_ms;
 };
 
-/* Runs once, in a later turn of the loop, and then the probe is freed. `err` is the result of the
- * list request. `maintained` has the sorted names of the changefeeds that have a maintainer, and is
- * NULL unless every capture has reported its work. All arguments are borrowed. */
+/* Receives the probe's result once, in a later iteration of the event loop. Then the probe is
+ * freed. `err` is the result of the request that lists the captures. `maintained` has the sorted
+ * names of the changefeeds that have a maintainer, and is NULL unless every capture has reported
+ * its work. All arguments are borrowed. */
 typedef void (*td_captures_probe_fn)(struct td_probed_capture *captures, size_t count,
 				     const struct td_strv *maintained, const struct td_error *err,
 				     void *userdata);

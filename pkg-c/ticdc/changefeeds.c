@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define KEYSPACE "default"
-/* A TSO is a time in milliseconds, followed by a counter of 18 bits. */
+/* A TSO (TiDB's timestamp) is a time in milliseconds, followed by a counter of 18 bits. */
 #define TSO_PER_MS 262144.0
 #define NAMES_MAX ((size_t)4 * 1024 * 1024)
 

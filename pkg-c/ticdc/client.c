@@ -189,12 +189,13 @@ struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 				    done, userdata);
 }
 
-/* The new architecture responds only after the move, unless the request has wait=false; some
- * builds wait even then. The classic family ignores a move that it cannot make, and moves tables
- * only in the namespace "default".
+/* The new architecture responds only after the move, unless the request has wait=false; some builds
+ * wait even then. The classic family ignores a move that it cannot make, and moves tables only in
+ * the namespace "default".
  *
- * TiCDC rejects this request for a table that is split into several spans. Its route for split
- * tables is not used: if it meets another move it rolls back, and may lose a span. */
+ * TiCDC rejects this request for a table that is split into several key ranges (spans). TiCDC has
+ * another route for split tables, which is not used: if that route collides with another move, it
+ * rolls back and may lose a span. */
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       enum td_family family,
 					       const struct td_ticdc_endpoint *endpoint,

@@ -1,8 +1,9 @@
 /* The client for TiCDC's HTTP API. docs/ticdc.md is the source of every rule here.
  *
  * Each operation is an asynchronous call that ends once, with a value or with an error. Starting a
- * call never fails. Its `done` runs in a later turn of the loop. By then the handle is invalid, and
- * `done` may start and cancel calls, or free the client. The value is borrowed while `done` runs.
+ * call never fails. Its `done` callback runs in a later iteration of the event loop. By then the
+ * handle is invalid, and `done` may start and cancel calls, or free the client. The value is
+ * borrowed while `done` runs.
  *
  * The client fails closed. There is a value only if the status code, the content type and every
  * field that is used are as documented. After an error the value is NULL, -1 or UNKNOWN, never 0,
@@ -49,12 +50,14 @@ struct td_ticdc_endpoint {
 	const char *name;
 	/* The "host:port" to dial in place of `name`, or NULL. */
 	const char *connect_to;
-	/* Set only for the local capture, so that another pod cannot pass for it. Its values are
-	 * those of the same field in td_http_request. */
+	/* If set, the request is sent only to an address of this pod, so that another pod cannot be
+	 * mistaken for the local capture. NULL for other captures. See the field of the same name
+	 * in td_http_request. */
 	const char *require_local_ip;
 };
 
-/* True if TiCDC has responded that it has no coordinator. Etcd's error for that has no code. */
+/* True if TiCDC has responded that it has no coordinator. The error from etcd has no error code, so
+ * its text is matched. */
 static inline bool td_ticdc_is_no_leader(const struct td_error *err)
 {
 	if (err->code != TD_ERR_HTTP)
@@ -105,8 +108,8 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata);
 
-/* Requests the move of a changefeed's maintainer with its trigger. Only the managed family has this
- * route. */
+/* Requests the move of a changefeed's maintainer. Its trigger (the dispatcher for schema changes)
+ * moves with it. Only the managed family has this route. */
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,
@@ -138,8 +141,9 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client,
 typedef void (*td_ticdc_load_fn)(const struct td_capture_load *load, const struct td_error *err,
 				 void *userdata);
 
-/* Reads from a process's metrics what work it holds. The call fails unless the process still has
- * the capture ID `id` after the metrics. It can take minutes, as long as data keeps arriving. */
+/* Reads from a process's metrics what work it holds. Afterwards checks that the process still has
+ * the capture ID `id`, and fails otherwise. The call can take minutes, as long as data keeps
+ * arriving. */
 struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint, const char *id,
 					td_ticdc_load_fn done, void *userdata);
@@ -149,7 +153,8 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 typedef void (*td_ticdc_tables_fn)(const struct td_table *tables, size_t count, bool no_maintainer,
 				   const struct td_error *err, void *userdata);
 
-/* Lists the tables that a changefeed has on a capture, with those for redo and without triggers. */
+/* Lists the tables that a changefeed has on a capture. The list includes the dispatchers for the
+ * redo log, but not the triggers (the dispatchers for schema changes). */
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
 					  const struct td_ticdc_endpoint *endpoint,
 					  const char *changefeed, const char *capture,
@@ -160,7 +165,8 @@ struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum t
 struct td_changefeed {
 	/* The name has the form "keyspace/name". */
 	const char *name;
-	/* All changes before this time are replicated. It follows TiDB's clock, and never falls. */
+	/* The checkpoint: all changes before this time are replicated. The time comes from TiDB's
+	 * clock, and never decreases. */
 	int64_t checkpoint_wall_ms;
 };
 

@@ -16,12 +16,14 @@
 #include "ticdc/response.h"
 #include "ticdc/call.h"
 
-/* No capture has this ID, because their IDs are UUIDs. */
+/* The capture ID and changefeed name in the probes. No real capture has this ID, because capture
+ * IDs are UUIDs. */
 #define PROBE_NAME "ticdc-drain-probe"
 
-/* An unknown route always yields gin's 404 page, so an error in TiCDC's format proves that the
- * route exists. A 401 proves nothing, because it may come before the routing. A success cannot
- * be right, because the changefeed does not exist. */
+/* Handles the response to the move_maintainer probe. For an unknown route, TiCDC's router (gin)
+ * always sends its own 404 page, so an error in TiCDC's format proves that the route exists. A 401
+ * proves nothing, because it may be sent before the routing. A success is treated as an error,
+ * because the changefeed does not exist. */
 static void handle_move(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* TiCDC itself closes a connection after this time. */
+/* The timeout for reading /metrics. TiCDC itself closes a connection after this time. */
 #define METRICS_MS (10 * 60 * 1000)
 
 struct load_call {

@@ -149,7 +149,7 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 	double sum = value + (double)metrics->sum[series];
 
 	metrics->seen[series] = true;
-	/* Only the presence of this sentinel matters, and its value may be a fraction. */
+	/* This series only shows that the scrape is complete. Its value may be a fraction. */
 	if (series == TD_SERIES_OWNERSHIP)
 		return;
 	if (value < 0 || value != floor(value))
@@ -202,7 +202,7 @@ static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_
 		invalidate(metrics, known[index].name, "cannot be read");
 		return;
 	}
-	/* The broker's other samples are parts of its total. */
+	/* The event broker's samples with another status are already included in "total". */
 	if (is_broker && !equals(labels.status, "total"))
 		return;
 	add_sample(metrics, index, value);
@@ -275,8 +275,9 @@ const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool
 				    struct td_work_counts *ret)
 {
 	const char *error = find_error(metrics, is_classic);
-	/* The broker's total first appears up to 5 s after its first dispatcher. Until then, every
-	 * dispatcher that was ever registered may still be there. */
+	/* The event broker's gauge first appears up to 5 s after its first dispatcher. Until then,
+	 * use the number of dispatchers that were ever registered, because all of them may still be
+	 * in the broker. */
 	enum td_ticdc_series brokers =
 		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
 	enum td_ticdc_series dispatchers = is_classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS;

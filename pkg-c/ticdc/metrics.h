@@ -16,15 +16,16 @@ enum td_ticdc_series {
 	TD_SERIES_MAINTAINERS,
 	/* Ordinary and redo dispatchers, under the metric's old and new name. */
 	TD_SERIES_DISPATCHERS,
-	/* Ordinary and redo triggers, under the metric's old and new name. */
+	/* Ordinary and redo dispatchers for schema changes, under the metric's old and new name. */
 	TD_SERIES_TRIGGERS,
 	/* The event broker's entries, from the sample with status="total". */
 	TD_SERIES_BROKERS,
 	/* The tables of the classic family. */
 	TD_SERIES_TABLES,
-	/* A sentinel that every process exports. */
+	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
-	/* A sentinel that every process of the new architecture exports. */
+	/* A metric that every process of the new architecture exports. It counts the dispatchers
+	 * that were ever registered. */
 	TD_SERIES_REGISTERED,
 	TD_SERIES_COUNT
 };

@@ -68,7 +68,8 @@ static const char *describe_plain_response(const struct td_http_response *respon
 	return "without an explanation";
 }
 
-/* The content type is ignored: TiCDC sends some errors as text/plain, and a panic has no body. */
+/* Reads the error message from the body whatever the content type is: TiCDC sends some errors as
+ * text/plain. After a panic in TiCDC there is no body. */
 void td_ticdc_response_error(const struct td_http_response *response, struct td_error *err)
 {
 	struct td_error ignored;

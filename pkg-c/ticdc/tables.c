@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A list can be long, and its maintainer busy. */
+/* The timeout for listing a changefeed's tables. The list can be long, and the maintainer busy. */
 #define LIST_TIMEOUT_MS 30000
 #define TABLES_MAX (500000 * sizeof(struct td_table))
 
@@ -53,7 +53,8 @@ static void release(struct td_ticdc_call *call)
 
 /* ---- parsing ---- */
 
-/* Appends the tables in an object's table_ids. Table 0 is a trigger, and is left out. */
+/* Appends the tables in an object's table_ids. Leaves out the ID 0, which is no table but the
+ * dispatcher for schema changes. */
 static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 {
 	const json_t *ids = json_object_get(entry, "table_ids");
@@ -71,8 +72,9 @@ static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 	return json_is_array(ids);
 }
 
-/* The list has an item for each capture with tables of the changefeed. An empty list is invalid,
- * because the changefeed's trigger always runs somewhere. */
+/* Parses TiCDC's list of tables, which has an item for each capture that holds tables of the
+ * changefeed. An empty list is invalid, because the changefeed's dispatcher for schema changes
+ * always runs somewhere. */
 static bool parse_nodes(struct tables_call *op, const json_t *root)
 {
 	const json_t *items = json_object_get(root, "items");
@@ -144,7 +146,8 @@ static bool is_this_changefeed(const struct tables_call *op, const char *id, siz
 	return strlen(id) == id_len && strcmp(id, name) == 0;
 }
 
-/* TiCDC omits empty members of the detail, so only the ID is required. */
+/* Reads from the changefeed's detail whether it has a maintainer and a redo log, and then requests
+ * its tables. TiCDC omits empty members of the detail, so only the ID is required. */
 static void handle_detail(struct td_ticdc_call *call, const struct td_http_response *response,
 			  struct td_error *err)
 {
@@ -177,7 +180,8 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 	json_decref(root);
 }
 
-/* A changefeed that does not run has no processor, which TiCDC reports as an invalid parameter. */
+/* Parses the tables of a classic TiCDC's processor. A changefeed that does not run has no
+ * processor, and TiCDC reports that as an invalid parameter. */
 static void handle_processor(struct td_ticdc_call *call, const struct td_http_response *response,
 			     struct td_error *err)
 {
