@@ -1,4 +1,6 @@
-# shellcheck shell=sh disable=SC2034,SC2154 # kubectl-ticdc_drain has the other half of the variables
+# kubectl-ticdc_drain sets or uses many of the variables of this file.
+# shellcheck shell=sh disable=SC2034,SC2154
+#
 # This file serves older installations, and gets fixes only.
 #
 # kubectl-ticdc_drain sources it where no controller does the rollout: for releases before 0.3, for
@@ -7,7 +9,8 @@
 #
 # It reads the cluster only through the functions of "The only way in" in kubectl-ticdc_drain.
 
-within() { # TRIES COMMAND...: one a second
+# within TRIES COMMAND...: runs COMMAND once a second until it succeeds, at most TRIES times.
+within() {
   tries=$1
   shift
   until "$@"; do
@@ -34,8 +37,9 @@ get() (
   query "jsonpath=$row<end>" get "$@"
 )
 
-# A line of FIELDS for each object. Neither an error nor silence is "nothing there".
-list() { # FIELDS KIND [OPTION]...
+# list FIELDS KIND [OPTION]...: prints a row of FIELDS for each object. An error or an empty
+# response is fatal, so that neither is mistaken for an empty list.
+list() {
   row=$1
   shift
   lines=$(query "jsonpath={range .items[*]}$row<end>{end}<name>{.kind}<end>" get "$@") || exit 1
@@ -45,39 +49,56 @@ list() { # FIELDS KIND [OPTION]...
   esac
 }
 
-TEMPLATE=.spec.template.spec                                                                                            # of a StatefulSet
-TEXT=$(fields '<text>.spec.podLabels' .spec.madeWith .spec.containerName '<number>.spec.terminationGracePeriodSeconds') # of a SidecarTemplate
+# The path of the pod spec in a StatefulSet.
+TEMPLATE=.spec.template.spec
+# The columns that read_texts needs of a SidecarTemplate.
+TEXT=$(fields '<text>.spec.podLabels' .spec.madeWith .spec.containerName \
+  '<number>.spec.terminationGracePeriodSeconds')
 INJECT='.metadata.annotations.drain\.ticdc\.dev/inject'
 MADE_WITH='.metadata.annotations.drain\.ticdc\.dev/made-with'
 HELM_RELEASE='.metadata.annotations.meta\.helm\.sh/release-name'
 TOKEN_SECRET='.spec.volumes[?(@.name=="ticdc-drain-token")].secret.secretName'
 READY='.status.conditions[?(@.type=="Ready")].status'
-# The sidecar's part of a pod's status, as a native one or an ordinary one: a pod has one of them.
+# The sidecar's status in a pod. A sidecar is either native (an init container) or plain.
 NATIVE='.status.initContainerStatuses[?(@.name=="ticdc-drain")]'
 PLAIN='.status.containerStatuses[?(@.name=="ticdc-drain")]'
 
-# Leaves out pods that are meant to end: they are no TiCDC servers.
-list_pods() { # OPTION...
-  lines=$(list "$(fields .metadata.name .metadata.uid "$by" '.metadata.ownerReferences[0].name' .metadata.deletionTimestamp "$READY" \
-    "$NATIVE.ready}{$PLAIN.ready" "$NATIVE.state.running.startedAt}{$PLAIN.state.running.startedAt" \
-    "$NATIVE.state.waiting.reason}{$PLAIN.state.waiting.reason" ".status.containerStatuses[?(@.name==\"$container\")].state.running.startedAt" \
+# list_pods OPTION...: prints rows for each_pod. Pods that are meant to end are left out, because
+# they are not TiCDC servers.
+list_pods() {
+  lines=$(list "$(fields .metadata.name .metadata.uid "$by" \
+    '.metadata.ownerReferences[0].name' .metadata.deletionTimestamp "$READY" \
+    "$NATIVE.ready}{$PLAIN.ready" \
+    "$NATIVE.state.running.startedAt}{$PLAIN.state.running.startedAt" \
+    "$NATIVE.state.waiting.reason}{$PLAIN.state.waiting.reason" \
+    ".status.containerStatuses[?(@.name==\"$container\")].state.running.startedAt" \
     '.spec.initContainers[?(@.name=="ticdc-drain")].image}{.spec.containers[?(@.name=="ticdc-drain")].image' \
-    "$MADE_WITH" .metadata.labels.controller-revision-hash '<names>.spec.initContainers[*].name' '<names>.spec.containers[*].name' \
+    "$MADE_WITH" .metadata.labels.controller-revision-hash \
+    '<names>.spec.initContainers[*].name' '<names>.spec.containers[*].name' \
     '<names>.spec.volumes[*].name' "$INJECT" .spec.restartPolicy)" pods "$@") || exit 1
   say "$lines" | sed '/|Never$/d; /|OnFailure$/d'
 }
-# ends: until when it may run, if it is told to stop. sidecar: true (ready), false, or nothing: it has none. sidecar_runs, ticdc_runs: since when;
-# nothing: it does not. sidecar_waits: why. its_text: of which release and version its sidecar is.
+# Reads the next row of list_pods from standard input. False at the end. Among its variables:
+#   of             the value of the pod's field $by, to compare with $target_name
+#   ends           the pod's deletion deadline, if it is terminating
+#   sidecar        true if the sidecar is ready, false if not, empty if the pod has none
+#   sidecar_runs   when the sidecar started; empty if it is not running
+#   ticdc_runs     the same for TiCDC
+#   sidecar_waits  why the sidecar is waiting
+#   its_text       the release and version that the sidecar came from
 each_pod() {
-  IFS='|' read -r pod uid of made_by ends is_ready sidecar sidecar_runs sidecar_waits ticdc_runs its_image its_text its_revision inits containers \
+  IFS='|' read -r pod uid of made_by ends is_ready sidecar sidecar_runs \
+    sidecar_waits ticdc_runs its_image its_text its_revision inits containers \
     volumes inject _
-  case $sidecar_waits in ContainerCreating | PodInitializing) sidecar_waits='' ;; esac # it is about to
+  # These two reasons only mean that the sidecar is about to start.
+  case $sidecar_waits in ContainerCreating | PodInitializing) sidecar_waits='' ;; esac
   [ "$pod" ]
 }
 has_sidecar() { has_word ticdc-drain "$inits $containers"; }
 opts_out() { [ "$inject" = false ]; }
 
-first_pod() { # OPTION...: false if there is none
+# first_pod OPTION...: reads the first matching pod, as each_pod does. False if there is none.
+first_pod() {
   lines=$(list_pods "$@") || exit 1
   each_pod <<END
 $lines
@@ -96,13 +117,15 @@ END
   return 1
 }
 
-# A release before 0.3 does not say whether it is a part of another chart. It is, if that gave it another name, or if Helm made other objects with it.
+# A release before 0.3 does not record whether it is part of another chart. It counts as a part if
+# its chart has another name, or if its Helm release contains other objects.
 read_older_release() {
   chart_name=${chart_name:-ticdc-drain}
   helm=$(get "$(fields "$HELM_RELEASE")" configmap "$release") || exit 1
   helm_release=${helm:-$helm_release}
   [ "$chart_name" = ticdc-drain ] || is_part
-  lines=$(query "jsonpath={range .items[*]}$(fields "$HELM_RELEASE" .metadata.name)<end>{end}" get configmaps,deployments,statefulsets 2>/dev/null)
+  lines=$(query "jsonpath={range .items[*]}$(fields "$HELM_RELEASE" .metadata.name)<end>{end}" \
+    get configmaps,deployments,statefulsets 2>/dev/null)
   for line in $lines; do
     case $line in
       "$helm_release|$release"*) ;;
@@ -110,10 +133,15 @@ read_older_release() {
     esac
   done
 }
-is_part() { values_prefix=$chart_name. release_owner=${release_owner:-your own chart, of the Helm release $helm_release}; }
+# Records that the release is part of another chart.
+is_part() {
+  values_prefix=$chart_name. \
+    release_owner=${release_owner:-your own chart, of the Helm release $helm_release}
+}
 
-# What the release's texts say: the one for the API server, and the one that is merged, which is all that an older release has. What is left of one
-# that is half removed counts, too. Where the sidecars came without a release, the StatefulSet says it itself.
+# Reads the settings from the release's two texts: the SidecarTemplate ($template_text), and the
+# patch that is merged into StatefulSets ($merge). An older release has only the patch. The remains
+# of a half-removed release count, too. Without a release, the settings come from the StatefulSet.
 read_texts() {
   merge=''
   if [ "$release" ]; then
@@ -125,10 +153,14 @@ END
     [ "$release" ] || merge=$(document get statefulset "${target_name:-ticdc}" -o yaml 2>/dev/null)
   fi
   facts='' options='' selector='' port='' tls=''
-  [ -z "$merge" ] || facts=$(of_merge "$(fields '<text>..args[*]' ..serviceAccountName ..serviceAccount "..containers[0].name}{..additionalContainers[0].name" \
-    '<number>..terminationGracePeriodSeconds' '<names>..runAsUser' '<names>..runAsNonRoot' .metadata.namespace \
+  [ -z "$merge" ] || facts=$(of_merge "$(fields '<text>..args[*]' \
+    ..serviceAccountName ..serviceAccount \
+    "..containers[0].name}{..additionalContainers[0].name" \
+    '<number>..terminationGracePeriodSeconds' '<names>..runAsUser' '<names>..runAsNonRoot' \
+    .metadata.namespace \
     '..initContainers[?(@.name=="ticdc-drain")].image}{..containers[?(@.name=="ticdc-drain")].image}{..additionalContainers[?(@.name=="ticdc-drain")].image')") || exit 1
-  IFS='|' read -r options account account_too container grace run_as not_as_root namespace_of_set new_image _ <<END
+  IFS='|' read -r options account account_too container grace run_as not_as_root namespace_of_set \
+    new_image _ <<END
 $facts
 END
   account=${account:-$account_too}
@@ -152,10 +184,12 @@ END
   IFS='|' read -r labels made_with theirs its_grace _ <<END
 $facts
 END
-  selector=$(as_selector "${labels:-$selector}") container=${theirs:-$container} grace=${its_grace:-$grace}
+  selector=$(as_selector "${labels:-$selector}") container=${theirs:-$container} \
+  grace=${its_grace:-$grace}
   [ "$selector" ] || die_without_release
   if [ -z "$release" ]; then
-    release=ticdc-drain helm_release=ticdc-drain by='.metadata.ownerReferences[0].name' target_name=${target_name:-ticdc} namespace=$namespace_of_set merge=''
+    release=ticdc-drain helm_release=ticdc-drain by='.metadata.ownerReferences[0].name' \
+      target_name=${target_name:-ticdc} namespace=$namespace_of_set merge=''
   fi
   target_name=${target_name:-$namespace} chart_name=${chart_name:-ticdc-drain}
   cluster_part="$kubectl apply -f $chart/crds -f $chart/cluster"
@@ -163,31 +197,40 @@ END
 
 pod_has_any_injected_sidecar() { pod_has_sidecar && [ "$pod_made_with" ]; }
 
+# Reports that there is no release, names any pods that still have its sidecar, and exits.
 die_without_release() {
   image_values='--set image.repository=REPOSITORY --set image.tag=TAG'
   orphans=$(pods_where "$(rows pod)" pod_has_any_injected_sidecar)
   if ! read_pod "$(say "$orphans" | head -n 1)"; then
-    die "There is no release of ticdc-drain in this namespace (-n NAMESPACE: another one). To make one:" \
-      "helm install ticdc-drain $chart$helm_options $image_values --set sidecarTemplate.rollout=Look"
+    die "There is no release of ticdc-drain in this namespace (-n NAMESPACE: another one). \
+To make one:" \
+      "helm install ticdc-drain $chart$helm_options $image_values \
+--set sidecarTemplate.rollout=Look"
   fi
 
   # `helm uninstall` keeps the account, and Helm takes it over only under the release's old name.
   release=${pod_made_with%%/*}
   helm_release=$(get "$(fields "$HELM_RELEASE")" serviceaccount "$release" 2>/dev/null)
-  problem="the release $release was uninstalled, so new pods get no sidecar, but these still have theirs: $(names_of "$orphans")"
-  cure="install it again with its former values, and with Remove to take the sidecars out, or NewPods to keep them:"
-  cure="$cure helm install ${helm_release:-$release} $chart$helm_options $image_values --set sidecarTemplate.rollout=Remove"
+  problem="the release $release was uninstalled, so new pods get no sidecar, \
+but these still have theirs: $(names_of "$orphans")"
+  cure="install it again with its former values, and with Remove to take the sidecars out, \
+or NewPods to keep them:"
+  cure="$cure helm install ${helm_release:-$release} $chart$helm_options $image_values \
+--set sidecarTemplate.rollout=Remove"
   [ "$command" = check ] || die "There is no release: $problem. To fix that, $cure"
   wrong "$problem" "$cure"
   exit 1
 }
 
-as_selector() { checked names "$(say "$1" | sed 's/[{}"]//g; s/:/=/g; s/ /_/g')"; }           # labels that came as JSON
-live_text() { get "$(fields .spec.madeWith)" sidecartemplate "$release" --ignore-not-found; } # also one from a newer release
+# as_selector LABELS: prints labels that are given as JSON as a label selector.
+as_selector() { checked names "$(say "$1" | sed 's/[{}"]//g; s/:/=/g; s/ /_/g')"; }
+# Prints madeWith of the SidecarTemplate in the cluster, even if a newer release made it.
+live_text() { get "$(fields .spec.madeWith)" sidecartemplate "$release" --ignore-not-found; }
 
-# Fields of the texts, by kubectl, which can read YAML. What is merged says of no object what it is.
+# of_text FIELDS, of_merge FIELDS: print fields of the release's texts. kubectl parses the YAML.
 of_text() { query_document "jsonpath=$1<end>" "$template_text"; }
 of_merge() { query_document "jsonpath=$1<end>" "$(merge_as_object)"; }
+# Prints $merge as an object that kubectl accepts: a bare patch has no apiVersion and no kind.
 merge_as_object() {
   case $merge in apiVersion:*) kind='' ;; *) kind='apiVersion: v1
 kind: Text
@@ -195,9 +238,11 @@ kind: Text
   printf '%s%s\n' "$kind" "$merge"
 }
 
-# The StatefulSets that make these pods; merged: those of them with a sidecar in their template; wanted: how many TiCDC pods there should be in all.
+# Finds the StatefulSets of the targeted pods ($sets), those of them with a sidecar in their
+# template ($merged), and how many TiCDC pods there should be in all ($wanted).
 find_sets() {
-  lines=$(list "$(fields .metadata.name "$by" '<number>.spec.replicas' "<names>$TEMPLATE.initContainers[*].name} {$TEMPLATE.containers[*].name" \
+  lines=$(list "$(fields .metadata.name "$by" '<number>.spec.replicas' \
+    "<names>$TEMPLATE.initContainers[*].name} {$TEMPLATE.containers[*].name" \
     '<text>.spec.template.metadata.labels' ".spec.template$INJECT")" statefulsets) || exit 1
   sets='' merged='' wanted=0 groups='' paused=''
   while IFS='|' read -r each of replicas containers labels inject && [ "$each" ]; do
@@ -211,31 +256,40 @@ $lines
 END
   [ "$wanted" != 0 ] || find_groups
 }
-# TiDB Operator v2 has no StatefulSets: its groups say how many pods there should be. Without the right to read them it works, too.
+# TiDB Operator v2 has no StatefulSets: its TiCDCGroups say how many pods there should be. Lacking
+# the right to read them is not an error.
 find_groups() {
-  lines=$(list "$(fields .metadata.name .spec.cluster.name '<number>.spec.replicas')" ticdcgroups.core.pingcap.com 2>/dev/null)
+  lines=$(list "$(fields .metadata.name .spec.cluster.name '<number>.spec.replicas')" \
+    ticdcgroups.core.pingcap.com 2>/dev/null)
   while IFS='|' read -r each cluster replicas _ && [ "$each" ]; do
-    labels="\"pingcap.com/component\":\"ticdc\",\"pingcap.com/cluster\":\"$cluster\",\"pingcap.com/group\":\"$each\""
+    labels="\"pingcap.com/component\":\"ticdc\",\"pingcap.com/cluster\":\"$cluster\",\
+\"pingcap.com/group\":\"$each\""
     has_labels || [ "$(pod_names "$selector,pingcap.com/group=$each")" ] || continue
     groups="$groups $each" wanted=$((wanted + replicas))
-    [ "$(get "$(fields .spec.paused)" clusters.core.pingcap.com "$cluster" 2>/dev/null)" != true ] || paused=$cluster
+    [ "$(get "$(fields .spec.paused)" clusters.core.pingcap.com "$cluster" \
+      2>/dev/null)" != true ] || paused=$cluster
   done <<END
 $lines
 END
 }
-# What makes one more pod: an operator would take back what is changed below it.
+# Prints the command that scales TiCDC to two pods. It changes the operator's object if there is
+# one, because the operator would undo a change to the StatefulSet.
 more_pods() {
-  cluster=$(list "$(fields '.metadata.labels.app\.kubernetes\.io/instance')" pods -l "$selector,app.kubernetes.io/managed-by=tidb-operator" | head -n 1)
+  cluster=$(list "$(fields '.metadata.labels.app\.kubernetes\.io/instance')" pods \
+    -l "$selector,app.kubernetes.io/managed-by=tidb-operator" | head -n 1)
   if [ "$groups" ]; then
     say "$kubectl patch ticdcgroup$groups --type=merge -p '{\"spec\":{\"replicas\":2}}'"
   elif [ "$cluster" ]; then
-    say "$kubectl patch tidbcluster $cluster --type=merge -p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'"
+    say "$kubectl patch tidbcluster $cluster --type=merge \
+-p '{\"spec\":{\"ticdc\":{\"replicas\":2}}}'"
   else
     say "$kubectl scale statefulset${sets:- NAME} --replicas=2"
   fi
 }
-pod_names() { get "$(fields '<names>.items[*].metadata.name')" pods -l "$1"; } # SELECTOR
-has_labels() {                                                                 # $labels have all of the selector
+# pod_names SELECTOR: prints the names of the matching pods.
+pod_names() { get "$(fields '<names>.items[*].metadata.name')" pods -l "$1"; }
+# True if $labels, which is JSON, contains every label of $selector.
+has_labels() {
   for label in $(say "$selector" | tr , ' '); do
     case $labels in *"\"${label%%=*}\":\"${label#*=}\""*) ;; *) return 1 ;; esac
   done
@@ -245,7 +299,8 @@ has_labels() {                                                                 #
 # has. Older kubectls drop that path, and would reach another cluster; newer ones keep it.
 find_api_root() {
   api_root=''
-  server=$(query 'jsonpath=<text>{.clusters[0].cluster.server}<end>' config view --minify 2>/dev/null)
+  server=$(query 'jsonpath=<text>{.clusters[0].cluster.server}<end>' \
+    config view --minify 2>/dev/null)
   server=${server#*://}
   server=${server%/}
   contains "$server" / || return 0
@@ -256,9 +311,11 @@ find_api_root() {
   fi
 }
 
+# Reads the release, its StatefulSets and its pods, for check, rollout and upgrade.
 old_look() {
   find_api_root
-  case $target in # which pods: $by is a field of theirs, and $target_name what stands in it
+  # A pod is targeted if its field $by has the value $target_name.
+  case $target in
     '') by=.metadata.namespace ;;
     tidbcluster/?*) by='.metadata.labels.app\.kubernetes\.io/instance' ;;
     ticdcgroup/?*) by='.metadata.labels.pingcap\.com/group' ;;
@@ -266,9 +323,13 @@ old_look() {
   esac
   read_texts
   # TiDB Operator's objects may be of the same Helm release: then that is another chart's.
-  ! rows pod | grep -q -e pingcap.com/ -e managed-by=tidb-operator || [ "$release_label$values_prefix" ] || for kind in tidbclusters.pingcap.com ticdcgroups.core.pingcap.com; do
-    ! has_word "$helm_release" "$(get "$(fields "<names>.items[*]$HELM_RELEASE")" "$kind" 2>/dev/null)" || is_part
-  done
+  ! rows pod | grep -q -e pingcap.com/ -e managed-by=tidb-operator ||
+    [ "$release_label$values_prefix" ] ||
+    for kind in tidbclusters.pingcap.com ticdcgroups.core.pingcap.com; do
+      ! has_word "$helm_release" \
+        "$(get "$(fields "<names>.items[*]$HELM_RELEASE")" "$kind" 2>/dev/null)" ||
+        is_part
+    done
   find_sets
   all_pods=$(list_pods -l "$selector") || exit 1
   [ -z "$target" ] || [ "$sets" ] || find_targeted_pods
@@ -276,19 +337,22 @@ old_look() {
   ! has_policies || policies=1
 }
 
-# Can sidecars be added to new pods? From Kubernetes 1.36 on the API server does it, before that it asks a webhook. Whether one of them is there, a
-# pod that is only asked for tells. Where the text was merged before 1.36, it stays so until --unmerge.
+# True if sidecars can be added to new pods. From Kubernetes 1.36 on the API server adds them
+# itself; before that it calls a webhook. Only a dry run of a pod shows whether either is installed.
+# Before 1.36, a merged sidecar stays merged until --unmerge.
 has_policies() {
   said=$(document get --raw "$api_root/apis/admissionregistration.k8s.io/v1") || exit 1
   stays=''
   case $said in *'"mutatingadmissionpolicies"'*) ;; *)
     stays=$merged
-    while each_pod; do # TiDB Operator v2 has no StatefulSet: its pods show it
+    # TiDB Operator v2 has no StatefulSet, so only its pods show a merged sidecar.
+    while each_pod; do
       ! has_sidecar || [ "$its_text" ] || stays=1
     done <<END
 $all_pods
 END
-    cluster_part="$kubectl apply -f $chart/crds -f $chart/cluster/crd.yaml; helm upgrade --install ticdc-drain-webhook $chart/webhook$helm_options \
+    cluster_part="$kubectl apply -f $chart/crds -f $chart/cluster/crd.yaml; \
+helm upgrade --install ticdc-drain-webhook $chart/webhook$helm_options \
 -n ticdc-drain --create-namespace --reset-then-reuse-values --set image=$new_image$(webhook_pods)"
     ;;
   esac
@@ -301,13 +365,13 @@ END
   case $said in *"doesn't have a resource type"* | *Forbidden*) false ;; *) die "$said" ;; esac
 }
 
-# The webhook is asked about pods with this label alone, unless it is told another one.
+# Prints the Helm option that makes the webhook see these pods, unless its default label fits.
 webhook_pods() {
   case ,$selector, in *,app.kubernetes.io/component=ticdc,*) return ;; esac
   printf ' --set %s' "$(quoted "pods[0].$(printf %s "${selector%%,*}" | sed 's/\./\\./g')")"
 }
 
-# Why one of $sets (or, without any, another object) last failed to create a pod.
+# Prints why one of $sets (or, without any, another object) last failed to create a pod.
 why_no_pod() {
   events reason=FailedCreate | while IFS='|' read -r _ object _ message; do
     if [ -z "$sets" ] || has_word "$object" "$sets"; then
@@ -316,33 +380,40 @@ why_no_pod() {
   done | tail -n 1
 }
 
-its_drains() (load drainrequests && rows drain "$@") # [POD]
+# its_drains [POD]: prints the current rows of the DrainRequests.
+its_drains() (load drainrequests && rows drain "$@")
 
 # ---- check ----
 
 bad=0
 ok() { [ "$command" != check ] || printf 'ok     %s\n' "$*"; }
 note() { printf 'NOTE   %s\n' "$*"; }
-wrong() { # WHAT CURE
+# wrong WHAT CURE: reports a problem and its cure, and makes the check fail.
+wrong() {
   printf 'WRONG  %s: %s\n' "$1" "$2"
   bad=1
 }
-expect() { # GOOD WRONG CURE COMMAND...
+# expect GOOD WRONG CURE COMMAND...: reports GOOD if COMMAND succeeds, otherwise WRONG and CURE.
+expect() {
   good=$1 not_good=$2 cure=$3
   shift 3
   if "$@" >/dev/null 2>&1; then ok "$good"; else wrong "$not_good" "$cure"; fi
 }
 
 check_release() {
-  expect "DrainRequests are known" "DrainRequests cannot be read" "$cluster_part" kube get drainrequests.drain.ticdc.dev
+  expect "DrainRequests are known" "DrainRequests cannot be read" "$cluster_part" \
+    kube get drainrequests.drain.ticdc.dev
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_have" ]; then
-    note "the API server could add the sidecar to new pods, and no StatefulSet would be changed. An administrator puts that in, once: $cluster_part"
+    note "the API server could add the sidecar to new pods, and no StatefulSet would be changed. \
+An administrator puts that in, once: $cluster_part"
   fi
   check_template_exists
   if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
-    wrong "the release $release is half removed" "$plugin rollout --remove, or to have it back: helm install $helm_release $chart$helm_options"
+    wrong "the release $release is half removed" \
+      "$plugin rollout --remove, or to have it back: \
+helm install $helm_release $chart$helm_options"
   fi
 }
 
@@ -353,23 +424,30 @@ check_template_exists() {
     wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
   elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
     cure="if an upgrade has dropped the release's values, helm rollback $helm_release$helm_options"
-    [ -z "$release_owner" ] || cure="if the values of $release_owner have lost sidecarTemplate.rollout, set it again"
-    wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none" "$cure. Otherwise: $plugin rollout"
+    [ -z "$release_owner" ] ||
+      cure="if the values of $release_owner have lost sidecarTemplate.rollout, set it again"
+    wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none" \
+      "$cure. Otherwise: $plugin rollout"
   fi
 }
 
 check_rights() {
   account=${account:-$release}
-  expect "the ServiceAccount $account is there" "there is no ServiceAccount $account, by which the sidecars ask the API server" "$(how_to_reapply)" \
+  expect "the ServiceAccount $account is there" \
+    "there is no ServiceAccount $account, by which the sidecars ask the API server" \
+    "$(how_to_reapply)" \
     kube get serviceaccount "$account"
-  if ! rights=$(document auth can-i --list --no-headers --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
+  if ! rights=$(document auth can-i --list --no-headers \
+    --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
     note "the rights of $account are not looked at: you may not ask in its name (impersonate)"
     return
   fi
   lacks=''
   while read -r what verbs; do
-    for verb in $verbs; do # a line has the resource, two lists of names, and the verbs
-      printf '%s\n' "$rights" | grep -Eq "^($what|\*\.\*|\*) .*[[ ]($verb|\*)[] ][^[]*\$" || lacks="$lacks $verb $what,"
+    # A line of $rights has the resource, two lists of names, and the verbs.
+    for verb in $verbs; do
+      printf '%s\n' "$rights" | grep -Eq "^($what|\*\.\*|\*) .*[[ ]($verb|\*)[] ][^[]*\$" ||
+        lacks="$lacks $verb $what,"
     done
   done <<END
 pods get list watch
@@ -390,14 +468,18 @@ check_token() {
     return
   fi
   token=$(of_text "$(fields "$TOKEN_SECRET")") || exit 1
-  case $(query 'go-template=<text>{{if .data.token}}has a token{{end}}<end>' get secret "$token" 2>&1) in # it is not printed
+  # The query shows only whether there is a token, never the token itself.
+  case $(query 'go-template=<text>{{if .data.token}}has a token{{end}}<end>' \
+    get secret "$token" 2>&1) in
     *'has a token'*) ok "the sidecars have a token" ;;
-    *Forbidden*) note "whether the Secret $token has the sidecars' token is not known: you may not read it" ;;
-    *) wrong "the Secret $token lacks the sidecars' token" "$(how_to_set serviceAccount.tokenSecret=true)" ;;
+    *Forbidden*) note "whether the Secret $token has the sidecars' token is not known: \
+you may not read it" ;;
+    *) wrong "the Secret $token lacks the sidecars' token" \
+      "$(how_to_set serviceAccount.tokenSecret=true)" ;;
   esac
 }
 
-# Each new pod gets the sidecar of one of them, and it is not known of which.
+# If two releases select a pod, it is not predictable whose sidecar the pod gets.
 check_other_releases() {
   lines=$(list "$(fields .metadata.name '<text>.spec.podLabels')" sidecartemplates 2>/dev/null)
   while IFS='|' read -r other labels _ && [ "$other" ]; do
@@ -410,9 +492,11 @@ $lines
 END
 }
 
-# The labels by which a StatefulSet with such a container knows its pods. For helm a bare comma begins the next value.
+# Prints the selector of the first StatefulSet with a container $container. Commas are escaped,
+# because Helm takes a bare comma as the start of the next value.
 likely_selector() {
-  list "$(fields "<names>$TEMPLATE.containers[*].name" '<text>.spec.selector.matchLabels')" statefulsets | while IFS='|' read -r names labels; do
+  list "$(fields "<names>$TEMPLATE.containers[*].name" '<text>.spec.selector.matchLabels')" \
+    statefulsets | while IFS='|' read -r names labels; do
     if has_word "$container" "$names" && [ "$labels" ]; then
       as_selector "$labels" | sed 's/,/\\,/g'
     fi
@@ -426,10 +510,11 @@ pod_looks_like_ticdc() {
 # True if the release has arrived before TiCDC, so that a selector without pods is no mistake.
 ticdc_is_absent() {
   containers_to_come=$(rows statefulset | awk -F '|' '$2 != "0" { printf "%s ", $4 }')
-  ! has_word "$container" "$containers_to_come" && [ -z "$(pods_where "$(rows pod)" pod_looks_like_ticdc)" ]
+  ! has_word "$container" "$containers_to_come" &&
+    [ -z "$(pods_where "$(rows pod)" pod_looks_like_ticdc)" ]
 }
 
-# The pods that are there, as far as it matters before one of them is replaced.
+# Counts the selected pods, and checks what must hold before one of them is replaced.
 check_selection() {
   there=0 bare=0 old_ones=0 old_images=0 strange='' example=''
   while each_pod; do
@@ -441,22 +526,27 @@ check_selection() {
       has_sidecar || bare=$((bare + 1))
       if is_old; then
         old_ones=$((old_ones + 1))
-        [ "$made_by" ] || wrong "$pod has no owner, such as a StatefulSet, that would create a new pod" "replace it yourself"
+        [ "$made_by" ] ||
+          wrong "$pod has no owner, such as a StatefulSet, that would create a new pod" \
+            "replace it yourself"
         ! has_sidecar || [ "$its_image" = "$new_image" ] || old_images=$((old_images + 1))
       fi
     fi
   done <<END
 $all_pods
 END
-  if [ "$there/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } && ticdc_is_absent; then
+  if [ "$there/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
+    ticdc_is_absent; then
     note "there are no TiCDC pods yet: no pod has the labels $selector, or a container $container"
   elif [ "$there/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
     wrong "no pod has the labels $selector" "$(how_to_set "podSelector=${likely:-LABEL=VALUE}")"
   elif [ "$strange" ] && [ -z "$example" ]; then
-    wrong "no pod has a container $container. Those of$strange are: $theirs" "$(how_to_set "ticdc.containerName=${theirs%% *}")"
+    wrong "no pod has a container $container. Those of$strange are: $theirs" \
+      "$(how_to_set "ticdc.containerName=${theirs%% *}")"
   elif [ "$strange" ]; then
-    wrong "podSelector selects$strange, too, without a container $container" "$(how_to_set "podSelector=$(likely_selector)")"
+    wrong "podSelector selects$strange, too, without a container $container" \
+      "$(how_to_set "podSelector=$(likely_selector)")"
   elif [ "$wanted" = 1 ] || [ "$there/$wanted" = 1/0 ]; then
     wrong "the work of a single pod has nowhere to go" "$(more_pods)"
   else
@@ -464,75 +554,101 @@ END
   fi
 }
 
-# What the release's text would do to a StatefulSet: only where the API server does not add the sidecar by itself.
-check_set() { # $set
+# Checks what merging the release's text would do to the StatefulSet $set. This matters only where
+# the API server does not add the sidecar itself.
+check_set() {
   look_at_set
   if has_sidecar; then
     [ "$merge" ] || return 0
-    if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" -o jsonpath='{.spec.template}' 2>/dev/null); then
-      note "whether the pod template of $set has all that the release brings is not known: you may not ask (patch)"
+    if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
+      -o jsonpath='{.spec.template}' 2>/dev/null); then
+      note "whether the pod template of $set has all that the release brings is not known: \
+you may not ask (patch)"
     else
       expect "the pod template of $set has all that the release brings" \
-        "the pod template of $set lacks or changes something that the release brings (its grace period is $its_grace s)" \
+        "the pod template of $set lacks or changes something that the release brings \
+(its grace period is $its_grace s)" \
         "$plugin rollout $set" [ "$merged_template" = "$(pod_template_of_set)" ]
     fi
-    [ -z "$policies" ] || note "$set has the sidecar in its template. The API server could add it instead: $plugin rollout $set --unmerge"
-    [ -z "$own_strategy" ] || wrong "a rollout was interrupted, and $set replaces no pod by itself since (updateStrategy OnDelete)" "$plugin rollout $set"
+    [ -z "$policies" ] || note "$set has the sidecar in its template. \
+The API server could add it instead: $plugin rollout $set --unmerge"
+    [ -z "$own_strategy" ] ||
+      wrong "a rollout was interrupted, and $set replaces no pod by itself since \
+(updateStrategy OnDelete)" "$plugin rollout $set"
     return
   fi
   [ -z "$whose" ] || wrong "$whose, and would undo or refuse what is merged into $set" "$owners_way"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
-    *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" "$kubectl edit statefulset $set" ;;
+    *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" \
+      "$kubectl edit statefulset $set" ;;
   esac
-  expect "the pods will run as $account" "the pods run as $its_account, and would lose the rights of that account" \
-    "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" has_word "${its_account:-default}" "default $account"
-  expect "the grace period will be $grace s" "the grace period of $its_grace s would become $grace s" \
+  expect "the pods will run as $account" \
+    "the pods run as $its_account, and would lose the rights of that account" \
+    "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
+    has_word "${its_account:-default}" "default $account"
+  expect "the grace period will be $grace s" \
+    "the grace period of $its_grace s would become $grace s" \
     "$(how_to_set "terminationGracePeriodSeconds=$its_grace")" [ "$its_grace" -le "$grace" ]
-  [ "$(of_set "$TEMPLATE.securityContext.runAsUser")" != 0 ] || [ "$run_as" ] || [ "$not_as_root" != true ] ||
-    wrong "the pods run as root, and a sidecar does not start as root" "$(how_to_set securityContext.runAsUser=65532)"
+  [ "$(of_set "$TEMPLATE.securityContext.runAsUser")" != 0 ] || [ "$run_as" ] ||
+    [ "$not_as_root" != true ] ||
+    wrong "the pods run as root, and a sidecar does not start as root" \
+      "$(how_to_set securityContext.runAsUser=65532)"
 }
 
-# A pod as the next one will be: quotas, limits and policies answer before anything is drained.
+# Dry-runs the next pod, so that quotas, limits and policies object before anything is drained.
 check_new_pod() {
   [ "$example" ] && pod_named "$example" || return 0
   if ! has_sidecar; then
-    hook=$(get "$(fields "<text>.spec.containers[?(@.name==\"$container\")].lifecycle.preStop")" pod "$pod")
-    [ -z "$hook" ] || note "$container has a preStop hook of its own. The sidecar's hook will replace it: $hook"
+    hook=$(get "$(fields \
+      "<text>.spec.containers[?(@.name==\"$container\")].lifecycle.preStop")" \
+      pod "$pod")
+    [ -z "$hook" ] ||
+      note "$container has a preStop hook of its own. The sidecar's hook will replace it: $hook"
   fi
   if ask_for_pod "$(addition)"; then
     ok "a new pod would be accepted"
   else
     case $answer in
-      *'cannot create resource'*) note "whether a new pod would be accepted is not known: you may not ask (create pods)" ;;
+      *'cannot create resource'*) note "whether a new pod would be accepted is not known: \
+you may not ask (create pods)" ;;
       *)
-        least=$(printf '%s\n' "$answer" | sed -n 's/.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*/resources.requests.\1=\2,resources.limits.\1=\2/p')
+        least=$(printf '%s\n' "$answer" |
+          sed -n 's/.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*/resources.requests.\1=\2,resources.limits.\1=\2/p')
         [ -z "$least" ] || least=$(how_to_set "$least")
-        wrong "a new pod would be refused: $answer" "${least:-change that rule, or what the pods ask for}"
+        wrong "a new pod would be refused: $answer" \
+          "${least:-change that rule, or what the pods ask for}"
         ;;
     esac
   fi
 }
 
+# Checks each targeted pod: its sidecar is ready or, without a sidecar, TiCDC answers.
 check_pods() {
   while each_pod; do
-    [ "$of" = "$target_name" ] && has_word "$container" "$containers" && [ -z "$ends" ] && ! opts_out || continue
+    [ "$of" = "$target_name" ] && has_word "$container" "$containers" && [ -z "$ends" ] &&
+      ! opts_out || continue
     if ! has_sidecar; then
-      # The API server asks for us; it has no certificate that TiCDC would take.
+      # The request goes through the API server, which has no certificate that TiCDC would accept.
       [ "$tls" ] || [ -z "$port" ] || {
         find_port
         cure=$(how_to_set "ticdc.port=$its_port")
-        [ "$its_port" != "$port" ] || cure="if it has another one: $(how_to_set ticdc.port=PORT); if it wants TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
-        expect "$pod: TiCDC answers at port $port" "$pod: no TiCDC answers at port $port, or you may not ask (pods/proxy)" "$cure" \
+        [ "$its_port" != "$port" ] ||
+          cure="if it has another one: $(how_to_set ticdc.port=PORT); \
+if it wants TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
+        expect "$pod: TiCDC answers at port $port" \
+          "$pod: no TiCDC answers at port $port, or you may not ask (pods/proxy)" "$cure" \
           kube get --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod:$port/proxy/status"
       }
     elif [ "$sidecar" = true ]; then
       ok "$pod: its sidecar is ready"
     elif [ "$sidecar_runs" ] && find_port && [ "${port:-$its_port}" != "$its_port" ]; then
-      wrong "$pod: its sidecar is not ready, and asks port $port, where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
+      wrong "$pod: its sidecar is not ready, and asks port $port, \
+where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
     elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
       token=$(get "$(fields "$TOKEN_SECRET")" pod "$pod")
-      wrong "$pod: the Kubernetes API refuses the token of its sidecar" "$kubectl delete secret ${token:-$release-token}; then $(how_to_reapply)"
+      wrong "$pod: the Kubernetes API refuses the token of its sidecar" \
+        "$kubectl delete secret ${token:-$release-token}; then $(how_to_reapply)"
     else
       state=${sidecar_waits:+does not run ($sidecar_waits; image $its_image)}${sidecar_runs:+is not ready}
       wrong "$pod: its sidecar ${state:-has not started}" "$plugin explain $pod"
@@ -540,43 +656,59 @@ check_pods() {
   done <<END
 $all_pods
 END
-  [ -z "$paused" ] || wrong "the Cluster $paused is paused: TiDB Operator makes no new pods" "$(unpause)"
-  [ "$there" -ge "$wanted" ] || [ "$paused" ] || wrong "there are $there of $wanted pods" "$(why_no_pod)"
+  [ -z "$paused" ] ||
+    wrong "the Cluster $paused is paused: TiDB Operator makes no new pods" "$(unpause)"
+  [ "$there" -ge "$wanted" ] || [ "$paused" ] ||
+    wrong "there are $there of $wanted pods" "$(why_no_pod)"
 
   findings=$(for_each_pod "$(targeted_pods)" check_special_pod)
   [ -z "$findings" ] || say "$findings"
   ! has_wrong "$findings" || bad=1
 }
-unpause() { say "$kubectl patch cluster.core.pingcap.com $paused --type=merge -p '{\"spec\":{\"paused\":false}}'"; }
-find_port() { # that TiCDC's container names
-  its_port=$(get "$(fields "<number>.spec.containers[?(@.name==\"$container\")].ports[0].containerPort")" pod "$pod")
+# Prints the command that resumes the paused Cluster.
+unpause() {
+  say "$kubectl patch cluster.core.pingcap.com $paused --type=merge \
+-p '{\"spec\":{\"paused\":false}}'"
+}
+# Sets $its_port to the first port that TiCDC's container declares, or to 8300.
+find_port() {
+  its_port=$(get "$(fields \
+    "<number>.spec.containers[?(@.name==\"$container\")].ports[0].containerPort")" \
+    pod "$pod")
   its_port=${its_port:-8300}
 }
 
-# While a webhook is down pods come without a sidecar, and no error says so.
+# Checks that a new pod gets a sidecar. While a webhook is down it gets none, without any error.
 check_in_force() {
-  [ "$policies" ] && [ "$(live_text)" ] && [ "$example" ] && pod_named "$example" && ask_for_pod || return 0
+  [ "$policies" ] && [ "$(live_text)" ] && [ "$example" ] && pod_named "$example" &&
+    ask_for_pod || return 0
   case $answer in
     *'the webhook adds the sidecar'*) ok "a new pod gets its sidecar from the webhook" ;;
-    *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, no webhook is needed" ;;
-    *'exceeded quota'*) ;; # the number of pods hides what a new one would be
+    *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, \
+no webhook is needed" ;;
+    # A quota on the number of pods hides what a new pod would get.
+    *'exceeded quota'*) ;;
     *) wrong "a new pod would get no sidecar" "$cluster_part" ;;
   esac
 }
 
-# It has the image and the options of the sidecars: what is wrong with them shows there first, at no cost.
+# The controller has the sidecars' image and options, so a mistake in them shows in its pod first,
+# where it does no harm.
 check_preflight() {
-  lines=$(list_pods -l "app.kubernetes.io/component=preflight,app.kubernetes.io/instance=$helm_release") || exit 1
+  lines=$(list_pods \
+    -l "app.kubernetes.io/component=preflight,app.kubernetes.io/instance=$helm_release") || exit 1
   while each_pod; do
     [ "$ends" ] || [ -z "$sidecar_waits" ] ||
-      wrong "the controller does not run ($sidecar_waits), and neither would a sidecar" "$kubectl describe pod $pod"
+      wrong "the controller does not run ($sidecar_waits), and neither would a sidecar" \
+        "$kubectl describe pod $pod"
   done <<END
 $lines
 END
 }
 
+# Checks disruption budgets, Services, drained pods that still run, and TiDB Operator's events.
 check_surroundings() {
-  # Budgets that never let one of our pods go, however healthy all are.
+  # Find the budgets that allow no eviction even when all pods are healthy.
   lines=$(query 'go-template={{range .items}}{{if and .status.expectedPods (ge .status.desiredHealthy .status.expectedPods)}}
     <name>{{.metadata.name}}
     <text>{{range $k, $v := .spec.selector.matchLabels}}{{$k}}={{$v}},{{end}}
@@ -587,13 +719,15 @@ check_surroundings() {
   while IFS='|' read -r budget of_labels && [ "$budget" ]; do
     ! has_word "$example" "$(pod_names "${of_labels%,}")" ||
       wrong "the PodDisruptionBudget $budget never allows an eviction: kubectl drain hangs" \
-        "$kubectl patch poddisruptionbudget $budget --type=merge -p '{\"spec\":{\"minAvailable\":null,\"maxUnavailable\":1}}'"
+        "$kubectl patch poddisruptionbudget $budget --type=merge \
+-p '{\"spec\":{\"minAvailable\":null,\"maxUnavailable\":1}}'"
   done <<END
 $lines
 END
   for set in $sets; do
     service=$(of_set .spec.serviceName)
-    case $(get "$(fields .kind .spec.publishNotReadyAddresses)" service "${service:-$set}" --ignore-not-found) in
+    case $(get "$(fields .kind .spec.publishNotReadyAddresses)" \
+      service "${service:-$set}" --ignore-not-found) in
       'Service|true') ok "the Service $service publishes pods that are not ready yet" ;;
       Service*) wrong "the Service $service hides a new TiCDC from the others until it is ready" \
         "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
@@ -602,13 +736,18 @@ END
   lines=$(its_drains | grep '|Drained|ProvenEmpty|')
   while IFS='|' read -r drained_pod drained_uid _ drain kind _ && [ "$drain" ]; do
     case $kind/$all_pods in
-      request/*"|${drained_uid:-none}|"*) wrong "$drained_pod was drained by the request $drain and still runs, empty" "$kubectl delete pod $drained_pod" ;;
+      request/*"|${drained_uid:-none}|"*)
+        wrong "$drained_pod was drained by the request $drain and still runs, empty" \
+          "$kubectl delete pod $drained_pod"
+        ;;
     esac
   done <<END
 $lines
 END
   read_row "$(events reason=FailedValidation | tail -n 1)" time cluster _ why
-  [ -z "$cluster" ] || wrong "TiDB Operator does not update $cluster. Its event of $time: $(with_options "$why")" "$kubectl edit tidbcluster $cluster"
+  [ -z "$cluster" ] ||
+    wrong "TiDB Operator does not update $cluster. Its event of $time: $(with_options "$why")" \
+      "$kubectl edit tidbcluster $cluster"
 }
 
 old_check() {
@@ -631,14 +770,19 @@ old_check() {
   elif [ "$old_ones" = 0 ]; then
     say "NEXT   $(idle_step)"
   elif [ "$old_images" = "$old_ones" ]; then
-    say "NEXT   $old_ones pods have the sidecar of another image. TiCDC does not restart for a new one: $plugin upgrade${target:+ $target}"
+    say "NEXT   $old_ones pods have the sidecar of another image. \
+TiCDC does not restart for a new one: $plugin upgrade${target:+ $target}"
   elif can_drain; then
-    say "NEXT   $bare pods have no sidecar, and $((old_ones - bare)) have an older one: $plugin rollout${target:+ $target}"
-    [ -z "$managed" ] || say "       To preview the rollout: $(how_to_set sidecarTemplate.rollout=Look)"
+    say "NEXT   $bare pods have no sidecar, and $((old_ones - bare)) have an older one: \
+$plugin rollout${target:+ $target}"
+    [ -z "$managed" ] ||
+      say "       To preview the rollout: $(how_to_set sidecarTemplate.rollout=Look)"
   elif has_preflight; then
-    say "NEXT   the controller drains the others, and is not ready yet: $kubectl rollout status deployment $release-preflight"
+    say "NEXT   the controller drains the others, and is not ready yet: \
+$kubectl rollout status deployment $release-preflight"
   else
-    say "NEXT   nothing can drain the first pod yet. The controller can: $(how_to_set preflight.enabled=true)"
+    say "NEXT   nothing can drain the first pod yet. The controller can: \
+$(how_to_set preflight.enabled=true)"
   fi
   return "$bad"
 }
@@ -647,11 +791,13 @@ old_status() { read_texts && show_status; }
 
 # ---- rollout ----
 
-# What takes out of the spec of a pod all that a sidecar brought, but for the grace period: it is not known what it was.
+# Prints a patch of a pod spec that removes all that the sidecar brought. The grace period stays,
+# because its former value is not known.
 without_sidecar() {
   lists="containers: [{name: $container, lifecycle: {preStop: null}}" old=''
   ! has_word ticdc-drain "$containers" || lists="$lists, {name: ticdc-drain, \$patch: delete}"
-  ! has_word ticdc-drain "$inits" || lists="initContainers: [{name: ticdc-drain, \$patch: delete}], $lists"
+  ! has_word ticdc-drain "$inits" ||
+    lists="initContainers: [{name: ticdc-drain, \$patch: delete}], $lists"
   # In a pod without a sidecar, volumes of such names belong to something else.
   ! has_sidecar || for volume in $volumes; do
     case $volume in ticdc-drain-*) old="$old{name: $volume, \$patch: delete}," ;; esac
@@ -659,39 +805,54 @@ without_sidecar() {
   say "$lists]${old:+, volumes: [$old]}"
 }
 
-# What a release brings to a pod, as a patch of it. This is a document: it is never shown.
+# Prints what the release adds to a pod, as a patch. The output is unchecked: never display it.
 addition() {
   if [ "$template_text" ]; then
-    say "$template_text" | patch_document '{}' -o 'jsonpath={"{"}"spec":{"{"}"containers":[{.spec.sidecar}],"volumes":{.spec.volumes}{"}}"}'
+    say "$template_text" | patch_document '{}' \
+      -o 'jsonpath={"{"}"spec":{"{"}"containers":[{.spec.sidecar}],"volumes":{.spec.volumes}{"}}"}'
   else
     merge_as_object | patch_document '{}' -o 'jsonpath={.spec.template}'
   fi
 }
 
-# Would the API server take a new pod in the place of $pod? That pod itself is asked for, without its sidecar and under another name; nothing is
-# made. $answer: the new pod, or why not.
-ask_for_pod() { # [PATCH]: what it would have besides
+# ask_for_pod [PATCH]: true if the API server would accept a new pod in place of $pod. The dry run
+# uses a copy of $pod with another name, without its sidecar, and with PATCH applied. Sets $answer
+# to the new pod, or to the reason for the refusal.
+ask_for_pod() {
   wish=$(document get pod "$pod" -o json) && wish=$(patched "$wish" "
-metadata: {name: $pod-new, uid: null, resourceVersion: null, ownerReferences: null, managedFields: null${its_text:+, annotations: {drain.ticdc.dev/made-with: null\}}}
-spec: {nodeName: null, ephemeralContainers: null, $(without_sidecar)}") && wish=$(patched "$wish" "${1:-{\}}") || exit 1
+metadata: {name: $pod-new, uid: null, resourceVersion: null, ownerReferences: null, \
+managedFields: null${its_text:+, annotations: {drain.ticdc.dev/made-with: null\}}}
+spec: {nodeName: null, ephemeralContainers: null, $(without_sidecar)}") &&
+    wish=$(patched "$wish" "${1:-{\}}") || exit 1
   try_pod && return
-  # A quota counts the old pod, too: only what a sidecar adds to it matters, and never the number of pods.
+  # A quota counts the old pod, too. So only the resources that the sidecar adds matter, and never
+  # the number of pods.
   case $answer in *'exceeded quota'*) ;; *) return 1 ;; esac
   has_sidecar && return
   nothing='resources: {requests: {cpu: 0, memory: 0, ephemeral-storage: 0}, limits: {cpu: 0, memory: 0, ephemeral-storage: 0}}' own=''
   for one in $containers; do own="$own{name: $one, $nothing},"; done
   wish=$(patched "$wish" "spec: {containers: [$own]}") || exit 1
   try_pod && return
-  case $answer in *'exceeded quota'*'requested: pods='[0-9]*', used'* | *'exceeded quota'*'requested: count/pods='[0-9]*', used'*) ;; *) false ;; esac
+  case $answer in
+    *'exceeded quota'*'requested: pods='[0-9]*', used'* | \
+      *'exceeded quota'*'requested: count/pods='[0-9]*', used'*) ;;
+    *) false ;;
+  esac
 }
+# Dry-runs the creation of the pod $wish, and sets $answer.
 try_pod() {
-  answer=$(say "$wish" | document create --raw "$api_root/api/v1/namespaces/$namespace/pods?dryRun=All" -f - 2>&1) && return
-  answer=$(with_options "$(checked text "$answer")") # only a refusal is shown
+  answer=$(say "$wish" |
+    document create --raw "$api_root/api/v1/namespaces/$namespace/pods?dryRun=All" -f - 2>&1) &&
+    return
+  # Only a refusal is ever displayed, so only a refusal is checked as text.
+  answer=$(with_options "$(checked text "$answer")")
   return 1
 }
+# patched OBJECT PATCH: prints OBJECT with PATCH applied, without asking the cluster.
 patched() { printf '%s\n' "$1" | run_kubectl patch --local -f - -o json -p "$2"; }
 
-# Whether the API server adds to a new pod what it should: the sidecar of this release, or nothing. A refusal ends the question, too.
+# True if the API server adds to a new pod what it should: this release's sidecar, or nothing after
+# --remove. Also true if it refuses the pod; $refused then has the reason.
 is_in_force() {
   refused=''
   ask_for_pod || refused=$answer
@@ -699,61 +860,76 @@ is_in_force() {
     refused*) ;;
     *'"drain.ticdc.dev/made-with":'*"\"$made_with\""*) [ -z "$remove" ] ;;
     *'"drain.ticdc.dev/made-with":'*) false ;;
-    *'exceeded quota'*) sleep 5 ;; # the number of pods hides what a new one would be: the first new pod shows it
+    # A quota on the number of pods hides the result. The first new pod will show it.
+    *'exceeded quota'*) sleep 5 ;;
     *) [ "$remove" ] ;;
   esac
 }
 
-# From now on the API server adds the sidecar to each new pod, or does not any more: a moment later, and a pod that is only asked for shows when.
+# Makes the API server start or stop adding the sidecar to new pods. The change takes a moment, so
+# this function waits until a dry run shows it.
 set_policy() {
   applied='' before=''
-  live=$(list "$(fields .spec.madeWith '.metadata.labels.drain\.ticdc\.dev/from' .spec.rollout .metadata.name)" \
+  live=$(list "$(fields .spec.madeWith '.metadata.labels.drain\.ticdc\.dev/from' \
+    .spec.rollout .metadata.name)" \
     sidecartemplates --field-selector "metadata.name=$release") || exit 1
   IFS='|' read -r live_text by_release goal _ <<END
 $live
 END
-  [ "$live$remove" ] || [ "$text_source" != release ] || die "The SidecarTemplate of the release was deleted. To create it again: $(how_to_reapply)"
+  [ "$live$remove" ] || [ "$text_source" != release ] ||
+    die "The SidecarTemplate of the release was deleted. To create it again: $(how_to_reapply)"
   case $by_release/$goal in release/Look | release/Remove)
-    [ "$remove" ] || die "The release itself says that no new pod gets a sidecar ($goal). First: $(how_to_set sidecarTemplate.rollout=NewPods)"
+    [ "$remove" ] ||
+      die "The release itself says that no new pod gets a sidecar ($goal). \
+First: $(how_to_set sidecarTemplate.rollout=NewPods)"
     ;;
   esac
   if [ "$remove" ]; then
     case $by_release/$goal in
       /*) kube delete sidecartemplate "$release" --ignore-not-found || exit 1 ;;
       */Remove) ;;
-      *) die "The release itself brings the sidecars. First: $(how_to_set sidecarTemplate.enabled=false)" ;;
+      *) die "The release itself brings the sidecars. \
+First: $(how_to_set sidecarTemplate.enabled=false)" ;;
     esac
-  elif [ "$template_text" ] && [ -z "$by_release" ] && [ "$live_text/$goal" != "$made_with/AllPods" ]; then # AllPods stays in force
+  # The last condition keeps an unchanged SidecarTemplate with the rollout AllPods in force.
+  elif [ "$template_text" ] && [ -z "$by_release" ] &&
+    [ "$live_text/$goal" != "$made_with/AllPods" ]; then
     before=$(document get sidecartemplate "$release" --ignore-not-found \
-      -o 'jsonpath={.metadata.annotations.kubectl\.kubernetes\.io/last-applied-configuration}') || exit 1
+      -o 'jsonpath={.metadata.annotations.kubectl\.kubernetes\.io/last-applied-configuration}') ||
+      exit 1
     apply_template "$template_text" '"rollout": null, "rolloutOnly": null' || exit 1
     applied=1
   fi
   first_pod_to_inject || return 0
-  for pause in 1 1 2 4 8 16 30; do # right after the cluster-wide part came, it takes up to a minute
+  # A newly installed cluster-wide part takes up to a minute to come into force.
+  for pause in 1 1 2 4 8 16 30; do
     ! is_in_force || {
       [ "$refused" ] && break
       return 0
     }
     sleep "$pause"
   done
-  [ -z "$remove" ] || die "No pod is replaced, since the API server still adds sidecars to new ones."
-  case $applied/$live_text/$before in # only what has just been applied is taken back
+  [ -z "$remove" ] ||
+    die "No pod is replaced, since the API server still adds sidecars to new ones."
+  # Take back only what this run has applied.
+  case $applied/$live_text/$before in
     1//*) kube delete sidecartemplate "$release" ;;
     1/*/?*) apply_template "$before" ;;
   esac
   [ -z "$refused" ] || die "No pod is replaced, since a new one would be refused: $refused"
-  die "No pod is replaced, since the API server adds no sidecar to new ones. Is its cluster-wide part there, and of this version? $cluster_part"
+  die "No pod is replaced, since the API server adds no sidecar to new ones. \
+Is its cluster-wide part there, and of this version? $cluster_part"
 }
 
-# One that is not as a new pod would be.
+# True if the pod that was last read differs from what a new pod would be.
 is_old() {
   if [ "$revision" ]; then
     [ "$made_by" = "$set" ] && [ "$its_revision" != "$revision" ]
   elif opts_out; then
     false
   elif [ "$image" ]; then
-    [ "$of" = "$target_name" ] && has_sidecar && ! has_word "$uid" "$renewed" && { [ "$its_image" != "$image" ] || lacks_mark; }
+    [ "$of" = "$target_name" ] && has_sidecar && ! has_word "$uid" "$renewed" &&
+      { [ "$its_image" != "$image" ] || lacks_mark; }
   elif [ "$of" != "$target_name" ] || has_word "$made_by" "$merged"; then
     false
   elif [ "$remove" ]; then
@@ -763,7 +939,8 @@ is_old() {
   fi
 }
 
-# One look at all pods: which old one is the next to go ($next), and what must be waited for before ($waits_for).
+# Reads all pods once. Sets $next to the old pod to replace next, and $waits_for to what must be
+# waited for first.
 look_around() {
   next='' waits_for='' there=0 meant=0 old_ones=0 highest=-1
   find_sets
@@ -774,10 +951,12 @@ look_around() {
     ordinal=${pod##*-}
     case $ordinal in '' | *[!0-9]* | 0?* | ??????????*) ordinal=0 ;; esac
     if [ "$ends" ]; then
-      waits_for=$pod # two at once would be one too many
+      # Wait for a terminating pod, so that two pods are never down at once.
+      waits_for=$pod
     elif is_old; then
       old_ones=$((old_ones + 1))
-      [ "$is_ready" = True ] || ordinal=$((2000000000 - ordinal)) # first, the lowest first: a StatefulSet creates no pod behind it
+      # Unready pods go first, the lowest first: a StatefulSet creates no pod after an unready one.
+      [ "$is_ready" = True ] || ordinal=$((2000000000 - ordinal))
       [ "$ordinal" -lt "$highest" ] || next=$pod highest=$ordinal
     elif [ "$is_ready" != True ]; then
       waits_for=$pod
@@ -790,8 +969,8 @@ END
   [ "$there" -ge "$wanted" ] || waits_for=${waits_for:-missing}
 }
 
-# Replaces what is old, one pod after the other. All is looked at anew each time, since others may make or replace pods, too: so the same command, typed
-# again, goes on where this one has ended.
+# Replaces the old pods one at a time. Each round reads all pods again, because other clients may
+# create or replace pods, too. So repeating an interrupted command continues the rollout.
 replace_old() {
   at_first='' gone='' waited=0 renewed=''
   look_around
@@ -801,7 +980,9 @@ replace_old() {
       wait_a_moment
     else
       [ -z "$gone" ] || say "$gone: $outcome"
-      [ "$left" -gt 0 ] || die "The new pods are as the old ones were: another release or a policy changes them. $plugin check"
+      [ "$left" -gt 0 ] ||
+        die "The new pods are as the old ones were: another release or a policy changes them. \
+$plugin check"
       pod=$next left=$((left - 1)) waited=0 changed=$((changed + 1))
       replace
       gone=$pod outcome='is replaced, and the new pod is Ready'
@@ -813,9 +994,12 @@ replace_old() {
   [ "$changed$revision" != 0 ] || say "All $meant pods are as they should be."
 }
 
+# Pauses between two rounds of replace_old, explains the wait, and gives up if it is too long.
 wait_a_moment() {
-  longest=$((600 + grace)) waited=$((waited + 3)) # seconds, and more: each look costs three calls
-  [ "$waited" -lt "$longest" ] || die "This takes too long: $waits_for. The same command again goes on."
+  # Both are seconds. The real wait is longer, because each round also makes three API calls.
+  longest=$((600 + grace)) waited=$((waited + 3))
+  [ "$waited" -lt "$longest" ] ||
+    die "This takes too long: $waits_for. The same command again goes on."
   why=$(why_no_pod)
   [ "$why" = "$told" ] || say "A new pod cannot be created: $why"
   told=$why
@@ -824,34 +1008,42 @@ wait_a_moment() {
   elif [ "$waits_for" = missing ]; then
     say "There are $there of $wanted pods, and nothing has created the missing one yet."
   else
-    (command=explain target=$waits_for target_name=$waits_for release_option=$release && run_explain)
+    (command=explain target=$waits_for target_name=$waits_for release_option=$release &&
+      run_explain)
   fi
   sleep 3
 }
 
-# Takes $pod away, once it is empty and the API server would take a new one.
+# Deletes $pod once it is empty and the API server would accept a new one. In an upgrade, changes
+# only the image of its sidecar.
 replace() {
   pod_named "$pod" || return 0
   if [ "$image" ]; then
     renew
     return
   fi
-  [ "$made_by" ] || [ "$force" ] || die "$pod stays, since it has no owner that would create a new pod. To delete it all the same: --force"
-  [ -z "$paused" ] || die "$pod stays, since the Cluster $paused is paused, and TiDB Operator would make no new pod: $(unpause)"
-  ask_for_pod "$brings" || [ "$force" ] || die "$pod stays, since a new one would be refused: $answer"
+  [ "$made_by" ] || [ "$force" ] ||
+    die "$pod stays, since it has no owner that would create a new pod. \
+To delete it all the same: --force"
+  [ -z "$paused" ] ||
+    die "$pod stays, since the Cluster $paused is paused, \
+and TiDB Operator would make no new pod: $(unpause)"
+  ask_for_pod "$brings" || [ "$force" ] ||
+    die "$pod stays, since a new one would be refused: $answer"
   drain
-  # This very pod: it may have been replaced meanwhile, and the new one of its name is not drained.
+  # Delete by UID: the pod may have been replaced meanwhile, and its successor is not drained.
   said=$(printf '{"kind":"DeleteOptions","apiVersion":"v1","preconditions":{"uid":"%s"}}' "$uid" |
     kube delete --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod" -f - 2>&1) || case $said in
     *NotFound* | *Conflict*) ;;
     *) die "$pod could not be deleted: $said" ;;
   esac
-  # Its sidecar reports the same. One that had none has only this.
+  # A sidecar reports the drain itself. For a pod without one, the request is the only record.
   ! has_sidecar || kube delete drainrequest "rollout-$pod" --ignore-not-found
 }
 
-# Before the pod is told to stop: then neither its old grace period nor a sidecar that is wrong can leave work behind. A pod without a sidecar
-# is served by that of another one. Where it was not proven to be empty, only --force goes on.
+# Drains $pod before it is told to stop, so that neither its old grace period nor a broken sidecar
+# can leave work behind. A pod without a sidecar is drained by the sidecar of another pod. If the
+# pod is not proven empty, only --force goes on.
 drain() {
   if [ -z "$ticdc_runs" ]; then
     say "$pod: TiCDC does not run in it, there is nothing to drain"
@@ -867,25 +1059,32 @@ spec: {podName: $pod, reason: kubectl ticdc-drain rollout, timeoutSeconds: $grac
 END
   if within 30 is_taken_up; then
     await_end "rollout-$pod"
-    case $said in *', Duplicate: '*) said=${said#*: } && await_end "$(checked name "${said%% *}")" ;; esac # "NAME already drains it"
+    # The message of a Duplicate is "NAME already drains it": wait for the request NAME instead.
+    case $said in
+      *', Duplicate: '*) said=${said#*: } && await_end "$(checked name "${said%% *}")" ;;
+    esac
   elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
     kube delete drainrequest "rollout-$pod"
-    say "$pod: its sidecar hears no request ($kubectl logs $pod -c ticdc-drain), and drains it when it is told to stop"
+    say "$pod: its sidecar hears no request ($kubectl logs $pod -c ticdc-drain), \
+and drains it when it is told to stop"
     return
   elif has_preflight; then
-    said="the controller did not take the request. If its image is wrong: $(how_to_set image.tag=TAG)"
+    said="the controller did not take the request. If its image is wrong: \
+$(how_to_set image.tag=TAG)"
   else
     said="nothing could do it: $(how_to_set preflight.enabled=true)"
   fi
   case $said in
     Drained*) say "$pod: is empty" && return ;;
   esac
-  kube delete drainrequest "rollout-$pod" # or it would be drained at an unexpected time
+  # Withdraw the request, or the pod could be drained at an unexpected time.
+  kube delete drainrequest "rollout-$pod"
   say "$pod: is NOT drained: $said"
   [ "$force" ] || die "To replace it undrained: --force"
 }
 
-await_end() { # DRAINREQUEST: what it $said in the end
+# await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $said.
+await_end() {
   tries=$((grace + 60))
   until has_ended "$1"; do
     tries=$((tries - 1))
@@ -895,56 +1094,77 @@ await_end() { # DRAINREQUEST: what it $said in the end
   done
 }
 has_ended() {
-  said=$(get "$(fields '.status.conditions[?(@.type=="Progressing")].status' .status.tables .status.phase .status.reason '<text>.status.message')" drainrequest "$1")
+  said=$(get "$(fields '.status.conditions[?(@.type=="Progressing")].status' \
+    .status.tables .status.phase .status.reason '<text>.status.message')" drainrequest "$1")
   read_row "$said" goes_on moved phase reason message
   said="$phase, $reason: $(with_options "$message")"
   [ "$goes_on" = False ]
 }
+# True once the DrainRequest for $pod has a phase.
 is_taken_up() { [ "$(get "$(fields .status.phase)" drainrequest "rollout-$pod")" ]; }
 
+# of_preflight JSONPATH...: prints fields of the controller's Deployment.
 of_preflight() { get "$(fields "$@")" deployment "$release-preflight" --ignore-not-found; }
 has_preflight() { [ "$(of_preflight .metadata.name)" ]; }
-# What drains a pod that has no sidecar yet: one of another pod, or the controller.
+# True if a ready sidecar or the controller can drain a pod that has no sidecar yet.
 can_drain() {
   printf '%s\n' "$all_pods" | grep -q '|True|true|' ||
     [ "$(of_preflight .status.readyReplicas)" ]
 }
-# After `helm upgrade` its pod is the old one for a moment, and says nothing about the new image.
+# True once the controller's new pod is ready or has failed, or if there is no controller. Right
+# after `helm upgrade` its pod is still the old one, which says nothing about the new image.
 preflight_has_begun() {
-  facts=$(of_preflight .metadata.generation .status.observedGeneration .spec.replicas .status.replicas .status.updatedReplicas .status.readyReplicas) || exit 1
+  facts=$(of_preflight .metadata.generation .status.observedGeneration .spec.replicas \
+    .status.replicas .status.updatedReplicas .status.readyReplicas) || exit 1
   read_row "$facts" generation observed replicas existing new_ones ready
-  [ "${existing:-$new_ones}" = "$new_ones" ] || ready='' # the pod that is Ready may be the old one
-  [ -z "$facts" ] || { [ "$generation" = "$observed" ] && [ "${replicas:+$new_ones}" = "$replicas" ] && { [ "$ready" ] || (check_preflight >/dev/null && [ "$bad" = 1 ]); }; }
+  # While two pods exist, the one that is Ready may be the old one.
+  [ "${existing:-$new_ones}" = "$new_ones" ] || ready=''
+  [ -z "$facts" ] || {
+    [ "$generation" = "$observed" ] && [ "${replicas:+$new_ones}" = "$replicas" ] &&
+      { [ "$ready" ] || (check_preflight >/dev/null && [ "$bad" = 1 ]); }
+  }
 }
 
 # ---- rollout where the text is merged ----
 
-OWN_STRATEGY=drain.ticdc.dev/update-strategy # annotation of a StatefulSet while we replace its pods: the strategy that it had
+# The annotation that keeps a StatefulSet's own update strategy while its pods are replaced.
+OWN_STRATEGY=drain.ticdc.dev/update-strategy
 
+# of_set JSONPATH...: prints fields of the StatefulSet $set.
 of_set() { get "$(fields "$@")" statefulset "$set"; }
 pod_template_of_set() { document get statefulset "$set" -o 'jsonpath={.spec.template}'; }
 its_hook() { of_set "<text>$TEMPLATE.containers[?(@.name==\"$container\")].lifecycle.preStop"; }
 
+# Reads the StatefulSet $set. $whose says which tool manages it, and is empty if none does.
 look_at_set() {
-  facts=$(of_set '.metadata.ownerReferences[0].kind' '.metadata.labels.kustomize\.toolkit\.fluxcd\.io/name' \
+  facts=$(of_set '.metadata.ownerReferences[0].kind' \
+    '.metadata.labels.kustomize\.toolkit\.fluxcd\.io/name' \
     '.metadata.annotations.argocd\.argoproj\.io/tracking-id' "$HELM_RELEASE" \
-    '<text>.metadata.annotations.drain\.ticdc\.dev/update-strategy' $TEMPLATE.serviceAccountName "<number>$TEMPLATE.terminationGracePeriodSeconds" \
-    "<names>$TEMPLATE.initContainers[*].name" "<names>$TEMPLATE.containers[*].name" "<names>$TEMPLATE.volumes[*].name") || exit 1
-  IFS='|' read -r maker flux argo helm own_strategy its_account its_grace inits containers volumes _ <<END
+    '<text>.metadata.annotations.drain\.ticdc\.dev/update-strategy' \
+    $TEMPLATE.serviceAccountName "<number>$TEMPLATE.terminationGracePeriodSeconds" \
+    "<names>$TEMPLATE.initContainers[*].name" "<names>$TEMPLATE.containers[*].name" \
+    "<names>$TEMPLATE.volumes[*].name") || exit 1
+  IFS='|' read -r maker flux argo helm own_strategy its_account its_grace \
+    inits containers volumes _ <<END
 $facts
 END
   whose=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
-  owners_way="put the text into the owner's own files first, with updateStrategy OnDelete, and then $plugin rollout $set. The text: \
+  owners_way="put the text into the owner's own files first, with updateStrategy OnDelete, \
+and then $plugin rollout $set. The text: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'"
-  [ -z "$remove$unmerge" ] || owners_way="take the text out of the owner's own files first, with updateStrategy OnDelete, and then \
+  [ -z "$remove$unmerge" ] ||
+    owners_way="take the text out of the owner's own files first, \
+with updateStrategy OnDelete, and then \
 $plugin rollout $set${remove:+ --remove}${unmerge:+ --unmerge}"
 }
 
 set_strategy() {
-  kube patch statefulset "$set" --type=json -p "[{\"op\":\"replace\",\"path\":\"/spec/updateStrategy\",\"value\":$1}]" || exit 1
+  kube patch statefulset "$set" --type=json \
+    -p "[{\"op\":\"replace\",\"path\":\"/spec/updateStrategy\",\"value\":$1}]" || exit 1
 }
 
-# From here on the StatefulSet replaces no pod by itself, and makes each deleted one anew from its new template.
+# Switches $set to OnDelete, and saves its own strategy. From here on it replaces no pod by itself,
+# and recreates each deleted pod from its new template.
 take_over() {
   own_strategy=${own_strategy:-$(of_set '<text>.spec.updateStrategy')}
   kube annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" || exit 1
@@ -952,16 +1172,21 @@ take_over() {
   set_strategy '{"type":"OnDelete"}'
 }
 
+# Undoes take_over: $set gets its own update strategy back.
 give_back() {
   set_strategy "$own_strategy"
   kube annotate statefulset "$set" "$OWN_STRATEGY-" || exit 1
   trap - EXIT
 }
 
-# The account that the pods get back, if they had the release's own.
+# Prints the part of a patch that gives the pods the default account, if they had the release's.
 old_account() {
-  kind=$(get "$(fields .kind '.metadata.labels.app\.kubernetes\.io/name')" serviceaccount "${its_account:-default}" --ignore-not-found) || exit 1
-  case $kind in '' | *'|ticdc-drain') say ', serviceAccountName: default, serviceAccount: default' ;; esac # the release's own, or already gone
+  kind=$(get "$(fields .kind '.metadata.labels.app\.kubernetes\.io/name')" \
+    serviceaccount "${its_account:-default}" --ignore-not-found) || exit 1
+  # The account is the release's own, or is already gone.
+  case $kind in
+    '' | *'|ticdc-drain') say ', serviceAccountName: default, serviceAccount: default' ;;
+  esac
 }
 
 # A failed probe kills its container with the pod's grace period, which the merge raises for the
@@ -975,18 +1200,25 @@ keep_grace_period_of_probes() {
       {{end}}{{end}}
     {{end}}{{end}}{{end}}{{end}}' get statefulset "$set") || exit 1
   period=${its_grace:-30}
-  [ "$period" != 0 ] || period=1 # the least that a probe takes
+  # A probe's grace period must be at least one second.
+  [ "$period" != 0 ] || period=1
   for probe in $probes; do
     read_row "$probe" list its_container kind
-    kube patch statefulset "$set" -p "spec: {template: {spec: {$list: [{name: '$its_container', $kind: {terminationGracePeriodSeconds: $period}}]}}}" || exit 1
+    kube patch statefulset "$set" \
+      -p "spec: {template: {spec: {$list: [{name: '$its_container', \
+$kind: {terminationGracePeriodSeconds: $period}}]}}}" || exit 1
   done
 }
 
-roll_merged() { # $set
+# Merges the sidecar into the StatefulSet $set, or takes it out, and replaces the pods.
+roll_merged() {
   look_at_set
   template=$merge
-  [ -z "$remove$unmerge" ] || template="spec: {template: {spec: {$(without_sidecar)$(old_account)}}}"
-  new_template=$(document patch statefulset "$set" --dry-run=server -p "$template" -o jsonpath='{.spec.template}') || exit 1 # before anything is changed
+  [ -z "$remove$unmerge" ] ||
+    template="spec: {template: {spec: {$(without_sidecar)$(old_account)}}}"
+  # A dry run comes first, so that a refusal leaves everything unchanged.
+  new_template=$(document patch statefulset "$set" --dry-run=server -p "$template" \
+    -o jsonpath='{.spec.template}') || exit 1
   if [ "$whose" ]; then
     # With the text and OnDelete in the owner's files, only the pods are left to do.
     [ "$new_template/$(of_set .spec.updateStrategy.type)" = "$(pod_template_of_set)/OnDelete" ] ||
@@ -1002,21 +1234,29 @@ roll_merged() { # $set
 }
 replace_old_of_set() {
   within 60 is_observed || die "The StatefulSet controller does not look at $set."
-  revision=$(of_set .status.updateRevision) && [ "$revision" ] || die "$set does not say which revision is new."
+  revision=$(of_set .status.updateRevision) && [ "$revision" ] ||
+    die "$set does not say which revision is new."
   replace_old
   revision=''
 }
-is_observed() { versions=$(of_set .metadata.generation .status.observedGeneration) && [ "${versions%|*}" = "${versions#*|}" ]; }
+# True once the StatefulSet controller has seen the latest change to $set.
+is_observed() {
+  versions=$(of_set .metadata.generation .status.observedGeneration) &&
+    [ "${versions%|*}" = "${versions#*|}" ]
+}
 
-# What changes pods begins with this.
+# The first steps of each command that changes pods.
 begin() {
   old_look
   trap 'say "Interrupted: the same command again goes on." >&2; exit 130' INT TERM
-  [ "$remove" ] || [ "$template_text$merge" ] || die "The release $release has no text any more: helm install $helm_release $chart$helm_options"
+  [ "$remove" ] || [ "$template_text$merge" ] ||
+    die "The release $release has no text any more: \
+helm install $helm_release $chart$helm_options"
   for_each_pod "$(pods_where "$(targeted_pods)" pod_is_left_alone)" report_opt_out
 }
-# The annotation does not apply to a sidecar that is merged into a StatefulSet.
+# True if the pod's opt-out annotation applies. It does not apply to a merged sidecar.
 pod_is_left_alone() { pod_opts_out && { ! pod_has_sidecar || [ "$pod_made_with" ]; }; }
+# Exits if a check has failed, unless --force is given.
 must_be_well() { [ "$bad" = 0 ] || [ "$force" ] || die "Fix that first, or go on with --force"; }
 
 old_rollout() {
@@ -1032,15 +1272,23 @@ old_rollout() {
     check_preflight
     must_be_well
     if ! can_drain && [ -z "$force" ] && [ "$example" ]; then
-      has_preflight || die "No sidecar runs that could drain the pods: $(how_to_set preflight.enabled=true)"
+      has_preflight ||
+        die "No sidecar runs that could drain the pods: $(how_to_set preflight.enabled=true)"
       say "Waiting for the controller, which drains the others"
       within 60 can_drain || die "It is not ready: $kubectl logs deployment/$release-preflight"
     fi
   fi
   todo=$merged
   [ -z "$remove" ] || [ -z "$policies" ] || must_be_all
-  if [ "$policies" ]; then set_policy; elif [ "$unmerge" ]; then die "The API server adds no sidecars here: $cluster_part"; elif [ -z "$remove" ]; then todo=$sets; fi
-  [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $todo)" ] || say "This cluster does not add sidecars to new pods, or you may not read \
+  if [ "$policies" ]; then
+    set_policy
+  elif [ "$unmerge" ]; then
+    die "The API server adds no sidecars here: $cluster_part"
+  elif [ -z "$remove" ]; then
+    todo=$sets
+  fi
+  [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $todo)" ] ||
+    say "This cluster does not add sidecars to new pods, or you may not read \
 SidecarTemplates. So the sidecar is merged into the StatefulSet$todo."
   for set in $todo; do
     [ "$remove$unmerge" ] || brings=$(addition)
@@ -1051,21 +1299,24 @@ SidecarTemplates. So the sidecar is merged into the StatefulSet$todo."
   [ -z "$remove" ] || are_removed
 }
 
-# The API server adds sidecars to all pods of a release, or to none.
+# Refuses to remove only some sidecars: the API server adds them to all pods of a release, or none.
 must_be_all() {
   while each_pod; do
     ! has_sidecar || [ "$of" = "$target_name" ] || has_word "$made_by" "$merged" ||
-      die "$pod would lose its sidecar, too, since the release $release is for both. To take out all: $plugin rollout --remove"
+      die "$pod would lose its sidecar, too, since the release $release is for both. \
+To take out all: $plugin rollout --remove"
   done <<END
 $all_pods
 END
 }
 
+# Verifies that no targeted pod has a sidecar any more, and reports the result.
 are_removed() {
   lines=$(list_pods -l "$selector") || exit 1
   others=''
   while each_pod; do
-    ! has_sidecar || [ "$of" != "$target_name" ] || opts_out || die "$pod still has its sidecar, and it is not known from where: $plugin check"
+    ! has_sidecar || [ "$of" != "$target_name" ] || opts_out ||
+      die "$pod still has its sidecar, and it is not known from where: $plugin check"
     ! has_sidecar || others="$others $pod"
   done <<END
 $lines
@@ -1079,11 +1330,14 @@ END
 
 # ---- upgrade ----
 
-# Brings the release's image into the running pods: a container whose image changes restarts alone. Whatever else its text has waits for a rollout. The
-# text of the API server comes last: until then it tells which pods differ from the new one by their image alone.
+# Puts the release's image into the running pods: a container whose image changes restarts alone.
+# Other changes wait for a rollout. The SidecarTemplate is updated last, because until then it shows
+# which pods differ from a new one by their image alone.
 old_upgrade() {
   begin
-  within 60 preflight_has_begun || die "The controller has not started with the new image: $kubectl describe deployment $release-preflight"
+  within 60 preflight_has_begun ||
+    die "The controller has not started with the new image: \
+$kubectl describe deployment $release-preflight"
   check_preflight
   must_be_well
   image=$new_image
@@ -1096,51 +1350,68 @@ old_upgrade() {
       lines_not_in "$is" "$will_be" | sed 's/^/new: /'
       lines_not_in "$will_be" "$is" | sed 's/^/no more: /'
     )
-    [ -z "$more" ] || printf '%s\n' "Only a rollout, which replaces the pods, will bring this: $plugin rollout" "$more"
+    [ -z "$more" ] ||
+      printf '%s\n' "Only a rollout, which replaces the pods, will bring this: $plugin rollout" \
+        "$more"
   fi
   for set in $merged; do upgrade_set; done
   replace_old
   [ -z "$live_text" ] || set_policy
 }
-# Of a SidecarTemplate: a line for each field that a running pod cannot get.
+# A query that prints a line for each field of a SidecarTemplate that a running pod cannot get.
 BUT_FOR_IMAGE='go-template=
 {{range $key, $is := .spec}}{{if and (ne $key "madeWith") (ne $key "sidecar")}}<text>{{$key}}: {{$is}}<end>{{end}}{{end}}
 {{range $key, $is := .spec.sidecar}}{{if ne $key "image"}}<text>sidecar.{{$key}}: {{$is}}<end>{{end}}{{end}}'
 
 # lines_not_in KNOWN LINES: prints those of LINES that KNOWN lacks. No <text> is a lone |.
 lines_not_in() {
-  printf '%s\n' "$1" '|' "$2" | awk '$0 == "|" { past = 1; next } !past { known[$0] } past && $0 != "" && !($0 in known)'
+  printf '%s\n' "$1" '|' "$2" |
+    awk '$0 == "|" { past = 1; next } !past { known[$0] } past && $0 != "" && !($0 in known)'
 }
 
-# A StatefulSet with the sidecar in its template gets the image there, and its pods are marked as made from that: so it replaces none.
+# Sets the image in the template of $set, which has a merged sidecar. Its pods are then labelled
+# with the new revision, so that the StatefulSet replaces none of them.
 upgrade_set() {
   look_at_set
-  [ -z "$whose" ] || die "$set stays as it is, since $whose, and would undo or refuse the change: $owners_way"
-  [ "$own_strategy" ] || [ "$(of_set .status.currentRevision)" = "$(of_set .status.updateRevision)" ] || die "$set is being rolled out. Wait for that first."
+  [ -z "$whose" ] ||
+    die "$set stays as it is, since $whose, and would undo or refuse the change: $owners_way"
+  [ "$own_strategy" ] ||
+    [ "$(of_set .status.currentRevision)" = "$(of_set .status.updateRevision)" ] ||
+    die "$set is being rolled out. Wait for that first."
   take_over
   kube patch statefulset "$set" -p "spec: {template: {spec: {$(with_image)}}}" || exit 1
   replace_old_of_set
   give_back
 }
+# Prints the part of a pod spec that sets the sidecar's image to $image.
 with_image() {
   where=containers
   ! has_word ticdc-drain "$inits" || where=initContainers
   say "$where: [{name: ticdc-drain, image: '$image'}]"
 }
 
-renew() { # $pod
-  within "$grace" is_left_alone || die "$pod is being drained by a DrainRequest. The same command again goes on."
+# Gives the sidecar of $pod the new image, waits for its restart, and marks the pod as new.
+renew() {
+  within "$grace" is_left_alone ||
+    die "$pod is being drained by a DrainRequest. The same command again goes on."
   started=$sidecar_runs before=$its_image
   [ "$before" = "$image" ] || kube patch pod "$pod" -p "$(
     without_image_hash
     say "spec: {$(with_image)}"
   )" || exit 1
   pod_named "$pod"
-  # A policy may write another name into it, of a mirror for example: then the pod had this image before.
-  if [ "$its_image" = "$before" ]; then started=''; else say "$pod: its sidecar gets the image $image"; fi
-  within 120 has_restarted || die "$pod: its new sidecar does not start${sidecar_waits:+ ($sidecar_waits)}. TiCDC runs. $plugin explain $pod"
+  # A policy may rewrite the image's name, for example to a mirror. If the name is then unchanged,
+  # the pod already had this image.
+  if [ "$its_image" = "$before" ]; then
+    started=''
+  else
+    say "$pod: its sidecar gets the image $image"
+  fi
+  within 120 has_restarted ||
+    die "$pod: its new sidecar does not start${sidecar_waits:+ ($sidecar_waits)}. \
+TiCDC runs. $plugin explain $pod"
   renewed="$renewed $uid"
-  # Only now is it as a new pod would be.
+  # Mark the pod only now that it equals a new pod.
   marks=''
   [ -z "$revision" ] || marks="labels: {controller-revision-hash: $revision}"
   ! lacks_mark || marks="annotations: {drain.ticdc.dev/made-with: $made_with}"
@@ -1153,9 +1424,15 @@ without_image_hash() {
     say "metadata: {annotations: {drain.ticdc.dev/made-with: '${its_text%.*}.unknown'}}"
   fi
 }
-# It differs from the new text by its image alone.
-lacks_mark() { [ -z "$more" ] && [ "$its_text" ] && [ "$its_text" = "$live_text" ] && [ "$its_text" != "$made_with" ]; }
-is_left_alone() { drains=$(its_drains "$pod") && ! say "$drains" | grep -q -e '|Pending|' -e '|Draining|'; }
+# True if the pod differs from the new text by its image alone, and is not yet marked as new.
+lacks_mark() {
+  [ -z "$more" ] && [ "$its_text" ] && [ "$its_text" = "$live_text" ] &&
+    [ "$its_text" != "$made_with" ]
+}
+# True if no DrainRequest for $pod is pending or draining.
+is_left_alone() {
+  drains=$(its_drains "$pod") && ! say "$drains" | grep -q -e '|Pending|' -e '|Draining|'
+}
 has_restarted() { pod_named "$pod" && [ "$sidecar_runs" ] && [ "$sidecar_runs" != "$started" ]; }
 
 revision='' image='' changed=0 renewed=''
