@@ -1,5 +1,6 @@
-/* Calls the gate with the same retries and timeouts as the curl in TiCDC's hook
- * (manifests/statefulset.yaml). Only a complete response ends the wait. */
+/* Calls the sidecar's endpoint /stop/sidecar, with the same retries and timeouts as the curl
+ * command in TiCDC's preStop hook (manifests/statefulset.yaml). Only a complete response counts as
+ * success. */
 #include "hook.h"
 
 #include <curl/curl.h>

@@ -3,8 +3,8 @@
 #ifndef HOOK_H
 #define HOOK_H
 
-/* Waits until the gate releases the hook, and returns the exit status. Gives up after 60 failed
- * tries. */
+/* Sends the hook's request to the sidecar's HTTP server on this local port, and waits until the
+ * sidecar allows the container to stop. Returns the exit status. Gives up after 60 failed tries. */
 int wait_at_gate(const char *port);
 
 #endif

@@ -1,11 +1,13 @@
-/* The supervisor is the container's first process. It restarts the daemon when that dies or hangs,
- * because the kubelet restarts no container of a terminating pod, and that is when it is needed. */
+/* The supervisor is the container's first process. It restarts the daemon if the daemon dies or
+ * hangs. The kubelet cannot be relied on for that: it restarts no container of a terminating pod,
+ * which is exactly when the sidecar is needed. */
 #ifndef SUPERVISE_H
 #define SUPERVISE_H
 
 #include "daemon/daemon.h"
 
-/* Runs a role, and returns its exit status. The role must keep shared->heartbeats growing. */
+/* Runs a role (sidecar, controller or webhook), and returns its exit status. The role must keep
+ * incrementing shared->heartbeats, or the supervisor kills it as hung. */
 typedef int (*role_fn)(const struct td_config *options, struct td_shared_state *shared);
 
 /* Runs the role in a child process, again and again. Returns the last child's exit status after

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The first wait also lets the watch show the action's effect. */
+/* The backoff between actions. The first wait follows a successful action, too, so that the watch
+ * can show the action's effect. */
 #define WAIT_FIRST_MS 1000
 #define WAIT_MAX_MS 10000
 
@@ -103,7 +104,8 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	actions->repeats = is_repeat ? actions->repeats + 1 : 1;
 	(void)td_strlcpy_utf8(actions->pod_name, sizeof(actions->pod_name), plan->pod->name);
 	(void)td_strlcpy_utf8(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
-	/* The ledger is updated now, because the response may get lost. */
+	/* The action is recorded before its request is sent, because the request may succeed
+	 * although its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
 	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);

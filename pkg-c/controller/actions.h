@@ -6,7 +6,8 @@
 
 #include "controller/observe.h"
 
-/* To initialize it, set its first two members and zero the others. */
+/* Sends the rollout's actions, one at a time. To initialize the struct, set queue and observer, and
+ * zero the other members. */
 struct td_actions {
 	struct td_queue *queue;
 	/* Each action and its result are entered into the observer's ledger and history. */

@@ -8,7 +8,8 @@
 
 #include <string.h>
 
-/* A SidecarTemplate that is deleted and created again is back within this time. */
+/* A missing SidecarTemplate is reported only after this time. So deleting the template and creating
+ * it again raises no alarm. */
 #define TEMPLATE_ABSENT_MS 30000
 #define SEARCH_PERIOD_MS 60000
 

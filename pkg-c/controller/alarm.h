@@ -7,34 +7,39 @@
 #include "controller/events.h"
 #include "controller/snapshot.h"
 
-/* To initialize it, set its first four members and zero the others. */
+/* Tracks whether new pods would get a sidecar. To initialize the struct, set its first four members
+ * and zero the others. */
 struct td_alarm {
 	struct td_queue *queue;
 	struct td_event_recorder *events;
 	const struct td_informer *templates;
 	const char *template_name;
 
-	/* The condition, and the generation that it describes. */
+	/* The condition NewPodsProtected, and the generation of the SidecarTemplate that it
+	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* Why the protection is lost, or NULL if it is not. After a new generation of the
-	 * SidecarTemplate, this keeps its value until that generation has been assessed. */
+	/* Why new pods would get no sidecar, or NULL if no such loss is known. After the
+	 * SidecarTemplate has changed, the old value stays until the new generation has been
+	 * assessed. */
 	const char *reason;
 
 	struct td_streak template_absent;
 	/* The mode of the SidecarTemplate, also after it was deleted. */
 	enum td_rollout_mode last_mode;
 
-	/* An upgrade that deletes the SidecarTemplate may reset the selector, too. So if no pod
-	 * matches, the namespace is searched for this release's sidecars. */
+	/* The number of pods that would lose this release's sidecar, from a LIST of the whole
+	 * namespace. That LIST is sent only if no pod matches the selector, because an upgrade that
+	 * deletes the SidecarTemplate may reset the selector, too. */
 	size_t stray_sidecars;
 	size_t strays_so_far;
 	struct td_queue_call call;
 	int64_t search_ms;
 };
 
-/* Updates the condition, and records an Event for a new loss. template and snapshot are both NULL
- * if the SidecarTemplate does not exist. */
+/* Updates the condition NewPodsProtected, and records the Event ProtectionLost when it becomes
+ * False or its reason for being False changes. template and snapshot are both NULL if the
+ * SidecarTemplate does not exist. */
 void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,
 		     const struct td_snapshot *snapshot, struct td_clock *clock);
 

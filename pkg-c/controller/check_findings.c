@@ -3,7 +3,8 @@
 
 #include "base/json.h"
 
-/* A policy or a webhook learns of a new spec a moment later than the controller. */
+/* The time that an admission policy or the webhook may need to see a changed SidecarTemplate. Until
+ * then, a dry run with the wrong sidecar is repeated and not reported. */
 #define PROPAGATION_MS 10000
 
 void td_checks_evaluate_owners(struct td_prechecks *prechecks)
@@ -47,7 +48,8 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 	};
 }
 
-/* Records whether these checks are refused. A refused check is repeated sooner. */
+/* Records for the checks from first to last whether their condition is False. A check with a False
+ * condition is repeated sooner. */
 static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, enum td_check last,
 			   bool is_refused, int64_t now_ms)
 {
@@ -55,9 +57,10 @@ static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, 
 		td_streak_update(&prechecks->checks[id].result.refusals, is_refused, now_ms);
 }
 
-/* True if this rejection counts only once a later dry run repeats it. Just after a change of the
- * spec, admission may still use the old spec. And if an unrelated rejection ends between the dry
- * runs with and without the sidecar, the sidecar wrongly looks like the cause. */
+/* True if a False PodAdmitted counts only once a later dry run repeats it. There are two cases.
+ * Just after a change of the spec, admission may still use the old spec. And the sidecar can
+ * wrongly look like the cause of a rejection: an unrelated rejection may end between the dry run
+ * with the sidecar and the dry run without it. */
 static bool needs_confirmation(const struct td_prechecks *prechecks,
 			       const struct td_condition *admitted)
 {

@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-/* Longer than any webhook's timeout, so that the API server's error names the webhook. */
+/* The timeout of dry runs and lists. It is longer than any webhook's timeout, so that the API
+ * server fails first, with an error that names the slow webhook. */
 #define DRY_RUN_TIMEOUT_MS 35000
 
 static const struct td_kube_resource services = {"", "v1", "services"};
@@ -79,8 +80,9 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* The operator's Cluster and the pods' owners show a pause or a change of scale. So the
-	 * rollout does not go on without them after a merely transient error. */
+	/* TiDB Operator's Cluster shows whether the operator is paused, and the pods' owners show a
+	 * change of scale. The rollout goes on without these objects if reading them is denied, but
+	 * waits for them after a transient error. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
@@ -93,8 +95,8 @@ static bool is_definite(const struct check *check, const struct td_error *err)
 				    check->id == TD_CHECK_SERVICE || check->id == TD_CHECK_QUOTAS;
 	bool was_never_allowed = err->http_status == 403 && !check->answer.kept;
 
-	/* A 404 means that the pod is gone, which the watch will report. The eviction was not
-	 * denied. */
+	/* A 404 for the eviction's dry run does not mean that the eviction is denied. The pod is
+	 * gone, and the watch will report that. */
 	if (check->id == TD_CHECK_EVICTION && err->http_status == 404)
 		return false;
 	if (needs_optional_right && was_never_allowed && check->api_server_works)
@@ -199,7 +201,8 @@ static void get(struct check *check, const struct td_kube_resource *resource, co
 		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
 }
 
-/* Takes the reference to the pod. Sends nothing if the pod is NULL. */
+/* Sends a dry run that creates the pod, and takes ownership of `pod`. Sends nothing if `pod` is
+ * NULL. */
 static void dry_run_pod(struct check *check, json_t *pod)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,
@@ -226,7 +229,8 @@ static void dry_run_eviction(struct check *check)
 	td_queue_send(prechecks->queue, &check->call, &request, on_response, check);
 }
 
-/* Lists with the sidecars' token. A missing token is stored as the answer TD_ERR_INVALID. */
+/* Tests the sidecars' token by listing DrainRequests with it. If the token is missing, sends
+ * nothing and stores TD_ERR_INVALID as the check's result. */
 static void try_token(struct check *check)
 {
 	static const char *const query[] = {"limit", "1", NULL};
@@ -266,7 +270,8 @@ static void send_request(struct check *check)
 		list(check, &td_workload_resources[kind_of(check->id)], NULL, on_workload);
 		break;
 	case TD_CHECK_NAMESPACE:
-		/* A drained pod must not wait for this list, which can be long. */
+		/* The LIST of all pods in the namespace can be slow. It is skipped while a drained
+		 * pod waits for its eviction. */
 		if (!prechecks->pod_is_drained)
 			list(check, &td_pods, NULL, on_any_pod);
 		break;
@@ -321,8 +326,9 @@ void td_check_start(struct check *check, struct td_clock *clock)
 	if (td_queue_is_busy(&check->call))
 		return;
 	if (!answers_locally) {
-		/* A skipped search of the namespace must not end the alarm that the last search
-		 * raised. */
+		/* The check was skipped. Keep the last count of pods that have the sidecar but do
+		 * not match the selector. Otherwise skipping the LIST would clear the warning about
+		 * those pods. */
 		check->incoming.stray_pods = check->answer.stray_pods;
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =

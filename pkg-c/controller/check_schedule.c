@@ -1,5 +1,6 @@
-/* The periods of the checks, which set the controller's load on the API server. In Complete they
- * add up to at most 30 requests in 10 minutes, 16 of them for the dry run and the owners. */
+/* Defines how often each check is repeated, and so the controller's load on the API server. When
+ * the rollout is Complete, the checks send at most 30 requests in 10 minutes. 16 of those are dry
+ * runs of a pod and lists of the pods' owners. */
 #include "controller/check_schedule.h"
 
 #include "controller/conditions.h"
@@ -9,7 +10,8 @@
 #define RARELY_S 900
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 10000
-/* Before an action, checks are repeated a little before they stop being fresh. */
+/* While an action is pending, the checks that it needs are repeated at this period. That is a
+ * little less than the age at which they stop being fresh (TD_FRESH_CHECK_MS). */
 #define ACTING_PERIOD_MS 4000
 /* A result stays valid for this long after its check is due, while the next request runs. */
 #define GRACE_MS 15000
@@ -20,7 +22,8 @@
 #define URGENT_PATIENCE_MS 3000
 
 struct row {
-	/* The period in seconds, for each pace. */
+	/* How often the check is repeated, in seconds, while the rollout is idle, waits, or drains
+	 * a pod (enum td_pace). */
 	int idle_s;
 	int waiting_s;
 	int draining_s;
@@ -39,7 +42,8 @@ static const struct row rows[TD_CHECK_COUNT] = {
 	[TD_CHECK_EVICTION] = {360, 30, 5, true},
 	[TD_CHECK_CLUSTER] = {RARELY_S, 20, 10, true},
 	[TD_CHECK_SERVICE] = {360, 60, 60, false},
-	/* Lost protection must be reported within 2 minutes, and a dry run can take 30 s. */
+	/* If new pods stop getting the sidecar, the controller must report that within 2 minutes.
+	 * The idle period leaves time for the dry run, which can take 30 s. */
 	[TD_CHECK_ADMISSION] = {80, 30, 10, true},
 	[TD_CHECK_QUOTAS] = {360, 30, 10, true},
 	[TD_CHECK_CONTROL] = {RARELY_S, 30, 10, true},

@@ -29,13 +29,13 @@ enum td_check {
 
 enum td_result_kind {
 	TD_RESULT_NONE,
-	/* The check does not apply, for example without a Service. That holds until its key
-	   changes. */
+	/* The check does not apply, for example because the pods have no Service. This result does
+	 * not expire, and holds until the check's inputs change. */
 	TD_RESULT_SKIPPED,
 	TD_RESULT_ANSWERED,
 };
 
-/* Starts zeroed. */
+/* The state of one check's latest result. The struct starts zeroed. */
 struct td_check_result {
 	enum td_result_kind kind;
 	uint64_t key;
@@ -59,7 +59,8 @@ struct td_check_demand {
 	unsigned owner_kinds;
 };
 
-/* When to retry a request that failed at last_ms. The wait grows with the streak. */
+/* Returns when to retry a request that last failed at last_ms. The wait is as long as the failures
+ * have lasted so far, but between 1 s and 10 s. */
 int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms);
 
 bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms);
@@ -67,7 +68,8 @@ bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64
 /* True if the check must be fresh before an action. */
 bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
 
-/* When the check's next request is due. Updates expires_ms for this demand. */
+/* Returns when the check's next request is due. Also updates result->expires_ms, which depends on
+ * how often the check is currently repeated. */
 int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand);
 

@@ -38,7 +38,9 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* A peer that is always slow must not keep every result from being fresh. */
+	/* A response counts as observed at latest_ms if it arrives later. The limit includes the
+	 * previous latency. Otherwise no result from a server that is always slow would ever count
+	 * as fresh. */
 	int64_t latest_ms = sent_ms + USUAL_LATENCY_MS + time->latency_ms;
 
 	time->sent_ms = sent_ms;

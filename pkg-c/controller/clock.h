@@ -9,24 +9,29 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A time before all real times, with enough room for additions and subtractions. */
+/* A time far in the past, for an event that has never happened or a deadline that is already due.
+ * Adding or subtracting a real time does not overflow. */
 #define TD_NEVER_MS (INT64_MIN / 4)
 
 struct td_clock {
-	/* Monotonic, like every time in the controller without "wall" in its name. */
+	/* The current monotonic time. Every time in the controller is monotonic unless its name
+	 * contains "wall". */
 	int64_t now_ms;
 	int64_t wall_ms;
-	/* The earliest future deadline that was tested. INT64_MAX: none. */
+	/* When the next reconcile must run: the earliest future deadline that this reconcile has
+	 * tested. INT64_MAX if there is none. */
 	int64_t wake_ms;
 };
 
-/* True if at_ms has come. Otherwise lowers wake_ms to it. */
+/* True if the time at_ms has been reached. Otherwise schedules a reconcile for at_ms at the latest,
+ * by lowering clock->wake_ms. */
 bool td_clock_reached_or_wake(struct td_clock *clock, int64_t at_ms);
 
 /* The wait after this many failures: first_ms after the first, then doubled up to max_ms. */
 int64_t td_backoff_ms(unsigned failures, int64_t first_ms, int64_t max_ms);
 
-/* Since when something has held without interruption. Starts zeroed. */
+/* A "streak" records since when a condition has been true without interruption. The struct starts
+ * zeroed. */
 struct td_streak {
 	bool is_running;
 	int64_t since_ms;
@@ -34,7 +39,8 @@ struct td_streak {
 
 void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms);
 
-/* True if the streak has run for span_ms. If it runs and has not, lowers the clock's wake_ms. */
+/* True if the streak's condition has been true for span_ms without interruption. If it has been
+ * true for less time, schedules a reconcile for the end of span_ms. */
 bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 			     struct td_clock *clock);
 
@@ -46,11 +52,13 @@ struct td_query_time {
 	int64_t latency_ms;
 };
 
-/* Records the response to a request that was sent at sent_ms. Its age counts from its arrival.
- * An unusually late response counts as older, because this process may have been frozen. */
+/* Records the response to a request that was sent at sent_ms. Its age counts from its arrival. An
+ * unusually late response counts as older, because it may have waited unread while this process was
+ * frozen. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
-/* Combines the values that a result depends on into one key. Start with any key. */
+/* Mixes a value into a hash (the "key"), and returns the new hash. The first key can be any number.
+ * A cached result stores the hash of its inputs, to detect when they change. */
 uint64_t td_key_add(uint64_t key, uint64_t value);
 uint64_t td_key_add_text(uint64_t key, const char *text);
 

@@ -1,5 +1,6 @@
-/* One section for each condition. A message that is False ends with its cure, which cure.h
- * keeps free of text from objects. */
+/* Computes the SidecarTemplate's conditions, in one section for each. If a condition is False, its
+ * message ends with a suggested fix. The functions of cure.h keep unsafe text from Kubernetes
+ * objects out of that fix. */
 #include "controller/conditions.h"
 
 #include "base/buf.h"
@@ -14,7 +15,8 @@
 
 /* ---- errors ---- */
 
-/* The API server tells these errors apart only in their texts. */
+/* True if the error's message contains the text. Some errors of the API server have the same HTTP
+ * status, and differ only in their messages. */
 static bool mentions(const struct td_error *err, const char *text)
 {
 	return strstr(err->text, text) != NULL;
@@ -42,7 +44,8 @@ bool td_error_is_transient(const struct td_error *err)
 	return status >= 500 || status == 408 || status == 409 || status == 429;
 }
 
-/* True for RBAC's 403, which says nothing about the pod. */
+/* True if RBAC has denied the controller's request. That 403 does not show whether the pod would be
+ * admitted. */
 static bool lacks_permission(const struct td_error *err)
 {
 	return err->http_status == 403 && mentions(err, " cannot ") &&
@@ -170,7 +173,7 @@ static const json_t *find_exceeded_quota(const struct td_dry_run *dry_run, const
 	return NULL;
 }
 
-/* The request with the sidecar that admission would add. */
+/* Returns a copy of the dry run's pod, with the sidecar that admission would add. */
 static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 {
 	json_t *pod = json_deep_copy(dry_run->request);
@@ -181,7 +184,9 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	return pod;
 }
 
-/* Judges a dry run that has hit a quota with room after the eviction. The other quotas decide. */
+/* Computes PodAdmitted after the dry run has exceeded a quota that will have room once the old pod
+ * is evicted. The API server names only one quota in its error, so the other quotas are checked
+ * here. */
 static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	json_t *pod = injected_pod_new(dry_run);
@@ -205,7 +210,8 @@ static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *
 	json_decref(pod);
 }
 
-/* A LimitRange says "minimum memory usage per Container is 128Mi, but request is 32Mi". */
+/* Suggests resources for the sidecar if a LimitRange has rejected the pod. That error reads
+ * "minimum memory usage per Container is 128Mi, but request is 32Mi". */
 static void suggest_resources(struct td_condition *condition, const struct td_error *err)
 {
 	const char *text = strstr(err->text, "minimum ");
@@ -253,8 +259,9 @@ static bool has_default_label(const json_t *pod)
 	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
 }
 
-/* False if the podSelector has another value for the default label: with the label overwritten, the
- * SidecarTemplate would not select the control pod. */
+/* True if a second dry run can test whether the pod gets a sidecar with the webhook's default
+ * label. The pod must not have that label already. And the podSelector must not use the label's
+ * key, or the SidecarTemplate would no longer select the changed pod. */
 static bool can_try_default_label(const struct td_dry_run *dry_run)
 {
 	return !has_default_label(dry_run->request) &&
@@ -299,7 +306,8 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }
 
-/* PodAdmitted is False if the old pod has not opted out, because replacing it would be in vain. */
+/* Computes PodAdmitted for a new pod that would opt out of the sidecar. The status is False if the
+ * old pod has not opted out, because replacing that pod would not give it the sidecar. */
 static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
@@ -329,7 +337,9 @@ static void describe_admitted(struct td_condition *ret, const struct td_dry_run 
 						: "");
 }
 
-/* In a dry run, injection also writes the spec.rollout that it has seen into an annotation. */
+/* Computes PodAdmitted after the dry run's pod has got a sidecar. In a dry run, the policies or the
+ * webhook also copy spec.rollout into an annotation. If that annotation is missing, they are too
+ * old. */
 static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run,
 				   const char *made_with)
 {
@@ -571,7 +581,8 @@ static void describe_no_pods(struct td_condition *ret, const struct td_pods_foun
 {
 	td_condition_set(ret, TD_STATUS_FALSE, "NoPods", "no pod has the labels %s (podSelector)",
 			 input->filter->selector);
-	/* The only TiCDC pods of the namespace may belong to another release. */
+	/* No selector is suggested if the namespace has other SidecarTemplates, because the TiCDC
+	 * pods that were found may belong to another release. */
 	if (!input->has_other_templates)
 		suggest_selector(
 			ret, td_workloads_suggest_labels(input->cache, input->filter->container));
@@ -584,7 +595,8 @@ static const char *configured_port(const struct td_pods_found_input *input)
 	return colon ? colon + 1 : "";
 }
 
-/* The first port that TiCDC's container declares. 0: it declares none, or the configured port. */
+/* Returns the first port that TiCDC's container declares, as an alternative to the configured port.
+ * Returns 0 if the container declares no port, or declares the configured port. */
 static int64_t find_other_port(const struct td_pods_found_input *input)
 {
 	const json_t *ports =
@@ -608,7 +620,8 @@ static void suggest_port(struct td_condition *condition, const struct td_pods_fo
 		td_cure_values(condition, "ticdc.port=%lld", (long long)port);
 }
 
-/* Only the text of libcurl's error tells a wrong name from a wrong CA. It selects the advice. */
+/* Reports that TiCDC does not respond, and suggests a fix. The fix is chosen by the text of
+ * libcurl's error, because only the text tells a wrong server name from a wrong CA. */
 static void describe_no_answer(struct td_condition *ret, const struct td_pods_found_input *input)
 {
 	const char *error = input->no_answer;
@@ -675,7 +688,8 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 				 "TiCDC has no other capture that takes work. A drained pod takes "
 				 "none until it restarts: kubectl get drains");
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
-		/* A running sidecar keeps a port that works, so only a new pod would fail. */
+		/* The configured port may be wrong although the pods work. A running sidecar keeps
+		 * its old port if the new port does not work, so only a new pod would fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "TiCDC's container does not name port %s. If TiCDC does not "
 				 "listen there, new pods do not become Ready",

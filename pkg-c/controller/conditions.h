@@ -5,8 +5,9 @@
 
 #include "controller/pod_requests.h"
 
-/* True if the error is neither a yes nor a no: a timeout, an overload, a conflict, or a failure of
- * the API server or of a webhook. If it lasts, pass it to the functions below all the same. */
+/* True if the error may go away on a retry: a timeout, an overload, a conflict, or a failure of the
+ * API server or of a webhook. If a transient error persists, the caller may still pass it to the
+ * functions below. */
 bool td_error_is_transient(const struct td_error *err);
 
 /* Computes the condition PodRecreated. pod is NULL if no pod was read. The cause can be
@@ -24,11 +25,12 @@ struct td_dry_run {
 	/* The pod after admission. NULL: the request failed with err. */
 	const json_t *response;
 	const struct td_error *err;
-	/* The result of the second dry run that td_dry_run_control() asks for. Both are NULL if
-	 * none was sent. */
+	/* The result of a second dry run with a slightly changed pod (see td_dry_run_control()).
+	 * Both members are NULL if none was sent. */
 	const json_t *control_response;
 	const struct td_error *control_err;
-	/* The LIST response of ResourceQuotas. NULL: they may not be listed. */
+	/* The LIST response of ResourceQuotas, or NULL if they were not listed, for example for
+	 * lack of RBAC permission. */
 	const json_t *quotas;
 	/* spec.sidecar of the SidecarTemplate. */
 	const json_t *sidecar;
@@ -40,8 +42,9 @@ struct td_dry_run {
  * control_response or control_err. */
 enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
 
-/* Computes the condition PodAdmitted, with any enum td_cause but TD_CAUSE_PAUSED. The status is
- * Unknown if a quota has room only after the eviction. */
+/* Computes the condition PodAdmitted. Its cause can be any enum td_cause except TD_CAUSE_PAUSED.
+ * Its status is Unknown if a ResourceQuota has room for the new pod only after the old pod is
+ * evicted. */
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run);
 
 /* Compute the conditions TiCDCUnchanged and GracePeriodKept. They warn of side effects, and stop no
@@ -70,11 +73,12 @@ struct td_pods_found_input {
 	/* How many pods there should be, and how many there are. */
 	int64_t wanted;
 	int64_t present;
-	/* Any of the pods. NULL: none was read. */
+	/* The JSON of any one of the TiCDC pods, or NULL if none was read. */
 	const json_t *pod;
 	/* The "host:port" at which the sidecars reach TiCDC. */
 	const char *ticdc_address;
-	/* Why TiCDC does not answer, or "" if that is not known. NULL: it does answer. */
+	/* NULL if TiCDC responds. Otherwise the reason why it does not, or "" if the reason is not
+	 * known. */
 	const char *no_answer;
 	/* True if TiCDC has no second capture, neither in these pods nor elsewhere. */
 	bool has_one_capture;

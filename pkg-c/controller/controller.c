@@ -18,7 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A starting API server denies all requests, but for less time than this. */
+/* Denied access to the SidecarTemplate is reported only after it has lasted this long. A starting
+ * API server denies all requests, but for a shorter time. */
 #define DENIED_MS 20000
 
 struct td_controller {
@@ -27,7 +28,7 @@ struct td_controller {
 	struct td_dry_runs dry_runs;
 
 	char template_name[TD_MADE_WITH_MAX];
-	/* The informer of SidecarTemplates, or NULL if the release cannot have a
+	/* The informer of SidecarTemplates, or NULL if the release was installed without a
 	 * SidecarTemplate. */
 	struct td_informer *templates;
 	struct td_prechecks *prechecks;
@@ -163,7 +164,8 @@ static void reconcile_template(struct td_controller *controller,
 	td_ticdc_probe_run(controller->probe, &observer->probe_scope, plan.pace, clock);
 }
 
-/* Returns true if new pods should get a sidecar. */
+/* Reconciles the release's SidecarTemplate, or reports that it is missing or inaccessible. Returns
+ * true if new pods should get a sidecar. */
 static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
 {
 	const struct td_error *denial = find_lasting_denial(controller, clock->now_ms);

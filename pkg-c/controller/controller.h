@@ -1,12 +1,12 @@
-/* The controller (--preflight) brings the TiCDC pods to what the release's SidecarTemplate says,
- * and reports in its status how far that is and what is in the way.
+/* The controller (--preflight) updates the TiCDC pods to match the release's SidecarTemplate. It
+ * reports the progress, and anything that blocks it, in the template's status.
  *
- * A pod is drained by a DrainRequest and then evicted, so that budgets are respected. Its owner
- * creates a new pod, and the API server adds the sidecar. If only the image differs, the running
- * sidecar gets it.
+ * A pod is drained by a DrainRequest and then evicted, so that PodDisruptionBudgets are respected.
+ * Its owner creates a new pod, and the API server adds the sidecar. If only the sidecar's image
+ * differs, the image is changed in the running pod.
  *
- * The process may end at any moment, and two may run side by side: all that must last is in the
- * objects. */
+ * The controller may exit at any moment, and two controllers may run at once. So all state that
+ * must survive is stored in Kubernetes objects. */
 #ifndef TD_CONTROLLER_CONTROLLER_H
 #define TD_CONTROLLER_CONTROLLER_H
 

@@ -9,10 +9,12 @@
 
 #include "controller/sidecartemplate.h"
 
-/* The name if it is a DNS name, else the placeholder "NAME". */
+/* Returns the name if it is a DNS name, and so safe in a shell command. Otherwise returns the
+ * placeholder "NAME". */
 const char *td_name_for_command(const char *name);
 
-/* Overwrites *ret. Control characters in the message become spaces. */
+/* Overwrites *ret with this status, reason and formatted message. Control characters in the message
+ * become spaces. */
 void td_condition_set(struct td_condition *ret, enum td_condition_status status, const char *reason,
 		      const char *format, ...) __attribute__((format(printf, 4, 5)));
 

@@ -11,7 +11,8 @@
 #define PREFIX "preflight-"
 #define KEPT_S 600
 #define FAILED_KEPT_MS 30000
-/* Before a request is repeated, the watch has this long to show its effect. */
+/* The backoff before the same create or delete is sent again. It gives the watch time to show the
+ * effect of the previous request. */
 #define REPEAT_FIRST_MS 2000
 #define REPEAT_MAX_MS 60000
 
@@ -55,7 +56,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		td_log(TD_LOG_WARN, "preflight", "error", err->text, NULL);
 }
 
-/* True if the request with this key may be sent now. Records it as sent, for the backoff. */
+/* True if the API request with this hash may be sent now. It is then recorded as sent, for the
+ * backoff. Otherwise a reconcile is scheduled for the end of the wait. */
 static bool take_turn_or_wake(struct td_dry_runs *dry_runs, uint64_t key, struct td_clock *clock)
 {
 	bool is_repeat = key == dry_runs->request_key;

@@ -1,4 +1,5 @@
-/* A short queue of Events. A repeated Event keeps its name, so it is never stored twice. */
+/* A short queue of Events. A retry uses the same Event name, so the API server never stores an
+ * Event twice. */
 #include "controller/events.h"
 
 #include "base/log.h"

@@ -1,5 +1,6 @@
-/* The controller's Events. They pass its rate limit, and a lost request is repeated for a minute:
- * no stall goes without its Event, and no old Event arrives after an outage. */
+/* Sends the controller's Kubernetes Events, within its rate limit. A failed request is retried, so
+ * that a brief error loses no Event. An Event is dropped after a minute, so that no old Event
+ * arrives after an outage. */
 #ifndef TD_CONTROLLER_EVENTS_H
 #define TD_CONTROLLER_EVENTS_H
 
@@ -7,10 +8,11 @@
 
 #define TD_EVENTS_PENDING_MAX 8
 
-/* To initialize it, set its queue and zero the other members. */
+/* The Events that wait to be sent. To initialize the struct, set queue and zero the other
+ * members. */
 struct td_event_recorder {
 	struct td_queue *queue;
-	/* The oldest first. */
+	/* The Events that are not stored yet, the oldest first. */
 	struct {
 		json_t *body;
 		int64_t expires_ms;

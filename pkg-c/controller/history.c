@@ -10,14 +10,18 @@
 #include <string.h>
 
 #define STABLE_MS 10000
-/* A pod is flapping after it has been Ready three times, each for less than STABLE_MS. */
+/* A pod counts as flapping after this many changes of readiness. That is three Ready periods, each
+ * shorter than STABLE_MS. */
 #define FLAPPING_CHANGES 6
-/* A new pod waits a minute for TiCDC to join, and five for replication. */
+/* A pod counts as stuck after it has not been Ready for this long. A healthy new pod can need six
+ * minutes: its sidecar waits up to one for TiCDC to join the cluster, and up to five for
+ * replication to catch up. */
 #define STUCK_MS 420000
 /* A pod or a DrainRequest is overdue this long after its grace period or its timeout. */
 #define OVERTIME_MS 60000
 
-/* If the sidecar has not restarted this long after an update, it already ran that image. */
+/* After an image update, the controller waits this long for the sidecar to restart. Without a
+ * restart, it assumes that the sidecar already ran that image. */
 #define IMAGE_RESTART_MS 60000
 /* For this long after an image update, the kubelet may still report errors of the old image. */
 #define IMAGE_REPORT_MS 15000
@@ -102,8 +106,8 @@ static void follow_readiness(struct td_pod_history *history, const struct td_pod
 {
 	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
 		history->ready_changes = 0;
-	/* If the watch has skipped a change, only lastTransitionTime shows that the pod was not
-	 * Ready. */
+	/* lastTransitionTime is compared, too. If the watch has missed a short period in which the
+	 * pod was not Ready, only that time shows it. */
 	if (history->ready == pod->pod.ready &&
 	    history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
 		return;
@@ -200,7 +204,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		ret->retry_due = !history->drain_failures ||
 				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
 	}
-	/* A sidecar ends a request at its timeout, so no sidecar serves an overdue request. */
+	/* A sidecar would have ended the DrainRequest at its timeout. If the request still runs
+	 * well after that, no sidecar serves it, so it counts as failed. */
 	overdue_ms = history->drain_since_ms + timeout_ms + OVERTIME_MS;
 	if (is_own_running_drain && td_clock_reached_or_wake(clock, overdue_ms)) {
 		ret->phase = TD_DRAIN_FAILED;
@@ -254,7 +259,8 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 void td_history_record_action(struct td_pod_history *history, enum td_action action,
 			      const struct td_error *err, int64_t now_ms)
 {
-	/* The object is gone, or another controller was faster. The watch will show it. */
+	/* A 404 or 409 does not count as a failure. The object is gone, or another controller was
+	 * faster, and the watch will soon show that. */
 	bool is_outdated = err->http_status == 404 || err->http_status == 409;
 
 	if (err->code != TD_OK && !is_outdated) {

@@ -1,5 +1,6 @@
 /* The history of each pod: how long it has been in its state, and what the controller has tried
- * with it. A new controller starts without a history, which only makes it wait longer. Pure. */
+ * with it. A new controller starts without a history, which only makes it wait longer. This module
+ * does no I/O. */
 #ifndef TD_CONTROLLER_HISTORY_H
 #define TD_CONTROLLER_HISTORY_H
 
@@ -23,7 +24,8 @@ struct td_pod_history {
 	struct td_streak image_update;
 	unsigned image_updates;
 	int64_t image_updated_ms;
-	/* Why the image cannot be changed in place, and since when. "": it can. */
+	/* Why the sidecar's image cannot be changed in the running pod, and since when. The text is
+	 * "" if no obstacle is known. */
 	char image_refusal[TD_TEXT_MAX];
 	int64_t image_refused_ms;
 
@@ -32,11 +34,13 @@ struct td_pod_history {
 	int64_t drain_since_ms;
 	/* The restarts of TiCDC's container at drain_since_ms. */
 	int64_t drain_restarts;
-	/* Drains that this process has seen fail. */
+	/* How many drains of this pod have failed since the controller started, or since the spec
+	 * last changed. */
 	unsigned drain_failures;
 	struct td_streak drain_unconfirmed;
 
-	/* How the last dry run has ended. TD_DRY_DRAIN_NOT_NEEDED: none has yet. */
+	/* How the pod's last dry-run DrainRequest has ended, or TD_DRY_DRAIN_NOT_NEEDED if none has
+	 * ended yet. */
 	enum td_dry_drain dry_drain;
 	struct td_streak dry_drain_pending;
 
@@ -46,7 +50,7 @@ struct td_pod_history {
 	char action_error[sizeof(((struct td_error *)0)->text)];
 };
 
-/* Starts zeroed. */
+/* The histories of all selected pods. The struct starts zeroed. */
 struct td_history {
 	struct td_pod_history *pods;
 	size_t count;
@@ -54,7 +58,8 @@ struct td_history {
 
 void td_history_done(struct td_history *history);
 
-/* Makes history->pods[i] the history of pods[i], and drops that of all other pods. */
+/* Reorders the histories so that history->pods[i] belongs to pods[i]. New pods get an empty
+ * history, and the histories of all other pods are dropped. */
 void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
 		      size_t count, int64_t now_ms);
 

@@ -8,13 +8,14 @@
 
 #include <string.h>
 
-/* An owner creates a pod within this time, unless something is wrong. */
+/* A missing pod is overdue after this time. An owner that works creates a pod sooner. */
 #define MISSING_MS 60000
-/* If the owner has all its replicas this long after the target is gone, it was scaled in, and no
- * replacement is expected. */
+/* If no replacement exists this long after the old pod is gone, and the owner has all its replicas,
+ * the owner was scaled in. The controller then stops waiting for a replacement. */
 #define SCALED_IN_MS 30000
 #define FIRST_RETRY_MS 30000
-/* The last retry waits long, so that one short outage cannot use up all attempts. */
+/* The wait before the last attempt to replace a pod whose replacements did not match the template.
+ * It is long, so that one short outage cannot use up all attempts. */
 #define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
@@ -138,7 +139,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* A pod that runs no TiCDC is evicted without a DrainRequest. */
+	/* A pod that runs no TiCDC is evicted without a DrainRequest. So the current time stands in
+	 * for the time of its drain. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
 	/* The pod's TiCDC process is not draining, so the controller's request has ended without
@@ -155,8 +157,9 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 		settle(ledger, snapshot, replacement, clock->now_ms);
 }
 
-/* The expected number of pods if no owner is known. A pod that another client has removed counts
- * as scaled in after MISSING_MS. A pod that the controller has evicted never does. */
+/* Returns the expected number of pods if no owner is known. If another client has removed a pod,
+ * the controller assumes a scale-in after MISSING_MS, and lowers the number. If the controller has
+ * evicted the pod, it keeps expecting a replacement. */
 static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td_clock *clock)
 {
 	bool owes_pod = ledger->target.evicted && ledger->target.has_left;
@@ -182,7 +185,8 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->futile && !ledger->target.uid[0])
 		recover_target(ledger, snapshot);
-	/* After the rollout has ended, a stalled changefeed is not blamed on it. */
+	/* Once the rollout has finished, the time of the last drain is forgotten. So a changefeed
+	 * that stalls later is not attributed to that drain. */
 	if (snapshot->was_ready)
 		ledger->drain_wall_ms = 0;
 	if (ledger->target.uid[0])

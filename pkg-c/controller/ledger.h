@@ -13,7 +13,8 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* The target's replacement is created after this time, by the API server's clock. */
+	/* A pod can be the target's replacement only if it was created after this time, by the API
+	 * server's clock. */
 	int64_t after_wall_ms;
 	/* When the target's DrainRequest was created. 0: it has none. */
 	int64_t drain_wall_ms;
@@ -21,14 +22,16 @@ struct td_ledger_target {
 	 * controllers from counting the same replacement twice. */
 	int64_t replaced_before;
 	unsigned futile_before;
-	/* True if the controller has requested the target's drain, and its eviction. */
+	/* drain_asked is true if the controller has requested the target's drain. evicted is true
+	 * if it has requested the eviction. */
 	bool drain_asked;
 	bool evicted;
 	bool has_left;
 	struct td_streak gone;
 };
 
-/* Starts zeroed. */
+/* The record of the pod replacements for one generation of the SidecarTemplate. The struct starts
+ * zeroed. */
 struct td_ledger {
 	struct td_ledger_target target;
 	int64_t replaced;
@@ -38,12 +41,13 @@ struct td_ledger {
 	int64_t futile_ms;
 	/* When the drain of the last replaced pod began. 0: no pod was drained and replaced. */
 	int64_t drain_wall_ms;
-	/* How many pods there should be, for when no owner's replica count is known. */
+	/* The expected number of pods. It is used when no owner's replica count is known. */
 	int64_t most_pods;
 	struct td_streak missing;
 };
 
-/* What the objects say about the work of an earlier controller on this generation. */
+/* The progress of an earlier controller on this generation, as read from the SidecarTemplate's
+ * status and from the DrainRequests. */
 struct td_ledger_record {
 	int64_t pods;
 	int64_t replaced;
@@ -56,11 +60,13 @@ struct td_ledger_record {
 	int64_t drain_wall_ms;
 };
 
-/* Starts the ledger of a generation. A target pod that still runs stays the target. */
+/* Starts the ledger of a generation from the stored record. If the pod that was being replaced (the
+ * target) still runs, it stays the target. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
 		    int64_t now_ms);
 
-/* Makes the pod the target of an action that is being sent, or of a drain that was seen. */
+/* Records that this pod is being replaced. It is called when the controller sends an action for the
+ * pod, or finds that the pod's drain has already begun. */
 void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		      const struct td_pod_snapshot *pod, enum td_action action);
 

@@ -1,5 +1,6 @@
-/* Builds the snapshot in three steps: every pod, the ledger, and then the results about the
- * subject, which is the pod that the checks are about. */
+/* Builds the snapshot in three steps. It reads the state of every pod, then updates the record of
+ * replacements (ledger.h), and then adds the results of the checks. The checks run for one pod, the
+ * "subject". */
 #include "controller/observe.h"
 
 #include "base/memory.h"
@@ -11,13 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A working watch gets an event, a bookmark or a new list more often than this. */
+/* A watch counts as stale after this long without an event, a bookmark or a new list. */
 #define WATCH_SILENCE_MS 180000
 /* TiCDC has this long to confirm that a drained pod is empty, before the rollout stalls. */
 #define CONFIRMATION_MS 12000
 /* A dry-run DrainRequest that has not ended after this time is overdue. */
 #define DRY_DRAIN_MS 180000
-/* Changefeeds have this long to move after the last pod became Ready. */
+/* After the last pod became Ready, the changefeeds' checkpoints have this long to advance. Then the
+ * rollout is reported as stalled. */
 #define PROGRESS_MS 30000
 
 #define REQUEST_PREFIX "rollout-"
@@ -41,7 +43,8 @@ static void reserve(struct td_observer *observer, size_t count)
 }
 
 /* Selects the TiCDC pods, and returns their number. A pod without TiCDC's container is left out.
- * But if no pod has that container, its name is wrong: then all count, so that a check says so. */
+ * But if no pod has that container, the configured container name is wrong. Then all matching pods
+ * are selected, so that a check can report the wrong name. */
 static size_t select_pods(struct td_observer *observer, const struct td_sidecartemplate *template)
 {
 	const struct td_informer *pods = observer->context->pods;
@@ -85,8 +88,9 @@ static void name_request(char into[TD_NAME_MAX], const char *pod, const char *ui
 	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
 }
 
-/* True if the controller has created the request. If its pod vanishes at that moment, the next pod
- * of that name takes it up. That drain must be finished like any other. */
+/* True if the controller has created the DrainRequest. Only the name's prefix is tested, and not
+ * the pod's uid in the name. If a pod vanishes just as its request is created, the next pod of the
+ * same name serves the request, and the controller must finish that drain, too. */
 static bool is_own_request(const struct td_kube_object *request)
 {
 	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
@@ -144,7 +148,8 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
 	return NULL;
 }
 
-/* A key, never 0, that changes each time that the request becomes Drained. */
+/* Returns a hash that identifies a finished drain. It is never 0, and changes each time that the
+ * DrainRequest becomes Drained. */
 static uint64_t proof_key(const struct td_pod_history *history)
 {
 	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
@@ -222,7 +227,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		observer->snapshot.dry_drain_overdue = true;
 }
 
-/* ---- a new generation, or a new process ---- */
+/* ---- restoring state after a new generation or a restart ---- */
 
 /* When the controller created its newest DrainRequest for a pod that is gone. 0: there is none. */
 static int64_t find_last_drain_wall_ms(const struct td_context *context)
@@ -267,7 +272,8 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
-/* Enters into the ledger the drain and the replacements of another controller. */
+/* Records in the ledger the drain that another controller has started, and its count of replaced
+ * pods. Two controllers can overlap during an upgrade. */
 static void adopt_foreign_work(struct td_observer *observer, const struct td_stored_status *stored)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
@@ -282,8 +288,9 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 /* ---- the SidecarTemplates ---- */
 
-/* True if the template is of this controller's version. helm does not update a template that the
- * plugin has created, and madeWith does not cover the labels, so these are compared, too. */
+/* True if the template is of this controller's version, according to madeWith. For a template that
+ * the kubectl plugin has created, the pod labels are compared, too: helm does not update that
+ * template, and madeWith does not cover the labels. */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
@@ -313,7 +320,7 @@ static bool has_silent_watch(const struct td_observer *observer)
 	       td_informer_staleness_ms(observer->templates) > WATCH_SILENCE_MS;
 }
 
-/* ---- the subject ---- */
+/* ---- the pod that the checks run for ---- */
 
 static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject,
 			    uint64_t pod_set_key)
@@ -370,8 +377,9 @@ static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
 	return false;
 }
 
-/* True if no other capture can take the subject's work. TiCDC's "no" counts only while no pod
- * is starting. Without TiCDC's response the number of pods decides. */
+/* True if no other capture can take the work of the pod that the checks run for. If TiCDC lists no
+ * destination, that is trusted only while all pods exist and are available, because a starting pod
+ * may still join. Without a trusted response, the result is true only if there is a single pod. */
 static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
 {
 	bool pods_are_settled =

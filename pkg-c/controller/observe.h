@@ -1,5 +1,6 @@
-/* Makes the snapshot of a reconcile: from the watched objects, from the results of prechecks.h and
- * ticdc_probe.h, and from the memory in history.h and ledger.h. It sends nothing. */
+/* Builds the snapshot for a reconcile. Its sources are the watched objects, the results of
+ * prechecks.h and ticdc_probe.h, and the state that history.h and ledger.h keep between reconciles.
+ * This module sends no requests. */
 #ifndef TD_CONTROLLER_OBSERVE_H
 #define TD_CONTROLLER_OBSERVE_H
 
@@ -10,26 +11,29 @@
 #include "controller/status.h"
 #include "controller/ticdc_probe.h"
 
-/* To initialize it, set its first six members and zero the others. */
+/* Builds the snapshots, and keeps state between reconciles. To initialize the struct, set its first
+ * six members and zero the others. */
 struct td_observer {
 	const struct td_context *context;
 	const struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
 	const struct td_dry_runs *dry_runs;
-	/* The madeWith of this controller's own version. */
+	/* The spec.madeWith that the SidecarTemplate has if it is of this controller's version. */
 	const char *made_with;
 
-	/* The SidecarTemplate and the generation that the memory is about. */
+	/* A hash of the SidecarTemplate's uid and generation. When it changes, the ledger is
+	 * reopened and failed attempts are forgotten. */
 	uint64_t spec_key;
 	struct td_history history;
 	struct td_ledger ledger;
 
-	/* The result. It borrows from the informers, so it is valid for one reconcile. */
+	/* The result of td_observe(). It borrows from the informers, so it is valid for one
+	 * reconcile. */
 	struct td_snapshot snapshot;
 	struct td_probe_scope probe_scope;
 
-	/* The memory behind the snapshot, with room for this many pods. */
+	/* The storage that the snapshot points into. Its arrays have room for `capacity` pods. */
 	size_t capacity;
 	const struct td_kube_object **objects;
 	struct td_pod_snapshot *pods;

@@ -1,5 +1,5 @@
-/* The order in which the rollout asks its rules. Read from td_plan_next_action(), at the end,
- * upwards. In each function the first situation that applies is the result. */
+/* Applies the rollout's rules (rules.h) in order. Start reading at td_plan_next_action(), at the
+ * end of the file. Each function returns the first situation that applies. */
 #include "controller/plan.h"
 
 #include "controller/rules.h"
@@ -16,12 +16,14 @@ enum priority {
 	PRIORITY_TARGET,
 	/* A user has drained the pod, so it gets no work anyway. */
 	PRIORITY_DRAINED_BY_USER,
-	/* A broken pod holds back all others, so a corrected spec must reach it first. */
+	/* The pod stays not Ready. That blocks the update of all other pods, so a corrected spec
+	 * must reach this pod first. */
 	PRIORITY_BROKEN,
 	/* Rule 2: the controller's drain of the pod has begun. */
 	PRIORITY_STARTED,
-	/* The pod also holds TiCDC's only drain slot. If two drains were started, the other waits
-	   for it. */
+	/* The controller's drain of the pod has begun, and TiCDC reports its capture as draining or
+	 * drained. TiCDC drains one capture at a time, so a second drain has to wait for this
+	 * pod. */
 	PRIORITY_STARTED_FIRST,
 };
 
@@ -68,7 +70,8 @@ static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snaps
 	return next;
 }
 
-/* How much a dry run of the pod's replacement says about the protection of new pods. */
+/* Ranks the pods, from worst to best, as the model for the dry run that shows whether new pods get
+ * a sidecar. */
 enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
 
 static enum evidence evidence_of(const struct td_pod_snapshot *pod)
@@ -224,7 +227,8 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 				      const struct td_pod_snapshot *pod)
 {
 	if (td_pod_looks_empty(pod)) {
-		/* Unless the controller has drained the pod, evicting it is a new disruption. */
+		/* Evicting a pod that the controller has not drained is a new disruption. So a LIST
+		 * must first confirm that the watch shows the current state of the other pods. */
 		bool watch_suffices =
 			td_replacement_started(pod) || td_watch_is_confirmed(snapshot);
 
@@ -269,7 +273,8 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS
 							       : TD_SITUATION_AWAITING_PROGRESS,
 			      pod);
-	/* The dry run will say why TiCDC does not respond, which is better than a failed drain. */
+	/* If TiCDC does not respond, wait for the pod's dry-run DrainRequest. Its result explains
+	 * the problem without the risk of a failed drain. */
 	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING &&
 	    !snapshot->dry_drain_overdue)
 		return report(TD_SITUATION_CHECKING, pod);
@@ -358,7 +363,8 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 	return report(TD_SITUATION_LOOKING, NULL);
 }
 
-/* The failed check that says that new pods would not be as the mode asks. NULL: they would. */
+/* Returns the condition PodAdmitted if it shows that new pods would not get what the rollout mode
+ * asks for. Otherwise returns NULL. */
 static const struct td_condition *find_injection_fault(const struct td_snapshot *snapshot)
 {
 	const struct td_condition *admitted =
@@ -382,7 +388,8 @@ static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot
 	return stuck ? stuck : find_pod(snapshot, is_terminating);
 }
 
-/* Rule 3: the state is Complete only after every reason against it was checked. */
+/* Decides the situation when no pod is left to update. The rollout is Complete only if none of the
+ * problems below exists (rule 3 in docs/ARCHITECTURE.md). */
 static struct td_plan conclude(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *unsettled = find_unsettled_pod(snapshot);
@@ -421,7 +428,7 @@ static struct td_plan without_pods(const struct td_snapshot *snapshot)
 		      NULL);
 }
 
-/* ---- the whole ---- */
+/* ---- the entry point ---- */
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 {

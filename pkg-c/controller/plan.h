@@ -1,6 +1,6 @@
-/* The rollout's decision: from a snapshot, the situation that the status reports and the next
- * action. Pure. plan.c decides, with the predicates of rules.h; plan_text.c puts the result into
- * words. */
+/* Decides the rollout's next step. From a snapshot it computes the situation that the status
+ * reports, and the next action. It does no I/O. plan.c decides, with the predicates of rules.h.
+ * plan_text.c writes the status message. */
 #ifndef TD_CONTROLLER_PLAN_H
 #define TD_CONTROLLER_PLAN_H
 
@@ -15,7 +15,8 @@ enum td_action {
 	TD_ACTION_EVICT,
 };
 
-/* Each situation has one released state and one message: see plan_text.c. */
+/* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
+ * situations can share a reason. */
 enum td_situation {
 	/* The SidecarTemplate does not fit the release, or does not select the right pods. */
 	TD_SITUATION_RELEASE_STARTS,
@@ -35,7 +36,7 @@ enum td_situation {
 	TD_SITUATION_INJECTION_TOO_OLD,
 	TD_SITUATION_DRY_DRAIN_OVERDUE,
 
-	/* A pod that the rollout waits for. */
+	/* The rollout waits for a pod. */
 	TD_SITUATION_POD_TERMINATING,
 	TD_SITUATION_POD_STARTING,
 	TD_SITUATION_POD_SETTLING,
@@ -47,12 +48,13 @@ enum td_situation {
 	TD_SITUATION_EXTERNAL_DRAIN,
 	TD_SITUATION_AWAITING_REPLACEMENT,
 
-	/* The last replacement has not had the effect that it should. */
+	/* The last replacement has not worked: the new pod does not match the template, or
+	 * changefeeds have not advanced since. */
 	TD_SITUATION_FUTILE,
 	TD_SITUATION_AWAITING_PROGRESS,
 	TD_SITUATION_NO_PROGRESS,
 
-	/* The pod that the rollout works on. */
+	/* The rollout is updating, draining or evicting a pod. */
 	TD_SITUATION_UPDATING_IMAGE,
 	TD_SITUATION_DRAINING,
 	TD_SITUATION_DRAIN_EXPIRED,
@@ -76,7 +78,7 @@ enum td_situation {
 /* Which of the conditions Ready and Stalled is True. While progressing, neither is. */
 enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
 
-/* Its pointers are borrowed from the snapshot. */
+/* The decision of one reconcile. Its pointers are borrowed from the snapshot. */
 struct td_plan {
 	enum td_situation situation;
 	/* The pod that the situation and the action are about. NULL: none. */
@@ -89,8 +91,9 @@ struct td_plan {
 };
 
 /* Returns the "subject", which is the pod that the prechecks run for, or NULL if there is no pod.
- * It is the next pod to update, or else the pod that best represents new pods. The choice depends
- * on no check, so a result cannot change the subject and thereby invalidate itself. */
+ * It is the next pod to update, or else the pod that best represents new pods. The choice must not
+ * depend on a check's result. Otherwise a result could select another pod, which would make that
+ * same result invalid. */
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);

@@ -1,5 +1,5 @@
-/* The words of a plan: the released state of each situation, and its message. Names of pods and
- * DrainRequests are DNS names, so they may stand in a command. */
+/* Maps each situation of the rollout to status.reason and status.message. Names of pods and
+ * DrainRequests are DNS names, so they are safe in the shell commands that the messages suggest. */
 #include "controller/plan.h"
 
 #include "base/text.h"
@@ -120,7 +120,7 @@ static void describe_checking(const struct td_snapshot *snapshot, const struct t
 		append(message, ". There is no answer yet: %s", snapshot->checks.error);
 }
 
-/* What becomes of a pod that cannot be replaced, and why. */
+/* Appends the state in which a pod is left because it cannot be replaced, and the cause. */
 static void describe_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
@@ -135,7 +135,8 @@ static void describe_refusal(const struct td_pod_snapshot *pod, const char *caus
 		append(message, "%s stays as it is: %s", pod->name, cause);
 }
 
-/* For a drained pod the command comes first, because kubectl's columns cut the end off. */
+/* Describes a failed check. For a drained pod the suggested command comes first, because kubectl's
+ * columns cut off the end of a long message. */
 static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan,
 				  char *message)
 {

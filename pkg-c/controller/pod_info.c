@@ -8,7 +8,8 @@
 
 #include <string.h>
 
-/* The API server names a field manager after the User-Agent, in every release of the controller. */
+/* The prefix of the controller's name in managedFields. The API server takes that name from the
+ * User-Agent, which has this prefix in every release of the controller. */
 #define OWN_MANAGER_PREFIX "ticdc-drain"
 
 static const char *annotation(const json_t *object, const char *key)
@@ -148,8 +149,9 @@ const struct td_container_info *td_pod_info_container(const struct td_pod_info *
 	return NULL;
 }
 
-/* True if another client was the last to write the sidecar's image. A value that admission has
- * added or rewritten, such as a mirror's name, has no field manager of its own. */
+/* True if managedFields shows that a client other than the controller last wrote the sidecar's
+ * image. Admission is not recorded in managedFields, so injecting the image or rewriting it to a
+ * mirror does not count. */
 static bool has_foreign_image(const json_t *object, bool is_init)
 {
 	const char *containers =

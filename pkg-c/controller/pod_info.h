@@ -5,18 +5,22 @@
 
 #include "api/pod.h"
 
-/* The SidecarTemplate's madeWith at the time when the pod got its sidecar. */
+/* This annotation has the SidecarTemplate's spec.madeWith, which identifies the version of the
+ * sidecar that the pod got. */
 #define TD_MADE_WITH "drain.ticdc.dev/made-with"
-/* The sidecar's restart count at the time when it got a new image. */
+/* This annotation has the sidecar's restart count at the time when the controller changed its
+ * image. A higher count shows that the sidecar has restarted since. */
 #define TD_RENEWED "drain.ticdc.dev/renewed-after-restarts"
-/* A pod with the value "false" gets no sidecar. */
+/* A pod opts out of the sidecar by setting this annotation to "false". */
 #define TD_INJECT "drain.ticdc.dev/inject"
-/* The pod was created without a sidecar because the API server rejects the sidecar. */
+/* This annotation marks a pod that was created without a sidecar because the API server rejects the
+ * sidecar. */
 #define TD_LEFT_OUT "drain.ticdc.dev/left-out"
 
 #define TD_MADE_WITH_MAX 304
 
-/* What a pod has beyond these limits is ignored. */
+/* The most labels, containers and pull Secrets that are cached for a pod. Any further ones are
+ * ignored. */
 #define TD_LABELS_MAX 64
 #define TD_CONTAINERS_MAX 16
 #define TD_PULL_SECRETS_MAX 32
@@ -45,9 +49,10 @@ struct td_pod_info {
 	uint64_t labels[TD_LABELS_MAX];
 	uint64_t pull_secrets[TD_PULL_SECRETS_MAX];
 	struct td_container_info containers[TD_CONTAINERS_MAX];
-	/* By the API server's clock. */
+	/* When the pod was created, by the API server's clock. */
 	int64_t created_wall_ms;
-	/* When Ready last changed, by the node's clock. It is only compared with itself. */
+	/* The lastTransitionTime of the condition Ready. It comes from the node's clock, so it is
+	 * used only to detect a change, and never compared with another clock. */
 	int64_t ready_changed_wall_ms;
 
 	bool opted_out;
@@ -57,7 +62,8 @@ struct td_pod_info {
 	bool is_init;
 	/* True if the sidecar has got a new image and has not restarted since. */
 	bool image_update_pending;
-	/* The sidecar's image, if a client other than the controller has set it. Otherwise 0. */
+	/* The hash of the sidecar's image, if a client other than the controller has set that
+	 * image. Otherwise 0. */
 	uint64_t foreign_image;
 };
 

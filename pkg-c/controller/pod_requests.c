@@ -92,7 +92,8 @@ static json_t *pod_new(const char *old_name, json_t *template, json_t *owners)
 	json_t *pod = json_pack("{s:s, s:s, s:o}", "apiVersion", "v1", "kind", "Pod", "metadata",
 				metadata);
 
-	/* Setting blockOwnerDeletion would need a permission on the owner. */
+	/* blockOwnerDeletion is removed, because setting it can need an RBAC permission on the
+	 * owner. */
 	for (size_t i = 0; i < json_array_size(owners); i++)
 		(void)json_object_del(json_array_get(owners, i), "blockOwnerDeletion");
 	/* The old pod still exists, so the dry run needs another name. */
@@ -197,8 +198,9 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 	return td_json_string(text);
 }
 
-/* Returns the value for the annotation TD_RENEWED. It is null if the sidecar is not running: that
- * sidecar starts with the new image, so there is no restart to wait for. */
+/* Returns the value for the annotation TD_RENEWED: the sidecar's current restart count. Returns
+ * JSON null if the sidecar is not running. That sidecar will start with the new image, so there is
+ * no restart to wait for. */
 static json_t *renewed_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)

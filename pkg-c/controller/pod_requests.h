@@ -1,18 +1,19 @@
 /* The bodies of the controller's requests about pods: the dry run of a replacement, an eviction,
- * and a new image for a running sidecar. Pure. */
+ * and a new image for a running sidecar. This module does no I/O. */
 #ifndef TD_CONTROLLER_POD_REQUESTS_H
 #define TD_CONTROLLER_POD_REQUESTS_H
 
 #include "controller/sidecartemplate.h"
 #include "controller/workloads.h"
 
-/* The label by which the webhook's chart selects pods, unless its value `pods` names others. */
+/* By default the webhook is called only for pods with this label. The value `pods` of the webhook's
+ * chart can name other labels. */
 #define TD_DEFAULT_LABEL_KEY "app.kubernetes.io/component"
 #define TD_DEFAULT_LABEL_VALUE "ticdc"
 
-/* The pod that would replace this pod, before admission. It is made from the owner's pod template
- * where that is known, else from the pod itself. If pod is NULL, it is a pod of the first workload;
- * the result is NULL if no such pod can be guessed. */
+/* Builds the pod that the owner would create to replace `pod`, as it is before admission. It is
+ * built from the owner's pod template if that is known, and otherwise from `pod` itself. If `pod`
+ * is NULL, builds a pod of the first TiCDC workload, or returns NULL if that is not possible. */
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter);
 
@@ -29,7 +30,7 @@ enum td_control {
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);
 
-/* Evicts the pod of this name only if it still has this uid. */
+/* Builds an Eviction that succeeds only if the pod of this name still has this uid. */
 json_t *td_eviction_new(const char *name, const char *uid);
 
 /* A strategic merge patch that gives this very pod's sidecar the template's image. Only that

@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A rejected dry run that needs confirmation is sent again after this time. */
+/* Some failures of a pod's dry run count only if a second dry run repeats them. The second dry run
+ * is sent after this time. */
 #define CONFIRMATION_PERIOD_MS 2000
 /* A watch that has differed from the lists for this long is not trusted. */
 #define WATCH_LAG_MS 10000
@@ -32,7 +33,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* Returns the value of td_check_demand.owner_kinds for this check. */
+/* Returns how many kinds of workload may own the pods, if this check lists one of those kinds.
+ * Otherwise returns 0. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;
@@ -44,8 +46,9 @@ static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check 
 	return count;
 }
 
-/* When the pods must be listed ahead of their period: to compare them with the watch, or to show
- * that the API server works. INT64_MAX: there is no such need. */
+/* Returns the time of an extra LIST of the pods, ahead of the regular period, or INT64_MAX if none
+ * is needed. The extra LIST verifies the watch, or shows that the API server works while another
+ * check fails. */
 static int64_t pod_list_due_ms(const struct td_prechecks *prechecks, bool needs_pod_list,
 			       bool list_matches)
 {

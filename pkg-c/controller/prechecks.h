@@ -2,8 +2,8 @@
  * whether a replacement would be admitted and get the right sidecar, and whether a
  * PodDisruptionBudget allows an eviction. All requests are reads or dry runs.
  *
- * Each check has one result, which is valid for one key and for some time (check_schedule.h). A
- * result for another generation, pod or set of pods is never reported. */
+ * Each check stores one result, which is valid until it expires or the check's inputs change
+ * (check_schedule.h). A result for another generation, pod or set of pods is never reported. */
 #ifndef TD_CONTROLLER_PRECHECKS_H
 #define TD_CONTROLLER_PRECHECKS_H
 
@@ -23,7 +23,7 @@ struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks);
  * this order. */
 
 struct td_owners {
-	/* True if the workloads were listed since the last pod came or went. */
+	/* True if the workloads were listed after the set of pods last changed. */
 	bool is_current;
 	struct td_workloads summary;
 };
@@ -37,23 +37,27 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 struct td_prechecks_subject {
 	/* The pod that the checks run for, or NULL if there is no pod. */
 	const struct td_pod_snapshot *pod;
-	/* True if the owner would create a pod without any being deleted first. */
+	/* True if there are too few pods, so that the owner would create a pod although none is
+	 * deleted first. */
 	bool pod_is_missing;
 	/* The number of Ready pods. A PodDisruptionBudget's decision depends on it. */
 	size_t ready_pods;
-	/* The input of PodsFound. Its members cache, filter and pod are filled in here. */
+	/* The input of the condition PodsFound. The caller need not set its members cache, filter
+	 * and pod, because the prechecks fill those in. */
 	struct td_pods_found_input pods_found;
 };
 
-/* The conditions in *ret are borrowed until the next call. */
+/* Sets the pod that the checks run for, and writes their valid results to *ret. The conditions in
+ * *ret are borrowed until the next call. */
 void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject,
 			 int64_t now_ms, struct td_check_snapshot *ret);
 
-/* The latest conditions of this generation, also those that are being checked again. */
+/* Returns the latest conditions for the SidecarTemplate's current generation, including conditions
+ * whose checks are being repeated. */
 const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
 
 /* Sends the requests that are due. If needs_pod_list is true, the pods are listed and compared with
- * the watch now, whatever the pace. */
+ * the watch now, however slowly the other checks are polled. */
 void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_pod_list,
 		      struct td_clock *clock);
 

@@ -1,5 +1,6 @@
-/* The inside of prechecks.h. prechecks.c decides which checks are due, check_requests.c gets the
- * answers, check_findings.c turns them into conditions, and check_keys.c says which are valid. */
+/* Declarations that the implementation of prechecks.h shares. prechecks.c decides which checks are
+ * due, check_requests.c sends their requests, check_findings.c turns the responses into conditions,
+ * and check_keys.c says which results are still valid. */
 #ifndef TD_CONTROLLER_PRECHECKS_INTERNAL_H
 #define TD_CONTROLLER_PRECHECKS_INTERNAL_H
 
@@ -8,10 +9,11 @@
 
 /* What is kept of a response. */
 struct payload {
-	/* The response itself. For a streamed list: the subject pod, or an array of the kept
-	 * workloads. */
+	/* The response's JSON. Of a streamed LIST, only a part is kept: the pod that the checks run
+	 * for, or an array of TiCDC's workloads. */
 	json_t *kept;
-	/* A key of all pods and their versions. */
+	/* A hash of the uid and resourceVersion of all listed pods, for comparison with the
+	 * watch. */
 	uint64_t versions;
 	int64_t stray_pods;
 };
@@ -44,7 +46,7 @@ struct td_prechecks {
 	struct check checks[TD_CHECK_COUNT];
 	int64_t action_ms;
 
-	/* What the checks are about. */
+	/* The inputs of the checks: the SidecarTemplate, and the pods that it selects. */
 	char template_name[TD_NAME_MAX];
 	struct td_sidecartemplate template;
 	struct td_workload_filter filter;
@@ -60,7 +62,8 @@ struct td_prechecks {
 	bool pod_is_missing;
 	size_t ready_pods;
 
-	/* The last subject pod that was listed. It stays when all pods are gone. */
+	/* The JSON of the pod that the checks run for, from the last LIST that had it. It is kept
+	 * when all pods are gone. */
 	json_t *pod;
 	/* The pod of the last dry run that was sent, and of the last that was answered. */
 	json_t *sent_pod;
@@ -98,7 +101,8 @@ static inline uint64_t version_key(const char *uid, const char *version)
 
 /* ---- check_keys.c ---- */
 
-/* Identifies all that the check's result depends on. */
+/* Returns a hash of all inputs of the check. A stored result is valid only while this hash is
+ * unchanged. */
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);
 
 /* True if the checks from first to last all have a valid result. */
@@ -110,7 +114,8 @@ bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id
 
 /* ---- check_requests.c ---- */
 
-/* Sends the check's request. Without a request, stores the result and wakes the next reconcile. */
+/* Sends the check's request. If the check needs no request, stores its result immediately and
+ * schedules another reconcile. */
 void td_check_start(struct check *check, struct td_clock *clock);
 
 /* True if the rollout can go on although the check has failed with this error. */

@@ -8,18 +8,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A changefeed whose checkpoint was at most this far behind, or had moved this recently,
- * replicated. */
+/* A changefeed counts as replicating if its checkpoint lags by at most this time, or has advanced
+ * within this time. */
 #define RECENT_MS 10000
 #define NAMED_MAX 3
 
 struct td_progress_entry {
 	char *name;
 	int64_t checkpoint_wall_ms;
-	/* The checkpoint has moved since the sample of this time. */
+	/* The time of the last sample before the checkpoint last advanced, or TD_NEVER_MS if it has
+	 * not been seen to advance. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
-	/* A sample at this time did not have the changefeed yet. */
+	/* The time of the last sample that did not have this changefeed yet, or TD_NEVER_MS if the
+	 * first sample had it. */
 	int64_t absent_wall_ms;
 };
 
@@ -72,8 +74,8 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
 }
 
-/* True if the changefeed replicated at that time. A new controller has only its checkpoint to go
- * by. */
+/* True if the changefeed was replicating at wall_ms: its checkpoint was recent, or had recently
+ * advanced. A restarted controller has no earlier samples, so it can use only the first test. */
 static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
 {
 	if (entry->absent_wall_ms > wall_ms)

@@ -1,6 +1,6 @@
-/* Whether the changefeeds have moved since a pod was replaced, from samples of their checkpoints.
- * Only movement counts, not lag: a changefeed that is always an hour behind holds nothing back, nor
- * does a changefeed that stood still before. Pure. */
+/* Finds the changefeeds whose checkpoints have not advanced since a pod was replaced, from samples
+ * of the checkpoints. Lag does not count: a changefeed that advances an hour behind does not block
+ * the rollout. Nor does a changefeed that was already stuck before. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROGRESS_H
 #define TD_CONTROLLER_PROGRESS_H
 
@@ -8,9 +8,9 @@
 
 struct td_progress_entry;
 
-/* Starts zeroed. */
+/* The latest sample of all changefeeds' checkpoints. The struct starts zeroed. */
 struct td_progress {
-	/* Sorted by name. */
+	/* One entry for each changefeed, sorted by name. */
 	struct td_progress_entry *entries;
 	size_t count;
 	/* False before the first sample. */
@@ -26,8 +26,8 @@ void td_progress_done(struct td_progress *progress);
 void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
 			    size_t count, int64_t now_ms, int64_t wall_ms);
 
-/* Writes the names of the changefeeds that replicated at drain_wall_ms and have not been seen to
- * move after since_ms. "": there are none. */
+/* Writes the names of the changefeeds that were replicating at drain_wall_ms, and whose checkpoints
+ * have not been seen to advance after since_ms. Writes "" if there are none. */
 void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
 			    int64_t since_ms, char into[TD_TEXT_MAX]);
 

@@ -1,6 +1,6 @@
 /* Decides whether new TiCDC pods are protected, which means that they would get a sidecar (rule 4
- * in docs/ARCHITECTURE.md). That is expected if running pods have sidecars, or if the mode is
- * NewPods or AllPods. It does no I/O. */
+ * in docs/ARCHITECTURE.md). Protection is expected if running pods have sidecars, or if the mode is
+ * NewPods or AllPods. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 

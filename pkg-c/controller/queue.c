@@ -8,8 +8,9 @@
 
 #define TOKEN_MS INT64_C(500)
 #define BUCKET_TOKENS 60
-/* Reconciles resume when an empty bucket has this many tokens. The checks before an eviction must
- * all be fresh at once, so they must not be spread out. */
+/* After the token bucket has run empty, reconciles pause until it has this many tokens. The checks
+ * before an eviction must all be fresh at once, so there must be enough tokens to send them
+ * together. */
 #define RESUME_TOKENS 20
 #define ITEM_MAX (4u << 20)
 
@@ -53,7 +54,7 @@ void td_queue_add(struct td_queue *queue)
 
 /* ---- the rate limit ---- */
 
-/* When the bucket has this many tokens. */
+/* Returns the time at which the token bucket has this many tokens. */
 static int64_t refilled_ms(const struct td_queue *queue, int tokens)
 {
 	return queue->full_ms - (BUCKET_TOKENS - tokens) * TOKEN_MS;
@@ -97,7 +98,8 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	return td_framer_feed(&call->framer, bytes, len, on_item_text, call) == TD_OK;
 }
 
-/* A body that ends early, or is no list, must not pass for a list with fewer items. */
+/* Sets *err if the body of a streamed LIST ended early, or was no list. Without this check, a
+ * truncated body would look like a list with fewer items. */
 static void check_list_end(const struct td_framer *framer, struct td_error *err)
 {
 	json_t *list = td_kube_parse(td_buf_str(&framer->rest), framer->rest.len, err);

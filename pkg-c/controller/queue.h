@@ -1,4 +1,5 @@
-/* The controller's work queue. All its requests to the API server pass here, except the watches.
+/* The controller's work queue. It schedules reconciles, and sends all requests to the API server
+ * except the watches.
  *
  * Requests are sent only during a reconcile, and each takes a token from one bucket. When the
  * bucket is empty, reconciles are postponed. So even a bug in the controller cannot send more than
@@ -15,7 +16,8 @@ struct td_queue {
 	struct td_timer *timer;
 	void (*reconcile)(struct td_clock *clock, void *userdata);
 	void *userdata;
-	/* When the bucket is full again, if no further request is sent. */
+	/* The time at which the rate limit's token bucket is full again, if no further request is
+	 * sent. */
 	int64_t full_ms;
 	/* No reconcile runs before this time, because the bucket was empty. */
 	int64_t resume_ms;
@@ -35,7 +37,8 @@ struct td_queue_call {
 	struct td_framer framer;
 };
 
-/* reconcile runs after td_queue_add(), after each response, and at the wake_ms that it leaves. */
+/* Initializes the queue. The callback `reconcile` runs after td_queue_add(), after each response,
+ * and at the time that its last run has stored in clock->wake_ms. */
 void td_queue_init(struct td_queue *queue, const struct td_context *context,
 		   void (*reconcile)(struct td_clock *clock, void *userdata), void *userdata);
 void td_queue_done(struct td_queue *queue);
@@ -43,15 +46,17 @@ void td_queue_done(struct td_queue *queue);
 /* Asks for a reconcile as soon as the rate limit allows it. */
 void td_queue_add(struct td_queue *queue);
 
-/* True if the bucket is at least half full. Requests that can wait are sent only then. */
+/* True if the rate limit's token bucket is at least half full. Otherwise schedules a reconcile for
+ * that time. Requests that can wait are sent only if this is true. */
 bool td_queue_has_spare_or_wake(const struct td_queue *queue, struct td_clock *clock);
 
-/* As td_kube_start(). The call must not be busy. */
+/* Sends a request like td_kube_start(), and counts it against the rate limit. `call` must have no
+ * request in flight. */
 void td_queue_send(struct td_queue *queue, struct td_queue_call *call,
 		   const struct td_kube_request *request, td_kube_done_fn done, void *userdata);
 
-/* Sends a LIST and passes its items to on_item, with one item in memory at a time. done gets no
- * object. If it gets an error, the items were not the complete list. */
+/* Sends a LIST and passes its items to on_item, with one item in memory at a time. The callback
+ * `done` gets no object. If `done` gets an error, on_item may have seen only a part of the list. */
 void td_queue_list(struct td_queue *queue, struct td_queue_call *call,
 		   const struct td_kube_request *request, td_queue_item_fn on_item,
 		   td_kube_done_fn done, void *userdata);

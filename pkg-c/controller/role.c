@@ -1,5 +1,6 @@
-/* Adds the rollout to a daemon. New settings are used without a probe, because this pod has no
- * TiCDC to probe them with. */
+/* Runs the controller inside a daemon (the process that the sidecar role uses, too). A sidecar
+ * tests new settings against its TiCDC first. The controller uses them untested, because its pod
+ * has no TiCDC. */
 #include "controller/role.h"
 
 #include "base/memory.h"
@@ -8,9 +9,9 @@
 
 #include <stdlib.h>
 
-/* Daemons take turns to start a remote drain, and the controller's turn comes before the third
- * sidecar's. All sidecars share one TiCDC password, so if TiCDC rejects it, only the controller may
- * still succeed. */
+/* Before it drains another pod remotely, the controller gives at most this many sidecars time to
+ * start that drain. It does not wait for more, because all sidecars share one TiCDC password. If
+ * TiCDC rejects that password, only the controller may still succeed. */
 #define HELPER_RANK_MAX 2
 
 struct process {

@@ -1,8 +1,8 @@
 /* The rollout's safety rules. docs/ARCHITECTURE.md has them in words, with the same numbers. */
 #include "controller/rules.h"
 
-/* If TiCDC has had no coordinator for this long, no other capture is left that could become
- * coordinator. */
+/* After TiCDC has had no coordinator for this long, the controller concludes that no capture is
+ * left that could be elected. */
 #define LEADERLESS_MS 10000
 
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
@@ -31,8 +31,9 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
-	/* A user may withdraw their request at any time. Then only a sidecar's hook would protect
-	 * the pod. */
+	/* A user may delete their DrainRequest at any time, and the pod may then get work again.
+	 * Only a sidecar's preStop hook would drain that work, so a user's request is trusted only
+	 * if the pod's sidecar runs. */
 	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
@@ -55,7 +56,8 @@ static bool has_valid_proof(const struct td_pod_snapshot *pod)
 }
 
 /* True if the controller cannot reach TiCDC, as behind a NetworkPolicy, but the pod's own sidecar
- * keeps the pod empty. That sidecar's hook proves it once more before TiCDC is stopped. */
+ * keeps the pod empty. That is safe, because the preStop hook verifies again that the pod is empty
+ * before TiCDC is stopped. */
 static bool sidecar_vouches(const struct td_pod_snapshot *pod)
 {
 	bool is_unreachable =
@@ -84,8 +86,9 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
-	/* The other kinds of evidence rely on the pod's status, so the watch must be confirmed,
-	 * too. */
+	/* Here TiCDC's metrics have not shown that the pod is empty. Either TiCDC is down, or the
+	 * pod's sidecar is trusted. Both rely on the pod's status, so a LIST must also confirm that
+	 * the pod watch is up to date. */
 	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
 }
 
@@ -113,7 +116,8 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
 		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
-	/* PodsFound says whether a drain can begin. */
+	/* The condition PodsFound says whether a drain can begin. So it does not matter if TiCDC is
+	 * down, or if the drain has already begun. */
 	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	return true;
@@ -148,7 +152,8 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* A capture stays drained when its request fails or is deleted. */
+	/* The replacement also counts as started without an open DrainRequest, because a capture
+	 * stays drained when its request fails or is deleted. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }
 
@@ -226,7 +231,8 @@ bool td_replacing_is_futile(const struct td_snapshot *snapshot)
 
 bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	/* The sidecar or the broken pod may be the very reason why nothing replicates. */
+	/* Removing the sidecar or replacing a broken pod does not wait for stuck changefeeds. The
+	 * sidecar or the broken pod may be the reason why they are stuck. */
 	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || td_pod_is_broken(pod);
 
 	return snapshot->ticdc.stuck_changefeeds[0] && !is_way_out;

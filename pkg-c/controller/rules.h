@@ -1,5 +1,5 @@
-/* The rollout's safety rules, each as one predicate of a snapshot. plan.c decides in which order
- * they are asked; nothing else may allow an action. Pure. */
+/* The rollout's safety rules. Each rule is a predicate of a snapshot, and does no I/O. plan.c
+ * decides in which order the rules are evaluated. No other code may allow an action. */
 #ifndef TD_CONTROLLER_RULES_H
 #define TD_CONTROLLER_RULES_H
 
@@ -19,13 +19,16 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod);
 
 /* ---- rule 1: only a pod that is empty now is evicted ---- */
 
-/* True if the pod's DrainRequest says Drained, but that proves nothing about the pod any more. */
+/* True if the pod's DrainRequest says Drained, but can no longer be trusted: TiCDC has restarted or
+ * holds work again, or the request is a user's and no sidecar runs in the pod. */
 bool td_proof_has_expired(const struct td_pod_snapshot *pod);
 
-/* True if the pod was empty by the latest evidence, however old that is. */
+/* True if the latest results show that the pod holds no TiCDC work, however old those results
+ * are. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
-/* True if the pod looks empty, and the evidence is fresh. */
+/* True if the pod holds no TiCDC work, according to results that are fresh enough for an
+ * eviction. */
 bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if every check has a result that is fresh enough for an action. */
@@ -35,28 +38,34 @@ bool td_checks_are_fresh(const struct td_snapshot *snapshot);
  * itself would be created. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
-/* The failed check that forbids replacing the pod. NULL: none of the valid results does. */
+/* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
+ * a valid result are ignored. */
 const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 					     const struct td_pod_snapshot *pod);
 
 /* ---- rule 2: a drain that has begun is finished first ---- */
 
-/* True if the controller's drain of this pod has begun. It gets no work until it is replaced. */
+/* True if the controller's drain of this pod has begun. TiCDC gives the pod no work until the pod
+ * is replaced. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* The exception to rule 1. True if only a restart of this pod can give TiCDC a coordinator. */
+/* True if only a restart of this pod can give TiCDC a coordinator. This is the one case in which a
+ * pod is evicted before it is empty (the exception to rule 1). */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
 
-/* The pod that must become available before next may be touched. NULL: none. next may be NULL. */
+/* Returns a pod that must become available before the rollout may touch the pod `next`, or NULL if
+ * there is none. If next is NULL, returns any unavailable pod. */
 const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot,
 						      const struct td_pod_snapshot *next);
 
 /* True if a pod is missing, or a replacement has not come. */
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
-/* True if touching the pod takes no running TiCDC away. That is allowed while a pod is missing. */
+/* True if the pod is broken, and updating it stops no running TiCDC: TiCDC is down already, or only
+ * the sidecar's image changes. The rollout may update this pod even while another pod is
+ * missing. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if the pods of the snapshot are known to be those that the API server has now. */
@@ -64,10 +73,12 @@ bool td_watch_is_confirmed(const struct td_snapshot *snapshot);
 
 /* ---- rules 5 and 6: a rollout that does not help, or does harm, stops ---- */
 
-/* True if replacements have not helped, and another must not begin now. */
+/* True if the last replacement did not match the template, and no further pod may be replaced now:
+ * the backoff still runs, or all attempts are used up. */
 bool td_replacing_is_futile(const struct td_snapshot *snapshot);
 
-/* True if the pod must wait because changefeeds have not moved since the last replacement. */
+/* True if the pod must not be replaced yet, because the checkpoints of some changefeeds have not
+ * advanced since the last replacement. */
 bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 #endif

@@ -167,7 +167,8 @@ bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 
 const char *td_made_with_image(const char *made_with)
 {
-	/* NAME may contain dots, too. */
+	/* The dot is searched only after the slash, because the NAME in NAME/SPEC.IMAGE may contain
+	 * dots, too. */
 	const char *slash = strrchr(made_with, '/');
 
 	return slash ? strchrnul(slash, '.') : strchr(made_with, '\0');
@@ -181,8 +182,10 @@ static bool has_other_spec(const struct td_sidecartemplate *template, const stru
 	return len != pod_len || memcmp(template->made_with, pod->made_with, len) != 0;
 }
 
-/* Mirrors and digests change an image's name, so the annotation is compared instead. It is wrong
- * only after another client has set the image, as `kubectl set image` does. */
+/* True if the pod's sidecar has another image than the template. Admission may rewrite an image's
+ * name to a mirror or a digest, so the image hashes in madeWith are compared instead of the names.
+ * The pod's hash is out of date only if another client has set the image, as `kubectl set image`
+ * does. So in that case the names are compared, too. */
 static bool has_other_image(const struct td_sidecartemplate *template,
 			    const struct td_pod_info *pod)
 {
@@ -210,8 +213,9 @@ unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 		return has_sidecar ? TD_DRIFT_NONE : TD_DRIFT_SPEC;
 	if (has_other_spec(template, pod))
 		drift |= TD_DRIFT_SPEC;
-	/* A running pod cannot get a pull Secret, and the kubelet stops the old container before it
-	 * pulls the new image. Without the Secret, the pod would be left with no sidecar. */
+	/* The image is changed in place only if the pod already has the template's pull Secrets,
+	 * because a running pod cannot get more. The kubelet stops the old container before it
+	 * pulls the new image, so a failed pull would leave the pod with no sidecar. */
 	if (has_other_image(template, pod))
 		drift |= td_pod_info_has_pull_secrets(pod, template->pull_secrets) ? TD_DRIFT_IMAGE
 										   : TD_DRIFT_SPEC;

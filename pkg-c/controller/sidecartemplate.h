@@ -1,5 +1,6 @@
 /* The SidecarTemplate object (drain.ticdc.dev/v1alpha1) as C values and as JSON. Its spec says
- * which TiCDC pods shall have the sidecar, and its status how far the rollout has come. Pure. */
+ * which TiCDC pods shall have the sidecar, and its status how far the rollout has come. This module
+ * does no I/O. */
 #ifndef TD_CONTROLLER_SIDECARTEMPLATE_H
 #define TD_CONTROLLER_SIDECARTEMPLATE_H
 
@@ -42,7 +43,8 @@ enum td_cause {
 	TD_CAUSE_OTHER,
 	/* TiDB Operator creates no pods while their Cluster is paused or suspended. */
 	TD_CAUSE_PAUSED,
-	/* The policies or the webhook do not know spec.rollout. */
+	/* The installed admission policies or webhook are of an older version, which does not know
+	 * spec.rollout. */
 	TD_CAUSE_TOO_OLD,
 	/* The API server would accept the new pod, and add no sidecar. */
 	TD_CAUSE_NO_SIDECAR,
@@ -55,10 +57,11 @@ enum td_cause {
 struct td_condition {
 	enum td_condition_status status;
 	enum td_cause cause;
-	/* One word, a string constant. */
+	/* The condition's reason: one CamelCase word. It points to a string constant. */
 	const char *reason;
 	char message[1024];
-	/* The chart values that fix it, as the argument of helm's --set. "": there are none. */
+	/* The chart values that would fix the problem, as the argument of helm's --set, or "" if
+	 * there are none. */
 	char set[320];
 };
 
@@ -72,8 +75,9 @@ struct td_sidecartemplate {
 	enum td_rollout_mode mode;
 	/* spec.rolloutOnly. "": all pods. */
 	char only[TD_NAME_MAX];
-	/* NAME/SPEC.IMAGE: the object's name, a hash of what only a new pod can get, and a hash of
-	 * the image. Release 0.2 wrote NAME/HASH. */
+	/* spec.madeWith, which identifies the sidecar's version as NAME/SPEC.IMAGE. NAME is the
+	 * object's name, SPEC is a hash of the settings that only a new pod can get, and IMAGE is a
+	 * hash of the image. Release 0.2 wrote NAME/HASH. */
 	char made_with[TD_MADE_WITH_MAX];
 	char image[512];
 	/* The name of TiCDC's container. */
@@ -118,18 +122,21 @@ bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 
 enum td_drift {
 	TD_DRIFT_NONE = 0,
-	/* The running sidecar can get the template's image. */
+	/* The sidecar's image differs from the template's, and can be changed in the running
+	 * pod. */
 	TD_DRIFT_IMAGE = 1,
 	/* Only a new pod can match the template. */
 	TD_DRIFT_SPEC = 2,
 };
 
-/* How the pod differs from the template, as flags of enum td_drift. A pod that opts out needs no
- * sidecar. A sidecar from the owner's pod template is no drift, because it would come back. */
+/* Returns how the pod differs from the template, as flags of enum td_drift. A pod that opts out
+ * needs no sidecar. A sidecar from the owner's pod template never counts as a difference, because
+ * the pod's replacement would get that sidecar again. */
 unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 				  const struct td_pod_info *pod);
 
-/* The ".IMAGE" of a madeWith. If it has none, the empty string at its end. */
+/* Returns the suffix ".IMAGE" of a madeWith value (NAME/SPEC.IMAGE). If there is no such suffix,
+ * returns a pointer to the value's terminating NUL. */
 const char *td_made_with_image(const char *made_with);
 
 struct td_sidecartemplate_status {
@@ -142,7 +149,7 @@ struct td_sidecartemplate_status {
 	const char *namespace_;
 	const char *pod;
 	const char *pod_uid;
-	/* These are also the reason and the message of the conditions Ready and Stalled. */
+	/* status.reason and status.message. The conditions Ready and Stalled repeat both. */
 	const char *reason;
 	const char *message;
 	struct td_condition conditions[TD_CONDITION_COUNT];

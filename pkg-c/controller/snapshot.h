@@ -25,7 +25,8 @@ enum td_process_state {
 	TD_PROCESS_DRAINED,
 };
 
-/* What the drained process holds, by a read of its metrics after the drain was done. */
+/* Whether a drained TiCDC process holds work, according to metrics that were read after the drain
+ * was done. */
 enum td_load_state {
 	TD_LOAD_NOT_READ,
 	TD_LOAD_UNREADABLE,
@@ -43,23 +44,27 @@ enum td_dry_drain {
 
 struct td_drain_snapshot {
 	enum td_drain_phase phase;
-	/* The request's name. With TD_DRAIN_NONE: the name that the controller would give it. */
+	/* The DrainRequest's name. If the pod has none (TD_DRAIN_NONE), this is the name under
+	 * which the controller would create it. */
 	char name[TD_NAME_MAX];
 	const char *uid;
 	int64_t created_wall_ms;
-	/* The capture that the request's status is about. "": none. */
+	/* The ID of the capture that the DrainRequest reports as drained, or "" if there is
+	 * none. */
 	const char *capture;
 	/* True if a user has created the request, and not the controller. */
 	bool is_external;
 	/* True if a sidecar still serves the request. */
 	bool is_open;
-	/* True if the request is served by the pod's own sidecar, and not by a remote drain. */
+	/* True if the pod's own sidecar serves the DrainRequest. False if another pod drains this
+	 * pod remotely. */
 	bool is_served_locally;
 	/* True if another TiCDC process has run in the pod since the drain was done. */
 	bool process_changed;
 	/* True if the drain has failed, and the backoff is over. */
 	bool retry_due;
-	/* True if the drain is done, and TiCDC has not confirmed that for too long. */
+	/* True if the DrainRequest says Drained, but the controller has waited too long for TiCDC
+	 * to confirm that the pod is empty. */
 	bool confirmation_overdue;
 	enum td_load_state load;
 	int64_t load_age_ms;
@@ -68,11 +73,11 @@ struct td_drain_snapshot {
 struct td_pod_snapshot {
 	const char *name;
 	const char *uid;
-	/* By the API server's clock. */
+	/* When the pod was created, by the API server's clock. */
 	int64_t created_wall_ms;
-	/* Flags of enum td_drift. */
+	/* How the pod differs from the SidecarTemplate, as flags of enum td_drift. */
 	unsigned drift;
-	/* True if spec.rolloutOnly names another owner. */
+	/* True if spec.rolloutOnly limits the rollout to a workload that does not own this pod. */
 	bool excluded;
 	bool opted_out;
 	enum td_sidecar_state sidecar;
@@ -81,7 +86,8 @@ struct td_pod_snapshot {
 
 	bool terminating;
 	bool ready;
-	/* True if ready has not changed for 10 s. */
+	/* True if the pod's readiness has not changed for 10 s. A flapping pod counts as stable and
+	 * not ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
 	bool min_ready;
@@ -94,7 +100,8 @@ struct td_pod_snapshot {
 
 	/* True if the sidecar has got a new image and is expected to restart. */
 	bool image_update_pending;
-	/* Why the image cannot be changed in place. "": it can, as far as is known. */
+	/* Why the sidecar's image cannot be changed in the running pod, or "" if no obstacle is
+	 * known. */
 	const char *image_refusal;
 	/* True if the pod got the template's sidecar, and another client has since changed that
 	 * sidecar's image. */
@@ -102,31 +109,33 @@ struct td_pod_snapshot {
 
 	struct td_drain_snapshot drain;
 	enum td_dry_drain dry_drain;
-	/* True if the pod is the ledger's target: the controller is replacing it, or must do so
-	 * again. */
+	/* True if the controller is replacing this pod, or must replace it because it is a
+	 * replacement that does not match the template (see ledger.h). */
 	bool is_target;
 	/* True if the controller has asked to drain the TiCDC process that runs in the pod now. */
 	bool drain_asked;
-	/* Why the last actions on this pod have failed, if that has lasted. Otherwise "". */
+	/* The error of the controller's last action on this pod, once several attempts in a row
+	 * have failed. Otherwise "". */
 	const char *action_error;
 };
 
-/* What the API server has said about the subject pod, for this generation and this set of pods. */
+/* The results of the prechecks (prechecks.h). They apply only to the current generation of the
+ * SidecarTemplate, the current set of pods, and the one pod that the checks run for. */
 struct td_check_snapshot {
 	/* Each condition, or NULL if the checks behind it have no valid result. */
 	const struct td_condition *conditions[TD_CONDITION_COUNT];
 	/* True if every check has a valid result. */
 	bool complete;
-	/* The age of the oldest result that guards an action. A result from before the controller's
-	 * last action counts as very old. */
+	/* The age of the oldest result among the checks that must be fresh before an action. A
+	 * result from before the controller's last action counts as very old. */
 	int64_t age_ms;
 	/* True if a LIST has shown the same pods as the watch. watch_age_ms is that LIST's age. */
 	bool watch_matches;
 	/* True if the LISTs have differed from the watch for a while. */
 	bool watch_lags;
 	int64_t watch_age_ms;
-	/* Pods outside the selector that have this release's sidecar. If no pod is selected, those
-	 * with TiCDC's container count, too. */
+	/* The number of pods that have this release's sidecar but do not match the selector. If no
+	 * pod matches the selector, pods with TiCDC's container count, too. */
 	int64_t stray_pods;
 	bool strays_are_known;
 	/* The error of a check that has no result. "": none. */
@@ -134,18 +143,20 @@ struct td_check_snapshot {
 	bool error_lasts;
 };
 
-/* What TiCDC has said about its cluster, through the subject pod. */
+/* What TiCDC has reported about its cluster in response to the controller's own requests
+ * (ticdc_probe.h). */
 struct td_ticdc_snapshot {
 	/* True if TiCDC was asked since the pods last changed. */
 	bool surveyed;
 	int64_t age_ms;
 	/* How long TiCDC has had neither a coordinator nor a candidate for it, or -1. */
 	int64_t leaderless_ms;
-	/* Changefeeds that replicated before the last replacement and have not moved since. "":
-	 * none. */
+	/* The names of the changefeeds that were replicating before the last pod was replaced, and
+	 * whose checkpoints have not advanced since. "" if there are none. */
 	const char *stuck_changefeeds;
 	bool progress_overdue;
-	/* Why the subject's TiCDC could not be asked. "": no error. */
+	/* Why a request to TiCDC has failed, or "" if none has. An error from the pod that the
+	 * checks run for takes precedence. */
 	const char *error;
 };
 
@@ -159,7 +170,8 @@ struct td_snapshot {
 	bool is_from_release;
 	/* Another SidecarTemplate that gives one of the pods a sidecar. "": none. */
 	const char *conflicting_template;
-	/* True if a watch is known to lag, or has been silent for so long that it may. */
+	/* True if a watch may be out of date: a LIST has shown that it lags, or it has received
+	 * nothing for too long. */
 	bool watch_is_stale;
 	/* True if the stored status says Ready for this generation. */
 	bool was_ready;
@@ -190,18 +202,21 @@ struct td_snapshot {
 	struct td_ticdc_snapshot ticdc;
 };
 
-/* How closely the controller follows the cluster. It decides how old a result may become. */
+/* The "pace" is how often the controller polls the API server and TiCDC. Later values poll more
+ * often. */
 enum td_pace {
-	/* Nothing is to be done. */
+	/* The rollout has nothing to do. */
 	TD_PACE_IDLE,
 	TD_PACE_WAITING,
-	/* A pod holds TiCDC's drain slot. */
+	/* The controller's drain of a pod has begun. TiCDC drains only one capture at a time, so
+	 * other drains have to wait. */
 	TD_PACE_DRAINING,
-	/* An action waits only for fresh results. */
+	/* The next action is decided, and waits only for fresh results of the checks. */
 	TD_PACE_ACTING,
 };
 
-/* The greatest age of a check's result, and of a read of TiCDC's load, at the time of an action. */
+/* An action needs fresh results. A check's result may be at most TD_FRESH_CHECK_MS old. The
+ * response that shows a pod's TiCDC to be empty may be at most TD_FRESH_LOAD_MS old. */
 #define TD_FRESH_CHECK_MS 5000
 #define TD_FRESH_LOAD_MS 2000
 

@@ -11,18 +11,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Checking is written only if it lasts this long. Most checks take less time. */
+/* The state Checking is written to the status only if it lasts this long. Most checks take less
+ * time. */
 #define CHECKING_DELAY_MS 2000
 /* The backoff before another controller's status is overwritten. */
 #define FOREIGN_FIRST_MS 1000
 #define FOREIGN_MAX_MS 60000
-/* The backoff after a failed write. A conflict ends as soon as the watch has caught up. */
+/* The backoff after a failed write of the status. A conflict (409) is retried sooner, because it
+ * ends as soon as the watch has caught up. */
 #define CONFLICT_RETRY_FIRST_MS 250
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 15000
 
-/* The reason of ReplacementMatches is where the count of futile replacements is stored: a CRD of an
- * earlier release would prune a new field. */
+/* The reasons of the condition ReplacementMatches. The index is the number of replacements in a row
+ * whose new pod did not match the template. That number is stored as a reason, because the API
+ * server would prune a new status field if the CRD is of an earlier release. */
 static const char *const futile_reasons[TD_REPLACEMENTS_MAX + 1] = {"", "FailedOnce", "FailedTwice",
 								    "GaveUp"};
 
@@ -139,8 +142,8 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
-	/* While the rollout waits for a replacement, status.pod names the replaced pod, because a
-	 * new controller restores its ledger from there. */
+	/* While the rollout waits for a replacement, status.pod names the old pod. A restarted
+	 * controller reads from there which pod was being replaced. */
 	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE &&
 	    plan->pace == TD_PACE_WAITING) {
 		ret->pod = snapshot->replaced_pod;
@@ -247,7 +250,8 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);
 }
 
-/* True if another controller's status for this generation is to be left alone for now. */
+/* True if another controller has written the status for this generation, and this controller must
+ * not overwrite it yet. Then a reconcile is scheduled for the end of the wait. */
 static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
 			   const struct td_snapshot *snapshot, bool has_changed,
 			   struct td_clock *clock)
@@ -271,15 +275,16 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 		td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
 }
 
-/* True if the status may be written only after a LIST has confirmed the pod watch, which can be
- * stale after an outage. The status of a failed check or a drain needs no LIST, because its own
- * evidence expires. */
+/* True if the status may be written only after a LIST has confirmed that the pod watch is up to
+ * date. The watch can be stale after an outage. A status about a failed check or a drain needs no
+ * LIST, because it rests on responses that expire when they get old. */
 static bool needs_pod_list(const struct td_status_writer *writer, const struct td_plan *plan,
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* Another controller may have overwritten this state because it has newer data. */
+	/* The state also counts as new if another controller has overwritten the status, because
+	 * that controller may have newer data. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

@@ -1,8 +1,9 @@
-/* Reads and writes the status of the release's SidecarTemplate, and records an Event for each
- * stall.
+/* Reads and writes the status of the release's SidecarTemplate, and records an Event each time that
+ * the rollout stalls.
  *
- * Each write names the resourceVersion that it was decided on, so a late write never replaces a
- * newer status. A status that another controller has written is overwritten only with backoff. */
+ * Each write has the resourceVersion that the controller last saw as a precondition, so a late
+ * write never replaces a newer status. A status that another controller has written is overwritten
+ * only with backoff. */
 #ifndef TD_CONTROLLER_STATUS_H
 #define TD_CONTROLLER_STATUS_H
 
@@ -13,9 +14,9 @@
 struct td_stored_status {
 	/* The first member, so that td_sidecartemplate_of() works on this struct, too. */
 	struct td_sidecartemplate template;
-	/* Identifies the whole status. */
+	/* A hash of the stored status, to detect that the status has changed. */
 	uint64_t key;
-	/* The other members are zero if the status describes another generation. */
+	/* The members from here on are zero if the status describes another generation. */
 	bool is_ready;
 	bool is_complete;
 	bool is_draining;
@@ -27,11 +28,12 @@ struct td_stored_status {
 /* An informer's transform: value is a zeroed struct td_stored_status. */
 void td_stored_status_from_json(const json_t *object, void *value);
 
-/* What is to be reported. */
+/* The input from which the status is composed. */
 struct td_status_report {
 	const struct td_snapshot *snapshot;
 	const struct td_plan *plan;
-	/* An array of TD_CONDITION_COUNT, with those of the checks filled in. */
+	/* An array of TD_CONDITION_COUNT conditions. Only the conditions that come from the
+	 * prechecks are filled in. */
 	const struct td_condition *checks;
 	const struct td_condition *protection;
 	int64_t replaced;
@@ -39,19 +41,22 @@ struct td_status_report {
 
 /* Hashes of a status, which show whether another status differs from it. */
 struct td_status_summary {
-	/* Identifies all of the status. 0: there is none. */
+	/* A hash of the whole status, or 0 if no status is known. */
 	uint64_t key;
-	/* Identifies the state, with its pod and its cause. */
+	/* A hash of only the situation, the generation, the pod and the failed check's reason. A
+	 * status is logged only when this hash changes. */
 	uint64_t state;
 	enum td_situation situation;
 };
 
-/* To initialize it, set its first two members and zero the others. */
+/* Writes the SidecarTemplate's status. To initialize the struct, set queue and events, and zero the
+ * other members. */
 struct td_status_writer {
 	struct td_queue *queue;
 	struct td_event_recorder *events;
 
-	/* The object that all other members are about. */
+	/* The name and uid of the SidecarTemplate. The members below are reset when the uid
+	 * changes. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
 
@@ -66,8 +71,8 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* Since when another controller's status has been stored, its key, and how often this
-	 * controller has overwritten it in a row. */
+	/* These three members track a status that another controller has written: since when it has
+	 * been stored, its hash, and how often this controller has overwritten it in a row. */
 	struct td_streak foreign;
 	uint64_t foreign_key;
 	unsigned foreign_writes;
@@ -87,10 +92,12 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 						const struct td_kube_object *template);
 
 enum td_status_sync {
-	/* This status has been stored, so the plan's action may follow. */
+	/* The reported status has been stored, so the controller may now carry out the plan's
+	 * action. */
 	TD_STATUS_WRITTEN,
 	TD_STATUS_PENDING,
-	/* The status is not written until a list of the pods has confirmed the watch. */
+	/* The status cannot be written yet. First a LIST of the pods must confirm that the pod
+	 * watch is up to date. */
 	TD_STATUS_NEEDS_POD_LIST,
 };
 

@@ -11,7 +11,8 @@ bool td_made_with_names(const char *made_with, const char *template_name);
 const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates,
 						    const struct td_pod_info *pod);
 
-/* A SidecarTemplate other than `except` that gives such a pod a sidecar. NULL: there is none. */
+/* Returns a SidecarTemplate, other than `except`, that would inject a sidecar into a new pod with
+ * this pod's labels. Returns NULL if there is none. */
 const struct td_kube_object *td_template_injecting(const struct td_informer *templates,
 						   const struct td_pod_info *pod,
 						   const struct td_kube_object *except);

@@ -1,5 +1,7 @@
-/* One survey and one load read are in flight at most. All calls of a survey run side by side, and
- * it ends after a few seconds whatever they do: a pod on a dead node must not delay it. */
+/* Sends the controller's requests to TiCDC. A "survey" is one round of parallel requests for the
+ * status of all processes. It ends after a few seconds even if responses are missing, so a pod on a
+ * dead node cannot hold it up. A "load read" gets the work of one drained process. At most one
+ * survey and one load read are in flight. */
 #include "controller/ticdc_probe.h"
 
 #include "base/memory.h"
@@ -13,7 +15,7 @@
 #define PODS_MAX 256
 #define OUTSIDERS_MAX 16
 #define PROGRESS_PERIOD_MS 5000
-/* After errors for this long the checkpoints count as unknown. */
+/* The checkpoints count as unknown once the changefeeds could not be listed for this long. */
 #define PROGRESS_KEPT_MS 30000
 
 static const int64_t survey_periods_ms[] = {[TD_PACE_IDLE] = 240000,
@@ -25,7 +27,7 @@ static const int64_t load_periods_ms[] = {[TD_PACE_IDLE] = 240000,
 					  [TD_PACE_DRAINING] = 10000,
 					  [TD_PACE_ACTING] = 1500};
 
-/* A TiCDC process whose status a survey requests. */
+/* One TiCDC process in a round of status requests, with its response. */
 struct member {
 	struct td_ticdc_probe *probe;
 	/* The uid of the process's pod, or "" for a capture that runs in none of the selected
@@ -47,7 +49,8 @@ struct survey {
 	/* TiCDC's list of captures. NULL: that request has failed. */
 	struct td_capture *captures;
 	size_t capture_count;
-	/* True if TiCDC has said that it has no coordinator. Other errors do not say that. */
+	/* True if TiCDC has responded that it has no coordinator. After any other error this is
+	 * false. */
 	bool has_no_leader;
 	char error[TD_TEXT_MAX];
 };
@@ -106,7 +109,7 @@ static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_po
 	return true;
 }
 
-/* ---- what a survey means ---- */
+/* ---- interpreting TiCDC's responses ---- */
 
 static const struct member *find_by_id(const struct survey *survey, const char *id)
 {
@@ -150,7 +153,9 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe,
 		if (member && !member->is_subject && !member->is_terminating &&
 		    member->state == TD_PROCESS_ALIVE)
 			return TD_DESTINATION_FOUND;
-		/* A capture that the controller does not reach may well be reached by TiCDC. */
+		/* A listed capture that has not responded to the controller still counts as a
+		 * destination, unless it has the subject pod's address. TiCDC may be able to reach
+		 * it. */
 		if (!member && !td_pod_has_address(pod, capture->address, ""))
 			return TD_DESTINATION_FOUND;
 	}
@@ -185,7 +190,8 @@ static void finish_survey(void *userdata)
 {
 	struct td_ticdc_probe *probe = userdata;
 	int64_t now_ms = now_of(probe);
-	/* If the controller was frozen, missing responses say nothing about TiCDC. */
+	/* A timeout that fires this late means that the controller itself was frozen. Missing
+	 * responses then say nothing about TiCDC, so the results are discarded. */
 	bool was_frozen = now_ms - probe->running.sent_ms > 2 * SURVEY_TIMEOUT_MS;
 
 	td_timer_disarm(probe->timeout);
@@ -277,8 +283,9 @@ static struct member *add_member(struct td_ticdc_probe *probe, const struct td_t
 	return member;
 }
 
-/* The pod through which TiCDC's coordinator is asked. The subject is preferred, because it is in
- * the right TiCDC cluster for certain. NULL: no pod runs TiCDC. */
+/* Returns the pod that gets the requests for TiCDC's coordinator, or NULL if no pod is usable. The
+ * pod under check (the subject) is preferred, because it is certain to be in the right TiCDC
+ * cluster. Otherwise any Ready pod is used. */
 static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope *scope)
 {
 	if (!scope->subject->ticdc_down && !scope->subject->node_lost)
@@ -339,7 +346,7 @@ static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td
 	return probe->survey_ms + period_ms;
 }
 
-/* ---- the load ---- */
+/* ---- the work that a drained process holds ---- */
 
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
@@ -373,13 +380,14 @@ static void run_load_read(struct td_ticdc_probe *probe, const struct td_probe_sc
 		return;
 	if (!td_clock_reached_or_wake(clock, probe->load_time.observed_ms + load_periods_ms[pace]))
 		return;
-	/* The read fails unless the process still has this ID after its metrics. */
+	/* The request reads the process's metrics and then its capture ID. It fails unless that ID
+	 * is still the ID of the drained capture. */
 	probe->load_call = td_ticdc_get_load(probe->queue->context->ticdc, &endpoint.peer,
 					     scope->subject->drain.capture, on_load, probe);
 	probe->load_sent_ms = clock->now_ms;
 }
 
-/* ---- the whole ---- */
+/* ---- public functions ---- */
 
 void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
 			enum td_pace pace, struct td_clock *clock)

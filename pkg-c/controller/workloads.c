@@ -29,8 +29,9 @@ enum match {
 	MATCH_YES,
 };
 
-/* The labels that the pods of a TiCDCGroup are known to get. The labels of the group's template do
- * not reach its pods. Those of its overlay override all others. */
+/* Returns the labels that TiDB Operator is known to give the pods of a TiCDCGroup. The operator
+ * does not copy the labels of the group's template to the pods. The labels of the group's pod
+ * overlay override all others. */
 static json_t *group_pod_labels_new(const json_t *group)
 {
 	const char *cluster = td_json_get_string(group, "spec.cluster.name");
@@ -280,8 +281,8 @@ json_t *td_workloads_group_template_new(const json_t *group, const char *selecto
 	(void)json_object_update_recursive(template, overlay);
 	(void)json_object_set_new(td_json_get_path(template, "spec"), "containers",
 				  json_pack("[o]", container));
-	/* The overlay's init containers may be incomplete, because the operator merges them into
-	 * its own. So they are left out. */
+	/* The init containers of the group's pod overlay are left out. They may be incomplete,
+	 * because TiDB Operator merges them into its own init containers. */
 	(void)json_object_del(td_json_get_path(template, "spec"), "initContainers");
 	return template;
 }

@@ -1,6 +1,6 @@
 /* The workloads that create TiCDC pods: how many pods they want, and which pod they would create
  * next. Lists are read item by item, and only TiCDC's workloads are kept, so the controller's
- * memory does not grow with the other workloads of the namespace. Pure. */
+ * memory does not grow with the other workloads of the namespace. This module does no I/O. */
 #ifndef TD_CONTROLLER_WORKLOADS_H
 #define TD_CONTROLLER_WORKLOADS_H
 
@@ -21,37 +21,43 @@ extern const struct td_kube_resource td_operator_clusters;
 
 /* A workload is TiCDC's if its pods match the selector and have the container. */
 struct td_workload_filter {
-	/* "key=value,key=value". Terms of other forms match every pod. */
+	/* A label selector, "key=value,key=value". Terms of other forms match every pod. */
 	const char *selector;
 	const char *container;
 };
 
-/* Starts zeroed, and owns its members. */
+/* The workloads that were read from the API server. The struct starts zeroed, and
+ * td_workload_cache_done() releases its members. */
 struct td_workload_cache {
-	/* Arrays that td_workloads_keep() has filled. NULL: the kind could not be listed. */
+	/* For each kind of workload, the array that td_workloads_keep() has filled, or NULL if the
+	 * kind could not be listed. */
 	json_t *lists[TD_WORKLOAD_KIND_COUNT];
 	/* The Cluster that td_workloads_cluster_name() names. NULL: none was read. */
 	json_t *cluster;
 };
 void td_workload_cache_done(struct td_workload_cache *cache);
 
-/* Appends TiCDC's workloads from one page of a LIST response to the array kept. It also keeps the
- * first workload that has only the container, because its labels may be the right selector. */
+/* Appends TiCDC's workloads from one page of a LIST response to the array `kept`. The first
+ * workload that runs TiCDC's container is kept even if its labels do not match. If the user's
+ * selector is wrong, those labels can be suggested instead. */
 void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page,
 		       const struct td_workload_filter *filter);
 
-/* The Cluster that the pod belongs to; if pod is NULL, that of the TiCDCGroup. NULL: none. */
+/* Returns the name of the Cluster (TiDB Operator v2) that the pod belongs to. If pod is NULL,
+ * returns the name of the TiCDCGroup's Cluster. Returns NULL if there is no Cluster. */
 const char *td_workloads_cluster_name(const struct td_workload_cache *cache,
 				      const struct td_workload_filter *filter, const json_t *pod);
 
 struct td_workloads {
 	/* How many pods there should be. -1: not known. */
 	int64_t replicas;
-	/* The longest minReadySeconds. */
+	/* The longest minReadySeconds of the workloads. */
 	int64_t min_ready_s;
-	/* True if a TiCDCGroup is among them: its pods are only created while the operator runs. */
+	/* True if one of the workloads is a TiCDCGroup. Its pods are created only while TiDB
+	 * Operator runs. */
 	bool needs_operator;
-	/* The first workload that wants pods, borrowed from the cache. NULL: none. */
+	/* The first workload whose replica count is not 0, borrowed from the cache, or NULL if
+	 * there is none. */
 	const json_t *first;
 	enum td_workload_kind first_kind;
 };
@@ -61,13 +67,15 @@ void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_c
 /* The matchLabels of a workload whose pods have TiCDC's container. NULL: there is none. */
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container);
 
-/* An approximate pod template for a TiCDCGroup: TiCDC's container, and the group's overlay. NULL:
- * the selector has a label whose value only the operator knows. */
+/* Builds an approximate pod template for a TiCDCGroup, from TiCDC's container and the group's pod
+ * overlay. Returns NULL unless the pod is certain to match the selector. The selector may have a
+ * label whose value only TiDB Operator knows. */
 json_t *td_workloads_group_template_new(const json_t *group, const char *selector);
 
-/* Returns the workload whose current pod template this pod's replacement would get, borrowed from
- * the cache. Returns NULL if the owner is unknown, is paused, or keeps the pod below a partition.
- * Then the pod itself is the best model of its replacement. */
+/* Returns the workload that owns the pod, borrowed from the cache, if the pod's replacement would
+ * be created from that workload's current pod template. Returns NULL if the owner is unknown, is a
+ * paused Deployment, or is a StatefulSet whose partition keeps the pod at the old revision. The
+ * caller then predicts the replacement from the pod itself. */
 const json_t *td_workloads_owner(const struct td_workload_cache *cache, const json_t *pod);
 
 #endif

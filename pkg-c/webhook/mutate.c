@@ -1,6 +1,6 @@
-/* Edits a pod's JSON as the admission policies would: selects a SidecarTemplate, injects its
- * sidecar, and gives the probes the pod's former grace period. Fields that this file does not know
- * stay as they are. */
+/* Edits a pod's JSON as the admission policies would: selects a SidecarTemplate and injects its
+ * sidecar. Injection can raise the pod's grace period, so liveness and startup probes get the
+ * former period as their own. Fields that this file does not know stay as they are. */
 #include "webhook/mutate.h"
 
 #include "base/buf.h"
@@ -28,7 +28,8 @@
 #define DEFAULT_GRACE_S 30
 /* The API server refuses a probe with a grace period of 0. */
 #define PROBE_GRACE_MIN_S 1
-/* The policies accept at most this many digits as a former grace period, so it fits an int64. */
+/* The most digits that the annotation with the former grace period may have. The admission policies
+ * have the same limit, so that the number fits an int64. */
 #define GRACE_DIGITS_MAX 18
 
 /* The non-root user that the sidecar's image declares. */
@@ -71,8 +72,9 @@ static void set_prestop_hook(json_t *container, json_t *command)
 
 /* ---- Selecting the pods that get the sidecar ---- */
 
-/* True if the pod may be a TiCDC server. A sidecar would keep the pod of a Job from completing. A
- * mirror pod only displays a static pod, and may not refer to a Secret. */
+/* True if the pod may get a sidecar. Three kinds of pods may not. A pod can opt out by an
+ * annotation. A pod whose restartPolicy is not Always, as in a Job, would never complete with a
+ * sidecar. A mirror pod only displays a static pod, and may not refer to a Secret. */
 static bool is_eligible(const json_t *pod)
 {
 	const char *inject = get_annotation(pod, ANNOTATION_INJECT);
@@ -135,7 +137,8 @@ static bool template_selects(const json_t *template, const json_t *pod)
 	return labels_match(pod, template) && ticdc_container(pod, template) != NULL;
 }
 
-/* True if the controller has found that the API server refuses this generation's sidecar. */
+/* True if the template's status says that the API server rejects pods with the sidecar of the
+ * template's current generation. The controller writes that status after its dry runs. */
 static bool is_refused(const json_t *template)
 {
 	return json_equal(td_json_get_path(template, "status.sidecarRefusedGeneration"),
@@ -195,7 +198,8 @@ static void add_sidecar(json_t *pod, const json_t *template)
 	/* The sidecar has runAsNonRoot, so it would not start if it inherited the user root. */
 	if (runs_as_root(pod) && !td_json_get_path(security, "runAsUser"))
 		(void)json_object_set_new(security, "runAsUser", json_integer(IMAGE_USER_ID));
-	/* Pod-level resources cover all containers, and the sidecar's own could exceed them. */
+	/* If the pod has pod-level resources, the sidecar gets no resources of its own. Otherwise
+	 * the containers together could exceed the pod's. */
 	if (td_json_get_path(pod, "spec.resources"))
 		(void)json_object_del(sidecar, "resources");
 	(void)json_array_append_new(td_json_get_path(pod, "spec.containers"), sidecar);
@@ -249,8 +253,9 @@ static void inject(json_t *pod, const json_t *template, const struct td_mutate_r
 	merge_list(pod, template, "imagePullSecrets");
 }
 
-/* Injects the sidecar of the first template that selects the pod and is not marked as refused. Dry
- * runs ignore that mark, so that the controller can see when the refusal is over. */
+/* Injects the sidecar of the first template that selects the pod. A template is skipped if its
+ * status says that the API server rejects its sidecar. Dry runs get that sidecar anyway, so that
+ * the controller can see when the API server accepts it again. */
 static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 					const struct td_mutate_request *request)
 {
@@ -314,11 +319,12 @@ static bool read_former_grace(const json_t *pod, int64_t *ret_s)
 	return td_parse_int64(text, 0, INT64_MAX, ret_s);
 }
 
-/* Gives the probes the pod's former grace period. True if a probe has changed.
+/* Gives the liveness and startup probes the grace period that the pod had before injection raised
+ * it. Returns true if a probe has changed.
  *
- * After a failed probe the kubelet waits for the pod's raised grace period, unless the probe has
- * its own. The former period comes from the annotation, because a reinvocation of the webhook must
- * do the same for containers that other injectors have added since. */
+ * When a probe fails, the kubelet stops the container with the pod's long grace period, unless the
+ * probe has its own. The former period is read from an annotation, because the API server may call
+ * the webhook again after other injectors have added containers. */
 static bool give_probes_former_grace(json_t *pod)
 {
 	bool changed = false;

@@ -1,7 +1,7 @@
-/* Adds the sidecar to a new pod, and keeps an update from reverting that. The two admission
- * policies in charts/ticdc-drain/cluster/policies.yaml do the same, on Kubernetes 1.36 and later.
- * That file is the definition: a change there needs the same change here, and
- * tests/cluster/alike.py compares the results.
+/* Adds the sidecar to a new pod, and keeps a later update of the pod from reverting the injected
+ * fields. The two admission policies in charts/ticdc-drain/cluster/policies.yaml do the same, on
+ * Kubernetes 1.36 and later. That file is the definition: a change there needs the same change
+ * here, and tests/cluster/alike.py compares the results.
  *
  * The result depends only on the pod and on the SidecarTemplates, never on earlier requests.
  * Mutating a pod a second time changes nothing. Any JSON is safe as input. */

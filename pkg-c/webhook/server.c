@@ -22,9 +22,11 @@
 
 /* After parsing this many bytes, the worker yields to the event loop. */
 #define BYTES_PER_ITERATION ((size_t)128 * 1024)
-/* The list of SidecarTemplates must end within the 3 s that the API server waits for a review. */
+/* The timeout of the LIST of SidecarTemplates. The LIST must end within the 3 s that the API server
+ * waits for the webhook's response. */
 #define LIST_TIMEOUT_MS 2000
-/* The time that API servers get to notice that a terminating replica is no longer an endpoint. */
+/* The webhook keeps serving for this long after SIGTERM or SIGINT. API servers need time to notice
+ * that a terminating replica is no longer an endpoint of the Service. */
 #define SHUTDOWN_DELAY_S 10
 #define IDLE_TIMEOUT_S 10
 
@@ -148,7 +150,8 @@ static void list_templates(struct pending_review *pending, const char *namespace
 	pending->list_call = td_kube_start(pending->webhook->kube, &list, on_templates, pending);
 }
 
-/* Responds to a review, or first lists the SidecarTemplates and so queues the review again. */
+/* Responds to a review. If the response depends on SidecarTemplates that are not listed yet, starts
+ * that LIST instead. The review is queued again when the LIST has succeeded. */
 static void process_review(struct pending_review *pending)
 {
 	struct td_review review;
@@ -245,7 +248,8 @@ int td_webhook_run(const struct td_config *config, uint64_t *heartbeats)
 						       .body_max = TD_REVIEW_BYTES_MAX};
 	struct webhook webhook = {.loop = td_loop_new(), .heartbeats = heartbeats};
 	struct td_kube_config kube;
-	/* Not used: each list names the namespace of the pod under review. */
+	/* td_kube_config_load() needs this buffer, but the webhook never reads it. Each LIST uses
+	 * the namespace of the pod under review. */
 	char own_namespace[TD_NAMESPACE_MAX] = "";
 	struct td_http_server *server = NULL;
 	struct td_error err;
