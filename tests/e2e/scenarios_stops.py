@@ -208,6 +208,8 @@ def scenario_deleted_where_no_ticdc_runs():
     with cluster_of("N1", early_allowed=True, grace=90) as cluster:
         stop = Stop(cluster)
         down(cluster, stop.pod)
+        ended = int(time.time())  # the API's times are whole seconds: an exit in the second of the deletion may have come after it
+        wait_for("the next second has begun", lambda: int(time.time()) > ended, 2)
         began = time.monotonic()
         stop.delete()
         wait_for("it is gone", lambda: (cluster.pod(stop.pod) or {"metadata": stop.__dict__})["metadata"]["uid"] != stop.uid, 60)
