@@ -53,7 +53,9 @@ class Placed(Rollout):
         self.wait_settled(240)
 
     def is_moving(self):
-        return any(drain.get("status", {}).get("phase") == "Draining" for drain in self.drains())
+        """The capture must know of its drain, too. Until then it can still become coordinator."""
+        is_reported = any(drain.get("status", {}).get("phase") == "Draining" for drain in self.drains())
+        return is_reported and any(capture["liveness"] for capture in self.sim("GET", "/sim/state")["captures"])
 
     def lose_captures_on(self, worker):
         """The simulator has no link that could be cut, so it is told."""
