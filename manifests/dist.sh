@@ -30,7 +30,7 @@ cp -R charts/ticdc-drain "$out/chart/"
 cp -R --parents docs manifests $plugin LICENSE SECURITY.md CHANGELOG.md "$out/chart/ticdc-drain/"
 # shellcheck disable=SC2086
 cp $plugin "$out/chart/ticdc-drain/"
-rm "$out/chart/ticdc-drain/manifests/dist.sh"
+rm "$out/chart/ticdc-drain/manifests/dist.sh" "$out/chart/ticdc-drain/manifests/release.mk"
 "$helm" package "$out/chart/ticdc-drain" --destination "$out" >/dev/null
 
 for part in charts/ticdc-drain/crds/*.yaml charts/ticdc-drain/cluster/*.yaml; do
