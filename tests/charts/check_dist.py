@@ -51,7 +51,7 @@ def paths(text, folder):
     code = re.findall(r"^ *```.*\n((?:.*\n)*?) *```|^((?: {4}.*\n)+)|`([^`\n]+)`", text.replace("\\\n", " "), re.M)
     code = "\n".join("".join(found) for found in code)
     folders = "|".join(name for name in os.listdir(folder) if os.path.isdir(os.path.join(folder, name)) and name[0] != ".")
-    charts = re.findall(r"\bhelm (?:install|upgrade)(?: --install)? [a-z]\S* +([^-\s]\S*)", code)
+    charts = re.findall(r"\bhelm (?:install|upgrade)(?: --install)? [a-z]\S* +(?!\"?oci:)([^-\s]\S*)", code)
     return ([os.path.join(chart, "Chart.yaml") for chart in charts] + re.findall(r"(?<= -[fk]) ([\w./-]*\w)", code)
             + re.findall(rf"(?<![\w./:$>-])(?:{folders})/[\w./*-]*", code))
 
