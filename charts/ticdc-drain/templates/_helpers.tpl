@@ -36,15 +36,17 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- end }}
 
-{{/* Metadata of what running pods need: `helm uninstall` leaves it, or they could neither be drained nor made again. These objects keep their original
-     labels: a user with rights only in this namespace may not update a Role that grants more than those rights, not even its labels. */}}
+{{/* Metadata of what running pods need. By default `helm uninstall` leaves it, or they could neither be drained nor made again. These objects keep their
+     original labels: a user with rights only in this namespace may not update a Role that grants more than those rights, not even its labels. */}}
 {{- define "ticdc-drain.keptMetadata" -}}
 {{- $there := lookup "rbac.authorization.k8s.io/v1" "Role" .Release.Namespace (include "ticdc-drain.fullname" .) -}}
 namespace: {{ .Release.Namespace }}
 labels:
   {{- dig "metadata" "labels" dict $there | default (include "ticdc-drain.labels" . | fromYaml) | toYaml | nindent 2 }}
+{{- if not .Values.serviceAccount.deleteWithRelease }}
 annotations:
   helm.sh/resource-policy: keep
+{{- end }}
 {{- end }}
 
 {{/* podSelector as key=value,key=value, however it was given. */}}
