@@ -9,6 +9,7 @@ import time
 import node
 from scenarios_failures import SLOW, is_draining
 from scenarios_stops import BUDGET, delete, expect_drained
+from schedule import ALONE, runs
 from world import CONTAINER_SECURITY, POD_SECURITY, World, kubectl, wait_for, wait_for_value
 
 
@@ -30,6 +31,7 @@ def away(seconds, *programs):
             wait_for("the API server is ready", node.api_ready, 60)
 
 
+@runs(when=ALONE)
 def scenario_api_server_away(name):
     """A drain that has begun needs no API server. Its report may miss the last word then: others close it."""
     with World(name, grace=120, **SLOW) as world:
@@ -44,6 +46,7 @@ def scenario_api_server_away(name):
         return world.finish()
 
 
+@runs(when=ALONE)
 def scenario_kubelet_restarted(name):
     """It runs the hooks again: the second ones find the gate as it is."""
     with World(name, grace=90, **SLOW) as world:
@@ -59,6 +62,7 @@ def scenario_kubelet_restarted(name):
         return world.finish()
 
 
+@runs(when=ALONE)
 def scenario_drain_node(name):
     """`kubectl drain` with a budget of one and no flag for our sake: serialised, and kubectl succeeds. The pods tolerate the cordon: there
     is but one node."""
@@ -77,6 +81,7 @@ def scenario_drain_node(name):
         return world.finish()
 
 
+@runs(when=ALONE)
 def scenario_preempted(name):
     """A more important pod needs the room of one of ours: the scheduler deletes it gracefully, and waits."""
     room = os.cpu_count() * 1000 // 4  # millicores: three of four parts are taken, almost two are wanted

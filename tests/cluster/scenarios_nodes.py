@@ -11,6 +11,7 @@ from scenarios_plugin import plugin
 from scenarios_rollout import PREFLIGHT, Rollout, budget, is_ready
 from scenarios_stops import delete, expect_drained
 from scenarios_webhook import webhook
+from schedule import LAST, runs
 from world import kubectl, wait_for, wait_for_value
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -68,6 +69,7 @@ class Placed(Rollout):
         return state["coordinator"] and not any(state["absent"].values())
 
 
+@runs(when=LAST, seconds=200)
 def scenario_pool_upgrade(name):
     """`kubectl drain` of each node, with no flag for our sake. The webhook and the controller move, too."""
     nodes = [node.NODE] + [worker.name for worker in workers.join()]
@@ -118,6 +120,7 @@ def expect_node_named(world, pod, worker):
     assert names_node(explained) and "--grace-period" not in explained, explained
 
 
+@runs(when=LAST, seconds=180)
 def scenario_node_dies_during_a_drain(name):
     """Packets to the node vanish. It has the only other capture of two TiCDC clusters, and a third's draining pod."""
     survivor, dying = workers.join()

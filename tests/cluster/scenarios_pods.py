@@ -5,6 +5,7 @@ from machine import FOLDER
 from pod_maker import PodMaker
 from scenarios_plugin import next_image, plugin
 from scenarios_stops import delete, expect_drained
+from schedule import runs
 from world import ROOT, World, wait_for
 
 CHART = str(ROOT / "charts" / "ticdc-drain")
@@ -29,6 +30,7 @@ def change(world, *settings):
     world.kubectl("upgrade", "ticdc-drain", CHART, "--reset-then-reuse-values", *(f"--set={setting}" for setting in settings), program="helm")
 
 
+@runs(seconds=300)
 def scenario_pods_of_a_statefulset(name):
     """From the first look to the removal: TiCDC restarts once when the sidecars come, once when they go, and never between: through a new image
     and a changed setting."""

@@ -14,6 +14,7 @@ from scenarios_plugin import lose_sidecar, plugin
 from scenarios_requests import apply, wait_phase
 from scenarios_stops import delete, expect_drained
 from scenarios_rollout import ticdc
+from schedule import OWN_CLUSTER, runs
 from world import ROOT, World, kubectl, wait_for
 
 IMAGE = "docker.io/library/ticdc-drain"
@@ -86,6 +87,7 @@ def old_ways(name):
     yield all_pods, lambda: (all_pods.upgrade(), wait_for_template(all_pods))
 
 
+@runs(when=OWN_CLUSTER, seconds=130)
 def scenario_released_rollout(name):
     """Three releases of the last two versions are upgraded: running sidecars get the new image, and no TiCDC restarts."""
     cluster_part(NEW, "delete", "--ignore-not-found")
@@ -138,6 +140,7 @@ class MergedWorld(World):
         assert not any(held.values()), f"Drained, and truth says {held}"
 
 
+@runs(when=OWN_CLUSTER, seconds=70)
 def scenario_released_upgrade(name):
     """By somebody who has one namespace, under the CRD of then; then the CRD; then one pod. Each is drained, whichever sidecar it has."""
     cluster_part(NEW, "delete", "--ignore-not-found")

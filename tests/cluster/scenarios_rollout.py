@@ -9,6 +9,7 @@ import guide
 from pod_maker import PodMaker
 from scenarios_failures import SLOW
 from scenarios_plugin import next_image
+from schedule import runs
 from world import PODS, ROOT, SIM_IMAGE, World, wait_for, wait_for_value
 
 CHART = ROOT / "charts" / "ticdc-drain"
@@ -120,6 +121,7 @@ def ticdc(pods):
             for pod in pods for c in pod["status"]["containerStatuses"] if c["name"] == "ticdc"}
 
 
+@runs(seconds=150)
 def scenario_rollout_by_apply(name):
     """First look to removal by `kubectl apply` alone: no helm, no plugin."""
     with Rollout(name) as world:
@@ -153,6 +155,7 @@ def scenario_rollout_by_apply(name):
         return world.finish()
 
 
+@runs(seconds=150)
 def scenario_rollout_its_own_pod_dies(name):
     """While a pod is drained, when that is empty and still there, when it has been evicted, and while a sidecar gets its new image."""
     with Rollout(name, **SLOW) as world:
@@ -196,6 +199,7 @@ def quota(world, memory):
     world.apply({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "memory"}, "spec": {"hard": {"requests.memory": memory}}})
 
 
+@runs(seconds=150)
 def scenario_rollout_is_refused(name):
     """Another release for the same pods, a full quota, a budget of 0: no pod is touched, and each is said. When it is gone, the rollout goes on by itself."""
     with Rollout(name, ticdc={"resources": {"requests": {"memory": "64Mi"}}}) as world:
@@ -219,6 +223,7 @@ def scenario_rollout_is_refused(name):
         return world.finish()
 
 
+@runs(seconds=150)
 def scenario_rollout_meets_changes(name):
     """TiCDC's new template has an image that does not exist: the rollout stops at the first pod. Then there is one pod less in the middle."""
     def set_image(image):
@@ -258,6 +263,7 @@ class InOrder(Rollout):
         return statefulset
 
 
+@runs(seconds=150)
 def scenario_rollout_out_of_broken_sidecars(name):
     """No pod is Ready, and TiCDC works in all of them. Taken from the last pod on, none would come back."""
     with InOrder(name, "NewPods", deploy=False, pods=2, grace=45) as world:
@@ -287,6 +293,7 @@ def look_and_roll_out(world, operator, before):
     world.wait_settled()
 
 
+@runs(seconds=150)
 def scenario_rollout_of_operator_v1(name):
     """A StatefulSet with the labels and the partition that TiDB Operator v1 gives it: it replaces no pod by itself."""
     labels = {"app.kubernetes.io/name": "tidb-cluster", "app.kubernetes.io/managed-by": "tidb-operator", "app.kubernetes.io/instance": "basic"}
@@ -296,6 +303,7 @@ def scenario_rollout_of_operator_v1(name):
         return world.finish()
 
 
+@runs(seconds=150)
 def scenario_rollout_of_operator_v2(name):
     """Pods without a StatefulSet, written again and again by their operator. While its Cluster is paused, it would make no new ones."""
     with Rollout(name, None, deploy=False) as world:

@@ -1,0 +1,60 @@
+"""Where and when a scenario runs, and which scenarios share a cluster.
+
+    @runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=120)
+    def scenario_something(name):
+
+A scenario without that line runs on the newest Kubernetes, beside others.
+"""
+
+import typing
+
+from machine import NEWEST
+
+TOGETHER = "together"  # several at a time, in a cluster that has the system chart
+ALONE = "alone"  # one at a time, in such a cluster: it stops a part of Kubernetes, or needs the whole node
+LAST = "last"  # the same, after those: it adds nodes, which stay
+OWN_CLUSTER = "own cluster"  # in a new cluster that has nothing of ticdc-drain and ends with the scenario
+
+
+class Needs(typing.NamedTuple):
+    on: tuple = (NEWEST,)  # it runs once on each of these versions of Kubernetes
+    when: str = TOGETHER
+    seconds: int = 60  # a rough duration: the longest start first, so that no scenario is left running by itself
+
+
+class Batch(typing.NamedTuple):
+    """The scenarios of one cluster."""
+
+    kubernetes: str
+    names: list
+
+
+def runs(**declared):
+    def declare(function):
+        function.needs = Needs(**declared)
+        return function
+    return declare
+
+
+def needs(function):
+    return getattr(function, "needs", Needs())
+
+
+def batches(scenarios, kubernetes, split):
+    """Sorts {name: function} into batches, the longest first.
+
+    kubernetes: a version in place of the declared ones, or None. split: those that run one at a time get a cluster
+    of their own, which can run beside the others'.
+    """
+    clusters = {}
+    for name in sorted(scenarios, key=lambda name: -needs(scenarios[name]).seconds):
+        on, when, _ = needs(scenarios[name])
+        if when == OWN_CLUSTER:
+            cluster = name
+        elif when == TOGETHER or not split:
+            cluster = TOGETHER
+        else:
+            cluster = ALONE
+        for version in [kubernetes] if kubernetes else on:
+            clusters.setdefault((version, cluster), Batch(version, [])).names.append(name)
+    return sorted(clusters.values(), key=lambda batch: -sum(needs(scenarios[name]).seconds for name in batch.names))
