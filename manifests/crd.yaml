@@ -6,6 +6,14 @@ metadata:
   name: drainrequests.drain.ticdc.dev
   labels:
     app.kubernetes.io/name: ticdc-drain
+    app.kubernetes.io/managed-by: Helm
+  annotations: # the system chart leaves this object at its removal, because all DrainRequests would be deleted with it
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    # Without --skip-crds, Helm 4 applies this file over the system chart's CRD. These two annotations and the label managed-by
+    # are Helm's marks of that chart's ownership. If the file lacked them, Helm would remove them.
+    meta.helm.sh/release-name: ticdc-drain-system
+    meta.helm.sh/release-namespace: ticdc-drain
 spec:
   group: drain.ticdc.dev
   scope: Namespaced

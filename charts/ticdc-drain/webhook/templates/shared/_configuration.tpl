@@ -1,8 +1,9 @@
-{{/* A MutatingWebhookConfiguration, from a dict of root, name, tries and trusted (the certificates). It has one webhook for each try and each entry
-     of the value `pods`. */}}
-{{- define "configuration" -}}
+{{/* A MutatingWebhookConfiguration, from a dict of root (the argument of ticdc-drain-webhook.objects), name, tries and trusted (the certificates). For each try
+     it has one webhook for each entry of root.pods, and with root.byContainer one more, without labels. */}}
+{{- define "ticdc-drain-webhook.configuration" -}}
 {{- $root := .root -}}
 {{- $issuer := $root.Values.certificate.issuer -}}
+{{- $entries := $root.byContainer | ternary (append $root.pods dict) $root.pods -}}
 {{- $live := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" .name -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -11,25 +12,27 @@ metadata:
   annotations:
     admissions.enforcer/disabled: "true" # AKS: do not edit the selectors, which leave out kube-system already
     {{- if $issuer }}
-    cert-manager.io/inject-ca-from: {{ $root.Release.Namespace }}/ticdc-drain-webhook
+    cert-manager.io/inject-ca-from: {{ $root.Release.Namespace }}/{{ $root.name }}
     {{- end }}
 webhooks:
 {{- range $try := .tries }}
-{{- range $i, $labels := $root.Values.pods }}
-{{- if not $labels }}
-{{- fail "pods: an entry without labels is for every pod of the cluster" }}
-{{- end }}
-{{- $name := printf "%s-%d.drain.ticdc.dev" $try $i }}
+{{- range $i, $labels := $entries }}
+{{- $name := printf "%s-%v.drain.ticdc.dev" $try (empty $labels | ternary "container" $i) }}
   - name: {{ $name }}
     rules:
       - {apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods], scope: Namespaced}
+    {{- if $labels }}
     objectSelector:
       matchLabels:
         {{- toYaml $labels | nindent 8 }}
+    {{- end }}
     namespaceSelector:
-      {{- include "namespaceSelector" (dict "namespace" $root.Release.Namespace "name" $name "live" $live) | nindent 6 }}
+      {{- include "ticdc-drain-webhook.namespaceSelector" (dict "namespace" $root.Release.Namespace "name" $name "live" $live) | nindent 6 }}
     matchConditions:
-      {{- include "matchConditions" (slice $root.Values.pods 0 $i) | nindent 6 }}
+      {{- include "ticdc-drain-webhook.matchConditions" (slice $entries 0 $i) | nindent 6 }}
+      {{- if not $labels }}
+      {{- include "ticdc-drain-webhook.runsTicdc" . | nindent 6 }}
+      {{- end }}
     matchPolicy: Equivalent
     failurePolicy: Ignore # a pod without a sidecar is better than none
     reinvocationPolicy: {{ eq $try "first" | ternary "IfNeeded" "Never" }}
@@ -37,7 +40,7 @@ webhooks:
     sideEffects: None
     admissionReviewVersions: [v1]
     clientConfig:
-      service: {name: ticdc-drain-webhook, namespace: {{ $root.Release.Namespace }}, path: /, port: 443}
+      service: {name: {{ $root.name }}, namespace: {{ $root.Release.Namespace }}, path: /, port: 443}
       {{- if not $issuer }}
       caBundle: {{ b64enc $.trusted }}
       {{- end }}
@@ -47,7 +50,7 @@ webhooks:
 
 {{/* The cluster's own pods and the webhook's must never wait for the webhook. Terms that a cloud has added to the live selector stay: Helm 4 would
      report a conflict, after it has already changed the certificate and the pods. From a dict of namespace, name and live. */}}
-{{- define "namespaceSelector" -}}
+{{- define "ticdc-drain-webhook.namespaceSelector" -}}
 {{- $term := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system" .namespace) -}}
 {{- $selector := dict "matchExpressions" (list $term) -}}
 {{- range $webhook := .live.webhooks -}}
@@ -60,7 +63,7 @@ webhooks:
 
 {{/* The API server calls the webhook only while there is something to do. So the tries end with the first success, and an ordinary update, such as a
      new label, never waits for the webhook. From the list of the earlier entries of `pods`. */}}
-{{- define "matchConditions" -}}
+{{- define "ticdc-drain-webhook.matchConditions" -}}
 - name: new-pod-lacks-the-sidecar-or-a-probes-grace-period
   expression: >-
     request.operation != 'CREATE' || [object.spec.containers + object.spec.?initContainers.orValue([])].exists(containers,
@@ -79,4 +82,14 @@ webhooks:
   expression: >-
     !{{ toJson . }}.exists(entry, entry.all(label, object.metadata.?labels[?label] == optional.of(entry[label])))
 {{- end }}
+{{- end }}
+
+{{/* Recognizes a TiCDC pod without its labels: by a container's name, image or command. A pod that is meant to end never gets a sidecar. */}}
+{{- define "ticdc-drain-webhook.runsTicdc" -}}
+- name: runs-ticdc
+  expression: >-
+    object.spec.restartPolicy == 'Always' && object.spec.containers.exists(c,
+    c.name == 'ticdc' ||
+    c.?image.orValue('').matches('(^|/)ticdc([:@][^/]*)?$') ||
+    (c.?command.orValue([]) + c.?args.orValue([])).join(' ').matches(r'(^|[/\s])cdc[\s\\]+server(\s|$)'))
 {{- end }}

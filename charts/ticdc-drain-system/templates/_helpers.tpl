@@ -1,0 +1,79 @@
+{{/* A file of the chart ticdc-drain. In a checkout, the folders of files/ are symbolic links to that chart. */}}
+{{- define "ticdc-drain-system.file" -}}
+{{- $path := print "files/" .path -}}
+{{- .root.Files.Get $path | required (print $path " is missing: this copy has lost its symbolic links. Use the published chart, or copy with cp -RL") -}}
+{{- end }}
+
+{{/* The value `admission`, with auto resolved. A server that emulates an older version reports 1.36 and has no policies, so the server's list of kinds
+     counts, too. `helm template` has no such list. */}}
+{{- define "ticdc-drain-system.admission" -}}
+{{- $kinds := .Capabilities.APIVersions -}}
+{{- $knowsKinds := $kinds.Has "admissionregistration.k8s.io/v1/MutatingWebhookConfiguration" -}}
+{{- $lacksPolicies := and $knowsKinds (not ($kinds.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy")) -}}
+{{- $version := .Capabilities.KubeVersion.Version -}}
+{{- $admission := .Values.admission | default "auto" -}}
+{{- if eq $admission "auto" -}}
+{{- $admission = or $lacksPolicies (semverCompare "<1.36.0-0" $version) | ternary "webhook" "policies" -}}
+{{- else if and $lacksPolicies (ne $admission "webhook") -}}
+{{- fail (printf "admission: %s needs the MutatingAdmissionPolicies of Kubernetes 1.36, and this server (%s) has none. Set admission=auto" $admission $version) -}}
+{{- end -}}
+{{- $admission -}}
+{{- end }}
+
+{{/* The cluster's webhooks, as YAML under the key webhooks: those of this chart, and those of the chart ticdc-drain-webhook. */}}
+{{- define "ticdc-drain-system.liveWebhooks" -}}
+{{- $webhooks := list -}}
+{{- range $name := list "ticdc-drain-system" "ticdc-drain-webhook" -}}
+{{- $configuration := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" $name -}}
+{{- $webhooks = concat $webhooks (dig "webhooks" list $configuration) -}}
+{{- end -}}
+{{- toYaml (dict "webhooks" $webhooks) -}}
+{{- end }}
+
+{{/* Not empty if the release has a webhook. API servers need a moment to load new policies, and Helm deletes old objects as soon as it has created the
+     new ones. So a cluster that has a webhook keeps one until an upgrade finds policies that are at least 10 s old. */}}
+{{- define "ticdc-drain-system.hasWebhook" -}}
+{{- if ne (include "ticdc-drain-system.admission" .) "policies" -}}
+true
+{{- else if (include "ticdc-drain-system.liveWebhooks" . | fromYaml).webhooks -}}
+{{- $binding := lookup "admissionregistration.k8s.io/v1" "MutatingAdmissionPolicyBinding" "" "ticdc-drain" -}}
+{{- $created := dig "metadata" "creationTimestamp" "" $binding | toDate "2006-01-02T15:04:05Z07:00" -}}
+{{- if or (not $binding) (lt (sub (unixEpoch now) (unixEpoch $created)) 10) -}}
+true
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* The label sets of the pods that the webhook is asked about, as YAML under the key pods: the default, those in the cluster, and the value. */}}
+{{- define "ticdc-drain-system.pods" -}}
+{{- $pods := list (dict "app.kubernetes.io/component" "ticdc") -}}
+{{- if .Values.keepPods -}}
+{{- range (include "ticdc-drain-system.liveWebhooks" . | fromYaml).webhooks -}}
+{{- $pods = append $pods (dig "objectSelector" "matchLabels" dict .) -}}
+{{- end -}}
+{{- end -}}
+{{- range $i, $labels := .Values.pods -}}
+{{- /* --set pods[1].app=cdc leaves null at pods[0], which is no mistake. */ -}}
+{{- if and (kindIs "map" $labels) (not $labels) -}}
+{{- fail (printf "pods[%d]: {} would select every pod of the cluster. Name a label of your TiCDC pods, for example {app: cdc}" $i) -}}
+{{- end -}}
+{{- $pods = append $pods $labels -}}
+{{- end -}}
+{{- toYaml (dict "pods" (compact $pods | uniq)) -}}
+{{- end }}
+
+{{/* The webhook's image, as YAML, in the form that ticdc-drain-webhook.objects takes. */}}
+{{- define "ticdc-drain-system.image" -}}
+{{- $image := .Values.image -}}
+{{- if kindIs "string" $image -}}
+{{- fail (printf "image: %q is a text. In this chart, set image.repository and image.tag" $image) -}}
+{{- end -}}
+{{- $tag := $image.tag | default .Chart.AppVersion -}}
+{{- if $image.digest }}
+reference: {{ $image.repository }}@{{ $image.digest }}
+{{- else }}
+reference: {{ $image.repository }}:{{ kindIs "string" $tag | ternary $tag (int64 $tag) }}
+{{- end }}
+pullPolicy: {{ $image.pullPolicy | default "IfNotPresent" }}
+pullSecrets: {{ $image.pullSecrets | default .Values.pullSecrets | toJson }}
+{{- end }}

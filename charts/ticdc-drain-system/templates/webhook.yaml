@@ -1,0 +1,8 @@
+{{- /* The objects have other names than those of the chart ticdc-drain-webhook. So both webhooks serve during a takeover, and the removal of the old release
+       deletes nothing of this one. */ -}}
+{{- $image := include "ticdc-drain-system.image" . | fromYaml -}}
+{{- $pods := (include "ticdc-drain-system.pods" . | fromYaml).pods -}}
+{{- if include "ticdc-drain-system.hasWebhook" . -}}
+{{- include "ticdc-drain-webhook.objects" (dict
+  "Values" .Values "Release" .Release "name" "ticdc-drain-system" "image" $image "pods" $pods "byContainer" true) }}
+{{- end }}
