@@ -1,4 +1,5 @@
-/* Builds and sends the request of an action, and records its result. */
+/* Builds and sends the API requests that update, drain or evict a pod, and records their
+ * results. */
 #include "controller/actions.h"
 
 #include "base/log.h"
@@ -7,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The backoff between actions. The first wait follows a successful action, too, so that the watch
- * can show the action's effect. */
+/* After a request that changes a pod, the controller waits before it sends the next. It waits after
+ * a success, too, so that the watch has time to show the change. The wait doubles each time that
+ * the same request is repeated. */
 #define WAIT_FIRST_MS 1000
 #define WAIT_MAX_MS 10000
 
@@ -104,8 +106,8 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	actions->repeats = is_repeat ? actions->repeats + 1 : 1;
 	(void)td_strlcpy_utf8(actions->pod_name, sizeof(actions->pod_name), plan->pod->name);
 	(void)td_strlcpy_utf8(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
-	/* The action is recorded before its request is sent, because the request may succeed
-	 * although its response is lost. */
+	/* Record that the pod is being replaced now, and not when the response arrives. The API
+	 * server may carry out the request even if its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
 	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);

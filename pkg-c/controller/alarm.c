@@ -1,5 +1,6 @@
-/* Counts the pods that would lose their sidecar when they are recreated, gets the condition from
- * protection.c, and reports each new loss of protection. */
+/* Warns when new TiCDC pods would get no sidecar. This file counts the pods that would lose their
+ * sidecar when they are recreated, and records the Event. protection.c computes the condition
+ * NewPodsProtected. */
 #include "controller/alarm.h"
 
 #include "base/log.h"
@@ -8,12 +9,13 @@
 
 #include <string.h>
 
-/* A missing SidecarTemplate is reported only after this time. So deleting the template and creating
- * it again raises no alarm. */
+/* A missing SidecarTemplate is reported only after this time, so that a user can delete and
+ * recreate the template without a warning. */
 #define TEMPLATE_ABSENT_MS 30000
 #define SEARCH_PERIOD_MS 60000
 
-/* True if the pod has an injected sidecar that no other release would give its replacement. */
+/* True if the pod has an injected sidecar, and depends on this Helm release to get one again when
+ * it is recreated. False if the SidecarTemplate of another release provides the sidecar. */
 static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *pod)
 {
 	const struct td_kube_object *own = td_informer_get(alarm->templates, alarm->template_name);

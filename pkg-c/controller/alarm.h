@@ -19,26 +19,27 @@ struct td_alarm {
 	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* Why new pods would get no sidecar, or NULL if no such loss is known. After the
-	 * SidecarTemplate has changed, the old value stays until the new generation has been
-	 * assessed. */
+	/* Why new pods would get no sidecar, or NULL if no such problem is known. Unlike the
+	 * condition above, this is not reset when the SidecarTemplate changes, so the same problem
+	 * is not reported twice. */
 	const char *reason;
 
 	struct td_streak template_absent;
-	/* The mode of the SidecarTemplate, also after it was deleted. */
+	/* The last known spec.rollout of the SidecarTemplate. It is kept after the template is
+	 * deleted. */
 	enum td_rollout_mode last_mode;
 
-	/* The number of pods that would lose this release's sidecar, from a LIST of the whole
-	 * namespace. That LIST is sent only if no pod matches the selector, because an upgrade that
-	 * deletes the SidecarTemplate may reset the selector, too. */
+	/* The number of pods that would lose their sidecar, counted by a LIST of all pods in the
+	 * namespace. It is used only while the controller's pod selector matches no pod. That can
+	 * happen after a `helm upgrade` that resets the selector to its default. */
 	size_t stray_sidecars;
 	size_t strays_so_far;
 	struct td_queue_call call;
 	int64_t search_ms;
 };
 
-/* Updates the condition NewPodsProtected, and records the Event ProtectionLost when it becomes
- * False or its reason for being False changes. template and snapshot are both NULL if the
+/* Updates the condition NewPodsProtected. Records the Event ProtectionLost if the condition has
+ * just become False, or is now False for another reason. template and snapshot are both NULL if the
  * SidecarTemplate does not exist. */
 void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,
 		     const struct td_snapshot *snapshot, struct td_clock *clock);

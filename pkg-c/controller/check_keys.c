@@ -1,5 +1,6 @@
-/* Computes the key of each check: a hash of its inputs. A result is valid only while the key is
- * unchanged. */
+/* Decides whether the stored result of a precheck still applies. Each result is stored with a
+ * "key", which is a hash of the check's inputs, such as the pod's uid. When an input changes, the
+ * key changes, and the result is no longer used. */
 #include "controller/prechecks_internal.h"
 
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)

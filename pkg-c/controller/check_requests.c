@@ -1,6 +1,8 @@
-/* Sends the request of each check, and decides whether its outcome counts as the check's result. A
- * transient error counts only if it persists while other requests succeed. So an API server that is
- * down or starting fails no check, but a webhook that fails closed does. */
+/* Sends the API request of each precheck, and stores the response as the check's result.
+ *
+ * A transient error, such as a 500, fails a check only if it persists while other requests succeed.
+ * This tells a real obstacle, such as a broken admission webhook, from an API server that is down
+ * or starting. */
 #include "controller/prechecks_internal.h"
 
 #include "base/file.h"
@@ -36,7 +38,8 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-/* True if the pod is terminating, or if the SidecarTemplate of any release selects it. */
+/* True if the pod needs no warning that it will lose its sidecar: it is terminating anyway, or a
+ * SidecarTemplate selects it. */
 static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
 {
 	if (pod->pod.deletion_deadline_wall_ms ||
@@ -80,15 +83,15 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* TiDB Operator's Cluster shows whether the operator is paused, and the pods' owners show a
-	 * change of scale. The rollout goes on without these objects if reading them is denied, but
-	 * waits for them after a transient error. */
+	/* The controller reads TiDB Operator's Cluster to see whether it is paused, and lists the
+	 * pods' owners to see their replica counts. If these reads are denied, the rollout goes on
+	 * without them. After a transient error it waits for a retry. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
-/* True if the error counts as the check's answer the first time that it occurs. */
+/* True if the error is final, so that the check need not be retried to see whether it persists. */
 static bool is_definite(const struct check *check, const struct td_error *err)
 {
 	bool needs_optional_right = lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER ||
@@ -115,12 +118,13 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.kind = TD_RESULT_ANSWERED;
 	check->result.key = check->sent_key;
 	td_query_answered(&check->result.time, check->sent_ms, now_ms);
-	/* This expiry is provisional. td_check_schedule() replaces it, depending on how often the
-	 * check is repeated. */
+	/* Give the result a first expiry time. td_check_schedule() later computes the real one from
+	 * the check's polling period. */
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
-	/* The watch counts as lagging until the next reconcile has compared it with this list. */
+	/* Assume that the pod watch lags behind this new LIST. The next reconcile compares the two,
+	 * and clears watch_lag if they agree. */
 	if (check->id == TD_CHECK_PODS)
 		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)
@@ -326,9 +330,9 @@ void td_check_start(struct check *check, struct td_clock *clock)
 	if (td_queue_is_busy(&check->call))
 		return;
 	if (!answers_locally) {
-		/* The check was skipped. Keep the last count of pods that have the sidecar but do
-		 * not match the selector. Otherwise skipping the LIST would clear the warning about
-		 * those pods. */
+		/* No request was sent, so the check is stored as skipped. stray_pods counts the
+		 * pods that have the sidecar but do not match the selector. Its last value is kept,
+		 * or skipping the LIST would clear the warning about those pods. */
 		check->incoming.stray_pods = check->answer.stray_pods;
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =

@@ -1,6 +1,6 @@
-/* Defines how often each check is repeated, and so the controller's load on the API server. When
- * the rollout is Complete, the checks send at most 30 requests in 10 minutes. 16 of those are dry
- * runs of a pod and lists of the pods' owners. */
+/* Defines how often each precheck is repeated, which determines the controller's load on the API
+ * server. When the rollout is Complete, the checks send at most 30 requests in 10 minutes. 16 of
+ * those are dry runs of a pod and lists of the pods' owners. */
 #include "controller/check_schedule.h"
 
 #include "controller/conditions.h"
@@ -10,10 +10,11 @@
 #define RARELY_S 900
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 10000
-/* While an action is pending, the checks that it needs are repeated at this period. That is a
- * little less than the age at which they stop being fresh (TD_FRESH_CHECK_MS). */
+/* The controller changes a pod only if the results of the prechecks are at most TD_FRESH_CHECK_MS
+ * old. While it is about to change a pod, it repeats the checks at this slightly shorter period. */
 #define ACTING_PERIOD_MS 4000
-/* A result stays valid for this long after its check is due, while the next request runs. */
+/* When a check is due again, its old result stays valid for this long, to give the new request time
+ * to finish. */
 #define GRACE_MS 15000
 #define DRY_RUN_GRACE_MS 40000
 
@@ -22,8 +23,8 @@
 #define URGENT_PATIENCE_MS 3000
 
 struct row {
-	/* How often the check is repeated, in seconds, while the rollout is idle, waits, or drains
-	 * a pod (enum td_pace). */
+	/* The check's polling period in seconds: while the rollout has nothing to do, while it
+	 * waits, and while it drains a pod. */
 	int idle_s;
 	int waiting_s;
 	int draining_s;
@@ -42,8 +43,9 @@ static const struct row rows[TD_CHECK_COUNT] = {
 	[TD_CHECK_EVICTION] = {360, 30, 5, true},
 	[TD_CHECK_CLUSTER] = {RARELY_S, 20, 10, true},
 	[TD_CHECK_SERVICE] = {360, 60, 60, false},
-	/* If new pods stop getting the sidecar, the controller must report that within 2 minutes.
-	 * The idle period leaves time for the dry run, which can take 30 s. */
+	/* This check creates a pod as a dry run, to see whether the pod gets the sidecar. A missing
+	 * sidecar must be reported within 2 minutes. That allows 80 s between dry runs, plus up to
+	 * 30 s for the dry run itself. */
 	[TD_CHECK_ADMISSION] = {80, 30, 10, true},
 	[TD_CHECK_QUOTAS] = {360, 30, 10, true},
 	[TD_CHECK_CONTROL] = {RARELY_S, 30, 10, true},

@@ -1,6 +1,5 @@
-/* Decides when a check is repeated, how long its result is valid, and when an error counts as a
- * result. Each result has a key: a hash of the generation, the pod and its other inputs. It does no
- * I/O. */
+/* The timing of the prechecks (prechecks.h): when each check is repeated, how long its result stays
+ * valid, and how long an error must persist before the check fails. This module does no I/O. */
 #ifndef TD_CONTROLLER_CHECK_SCHEDULE_H
 #define TD_CONTROLLER_CHECK_SCHEDULE_H
 
@@ -8,11 +7,13 @@
 #include "controller/clock.h"
 #include "controller/snapshot.h"
 
-/* Each check is one request. A check needs only the results of checks that are listed before it. */
+/* The prechecks. Each sends one request to the API server. A check may use the results of the
+ * checks above it in this list, but not of those below it. */
 enum td_check {
 	TD_CHECK_TEMPLATE,
 	TD_CHECK_PODS,
-	/* The three lists of workloads are in the order of enum td_workload_kind. */
+	/* These three checks list the workloads that may own the pods. They must stay in the order
+	 * of enum td_workload_kind. */
 	TD_CHECK_STATEFULSETS,
 	TD_CHECK_DEPLOYMENTS,
 	TD_CHECK_GROUPS,
@@ -38,11 +39,13 @@ enum td_result_kind {
 /* The state of one check's latest result. The struct starts zeroed. */
 struct td_check_result {
 	enum td_result_kind kind;
+	/* A hash of the inputs with which the check ran, such as the pod's uid. */
 	uint64_t key;
 	struct td_query_time time;
 	/* After this time the result is too old to be reported. */
 	int64_t expires_ms;
-	/* Since when the check's condition has been False. */
+	/* Since when the check has been finding a problem, such as a PodDisruptionBudget that
+	 * forbids the eviction. During a rollout, such a check is repeated sooner. */
 	struct td_streak refusals;
 	/* Since when the requests have ended in transient errors. error_ms is the time of the last
 	 * error. */
@@ -52,10 +55,12 @@ struct td_check_result {
 
 struct td_check_demand {
 	enum td_pace pace;
-	/* Results of requests that were sent before the controller's last action are not fresh. */
+	/* When the controller last changed a pod. A check that was sent earlier must be repeated
+	 * before the next change. */
 	int64_t action_ms;
-	/* For a check that lists a kind of workload: the number of kinds that may own the pods. It
-	 * is 0 if this kind cannot own them, and for all other checks. */
+	/* How many kinds of workload (StatefulSet, Deployment, TiCDCGroup) may own the TiCDC pods.
+	 * It is set only for the checks that list one of those possible owners, and is 0 for all
+	 * other checks. */
 	unsigned owner_kinds;
 };
 
@@ -65,17 +70,18 @@ int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms);
 
 bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms);
 
-/* True if the check must be fresh before an action. */
+/* True if the controller needs a recent result of this check before it updates, drains or evicts a
+ * pod. */
 bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
 
-/* Returns when the check's next request is due. Also updates result->expires_ms, which depends on
- * how often the check is currently repeated. */
+/* Returns when the check must be sent next. Also sets result->expires_ms, so that the stored result
+ * expires soon after the check's next regular run. */
 int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand);
 
-/* Returns how long this error must persist before it counts as the check's result, or 0 if it
- * counts immediately. Even a 401 or 403 must persist, because a starting API server returns them
- * for every request. is_urgent is true if a drained pod waits for this check. */
+/* Returns how long a check's request must keep failing with this error before the check is reported
+ * as failed. 0 means at once. Even a 401 or 403 must persist, because a starting API server returns
+ * them for every request. is_urgent is true if a drained pod waits for this check. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

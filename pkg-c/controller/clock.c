@@ -1,4 +1,4 @@
-/* Deadlines, backoff, ages and keys for the controller's pure code. */
+/* Helpers for deadlines, backoff, the age of responses, and hashing. None of them does I/O. */
 #include "controller/clock.h"
 
 #include <string.h>
@@ -38,9 +38,9 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* A response counts as observed at latest_ms if it arrives later. The limit includes the
-	 * previous latency. Otherwise no result from a server that is always slow would ever count
-	 * as fresh. */
+	/* A response that arrives after latest_ms is dated back to latest_ms, because its data may
+	 * be old. The previous request's latency is added to this limit. Otherwise every response
+	 * of a server that is always slow would look too old to use. */
 	int64_t latest_ms = sent_ms + USUAL_LATENCY_MS + time->latency_ms;
 
 	time->sent_ms = sent_ms;

@@ -1,8 +1,9 @@
-/* Time for code without I/O. Such code reads the current time from a struct td_clock, and records
- * there when it must run again. An idle controller sleeps until then.
+/* Time for the controller's decision code, which has no timers of its own. That code reads the
+ * current time from a struct td_clock, and records there when it must run again. An idle controller
+ * sleeps until then.
  *
- * This file also defines the two things that invalidate a cached result: its age, and its key,
- * which is a hash of its inputs. */
+ * This file also has helpers for cached responses: one computes a response's age, and others hash
+ * the inputs of its request. */
 #ifndef TD_CONTROLLER_CLOCK_H
 #define TD_CONTROLLER_CLOCK_H
 
@@ -47,18 +48,20 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 /* The timing of a repeated request's last response. Starts zeroed. */
 struct td_query_time {
 	int64_t sent_ms;
-	/* The age of the response is counted from this time. */
+	/* The time at which the response's data is assumed to have been true. This is usually when
+	 * the response arrived. */
 	int64_t observed_ms;
 	int64_t latency_ms;
 };
 
-/* Records the response to a request that was sent at sent_ms. Its age counts from its arrival. An
- * unusually late response counts as older, because it may have waited unread while this process was
- * frozen. */
+/* Records that the response to a request, sent at sent_ms, has arrived at now_ms. An unusually late
+ * response is dated back. It may have waited unread in the socket while this process was frozen, so
+ * its data may be old. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
-/* Mixes a value into a hash (the "key"), and returns the new hash. The first key can be any number.
- * A cached result stores the hash of its inputs, to detect when they change. */
+/* Mixes a value into the hash `key`, and returns the new hash. A new hash can start from any
+ * number. The controller uses these hashes to detect that the inputs of a cached result have
+ * changed. */
 uint64_t td_key_add(uint64_t key, uint64_t value);
 uint64_t td_key_add_text(uint64_t key, const char *text);
 

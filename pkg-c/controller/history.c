@@ -1,5 +1,6 @@
-/* Turns the times in a pod's history into the flags of its snapshot. All durations by which the
- * controller judges a pod are defined here. */
+/* Remembers across reconciles since when each pod has been in its state. From those times it
+ * decides, for example, whether the pod is stable or stuck, and whether a failed drain is due for a
+ * retry. */
 #include "controller/history.h"
 
 #include "base/memory.h"
@@ -9,19 +10,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A pod is stable once its readiness has not changed for this long. */
 #define STABLE_MS 10000
-/* A pod counts as flapping after this many changes of readiness. That is three Ready periods, each
- * shorter than STABLE_MS. */
+/* A pod is flapping once its readiness has changed this many times without the pod staying Ready
+ * for STABLE_MS in between. */
 #define FLAPPING_CHANGES 6
-/* A pod counts as stuck after it has not been Ready for this long. A healthy new pod can need six
- * minutes: its sidecar waits up to one for TiCDC to join the cluster, and up to five for
- * replication to catch up. */
+/* A pod is reported as stuck after it has not been Ready for this long. A healthy new pod can need
+ * six minutes: its sidecar waits up to one minute for TiCDC to join the cluster, and up to five
+ * minutes for replication to catch up. */
 #define STUCK_MS 420000
-/* A pod or a DrainRequest is overdue this long after its grace period or its timeout. */
+/* The extra time that a terminating pod gets after its grace period, and a DrainRequest after its
+ * timeout. After that, the pod is reported as stuck, or the drain as failed. */
 #define OVERTIME_MS 60000
 
-/* After an image update, the controller waits this long for the sidecar to restart. Without a
- * restart, it assumes that the sidecar already ran that image. */
+/* After changing a sidecar's image, the controller waits this long for the sidecar to restart. If
+ * no restart comes, it assumes that the sidecar was already running that image. */
 #define IMAGE_RESTART_MS 60000
 /* For this long after an image update, the kubelet may still report errors of the old image. */
 #define IMAGE_REPORT_MS 15000
@@ -31,8 +34,9 @@
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
 
-/* An action is reported as refused after this many rejections in a row (about 3 s), or this many
- * transient errors (about 25 s). */
+/* A failing request to update, drain or evict a pod is reported in the status only after several
+ * failures in a row. These are the numbers for rejections (about 3 s of retries) and for transient
+ * errors (about 25 s). */
 #define REFUSALS_THAT_COUNT 3
 #define ERRORS_THAT_COUNT 6
 
@@ -106,8 +110,8 @@ static void follow_readiness(struct td_pod_history *history, const struct td_pod
 {
 	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
 		history->ready_changes = 0;
-	/* lastTransitionTime is compared, too. If the watch has missed a short period in which the
-	 * pod was not Ready, only that time shows it. */
+	/* Compare the lastTransitionTime of the Ready condition, too. If the pod was briefly not
+	 * Ready and the watch missed that, only this timestamp shows it. */
 	if (history->ready == pod->pod.ready &&
 	    history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
 		return;
@@ -177,7 +181,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 	follow_image(history, pod, clock, ret);
 }
 
-/* ---- its drain ---- */
+/* ---- the pod's DrainRequests ---- */
 
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret)
@@ -187,8 +191,9 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	int64_t overdue_ms;
 
 	if (key != history->drain_key) {
-		/* A drain that failed before this controller started is not counted. So it is
-		 * retried immediately, because new settings may have fixed the cause. */
+		/* drain_key is 0 when this controller sees the pod for the first time. A drain that
+		 * has already failed by then is retried without backoff, because the controller may
+		 * have been restarted with settings that fix the cause. */
 		if (ret->phase == TD_DRAIN_FAILED && history->drain_key)
 			history->drain_failures++;
 		history->drain_key = key;
@@ -204,8 +209,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		ret->retry_due = !history->drain_failures ||
 				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
 	}
-	/* A sidecar would have ended the DrainRequest at its timeout. If the request still runs
-	 * well after that, no sidecar serves it, so it counts as failed. */
+	/* A sidecar ends a DrainRequest when its timeout passes. If the request is still running
+	 * well after that, no sidecar is working on it, and it is treated as failed. */
 	overdue_ms = history->drain_since_ms + timeout_ms + OVERTIME_MS;
 	if (is_own_running_drain && td_clock_reached_or_wake(clock, overdue_ms)) {
 		ret->phase = TD_DRAIN_FAILED;
@@ -221,7 +226,8 @@ void td_history_follow_dry_drain(struct td_pod_history *history,
 	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating &&
 			 !ret->opted_out;
 
-	/* While a dry run is repeated, its last result holds. */
+	/* Remember how the dry-run DrainRequest has ended. The request is recreated from time to
+	 * time, and this result is reported until the new request ends. */
 	if (has_ended)
 		history->dry_drain =
 			request->is_unresponsive ? TD_DRY_DRAIN_UNRESPONSIVE : TD_DRY_DRAIN_ENDED;
@@ -235,7 +241,7 @@ void td_history_follow_dry_drain(struct td_pod_history *history,
 			 now_ms);
 }
 
-/* ---- actions ---- */
+/* ---- the results of requests that update, drain or evict the pod ---- */
 
 static void record_failure(struct td_pod_history *history, enum td_action action,
 			   const struct td_error *err, int64_t now_ms)
@@ -259,8 +265,8 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 void td_history_record_action(struct td_pod_history *history, enum td_action action,
 			      const struct td_error *err, int64_t now_ms)
 {
-	/* A 404 or 409 does not count as a failure. The object is gone, or another controller was
-	 * faster, and the watch will soon show that. */
+	/* A 404 or 409 is not a failure. It means that the object is already gone, or that another
+	 * controller has made the same change first. The watch will soon show that. */
 	bool is_outdated = err->http_status == 404 || err->http_status == 409;
 
 	if (err->code != TD_OK && !is_outdated) {

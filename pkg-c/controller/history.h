@@ -1,6 +1,6 @@
-/* The history of each pod: how long it has been in its state, and what the controller has tried
- * with it. A new controller starts without a history, which only makes it wait longer. This module
- * does no I/O. */
+/* What the controller remembers about each pod between reconciles: how long the pod has been in its
+ * state, and which attempts to update it have failed. This is kept only in memory, so after a
+ * restart the controller begins its waits again. This module does no I/O. */
 #ifndef TD_CONTROLLER_HISTORY_H
 #define TD_CONTROLLER_HISTORY_H
 
@@ -12,9 +12,10 @@ struct td_pod_history {
 	char uid[TD_UID_MAX];
 
 	int64_t ready_since_ms;
-	/* The lastTransitionTime of Ready, as last seen. */
+	/* The last seen lastTransitionTime of the pod's Ready condition. */
 	int64_t ready_changed_wall_ms;
-	/* How often ready has changed since the pod was last Ready for 10 s. */
+	/* How often the pod's readiness has changed. The count is reset once the pod has stayed
+	 * Ready for 10 s. */
 	unsigned ready_changes;
 	bool ready;
 	/* True if the pod's eviction has succeeded. The watch may not show that yet. */
@@ -29,10 +30,12 @@ struct td_pod_history {
 	char image_refusal[TD_TEXT_MAX];
 	int64_t image_refused_ms;
 
-	/* A hash of the pod's DrainRequest and its phase, or 0 before the pod is first observed. */
+	/* A hash of the uid, phase and drained capture of the pod's DrainRequest, or 0 before the
+	 * pod is first observed. drain_since_ms is when this hash last changed. */
 	uint64_t drain_key;
 	int64_t drain_since_ms;
-	/* The restarts of TiCDC's container at drain_since_ms. */
+	/* The restart count of TiCDC's container when the DrainRequest entered its current
+	 * phase. */
 	int64_t drain_restarts;
 	/* How many drains of this pod have failed since the controller started, or since the spec
 	 * last changed. */
@@ -44,8 +47,8 @@ struct td_pod_history {
 	enum td_dry_drain dry_drain;
 	struct td_streak dry_drain_pending;
 
-	/* The number of actions that have failed in a row. action_error is set once there are
-	 * enough failures to report. */
+	/* How many requests to update, drain or evict this pod have failed in a row. After several
+	 * failures, action_error holds the last error, which the status then reports. */
 	unsigned action_failures;
 	char action_error[sizeof(((struct td_error *)0)->text)];
 };
@@ -58,27 +61,30 @@ struct td_history {
 
 void td_history_done(struct td_history *history);
 
-/* Reorders the histories so that history->pods[i] belongs to pods[i]. New pods get an empty
- * history, and the histories of all other pods are dropped. */
+/* Reorders the histories so that history->pods[i] belongs to pods[i]. A new pod gets an empty
+ * history. The history of a pod that is not in `pods` is dropped. */
 void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
 		      size_t count, int64_t now_ms);
 
 /* Returns the history of the pod with this uid, or NULL if the pod is gone. */
 struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
 
-/* Forgets failed attempts, because they may succeed with a new spec. */
+/* Resets each pod's counts of failed drains, image updates and requests. Call it when the
+ * SidecarTemplate's spec has changed, because the new spec may fix those failures. */
 void td_history_forget_attempts(struct td_history *history);
 
-/* The td_history_follow_* functions record the present state, and fill in the members of *ret
- * that depend on the history. */
+/* Records the pod's current state in its history. Then sets the members of *ret that depend on how
+ * long that state has lasted, such as `stable` and `stuck_reason`. */
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
 			   int64_t min_ready_ms, struct td_clock *clock,
 			   struct td_pod_snapshot *ret);
-/* Follows the pod's DrainRequest, whose timeout is timeout_ms. restarts is the restart count of
- * TiCDC's container. */
+/* Records the phase of the pod's DrainRequest, which the caller has read into *ret. Then notes in
+ * *ret whether TiCDC has restarted since the drain, and whether a retry is due. timeout_ms is the
+ * request's timeout. restarts is the restart count of TiCDC's container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
-/* Follows the pod's dry-run DrainRequest. request is NULL if there is none. */
+/* Records the result of the pod's dry-run DrainRequest, and sets ret->dry_drain. request is NULL if
+ * the pod has no such request. */
 void td_history_follow_dry_drain(struct td_pod_history *history,
 				 const struct td_drainrequest *request, int64_t now_ms,
 				 struct td_pod_snapshot *ret);

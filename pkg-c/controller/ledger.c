@@ -1,6 +1,6 @@
-/* Follows the target, which is the pod being replaced, from its drain until its replacement exists.
- * If the replacement does not match the SidecarTemplate either, it becomes the next target, and the
- * attempt counts as futile. */
+/* Follows the pod that is being replaced (the "target") from its drain until its replacement
+ * exists. If the new pod does not match the SidecarTemplate either, the replacement is counted as
+ * "futile", and the new pod becomes the next target. */
 #include "controller/ledger.h"
 
 #include "base/text.h"
@@ -8,14 +8,16 @@
 
 #include <string.h>
 
-/* A missing pod is overdue after this time. An owner that works creates a pod sooner. */
+/* A missing pod is reported as a problem after this time. A working StatefulSet or operator
+ * recreates a pod sooner. */
 #define MISSING_MS 60000
 /* If no replacement exists this long after the old pod is gone, and the owner has all its replicas,
  * the owner was scaled in. The controller then stops waiting for a replacement. */
 #define SCALED_IN_MS 30000
 #define FIRST_RETRY_MS 30000
-/* The wait before the last attempt to replace a pod whose replacements did not match the template.
- * It is long, so that one short outage cannot use up all attempts. */
+/* If a pod's replacements keep not matching the SidecarTemplate, the controller waits this long
+ * before its last attempt. The wait is long so that one short outage, of the webhook for example,
+ * cannot use up all attempts. */
 #define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
@@ -85,8 +87,9 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 		target->evicted = true;
 }
 
-/* Finds the target's replacement. In a StatefulSet it has the target's name. With other owners it
- * is the newest pod, once all pods exist. NULL: it does not exist yet. */
+/* Returns the pod that has replaced the old pod (ledger->target), or NULL if it does not exist yet.
+ * In a StatefulSet the new pod has the old pod's name. With other owners it is the newest pod, once
+ * the owner has all its replicas. */
 static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger,
 						      const struct td_snapshot *snapshot,
 						      bool all_are_there)
@@ -116,9 +119,9 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-/* Restores the target after a restart of the controller. The status says that the last replacement
- * did not match the SidecarTemplate, but names no pod. That replacement is taken to be the newest
- * pod. */
+/* Picks the pod to replace again after the controller has restarted. The stored status may say that
+ * the last new pod did not match the SidecarTemplate, without naming that pod. This function
+ * assumes that it is the newest pod. */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -139,12 +142,14 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* A pod that runs no TiCDC is evicted without a DrainRequest. So the current time stands in
-	 * for the time of its drain. */
+	/* A pod whose TiCDC is down is evicted without a DrainRequest, so it has no drain time. Use
+	 * the current time instead: the rollout needs a time from which to check that the
+	 * changefeeds still advance. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
-	/* The pod's TiCDC process is not draining, so the controller's request has ended without
-	 * effect. A later drain of it is not the controller's. */
+	/* TiCDC in the pod accepts work and no DrainRequest is open, so the drain that the
+	 * controller asked for is over. Forget that request, so that a later drain by a user is not
+	 * mistaken for the controller's. */
 	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
 		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
@@ -157,9 +162,9 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 		settle(ledger, snapshot, replacement, clock->now_ms);
 }
 
-/* Returns the expected number of pods if no owner is known. If another client has removed a pod,
- * the controller assumes a scale-in after MISSING_MS, and lowers the number. If the controller has
- * evicted the pod, it keeps expecting a replacement. */
+/* Guesses how many pods there should be, when no owner's replica count is known. The guess is the
+ * highest number of pods seen. If a pod stays missing for MISSING_MS, a scale-in is assumed and the
+ * guess is lowered, unless the controller itself has evicted that pod. */
 static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td_clock *clock)
 {
 	bool owes_pod = ledger->target.evicted && ledger->target.has_left;
@@ -185,8 +190,8 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->futile && !ledger->target.uid[0])
 		recover_target(ledger, snapshot);
-	/* Once the rollout has finished, the time of the last drain is forgotten. So a changefeed
-	 * that stalls later is not attributed to that drain. */
+	/* Forget the time of the last drain once the rollout has finished. Otherwise a changefeed
+	 * that gets stuck much later would be blamed on that drain. */
 	if (snapshot->was_ready)
 		ledger->drain_wall_ms = 0;
 	if (ledger->target.uid[0])

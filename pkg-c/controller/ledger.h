@@ -1,7 +1,10 @@
-/* Tracks the rollout of one generation of the SidecarTemplate: which pod is being replaced (the
- * "target"), whether its replacement matches the template, and how many pods there should be. This
- * ledger is written into the status before each action. A new controller reads it from there, so a
- * restart resets no limit. It does no I/O. */
+/* The "ledger" is the controller's record of pod replacements for one generation of the
+ * SidecarTemplate. It says which pod is being replaced (the "target"), how many new pods did not
+ * match the template, and how many pods there should be.
+ *
+ * The record is saved in the SidecarTemplate's status before each change to a pod. A restarted
+ * controller reads it back, so a restart does not reset the limit on attempts. This module does no
+ * I/O. */
 #ifndef TD_CONTROLLER_LEDGER_H
 #define TD_CONTROLLER_LEDGER_H
 
@@ -13,19 +16,20 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* A pod can be the target's replacement only if it was created after this time, by the API
-	 * server's clock. */
+	/* Only a pod that was created after this time can be this pod's replacement. The time is by
+	 * the API server's clock. */
 	int64_t after_wall_ms;
-	/* When the target's DrainRequest was created. 0: it has none. */
+	/* When this pod's DrainRequest was created, or 0 if the pod has none. */
 	int64_t drain_wall_ms;
-	/* The ledger's counters before this pod became the target. They keep two overlapping
-	 * controllers from counting the same replacement twice. */
+	/* The values of td_ledger's counters `replaced` and `futile` before this pod's replacement
+	 * began. The new values are computed from these. So a replacement is counted only once,
+	 * even if two controllers see it during an upgrade. */
 	int64_t replaced_before;
 	unsigned futile_before;
-	/* drain_asked is true if the controller has requested the target's drain. evicted is true
-	 * if it has requested the eviction. */
+	/* Whether the controller has requested this pod's drain, and its eviction. */
 	bool drain_asked;
 	bool evicted;
+	/* True if the pod is terminating or gone. */
 	bool has_left;
 	struct td_streak gone;
 };
@@ -39,15 +43,17 @@ struct td_ledger {
 	 * SidecarTemplate, and the time of the last of them. */
 	unsigned futile;
 	int64_t futile_ms;
-	/* When the drain of the last replaced pod began. 0: no pod was drained and replaced. */
+	/* When the drain of the most recently replaced pod began. 0 before the first replacement,
+	 * and again once the rollout has finished. */
 	int64_t drain_wall_ms;
-	/* The expected number of pods. It is used when no owner's replica count is known. */
+	/* The expected number of pods, for use when no owner's replica count is known. It is the
+	 * last known replica count, or the highest number of pods seen. */
 	int64_t most_pods;
 	struct td_streak missing;
 };
 
-/* The progress of an earlier controller on this generation, as read from the SidecarTemplate's
- * status and from the DrainRequests. */
+/* How far the rollout had come before this controller started. It is read from the
+ * SidecarTemplate's status and from the DrainRequests. */
 struct td_ledger_record {
 	int64_t pods;
 	int64_t replaced;
@@ -60,19 +66,22 @@ struct td_ledger_record {
 	int64_t drain_wall_ms;
 };
 
-/* Starts the ledger of a generation from the stored record. If the pod that was being replaced (the
- * target) still runs, it stays the target. */
+/* Loads the rollout's saved progress into the ledger, when the controller starts or the
+ * SidecarTemplate's spec changes. If the controller was replacing a pod that still runs, it goes on
+ * replacing that pod. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
 		    int64_t now_ms);
 
-/* Records that this pod is being replaced. It is called when the controller sends an action for the
+/* Records that this pod is being replaced. It is called when the controller drains or evicts the
  * pod, or finds that the pod's drain has already begun. */
 void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		      const struct td_pod_snapshot *pod, enum td_action action);
 
-/* Updates the ledger from the snapshot's pods, sets their is_target, and fills in the snapshot's
- * fields about missing and replaced pods. replicas is the owners' replica count, or -1.
- * replicas_are_current is true if that count was read after the pods last changed. */
+/* Compares the current pods with the record of replacements, to see whether the old pod is gone and
+ * its replacement exists. Writes the results into `snapshot` and `pods`.
+ *
+ * replicas is the replica count of the pods' owners, or -1 if it is unknown. replicas_are_current
+ * is true if that count was read after the set of pods last changed. */
 void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 		      struct td_pod_snapshot *pods, int64_t replicas, bool replicas_are_current,
 		      struct td_clock *clock);

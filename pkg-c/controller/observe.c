@@ -1,6 +1,7 @@
-/* Builds the snapshot in three steps. It reads the state of every pod, then updates the record of
- * replacements (ledger.h), and then adds the results of the checks. The checks run for one pod, the
- * "subject". */
+/* Builds the snapshot, which is all that one reconcile knows about the cluster. There are three
+ * steps: read the state of every pod, update the record of pod replacements (ledger.h), and add the
+ * results of the prechecks. The prechecks run for one pod, usually the next to be updated, which
+ * the code calls the "subject". */
 #include "controller/observe.h"
 
 #include "base/memory.h"
@@ -14,12 +15,13 @@
 
 /* A watch counts as stale after this long without an event, a bookmark or a new list. */
 #define WATCH_SILENCE_MS 180000
-/* TiCDC has this long to confirm that a drained pod is empty, before the rollout stalls. */
+/* After a DrainRequest says Drained, TiCDC's metrics must confirm within this time that the pod is
+ * empty. Otherwise the rollout is reported as stalled. */
 #define CONFIRMATION_MS 12000
 /* A dry-run DrainRequest that has not ended after this time is overdue. */
 #define DRY_DRAIN_MS 180000
-/* After the last pod became Ready, the changefeeds' checkpoints have this long to advance. Then the
- * rollout is reported as stalled. */
+/* After the last pod became Ready, the changefeeds' checkpoints must advance within this time.
+ * Otherwise the rollout is reported as stalled. */
 #define PROGRESS_MS 30000
 
 #define REQUEST_PREFIX "rollout-"
@@ -82,15 +84,18 @@ static uint64_t compute_pod_set_key(const struct td_observer *observer)
 
 /* ---- one pod ---- */
 
-/* A request's name contains the pod's uid, because a later pod may have the same name. */
+/* Builds the name of the controller's DrainRequest for a pod. It contains the start of the pod's
+ * uid, because a later pod may have the same name. */
 static void name_request(char into[TD_NAME_MAX], const char *pod, const char *uid)
 {
 	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
 }
 
-/* True if the controller has created the DrainRequest. Only the name's prefix is tested, and not
- * the pod's uid in the name. If a pod vanishes just as its request is created, the next pod of the
- * same name serves the request, and the controller must finish that drain, too. */
+/* True if the controller has created the DrainRequest, and not a user.
+ *
+ * The pod uid in the request's name is ignored on purpose. If a pod is recreated just as its
+ * request is created, the new pod of the same name is drained instead. The controller must
+ * recognize that drain as its own, and finish it. */
 static bool is_own_request(const struct td_kube_object *request)
 {
 	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
@@ -103,8 +108,9 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 	return drain->is_finished ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
-/* Reads the pod's DrainRequest into *ret. That is the controller's own request, unless it has ended
- * and a user's request is open: a sidecar serves only one request at a time. */
+/* Reads the pod's DrainRequest into *ret. A pod can have one request from the controller and one
+ * from a user. The controller's is read, unless it is missing or has ended while the user's is
+ * open. */
 static void read_request(const struct td_informer *drains, const struct td_kube_object *pod,
 			 struct td_drain_snapshot *ret)
 {
@@ -148,15 +154,15 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
 	return NULL;
 }
 
-/* Returns a hash that identifies a finished drain. It is never 0, and changes each time that the
- * DrainRequest becomes Drained. */
+/* Returns a nonzero hash that identifies one successful drain of the pod. TiCDC's metrics are
+ * stored with this hash, so that metrics from an earlier drain are not used for a later one. */
 static uint64_t proof_key(const struct td_pod_history *history)
 {
 	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
 }
 
-/* Checks a DrainRequest that says Drained against TiCDC's later responses: the process must be the
- * same, and still empty. */
+/* If the DrainRequest says Drained, checks that this is still true, and notes the result in *ret.
+ * The pod must still run the same TiCDC process, and that process's metrics must show no work. */
 static void verify_proof(const struct td_observer *observer, struct td_pod_history *history,
 			 const struct td_process *process, struct td_clock *clock,
 			 struct td_drain_snapshot *ret)
@@ -174,7 +180,8 @@ static void verify_proof(const struct td_observer *observer, struct td_pod_histo
 		td_streak_lasts_or_wake(&history->drain_unconfirmed, CONFIRMATION_MS, clock);
 }
 
-/* True if another release has added the pod's sidecar, and still has its SidecarTemplate. */
+/* True if the pod got its sidecar from the SidecarTemplate of another Helm release, and that
+ * template still exists. */
 static bool belongs_to_other_release(const struct td_observer *observer,
 				     const struct td_kube_object *template,
 				     const struct td_pod_info *pod)
@@ -229,7 +236,8 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 
 /* ---- restoring state after a new generation or a restart ---- */
 
-/* When the controller created its newest DrainRequest for a pod that is gone. 0: there is none. */
+/* Returns when the controller last created a DrainRequest for a pod that is now gone, or 0 if there
+ * is no such request. */
 static int64_t find_last_drain_wall_ms(const struct td_context *context)
 {
 	const struct td_kube_object *request;
@@ -272,8 +280,9 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
-/* Records in the ledger the drain that another controller has started, and its count of replaced
- * pods. Two controllers can overlap during an upgrade. */
+/* During an upgrade, an old and a new controller can run at the same time. This function takes over
+ * what the other controller has done: the drain that it has started, and its count of replaced
+ * pods. */
 static void adopt_foreign_work(struct td_observer *observer, const struct td_stored_status *stored)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
@@ -288,9 +297,11 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 /* ---- the SidecarTemplates ---- */
 
-/* True if the template is of this controller's version, according to madeWith. For a template that
- * the kubectl plugin has created, the pod labels are compared, too: helm does not update that
- * template, and madeWith does not cover the labels. */
+/* True if the SidecarTemplate describes the version of the sidecar that this controller was
+ * installed with, as spec.madeWith shows.
+ *
+ * `helm upgrade` does not update a template that the kubectl plugin has created. For such a
+ * template the pod labels are compared, too, because madeWith does not include them. */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
@@ -320,7 +331,7 @@ static bool has_silent_watch(const struct td_observer *observer)
 	       td_informer_staleness_ms(observer->templates) > WATCH_SILENCE_MS;
 }
 
-/* ---- the pod that the checks run for ---- */
+/* ---- the checks of the pod that is updated next ---- */
 
 static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject,
 			    uint64_t pod_set_key)
@@ -377,9 +388,12 @@ static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
 	return false;
 }
 
-/* True if no other capture can take the work of the pod that the checks run for. If TiCDC lists no
- * destination, that is trusted only while all pods exist and are available, because a starting pod
- * may still join. Without a trusted response, the result is true only if there is a single pod. */
+/* True if a drain has nowhere to move the pod's work, because TiCDC has no other capture that
+ * accepts it.
+ *
+ * `destination` is what TiCDC has reported. A report of "no other capture" is believed only while
+ * all pods exist and are available, because a starting pod may still join. Without a reliable
+ * report, the result is true only if there is a single pod. */
 static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
 {
 	bool pods_are_settled =

@@ -1,6 +1,6 @@
-/* Builds the snapshot for a reconcile. Its sources are the watched objects, the results of
- * prechecks.h and ticdc_probe.h, and the state that history.h and ledger.h keep between reconciles.
- * This module sends no requests. */
+/* Gathers all that one reconcile knows about the cluster into a snapshot (snapshot.h). The sources
+ * are the watched objects, the stored responses of the API server and of TiCDC, and what earlier
+ * reconciles have recorded about the pods. This module sends no requests. */
 #ifndef TD_CONTROLLER_OBSERVE_H
 #define TD_CONTROLLER_OBSERVE_H
 
@@ -19,11 +19,12 @@ struct td_observer {
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
 	const struct td_dry_runs *dry_runs;
-	/* The spec.madeWith that the SidecarTemplate has if it is of this controller's version. */
+	/* The version of the sidecar that this controller was installed with. The controller
+	 * expects this value in the SidecarTemplate's spec.madeWith. */
 	const char *made_with;
 
-	/* A hash of the SidecarTemplate's uid and generation. When it changes, the ledger is
-	 * reopened and failed attempts are forgotten. */
+	/* A hash of the SidecarTemplate's uid and generation. When it changes, a new rollout
+	 * begins, and the failed attempts of the previous rollout are forgotten. */
 	uint64_t spec_key;
 	struct td_history history;
 	struct td_ledger ledger;

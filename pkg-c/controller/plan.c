@@ -1,5 +1,5 @@
-/* Applies the rollout's rules (rules.h) in order. Start reading at td_plan_next_action(), at the
- * end of the file. Each function returns the first situation that applies. */
+/* Decides what the rollout does next, by applying the safety rules of rules.h in order. Start
+ * reading at td_plan_next_action(), at the end of the file. */
 #include "controller/plan.h"
 
 #include "controller/rules.h"
@@ -11,19 +11,21 @@
 enum priority {
 	PRIORITY_NONE,
 	PRIORITY_OUTDATED,
-	/* The pod's drain has failed, or the pod is a replacement that does not match. Going on to
-	 * other pods would repeat that fault with each of them. */
+	/* The controller has already tried to replace this pod, but the drain failed or the new pod
+	 * is still outdated. The rollout stays with this pod, because going on would repeat the
+	 * failure with every other pod. */
 	PRIORITY_TARGET,
 	/* A user has drained the pod, so it gets no work anyway. */
 	PRIORITY_DRAINED_BY_USER,
-	/* The pod stays not Ready. That blocks the update of all other pods, so a corrected spec
-	 * must reach this pod first. */
+	/* The pod is outdated and stays not Ready. The rollout updates no healthy pod while a pod
+	 * is not Ready, so this pod goes first. The new spec may repair it. */
 	PRIORITY_BROKEN,
-	/* Rule 2: the controller's drain of the pod has begun. */
+	/* The controller has begun to drain the pod. Such a drain is finished before another pod is
+	 * touched. */
 	PRIORITY_STARTED,
-	/* The controller's drain of the pod has begun, and TiCDC reports its capture as draining or
-	 * drained. TiCDC drains one capture at a time, so a second drain has to wait for this
-	 * pod. */
+	/* The controller has begun to drain the pod, and TiCDC already reports its capture as
+	 * draining or drained. TiCDC drains one capture at a time, so this pod goes before all
+	 * others. */
 	PRIORITY_STARTED_FIRST,
 };
 
@@ -70,8 +72,9 @@ static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snaps
 	return next;
 }
 
-/* Ranks the pods, from worst to best, as the model for the dry run that shows whether new pods get
- * a sidecar. */
+/* The controller tests whether new pods get a sidecar with a dry run that is modelled on an
+ * existing pod. These values rank how suitable a pod is as that model, from worst to best. A pod
+ * without a sidecar (UNPROTECTED) is best. */
 enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
 
 static enum evidence evidence_of(const struct td_pod_snapshot *pod)
@@ -95,7 +98,7 @@ const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot
 	return subject;
 }
 
-/* ---- results ---- */
+/* ---- building a struct td_plan ---- */
 
 static struct td_plan report(enum td_situation situation, const struct td_pod_snapshot *pod)
 {
@@ -132,8 +135,9 @@ static struct td_plan report_failed_check(const struct td_condition *check,
 	return plan;
 }
 
-/* Returns a plan with this action, but only if the prechecks are fresh and evidence_is_fresh is
- * true. Otherwise the plan has no action, and asks for fresh results. Every action passes here. */
+/* Returns a plan that carries out the action. Every change to a pod is decided here. If the results
+ * of the prechecks are too old, or evidence_is_fresh is false, the plan has no action yet. It then
+ * makes the controller repeat the checks at once. */
 static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
 			  const struct td_pod_snapshot *pod, enum td_action action,
 			  bool evidence_is_fresh)
@@ -227,8 +231,9 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 				      const struct td_pod_snapshot *pod)
 {
 	if (td_pod_looks_empty(pod)) {
-		/* Evicting a pod that the controller has not drained is a new disruption. So a LIST
-		 * must first confirm that the watch shows the current state of the other pods. */
+		/* If the controller has not drained this pod, the eviction is its first change to
+		 * the pod. That is safe only while the other pods are available. So a LIST must
+		 * first confirm that the watch shows their current state. */
 		bool watch_suffices =
 			td_replacement_started(pod) || td_watch_is_confirmed(snapshot);
 
@@ -241,8 +246,9 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 	return drain(snapshot, pod);
 }
 
-/* Continues a replacement whose drain has begun (rule 2). It waits for no other pod, and reports a
- * failed check without waiting for the remaining checks. */
+/* Decides the next step for a pod whose drain has already begun. TiCDC gives that pod no work until
+ * it is replaced. So the controller does not wait for other pods to become Ready, and reports a
+ * failed check as soon as it is known. */
 static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
 					 const struct td_pod_snapshot *pod)
 {
@@ -273,8 +279,8 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS
 							       : TD_SITUATION_AWAITING_PROGRESS,
 			      pod);
-	/* If TiCDC does not respond, wait for the pod's dry-run DrainRequest. Its result explains
-	 * the problem without the risk of a failed drain. */
+	/* TiCDC in this pod does not respond, so a real drain would probably fail. Wait for the
+	 * pod's dry-run DrainRequest instead, which reports the cause and changes nothing. */
 	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING &&
 	    !snapshot->dry_drain_overdue)
 		return report(TD_SITUATION_CHECKING, pod);
@@ -363,8 +369,9 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 	return report(TD_SITUATION_LOOKING, NULL);
 }
 
-/* Returns the condition PodAdmitted if it shows that new pods would not get what the rollout mode
- * asks for. Otherwise returns NULL. */
+/* Returns the condition PodAdmitted if it reports a problem with new pods, for example that they
+ * would get no sidecar. Otherwise returns NULL. While sidecars are being removed, only an outdated
+ * webhook or admission policy is a problem. */
 static const struct td_condition *find_injection_fault(const struct td_snapshot *snapshot)
 {
 	const struct td_condition *admitted =
@@ -388,8 +395,8 @@ static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot
 	return stuck ? stuck : find_pod(snapshot, is_terminating);
 }
 
-/* Decides the situation when no pod is left to update. The rollout is Complete only if none of the
- * problems below exists (rule 3 in docs/ARCHITECTURE.md). */
+/* Decides what the status reports when no pod is left to update. The rollout is Complete only if
+ * none of the problems below exists. */
 static struct td_plan conclude(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *unsettled = find_unsettled_pod(snapshot);

@@ -1,6 +1,6 @@
-/* Decides the rollout's next step. From a snapshot it computes the situation that the status
- * reports, and the next action. It does no I/O. plan.c decides, with the predicates of rules.h.
- * plan_text.c writes the status message. */
+/* Decides the rollout's next step from a snapshot of the cluster. The result is a "plan": the
+ * situation that the status reports, and the action to take, such as evicting a pod. plan.c makes
+ * the decision, and plan_text.c writes the status message. This module does no I/O. */
 #ifndef TD_CONTROLLER_PLAN_H
 #define TD_CONTROLLER_PLAN_H
 
@@ -18,7 +18,8 @@ enum td_action {
 /* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
  * situations can share a reason. */
 enum td_situation {
-	/* The SidecarTemplate does not fit the release, or does not select the right pods. */
+	/* The SidecarTemplate and the controller are of different versions, or the template does
+	 * not select the right pods. */
 	TD_SITUATION_RELEASE_STARTS,
 	TD_SITUATION_TEMPLATE_OUTDATED,
 	TD_SITUATION_CONFLICT,
@@ -65,7 +66,8 @@ enum td_situation {
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_ACTION_REFUSED,
 
-	/* No pod is to be touched. */
+	/* The rollout will change no pod: it is finished, or its settings leave the remaining pods
+	 * as they are. */
 	TD_SITUATION_LOOKING,
 	TD_SITUATION_NOT_REMOVED,
 	TD_SITUATION_IMAGE_CHANGED,
@@ -75,7 +77,8 @@ enum td_situation {
 	TD_SITUATION_COUNT
 };
 
-/* Which of the conditions Ready and Stalled is True. While progressing, neither is. */
+/* How a situation shows in the SidecarTemplate's conditions: Ready is True, Stalled is True, or
+ * both are False (progressing). */
 enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
 
 /* The decision of one reconcile. Its pointers are borrowed from the snapshot. */
@@ -85,15 +88,17 @@ struct td_plan {
 	const struct td_pod_snapshot *pod;
 	/* The failed check that causes the situation. NULL: none. */
 	const struct td_condition *check;
-	/* The action to take now. All rules allow it. */
+	/* The change to make to the pod now, or TD_ACTION_NONE. It has passed all safety checks. */
 	enum td_action action;
 	enum td_pace pace;
 };
 
-/* Returns the "subject", which is the pod that the prechecks run for, or NULL if there is no pod.
- * It is the next pod to update, or else the pod that best represents new pods. The choice must not
- * depend on a check's result. Otherwise a result could select another pod, which would make that
- * same result invalid. */
+/* Returns the pod to run the prechecks for, or NULL if there are no pods. It is the next pod to
+ * update. If no pod needs an update, it is the pod that is the best model for the dry run of a new
+ * pod.
+ *
+ * The choice must not depend on the results of the prechecks. Choosing another pod discards those
+ * results, so the choice could flip back and forth forever. */
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);
@@ -108,7 +113,7 @@ enum td_health td_situation_health(enum td_situation situation);
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX]);
 
-/* Return the values of status.pods and status.updated. */
+/* These two functions return the values of status.pods and status.updated. */
 int64_t td_count_pods(const struct td_snapshot *snapshot);
 int64_t td_count_updated(const struct td_snapshot *snapshot);
 

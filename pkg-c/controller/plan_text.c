@@ -120,7 +120,8 @@ static void describe_checking(const struct td_snapshot *snapshot, const struct t
 		append(message, ". There is no answer yet: %s", snapshot->checks.error);
 }
 
-/* Appends the state in which a pod is left because it cannot be replaced, and the cause. */
+/* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
+ * If pod is NULL, the sentence is about new pods. */
 static void describe_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
@@ -135,8 +136,8 @@ static void describe_refusal(const struct td_pod_snapshot *pod, const char *caus
 		append(message, "%s stays as it is: %s", pod->name, cause);
 }
 
-/* Describes a failed check. For a drained pod the suggested command comes first, because kubectl's
- * columns cut off the end of a long message. */
+/* Appends the message for a failed precheck. If the pod is already drained, the command that lets
+ * it work again comes first, because kubectl's columns cut off the end of a long message. */
 static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan,
 				  char *message)
 {

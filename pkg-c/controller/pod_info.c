@@ -189,7 +189,8 @@ static void read_sidecar(const json_t *object, struct td_pod_info *ret)
 
 /* ---- why a pod is not Ready ---- */
 
-/* The status of the first container that waits because something is wrong. NULL: there is none. */
+/* Returns the status of the first container that is waiting because of an error, or NULL if there
+ * is none. */
 static const json_t *find_stuck_container(const json_t *statuses)
 {
 	const json_t *status;

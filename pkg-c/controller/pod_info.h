@@ -1,15 +1,16 @@
-/* What the controller keeps of each TiCDC pod, in addition to the struct td_pod that a sidecar
- * keeps. Texts that are only compared are kept as hashes, so every pod takes the same few KiB. */
+/* The controller's cached view of a TiCDC pod. It extends struct td_pod, the smaller view that the
+ * sidecars use. Strings that are only compared are stored as hashes, so every pod takes the same
+ * few KiB. */
 #ifndef TD_CONTROLLER_POD_INFO_H
 #define TD_CONTROLLER_POD_INFO_H
 
 #include "api/pod.h"
 
-/* This annotation has the SidecarTemplate's spec.madeWith, which identifies the version of the
- * sidecar that the pod got. */
+/* The value of this pod annotation is copied from the SidecarTemplate's spec.madeWith. It
+ * identifies the version of the sidecar that the pod got. */
 #define TD_MADE_WITH "drain.ticdc.dev/made-with"
-/* This annotation has the sidecar's restart count at the time when the controller changed its
- * image. A higher count shows that the sidecar has restarted since. */
+/* When the controller changes a sidecar's image, it writes the sidecar's restart count into this
+ * pod annotation. Once the count is higher, the sidecar has restarted with the new image. */
 #define TD_RENEWED "drain.ticdc.dev/renewed-after-restarts"
 /* A pod opts out of the sidecar by setting this annotation to "false". */
 #define TD_INJECT "drain.ticdc.dev/inject"
@@ -36,7 +37,8 @@ struct td_container_info {
 /* The cached view of a pod. Strings are stored as td_hash_string() hashes (uint64_t). Each array of
  * hashes ends at its first 0. */
 struct td_pod_info {
-	/* The first member, so that td_pod_of() works on this struct, too. */
+	/* This must stay the first member, because td_pod_of() casts this struct to a struct
+	 * td_pod. */
 	struct td_pod pod;
 
 	/* The annotation TD_MADE_WITH, or "" if the pod has none. */
@@ -44,7 +46,8 @@ struct td_pod_info {
 	/* Why the pod is not Ready, such as "container ticdc: ErrImagePull". It is "" if the pod is
 	 * Ready, or if no cause is known. */
 	char not_ready_reason[TD_TEXT_MAX];
-	/* The name of the pod's owner; for a ReplicaSet, the name of its Deployment. */
+	/* A hash of the name of the pod's owner. If that is a ReplicaSet, the name of its
+	 * Deployment is used. */
 	uint64_t owner;
 	uint64_t labels[TD_LABELS_MAX];
 	uint64_t pull_secrets[TD_PULL_SECRETS_MAX];
@@ -67,7 +70,8 @@ struct td_pod_info {
 	uint64_t foreign_image;
 };
 
-/* An informer's transform: value is a zeroed struct td_pod_info. */
+/* Fills in an informer's cache entry from a pod's JSON. value points to a zeroed struct
+ * td_pod_info. */
 void td_pod_info_from_json(const json_t *object, void *value);
 const struct td_pod_info *td_pod_info_of(const struct td_kube_object *object);
 
@@ -78,8 +82,8 @@ const struct td_container_info *td_pod_info_container(const struct td_pod_info *
 /* True if the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name owns the pod. */
 bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
 
-/* True if the pod has all of these labels, or pull Secrets. td_hash_labels() and
- * td_hash_pull_secrets() build the arrays. */
+/* True if the pod has all of the given labels, or all of the given image pull Secrets. The arrays
+ * hold hashes, as built by td_hash_labels() and td_hash_pull_secrets(). */
 bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX]);
 bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
 				  const uint64_t secrets[TD_PULL_SECRETS_MAX]);
@@ -91,10 +95,12 @@ void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_M
 bool td_pod_opts_out(const json_t *object);
 bool td_pod_is_meant_to_end(const json_t *object);
 
-/* The ownerReference of the pod's controller, else its first ownerReference. NULL: it has none. */
+/* Returns the pod's ownerReference with `controller: true`, or else its first ownerReference.
+ * Returns NULL if the pod has no owner. */
 const json_t *td_pod_owner_reference(const json_t *object);
 
-/* Writes the name of the owning workload: a ReplicaSet stands for its Deployment. "": no owner. */
+/* Writes the name of the workload that owns the pod, or "" if the pod has no owner. For a pod of a
+ * ReplicaSet, writes the name of the Deployment. */
 void td_pod_workload_name(const json_t *object, char into[TD_NAME_MAX]);
 
 #endif

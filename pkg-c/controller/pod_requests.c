@@ -34,7 +34,8 @@ static void remove_injected(json_t *list)
 	}
 }
 
-/* Guesses the pod template of a running pod, by undoing what injection and scheduling have done. */
+/* Reconstructs the pod template from which a running pod was probably created. It copies the pod,
+ * and removes what sidecar injection, admission and the scheduler have added. */
 static json_t *template_from_pod(const json_t *pod, const char *container)
 {
 	static const char *const annotations[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT,
@@ -186,7 +187,8 @@ json_t *td_eviction_new(const char *name, const char *uid)
 	return eviction;
 }
 
-/* Returns the pod's made-with annotation (NAME/SPEC.IMAGE) with the template's IMAGE hash. */
+/* Returns the pod's made-with annotation as it must be after an image update. The value has the
+ * form NAME/SPEC.IMAGE. NAME/SPEC is kept, and the hash IMAGE is taken from the SidecarTemplate. */
 static json_t *made_with_new(const struct td_sidecartemplate *template,
 			     const struct td_pod_info *pod)
 {
@@ -198,9 +200,9 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 	return td_json_string(text);
 }
 
-/* Returns the value for the annotation TD_RENEWED: the sidecar's current restart count. Returns
- * JSON null if the sidecar is not running. That sidecar will start with the new image, so there is
- * no restart to wait for. */
+/* Returns the sidecar's current restart count, as the value of the annotation TD_RENEWED. The
+ * controller later compares the counts to see whether the sidecar has restarted with its new image.
+ * Returns JSON null if the sidecar is not running, because then there is no restart to wait for. */
 static json_t *renewed_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)

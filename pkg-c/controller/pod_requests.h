@@ -6,8 +6,8 @@
 #include "controller/sidecartemplate.h"
 #include "controller/workloads.h"
 
-/* By default the webhook is called only for pods with this label. The value `pods` of the webhook's
- * chart can name other labels. */
+/* By default, the API server calls the webhook only for pods with this label. Users can configure
+ * other labels in the `pods` value of the webhook's Helm chart. */
 #define TD_DEFAULT_LABEL_KEY "app.kubernetes.io/component"
 #define TD_DEFAULT_LABEL_VALUE "ticdc"
 
@@ -17,15 +17,15 @@
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter);
 
-/* A "control", as in an experiment, is a second dry run whose pod differs from the first in one
- * respect. It shows whether that difference causes the result. */
+/* When the dry run of a new pod shows a problem, the controller looks for the cause with a second
+ * dry run that changes one thing in the pod. As in an experiment, this is called the "control". */
 enum td_control {
 	TD_CONTROL_NONE,
-	/* The pod opts out of the sidecar. This shows whether the API server rejects the
-	 * sidecar. */
+	/* The second dry run's pod opts out of the sidecar. If the API server accepts that pod, the
+	 * sidecar has caused the rejection. */
 	TD_CONTROL_OPTED_OUT,
-	/* The pod has the default label. This shows whether the webhook's selector misses the
-	 * pod. */
+	/* The second dry run's pod gets the label that the webhook selects by default. If that pod
+	 * gets a sidecar, the webhook's selector misses the real pods. */
 	TD_CONTROL_DEFAULT_LABEL,
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);
@@ -33,7 +33,8 @@ json_t *td_control_pod_new(const json_t *replacement, enum td_control control);
 /* Builds an Eviction that succeeds only if the pod of this name still has this uid. */
 json_t *td_eviction_new(const char *name, const char *uid);
 
-/* A strategic merge patch that gives this very pod's sidecar the template's image. Only that
+/* Builds a strategic merge patch that sets the sidecar's image to the template's. The patch
+ * includes the pod's uid, so it cannot change a later pod of the same name. Only the sidecar's
  * container restarts. */
 json_t *td_image_patch_new(const struct td_sidecartemplate *template,
 			   const struct td_kube_object *pod);

@@ -1,4 +1,5 @@
-/* Decides which checks are due, and reports their valid results to the snapshot. */
+/* Decides when each precheck is sent, and copies the results that are still valid into the snapshot
+ * from which the rollout decides. */
 #include "controller/prechecks_internal.h"
 
 #include "base/memory.h"
@@ -8,15 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Some failures of a pod's dry run count only if a second dry run repeats them. The second dry run
- * is sent after this time. */
+/* Some failures of a new pod's dry run can be momentary, so they are reported only if a second dry
+ * run fails, too. The second dry run is sent after this time. */
 #define CONFIRMATION_PERIOD_MS 2000
-/* A watch that has differed from the lists for this long is not trusted. */
+/* The pod watch is considered stale once it has disagreed with LISTs of the pods for this long. */
 #define WATCH_LAG_MS 10000
-/* While a check fails, the pods are listed this often to show that the API server itself works. */
+/* While a check's request keeps failing, the controller lists the pods this often. If that LIST
+ * succeeds, the failure is not an outage of the whole API server. */
 #define LIVENESS_PERIOD_MS 10000
 
-/* ---- what is due ---- */
+/* ---- when each check is sent ---- */
 
 static bool inputs_are_valid(const struct td_prechecks *prechecks, enum td_check id, int64_t now_ms)
 {
@@ -33,8 +35,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* Returns how many kinds of workload may own the pods, if this check lists one of those kinds.
- * Otherwise returns 0. */
+/* If this check lists a kind of workload that may own the TiCDC pods, returns how many such kinds
+ * there are (of StatefulSet, Deployment and TiCDCGroup). Otherwise returns 0. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;
@@ -46,9 +48,9 @@ static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check 
 	return count;
 }
 
-/* Returns the time of an extra LIST of the pods, ahead of the regular period, or INT64_MAX if none
- * is needed. The extra LIST verifies the watch, or shows that the API server works while another
- * check fails. */
+/* Returns when the pods must be listed ahead of their regular schedule, or INT64_MAX if there is no
+ * need. An early LIST has two uses. It confirms that the pod watch is up to date. And while another
+ * check keeps failing, it shows whether the API server works at all. */
 static int64_t pod_list_due_ms(const struct td_prechecks *prechecks, bool needs_pod_list,
 			       bool list_matches)
 {
@@ -127,7 +129,7 @@ void td_prechecks_action_ended(struct td_prechecks *prechecks, int64_t now_ms)
 	prechecks->action_ms = now_ms;
 }
 
-/* ---- the report ---- */
+/* ---- reporting the results ---- */
 
 struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
@@ -221,8 +223,9 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 			 int64_t now_ms, struct td_check_snapshot *ret)
 {
 	set_subject(prechecks, subject);
-	/* The inputs can change back to earlier values, which makes an old result valid again. So a
-	 * change of the key needs a new evaluation, too. */
+	/* Recompute the conditions after a new response, and also when the inputs of the checks
+	 * have changed. Inputs that change back to earlier values make a stored response valid
+	 * again, without any new response. */
 	if (!prechecks->is_evaluated ||
 	    prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
 		td_checks_evaluate(prechecks, now_ms);

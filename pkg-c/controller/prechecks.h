@@ -28,27 +28,28 @@ struct td_owners {
 	struct td_workloads summary;
 };
 
-/* Sets the SidecarTemplate that the checks are about, and returns what is known about the pods'
- * owners. pod_set_key is a hash of which pods exist, and which of them are terminating. */
+/* Tells the prechecks the current SidecarTemplate, and returns what they know about the workloads
+ * that own the pods. pod_set_key is a hash of the current pods. It must change whenever a pod
+ * appears, begins to terminate or disappears. */
 struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
 					   uint64_t pod_set_key, int64_t now_ms);
 
 struct td_prechecks_subject {
-	/* The pod that the checks run for, or NULL if there is no pod. */
+	/* The pod to check, which is usually the next to be updated. NULL if there are no pods. */
 	const struct td_pod_snapshot *pod;
-	/* True if there are too few pods, so that the owner would create a pod although none is
-	 * deleted first. */
+	/* True if there are fewer pods than the owner wants. The owner then creates a new pod
+	 * without an old pod being deleted, so no quota is freed first. */
 	bool pod_is_missing;
 	/* The number of Ready pods. A PodDisruptionBudget's decision depends on it. */
 	size_t ready_pods;
-	/* The input of the condition PodsFound. The caller need not set its members cache, filter
-	 * and pod, because the prechecks fill those in. */
+	/* What the condition PodsFound is computed from. The caller leaves its members `cache`,
+	 * `filter` and `pod` unset, because the prechecks fill them in. */
 	struct td_pods_found_input pods_found;
 };
 
-/* Sets the pod that the checks run for, and writes their valid results to *ret. The conditions in
- * *ret are borrowed until the next call. */
+/* Tells the prechecks which pod to check, and writes to *ret the results that are valid for that
+ * pod. The conditions in *ret are borrowed until the next call. */
 void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject,
 			 int64_t now_ms, struct td_check_snapshot *ret);
 
@@ -56,13 +57,14 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
  * whose checks are being repeated. */
 const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
 
-/* Sends the requests that are due. If needs_pod_list is true, the pods are listed and compared with
- * the watch now, however slowly the other checks are polled. */
+/* Sends the requests of the checks that are due. `pace` says how often the checks are repeated. Set
+ * needs_pod_list to get a recent LIST of the pods at any pace, which confirms that the pod watch is
+ * up to date. */
 void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_pod_list,
 		      struct td_clock *clock);
 
-/* Records that the controller has finished an action on a pod. Earlier results no longer count as
- * fresh. */
+/* Records that a request to update, drain or evict a pod has ended. That may have changed the
+ * cluster, so the checks are repeated before the next such request. */
 void td_prechecks_action_ended(struct td_prechecks *prechecks, int64_t now_ms);
 
 #endif

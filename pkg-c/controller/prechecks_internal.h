@@ -7,14 +7,15 @@
 #include "controller/check_schedule.h"
 #include "controller/prechecks.h"
 
-/* What is kept of a response. */
+/* The parts of an API server's response that a check stores. */
 struct payload {
-	/* The response's JSON. Of a streamed LIST, only a part is kept: the pod that the checks run
-	 * for, or an array of TiCDC's workloads. */
+	/* The response's JSON. Large LISTs are not stored whole. From a LIST of pods only the pod
+	 * being checked is kept, and from a LIST of workloads only those that run TiCDC. */
 	json_t *kept;
-	/* A hash of the uid and resourceVersion of all listed pods, for comparison with the
-	 * watch. */
+	/* A hash of the uid and resourceVersion of all listed pods. If the watched pods give the
+	 * same hash, the watch is up to date. */
 	uint64_t versions;
+	/* The number of listed pods that have the sidecar but do not match the selector. */
 	int64_t stray_pods;
 };
 
@@ -22,19 +23,22 @@ struct check {
 	struct td_prechecks *prechecks;
 	enum td_check id;
 	struct td_check_result result;
-	/* The check's last result: the response, or an error that counts as a result. */
+	/* The API server's last answer to this check. A final error, such as a denied eviction, is
+	 * an answer, too, and is stored in answer_err. */
 	struct payload answer;
 	struct td_error answer_err;
-	/* The last error that did not count as a result, and whether such errors persist. */
+	/* The error of the last failed request that will be retried, such as a timeout. */
 	struct td_error err;
+	/* True if the requests have been failing for long enough to report the error. */
 	bool err_lasts;
 
-	/* The request in flight. */
+	/* The request in flight, the hash of the inputs that it was sent with, and when it was
+	 * sent. */
 	struct td_queue_call call;
 	uint64_t sent_key;
 	int64_t sent_ms;
-	/* True if the API server has served another request since this check began to fail. Then
-	 * the errors are not caused by a general outage. */
+	/* True if another request to the API server has succeeded since this check began to fail.
+	 * Then this check's errors are not caused by an outage of the whole API server. */
 	bool api_server_works;
 	struct payload incoming;
 };
@@ -53,7 +57,8 @@ struct td_prechecks {
 	uint64_t spec_key;
 	int64_t spec_since_ms;
 	uint64_t pod_set_key;
-	/* The name and uid of the pod that the checks run for, or "" if there is no pod. */
+	/* The name and uid of the pod being checked, which is usually the next to be updated. Both
+	 * are "" if there are no pods. */
 	char pod_name[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
 	uint64_t pod_key;
@@ -62,19 +67,22 @@ struct td_prechecks {
 	bool pod_is_missing;
 	size_t ready_pods;
 
-	/* The JSON of the pod that the checks run for, from the last LIST that had it. It is kept
-	 * when all pods are gone. */
+	/* The JSON of the pod being checked, from the last LIST that contained it. It is kept when
+	 * all pods are gone, as the model for the dry run of a new pod. */
 	json_t *pod;
-	/* The pod of the last dry run that was sent, and of the last that was answered. */
+	/* The body of the latest dry run that creates a pod, and the body of the latest such dry
+	 * run that has got a response. They differ while a dry run is in flight. */
 	json_t *sent_pod;
 	json_t *answered_pod;
-	/* Since when the lists of the pods have differed from the watch. */
+	/* Since when the watched pods have differed from the pods that a LIST returns. */
 	struct td_streak watch_lag;
 
-	/* The remaining members are derived from the answers. */
+	/* The members below are computed from the checks' responses. is_evaluated is false if a
+	 * response has arrived since the conditions were last computed. */
 	bool is_evaluated;
 	uint64_t evaluated_key;
-	/* The cache's members are borrowed from the answers. */
+	/* The workloads that were listed. The JSON is borrowed from the checks' stored
+	 * responses. */
 	struct td_workload_cache cache;
 	struct td_workloads workloads;
 	uint64_t owners_key;
@@ -105,11 +113,13 @@ static inline uint64_t version_key(const char *uid, const char *version)
  * unchanged. */
 uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);
 
-/* True if the checks from first to last all have a valid result. */
+/* True if every check from `first` to `last`, inclusive, has a result that has not expired and
+ * whose inputs have not changed. */
 bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first,
 			 enum td_check last, int64_t now_ms);
 
-/* True if the check has a response for its current inputs, even if that response has expired. */
+/* True if the API server has answered this check, and the check's inputs have not changed since.
+ * The answer may have expired. */
 bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id);
 
 /* ---- check_requests.c ---- */
@@ -123,11 +133,13 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 
 /* ---- check_findings.c ---- */
 
-/* Updates cache, workloads and owners_key. Call it after each new response about the pods' owners,
- * because the cache points into those responses. */
+/* Recomputes what is known about the workloads that own the pods. Call it after each new response
+ * about a workload, because prechecks->cache points into the previous response, which has been
+ * freed. */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
-/* Recomputes each condition whose checks are valid. The others keep their last value. */
+/* Recomputes the SidecarTemplate's conditions from the checks' responses. A condition keeps its
+ * last value while a check that it needs has no valid result. */
 void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms);
 void td_checks_evaluate_pods_found(struct td_prechecks *prechecks,
 				   const struct td_pods_found_input *given);

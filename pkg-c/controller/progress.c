@@ -16,12 +16,12 @@
 struct td_progress_entry {
 	char *name;
 	int64_t checkpoint_wall_ms;
-	/* The time of the last sample before the checkpoint last advanced, or TD_NEVER_MS if it has
-	 * not been seen to advance. */
+	/* The checkpoint is known to have advanced after this time, which is the time of the poll
+	 * before the one that saw it advance. TD_NEVER_MS if it has not been seen to advance. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
-	/* The time of the last sample that did not have this changefeed yet, or TD_NEVER_MS if the
-	 * first sample had it. */
+	/* The last time that a poll did not list this changefeed yet, which shows that the
+	 * changefeed is newer. TD_NEVER_MS if the very first poll listed it. */
 	int64_t absent_wall_ms;
 };
 
@@ -74,8 +74,9 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
 }
 
-/* True if the changefeed was replicating at wall_ms: its checkpoint was recent, or had recently
- * advanced. A restarted controller has no earlier samples, so it can use only the first test. */
+/* True if the changefeed was replicating at the time wall_ms. That is assumed if its checkpoint was
+ * then at most RECENT_MS behind, or had advanced within RECENT_MS. A controller that has restarted
+ * since knows only the checkpoint, and not when it advanced. */
 static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
 {
 	if (entry->absent_wall_ms > wall_ms)

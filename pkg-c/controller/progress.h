@@ -1,6 +1,6 @@
-/* Finds the changefeeds whose checkpoints have not advanced since a pod was replaced, from samples
- * of the checkpoints. Lag does not count: a changefeed that advances an hour behind does not block
- * the rollout. Nor does a changefeed that was already stuck before. This module does no I/O. */
+/* Finds the changefeeds whose checkpoints have stopped advancing since a pod was replaced. The
+ * rollout waits for them before it replaces the next pod. It does not wait for a changefeed that
+ * lags but advances, nor for one that was already stuck before. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROGRESS_H
 #define TD_CONTROLLER_PROGRESS_H
 
@@ -26,8 +26,9 @@ void td_progress_done(struct td_progress *progress);
 void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
 			    size_t count, int64_t now_ms, int64_t wall_ms);
 
-/* Writes the names of the changefeeds that were replicating at drain_wall_ms, and whose checkpoints
- * have not been seen to advance after since_ms. Writes "" if there are none. */
+/* Writes the names of the changefeeds that got stuck when a pod was replaced, or "" if there are
+ * none. These are the changefeeds that were replicating when the pod's drain began (drain_wall_ms),
+ * and whose checkpoints have not been seen to advance after since_ms. */
 void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
 			    int64_t since_ms, char into[TD_TEXT_MAX]);
 

@@ -13,8 +13,9 @@ struct td_protection_input {
 	size_t exposed_pods;
 };
 
-/* Sets the condition NewPodsProtected, or clears it if no protection is expected. Returns false,
- * and leaves *ret as it is, while a check that it depends on has no result. */
+/* Computes the condition NewPodsProtected into *ret, or unsets it if new pods are not meant to get
+ * a sidecar. Returns false, and leaves *ret unchanged, if a precheck that it needs has no result
+ * yet. */
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret);
 
 #endif

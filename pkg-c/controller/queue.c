@@ -1,4 +1,5 @@
-/* The reconcile timer, the token bucket that postpones it, and the requests that take tokens. */
+/* Runs the controller's reconciles from a timer, and limits the rate of their API requests with a
+ * token bucket. */
 #include "controller/queue.h"
 
 #include "base/json.h"
@@ -8,9 +9,9 @@
 
 #define TOKEN_MS INT64_C(500)
 #define BUCKET_TOKENS 60
-/* After the token bucket has run empty, reconciles pause until it has this many tokens. The checks
- * before an eviction must all be fresh at once, so there must be enough tokens to send them
- * together. */
+/* After the rate limit's token bucket has run empty, reconciles pause until it has this many
+ * tokens. An eviction needs recent results of all prechecks at the same time, so the tokens must
+ * suffice to send all those checks together. */
 #define RESUME_TOKENS 20
 #define ITEM_MAX (4u << 20)
 

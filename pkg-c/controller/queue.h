@@ -16,10 +16,10 @@ struct td_queue {
 	struct td_timer *timer;
 	void (*reconcile)(struct td_clock *clock, void *userdata);
 	void *userdata;
-	/* The time at which the rate limit's token bucket is full again, if no further request is
-	 * sent. */
+	/* The state of the rate limit's token bucket, stored as the time at which the bucket will
+	 * be full again. Each request moves this time further out. */
 	int64_t full_ms;
-	/* No reconcile runs before this time, because the bucket was empty. */
+	/* After the rate limit has been reached, no reconcile runs before this time. */
 	int64_t resume_ms;
 	/* When a request last succeeded. */
 	int64_t success_ms;

@@ -280,7 +280,8 @@ const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_po
 				       const json_t *new_pod)
 {
 	const char *old_class = td_json_get_string_or(old_pod, "spec.priorityClassName", "");
-	/* Before admission, the new pod lacks the cluster's default PriorityClass. */
+	/* A new pod gets the cluster's default PriorityClass only during admission. So if it names
+	 * no class yet, assume that it will get the old pod's. */
 	const char *new_class = td_json_get_string_or(new_pod, "spec.priorityClassName", old_class);
 	bool counts_old_pod = counts_pod(quota, old_pod, old_class);
 	const char *resource;

@@ -1,4 +1,4 @@
-/* The rollout's safety rules. docs/ARCHITECTURE.md has them in words, with the same numbers. */
+/* The rollout's safety rules. The rule numbers refer to the list in docs/ARCHITECTURE.md. */
 #include "controller/rules.h"
 
 /* After TiCDC has had no coordinator for this long, the controller concludes that no capture is
@@ -17,8 +17,9 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 		return TD_NEED_NEW_POD;
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
 		return TD_NEED_IMAGE;
-	/* If another client has changed this pod's image, it would change the replacement's image,
-	 * too. So the pod is not replaced. */
+	/* The image cannot be updated in place, which leaves replacing the pod. That is pointless
+	 * if another client has overwritten the sidecar's image, because that client would
+	 * overwrite it in the new pod, too. */
 	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
 }
 
@@ -27,13 +28,13 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 	return !pod->ready && pod->stable && !pod->node_lost;
 }
 
-/* ---- rule 1 ---- */
+/* ---- rule 1: only a pod that is empty now is evicted ---- */
 
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
-	/* A user may delete their DrainRequest at any time, and the pod may then get work again.
-	 * Only a sidecar's preStop hook would drain that work, so a user's request is trusted only
-	 * if the pod's sidecar runs. */
+	/* A user may delete their DrainRequest at any time, even during the eviction, and the pod
+	 * may then get work again. A running sidecar would drain that work in its preStop hook.
+	 * Without one, a user's request does not make an eviction safe. */
 	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
@@ -41,7 +42,8 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 	return pod->drain.process_changed || pod->drain.load == TD_LOAD_HAS_WORK || is_unguarded;
 }
 
-/* True if the kubelet and TiCDC's port agree that the pod has no TiCDC process. */
+/* True if no TiCDC process runs in the pod: the pod's status says so, and TiCDC's port does not
+ * respond either. */
 static bool runs_no_ticdc(const struct td_pod_snapshot *pod)
 {
 	bool is_silent =
@@ -55,9 +57,10 @@ static bool has_valid_proof(const struct td_pod_snapshot *pod)
 	return pod->drain.phase == TD_DRAIN_DONE && !td_proof_has_expired(pod);
 }
 
-/* True if the controller cannot reach TiCDC, as behind a NetworkPolicy, but the pod's own sidecar
- * keeps the pod empty. That is safe, because the preStop hook verifies again that the pod is empty
- * before TiCDC is stopped. */
+/* True if the controller can rely on the pod's own sidecar, which reports the pod as drained. This
+ * applies only if the controller cannot reach TiCDC itself, for example because of a NetworkPolicy.
+ * It is safe because the preStop hook checks again that the pod is empty before TiCDC is
+ * stopped. */
 static bool sidecar_vouches(const struct td_pod_snapshot *pod)
 {
 	bool is_unreachable =
@@ -86,9 +89,9 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
-	/* Here TiCDC's metrics have not shown that the pod is empty. Either TiCDC is down, or the
-	 * pod's sidecar is trusted. Both rely on the pod's status, so a LIST must also confirm that
-	 * the pod watch is up to date. */
+	/* TiCDC's metrics are not available. The pod looks empty only because its status says that
+	 * TiCDC is down, or that its sidecar is working. That status comes from the pod watch, so a
+	 * LIST must confirm that the watch is up to date. */
 	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
 }
 
@@ -109,15 +112,16 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 {
 	bool only_lacks_sidecar =
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
-	/* While TiCDC has no coordinator, any new pod is better than the old pod. */
+	/* If TiCDC has no coordinator until this pod restarts, all replication has stopped.
+	 * Replacing the pod is then right even if the new pod gets no working sidecar. */
 	bool is_emergency = td_only_restart_helps(snapshot, pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
 		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
-	/* The condition PodsFound says whether a drain can begin. So it does not matter if TiCDC is
-	 * down, or if the drain has already begun. */
+	/* The condition PodsFound says whether a drain can begin. It is irrelevant if the pod needs
+	 * no drain because its TiCDC is down, or if the drain has already begun. */
 	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	return true;
@@ -126,8 +130,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 					     const struct td_pod_snapshot *pod)
 {
-	/* EvictionAllowed comes last: its message suggests deleting the pod, which is safe only if
-	 * all other checks pass. */
+	/* The first failed condition in this list is reported to the user. EvictionAllowed comes
+	 * last, because the message for it suggests `kubectl delete pod`. That advice is safe only
+	 * if all other conditions hold. */
 	static const enum td_condition_type required[] = {
 		TD_CONDITION_POD_RECREATED,	  TD_CONDITION_POD_ADMITTED,
 		TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_PODS_FOUND,
@@ -144,7 +149,7 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 	return NULL;
 }
 
-/* ---- rule 2 ---- */
+/* ---- rule 2: a drain that has begun is finished first ---- */
 
 bool td_replacement_started(const struct td_pod_snapshot *pod)
 {
@@ -152,8 +157,9 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* The replacement also counts as started without an open DrainRequest, because a capture
-	 * stays drained when its request fails or is deleted. */
+	/* The controller's DrainRequest may have failed or been deleted. TiCDC does not undo a
+	 * drain in that case. If the capture is still marked as drained, the pod gets no work, and
+	 * its replacement must be finished. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }
 
@@ -182,7 +188,8 @@ static bool holds_back(const struct td_snapshot *snapshot, const struct td_pod_s
 {
 	if (!next)
 		return !is_available(pod);
-	/* If several broken pods all need the rollout, they must not wait for each other. */
+	/* Two pods that are both not Ready and both outdated must not wait for each other, or
+	 * neither would ever be updated. */
 	if (awaits_repair(snapshot, next) && awaits_repair(snapshot, pod))
 		return false;
 	return !is_available(pod) || (pod != next && !pod->min_ready);
@@ -220,7 +227,7 @@ bool td_watch_is_confirmed(const struct td_snapshot *snapshot)
 	return snapshot->checks.watch_matches && snapshot->checks.watch_age_ms <= TD_FRESH_CHECK_MS;
 }
 
-/* ---- rules 5 and 6 ---- */
+/* ---- rules 5 and 6: stop if replacing pods does not help, or stalls changefeeds ---- */
 
 bool td_replacing_is_futile(const struct td_snapshot *snapshot)
 {

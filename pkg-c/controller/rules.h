@@ -5,22 +5,25 @@
 
 #include "controller/snapshot.h"
 
-/* For one generation of the SidecarTemplate, a pod is replaced at most this often. */
+/* If a pod's replacements keep not matching the SidecarTemplate, the controller gives up after this
+ * many attempts. The count starts again when the template's spec changes. */
 #define TD_REPLACEMENTS_MAX 3
 
 enum td_need { TD_NEED_NOTHING, TD_NEED_IMAGE, TD_NEED_NEW_POD };
 
-/* Returns what the pod needs to match the SidecarTemplate. The mode Look gets the same result as
- * AllPods, although it never acts on it. */
+/* Returns what the pod needs to match the SidecarTemplate: nothing, a new sidecar image, or a
+ * replacement. In the rollout mode Look, which changes no pod, it returns what the mode AllPods
+ * would do. */
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod);
 
-/* True if the pod has not been Ready for a while, on a node that works. */
+/* True if the pod has not been Ready for 10 s or is flapping, although its node works. */
 bool td_pod_is_broken(const struct td_pod_snapshot *pod);
 
 /* ---- rule 1: only a pod that is empty now is evicted ---- */
 
-/* True if the pod's DrainRequest says Drained, but can no longer be trusted: TiCDC has restarted or
- * holds work again, or the request is a user's and no sidecar runs in the pod. */
+/* True if the pod's DrainRequest says Drained, but the pod must be drained again before an
+ * eviction. That is so if TiCDC has restarted or has work again. It is also so if a user has
+ * created the request and the pod has no running sidecar. */
 bool td_proof_has_expired(const struct td_pod_snapshot *pod);
 
 /* True if the latest results show that the pod holds no TiCDC work, however old those results
@@ -31,11 +34,11 @@ bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
  * eviction. */
 bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
-/* True if every check has a result that is fresh enough for an action. */
+/* True if the results of all prechecks are recent enough to update, drain or evict a pod. */
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
-/* True if this failed check only means that a new pod would not get the right sidecar. The pod
- * itself would be created. */
+/* True if the failed check means only that a new pod would lack the right sidecar. False if it
+ * means that no new pod would be created at all. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
 /* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
@@ -49,8 +52,9 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
  * is replaced. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if only a restart of this pod can give TiCDC a coordinator. This is the one case in which a
- * pod is evicted before it is empty (the exception to rule 1). */
+/* True if TiCDC has no coordinator, and can get one only if this drained or draining pod restarts.
+ * A drained capture cannot be elected, and no other capture is left. This is the only case in which
+ * a pod is evicted before it is empty. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
@@ -60,21 +64,23 @@ bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_p
 const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot,
 						      const struct td_pod_snapshot *next);
 
-/* True if a pod is missing, or a replacement has not come. */
+/* True if there are fewer pods than expected, or the replacement of an evicted pod does not exist
+ * yet. */
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
-/* True if the pod is broken, and updating it stops no running TiCDC: TiCDC is down already, or only
- * the sidecar's image changes. The rollout may update this pod even while another pod is
- * missing. */
+/* True if the pod stays not Ready, and can be updated without stopping a running TiCDC. Either its
+ * TiCDC is down already, or only the sidecar's image changes. The rollout may update such a pod
+ * even while another pod is missing. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
-/* True if the pods of the snapshot are known to be those that the API server has now. */
+/* True if a recent LIST has confirmed that the pod watch is up to date. */
 bool td_watch_is_confirmed(const struct td_snapshot *snapshot);
 
-/* ---- rules 5 and 6: a rollout that does not help, or does harm, stops ---- */
+/* ---- rules 5 and 6: stop if replacing pods does not help, or stalls changefeeds ---- */
 
-/* True if the last replacement did not match the template, and no further pod may be replaced now:
- * the backoff still runs, or all attempts are used up. */
+/* True if the rollout must not replace a pod now, because the last new pod still did not match the
+ * SidecarTemplate. The rollout tries again after a backoff, and gives up after TD_REPLACEMENTS_MAX
+ * attempts. */
 bool td_replacing_is_futile(const struct td_snapshot *snapshot);
 
 /* True if the pod must not be replaced yet, because the checkpoints of some changefeeds have not

@@ -145,7 +145,8 @@ bool td_sidecartemplate_selects(const struct td_sidecartemplate *template,
 	return template->labels[0] != 0 && td_pod_info_has_labels(pod, template->labels);
 }
 
-/* Compares the sums of the labels' hashes, so that their order does not matter. */
+/* The template's labels are stored only as hashes. So the sum of those hashes is compared with the
+ * sum for the selector's terms, which works in any order. */
 bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 				     const char *selector)
 {
@@ -182,10 +183,12 @@ static bool has_other_spec(const struct td_sidecartemplate *template, const stru
 	return len != pod_len || memcmp(template->made_with, pod->made_with, len) != 0;
 }
 
-/* True if the pod's sidecar has another image than the template. Admission may rewrite an image's
- * name to a mirror or a digest, so the image hashes in madeWith are compared instead of the names.
- * The pod's hash is out of date only if another client has set the image, as `kubectl set image`
- * does. So in that case the names are compared, too. */
+/* True if the pod's sidecar has a different image than the template.
+ *
+ * Image names are not compared, because an admission webhook may rewrite them to a mirror or a
+ * digest. The hashes of the original names in madeWith are compared instead. The exception is an
+ * image that a client has set later, as with `kubectl set image`. That leaves the hash unchanged,
+ * so then the name is compared, too. */
 static bool has_other_image(const struct td_sidecartemplate *template,
 			    const struct td_pod_info *pod)
 {

@@ -38,10 +38,11 @@ enum td_condition_type {
 /* A condition that is UNSET is left out of the status. */
 enum td_condition_status { TD_STATUS_UNSET, TD_STATUS_TRUE, TD_STATUS_FALSE, TD_STATUS_UNKNOWN };
 
-/* Why a condition is not True, for the causes that the controller tells apart. */
+/* The causes of a condition's status that the controller's code needs to tell apart. All other
+ * causes are TD_CAUSE_OTHER. */
 enum td_cause {
 	TD_CAUSE_OTHER,
-	/* TiDB Operator creates no pods while their Cluster is paused or suspended. */
+	/* TiDB Operator creates no pods, because the Cluster resource is paused or suspended. */
 	TD_CAUSE_PAUSED,
 	/* The installed admission policies or webhook are of an older version, which does not know
 	 * spec.rollout. */
@@ -91,7 +92,8 @@ struct td_sidecartemplate {
 	/* True if the Helm release contains the object, false if the kubectl plugin created it. */
 	bool is_from_release;
 
-	/* The stored status. These members are zero if it describes another generation. */
+	/* Fields of the object's status. They are zero if status.observedGeneration is not the
+	 * current generation. */
 	int64_t pods;
 	int64_t replaced;
 	char reason[24];
@@ -101,22 +103,25 @@ struct td_sidecartemplate {
 	 * sidecar, so new pods are created without it. */
 	bool sidecar_refused;
 
-	/* The last transition of each stored condition, whatever generation it describes. */
+	/* The status and lastTransitionTime of each condition in the object's status. They are read
+	 * even if that status was written for an earlier generation. */
 	struct td_last_transition last_transition[TD_CONDITION_COUNT];
 };
 
-/* An informer's transform: value is a zeroed struct td_sidecartemplate. */
+/* Fills in an informer's cache entry from a SidecarTemplate's JSON. value points to a zeroed struct
+ * td_sidecartemplate. */
 void td_sidecartemplate_from_json(const json_t *object, void *value);
 const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_object *object);
 
-/* True if the mode gives new pods the sidecar. */
+/* True if the template's spec.rollout makes new pods get the sidecar. */
 bool td_sidecartemplate_injects(const struct td_sidecartemplate *template);
 
-/* True if the pod has all of the podLabels. */
+/* True if the pod has all labels in the template's spec.podLabels. */
 bool td_sidecartemplate_selects(const struct td_sidecartemplate *template,
 				const struct td_pod_info *pod);
 
-/* True if the podLabels are exactly those of the selector "a=b,c=d". */
+/* True if the template's spec.podLabels are exactly the labels of the selector, which has the form
+ * "a=b,c=d". */
 bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 				     const char *selector);
 
@@ -129,9 +134,9 @@ enum td_drift {
 	TD_DRIFT_SPEC = 2,
 };
 
-/* Returns how the pod differs from the template, as flags of enum td_drift. A pod that opts out
- * needs no sidecar. A sidecar from the owner's pod template never counts as a difference, because
- * the pod's replacement would get that sidecar again. */
+/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. A pod that opts
+ * out needs no sidecar. A sidecar that is written into the owner's pod template is never a
+ * difference, because a new pod would get that same sidecar again. */
 unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 				  const struct td_pod_info *pod);
 

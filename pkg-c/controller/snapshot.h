@@ -25,8 +25,7 @@ enum td_process_state {
 	TD_PROCESS_DRAINED,
 };
 
-/* Whether a drained TiCDC process holds work, according to metrics that were read after the drain
- * was done. */
+/* Whether a TiCDC process still has work after its drain, according to its metrics. */
 enum td_load_state {
 	TD_LOAD_NOT_READ,
 	TD_LOAD_UNREADABLE,
@@ -34,7 +33,8 @@ enum td_load_state {
 	TD_LOAD_HAS_WORK,
 };
 
-/* How the pod's last dry-run DrainRequest has ended. */
+/* The state of the pod's dry-run DrainRequest, which tests a drain without moving any work. Only a
+ * Ready pod without a sidecar needs one. */
 enum td_dry_drain {
 	TD_DRY_DRAIN_NOT_NEEDED,
 	TD_DRY_DRAIN_PENDING,
@@ -49,19 +49,21 @@ struct td_drain_snapshot {
 	char name[TD_NAME_MAX];
 	const char *uid;
 	int64_t created_wall_ms;
-	/* The ID of the capture that the DrainRequest reports as drained, or "" if there is
-	 * none. */
+	/* The ID of the capture that the DrainRequest has drained, or "" if the request has not
+	 * succeeded. */
 	const char *capture;
 	/* True if a user has created the request, and not the controller. */
 	bool is_external;
-	/* True if a sidecar still serves the request. */
+	/* True if the DrainRequest has not finished. A request that says Drained stays open while a
+	 * sidecar keeps the pod empty. */
 	bool is_open;
-	/* True if the pod's own sidecar serves the DrainRequest. False if another pod drains this
-	 * pod remotely. */
+	/* True if the pod's own sidecar serves the DrainRequest. False if the pod is drained on its
+	 * behalf from another pod. */
 	bool is_served_locally;
-	/* True if another TiCDC process has run in the pod since the drain was done. */
+	/* True if TiCDC has restarted in the pod since the drain succeeded. The new process may
+	 * have work. */
 	bool process_changed;
-	/* True if the drain has failed, and the backoff is over. */
+	/* True if the drain has failed, and the wait before the next attempt is over. */
 	bool retry_due;
 	/* True if the DrainRequest says Drained, but the controller has waited too long for TiCDC
 	 * to confirm that the pod is empty. */
@@ -81,13 +83,14 @@ struct td_pod_snapshot {
 	bool excluded;
 	bool opted_out;
 	enum td_sidecar_state sidecar;
-	/* True if the sidecar is a part of the owner's pod template. */
+	/* True if the sidecar was not injected, but is written into the pod template of the pod's
+	 * owner. */
 	bool is_merged;
 
 	bool terminating;
 	bool ready;
-	/* True if the pod's readiness has not changed for 10 s. A flapping pod counts as stable and
-	 * not ready. */
+	/* True if the pod's readiness has not changed for 10 s. It is also true for a pod whose
+	 * readiness keeps flapping: such a pod is treated as steadily not Ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
 	bool min_ready;
@@ -109,36 +112,41 @@ struct td_pod_snapshot {
 
 	struct td_drain_snapshot drain;
 	enum td_dry_drain dry_drain;
-	/* True if the controller is replacing this pod, or must replace it because it is a
-	 * replacement that does not match the template (see ledger.h). */
+	/* True if the controller is replacing this pod. Also true for a new pod that still does not
+	 * match the SidecarTemplate, and so must be replaced again. */
 	bool is_target;
 	/* True if the controller has asked to drain the TiCDC process that runs in the pod now. */
 	bool drain_asked;
-	/* The error of the controller's last action on this pod, once several attempts in a row
-	 * have failed. Otherwise "". */
+	/* The error of the controller's last request to update, drain or evict this pod. It is ""
+	 * until several attempts in a row have failed. */
 	const char *action_error;
 };
 
-/* The results of the prechecks (prechecks.h). They apply only to the current generation of the
- * SidecarTemplate, the current set of pods, and the one pod that the checks run for. */
+/* The results of the checks that run before a pod is changed (prechecks.h). A result is left out if
+ * the SidecarTemplate's spec or the pods that it depends on have changed since. */
 struct td_check_snapshot {
-	/* Each condition, or NULL if the checks behind it have no valid result. */
+	/* The conditions that the checks have computed, by type. An entry is NULL while its checks
+	 * have no valid result. */
 	const struct td_condition *conditions[TD_CONDITION_COUNT];
 	/* True if every check has a valid result. */
 	bool complete;
-	/* The age of the oldest result among the checks that must be fresh before an action. A
-	 * result from before the controller's last action counts as very old. */
+	/* The age of the oldest result among the checks that must be recent before a pod is
+	 * changed. It is huge if such a check has not run since the controller last changed a
+	 * pod. */
 	int64_t age_ms;
-	/* True if a LIST has shown the same pods as the watch. watch_age_ms is that LIST's age. */
+	/* True if the last LIST of the pods has returned the same pods as the watch has. */
 	bool watch_matches;
-	/* True if the LISTs have differed from the watch for a while. */
+	/* True if the LISTs of the pods have disagreed with the watch for 10 s or more. */
 	bool watch_lags;
+	/* The age of the last LIST of the pods. */
 	int64_t watch_age_ms;
-	/* The number of pods that have this release's sidecar but do not match the selector. If no
-	 * pod matches the selector, pods with TiCDC's container count, too. */
+	/* The number of pods that have this Helm release's sidecar but do not match its pod
+	 * selector. If the selector matches no pod at all, every pod with TiCDC's container is
+	 * counted, too, because the selector is then probably wrong. */
 	int64_t stray_pods;
 	bool strays_are_known;
-	/* The error of a check that has no result. "": none. */
+	/* The error of a check whose request is failing and being retried, or "". error_lasts is
+	 * true once the error has persisted for long enough to stall the rollout. */
 	const char *error;
 	bool error_lasts;
 };
@@ -146,17 +154,19 @@ struct td_check_snapshot {
 /* What TiCDC has reported about its cluster in response to the controller's own requests
  * (ticdc_probe.h). */
 struct td_ticdc_snapshot {
-	/* True if TiCDC was asked since the pods last changed. */
+	/* True if the controller has queried TiCDC since the pods last changed. age_ms is the age
+	 * of TiCDC's last responses. */
 	bool surveyed;
 	int64_t age_ms;
-	/* How long TiCDC has had neither a coordinator nor a candidate for it, or -1. */
+	/* For how long TiCDC has had no coordinator and no capture that could be elected. -1 if it
+	 * has either. */
 	int64_t leaderless_ms;
 	/* The names of the changefeeds that were replicating before the last pod was replaced, and
 	 * whose checkpoints have not advanced since. "" if there are none. */
 	const char *stuck_changefeeds;
 	bool progress_overdue;
-	/* Why a request to TiCDC has failed, or "" if none has. An error from the pod that the
-	 * checks run for takes precedence. */
+	/* The error of a failed request to TiCDC, or "" if none has failed. If requests to several
+	 * pods have failed, the error of the pod that is updated next is preferred. */
 	const char *error;
 };
 
@@ -165,15 +175,18 @@ struct td_snapshot {
 	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	const char *only;
 	const char *selector;
-	/* True if the SidecarTemplate is of this controller's version. */
+	/* True if the SidecarTemplate describes the version of the sidecar that this controller was
+	 * installed with. During an upgrade, one of the two can be newer. */
 	bool is_current;
 	bool is_from_release;
-	/* Another SidecarTemplate that gives one of the pods a sidecar. "": none. */
+	/* The name of a second SidecarTemplate that injects a sidecar into some of the same pods,
+	 * or "" if there is none. */
 	const char *conflicting_template;
 	/* True if a watch may be out of date: a LIST has shown that it lags, or it has received
 	 * nothing for too long. */
 	bool watch_is_stale;
-	/* True if the stored status says Ready for this generation. */
+	/* True if the SidecarTemplate's status already has Ready=True for the current
+	 * generation. */
 	bool was_ready;
 	/* True if the stored status says that the API server rejects the sidecar. New pods are then
 	 * created without it. */
@@ -195,7 +208,8 @@ struct td_snapshot {
 	/* The number of replacements in a row whose new pod still did not match the template. */
 	unsigned futile_replacements;
 	bool futile_backoff_over;
-	/* True if no action is in flight, and the backoff after the last action is over. */
+	/* True if the controller may send a request that changes a pod: the previous request has
+	 * ended, its backoff is over, and writing the status is not failing. */
 	bool may_act;
 
 	struct td_check_snapshot checks;
@@ -208,15 +222,17 @@ enum td_pace {
 	/* The rollout has nothing to do. */
 	TD_PACE_IDLE,
 	TD_PACE_WAITING,
-	/* The controller's drain of a pod has begun. TiCDC drains only one capture at a time, so
-	 * other drains have to wait. */
+	/* The controller is draining a pod. It polls often to finish soon, because TiCDC drains
+	 * only one capture at a time, and other drains have to wait. */
 	TD_PACE_DRAINING,
-	/* The next action is decided, and waits only for fresh results of the checks. */
+	/* The controller is about to update, drain or evict a pod, and waits only for recent
+	 * results of the prechecks. */
 	TD_PACE_ACTING,
 };
 
-/* An action needs fresh results. A check's result may be at most TD_FRESH_CHECK_MS old. The
- * response that shows a pod's TiCDC to be empty may be at most TD_FRESH_LOAD_MS old. */
+/* The controller changes a pod only on the basis of recent data. A precheck's result may be at most
+ * TD_FRESH_CHECK_MS old. For an eviction, the metrics that show the pod to be empty may be at most
+ * TD_FRESH_LOAD_MS old. */
 #define TD_FRESH_CHECK_MS 5000
 #define TD_FRESH_LOAD_MS 2000
 

@@ -1,4 +1,4 @@
-/* Composes the status, decides whether and when to write it, and writes it. */
+/* Builds the status of the SidecarTemplate, and writes it to the API server when it has changed. */
 #include "controller/status.h"
 
 #include "base/json.h"
@@ -11,10 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The state Checking is written to the status only if it lasts this long. Most checks take less
- * time. */
+/* The reason Checking is written to the status only after the checks have run for this long. Most
+ * checks finish sooner, and the status would otherwise flicker. */
 #define CHECKING_DELAY_MS 2000
-/* The backoff before another controller's status is overwritten. */
+/* During an upgrade, two controllers may write the status. Each waits with this backoff before it
+ * overwrites the other's status, so that they do not fight in a tight loop. */
 #define FOREIGN_FIRST_MS 1000
 #define FOREIGN_MAX_MS 60000
 /* The backoff after a failed write of the status. A conflict (409) is retried sooner, because it
@@ -23,9 +24,10 @@
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 15000
 
-/* The reasons of the condition ReplacementMatches. The index is the number of replacements in a row
- * whose new pod did not match the template. That number is stored as a reason, because the API
- * server would prune a new status field if the CRD is of an earlier release. */
+/* The reasons of the condition ReplacementMatches, indexed by how many new pods in a row did not
+ * match the SidecarTemplate. A restarted controller reads the count back from the reason. The count
+ * has no status field of its own, because the API server would prune that field if an older CRD is
+ * installed. */
 static const char *const futile_reasons[TD_REPLACEMENTS_MAX + 1] = {"", "FailedOnce", "FailedTwice",
 								    "GaveUp"};
 
@@ -100,8 +102,8 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 
 /* ---- composing ---- */
 
-/* True if the API server rejects the sidecar. While the dry run has no result, the stored value is
- * kept. */
+/* True if the API server rejects new pods because of their sidecar. While the dry run of a new pod
+ * has no result, returns what the stored status says. */
 static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 			       const struct td_stored_status *stored)
 {
@@ -250,14 +252,16 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);
 }
 
-/* True if another controller has written the status for this generation, and this controller must
- * not overwrite it yet. Then a reconcile is scheduled for the end of the wait. */
+/* True if this controller must wait before it overwrites a status that another controller has
+ * written, as happens during an upgrade. In that case, also schedules a reconcile for the end of
+ * the wait. */
 static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
 			   const struct td_snapshot *snapshot, bool has_changed,
 			   struct td_clock *clock)
 {
 	bool is_foreign = stored->template.reason[0] && stored->key != writer->response.key;
-	/* During an upgrade, the controller of the template's version takes precedence. */
+	/* During an upgrade, this controller may be of another version than the SidecarTemplate. It
+	 * then leaves the status to the controller of the matching version. */
 	bool is_superseded = !snapshot->is_current && snapshot->is_from_release;
 
 	if (is_foreign && stored->key != writer->foreign_key)
@@ -275,16 +279,17 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 		td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
 }
 
-/* True if the status may be written only after a LIST has confirmed that the pod watch is up to
- * date. The watch can be stale after an outage. A status about a failed check or a drain needs no
- * LIST, because it rests on responses that expire when they get old. */
+/* True if a LIST must confirm that the pod watch is up to date before this status is written. After
+ * an outage the watch can be stale, and the status would then describe pods as they no longer are.
+ * A status about a failed check or a running drain needs no LIST, because it is based on recent
+ * direct requests. */
 static bool needs_pod_list(const struct td_status_writer *writer, const struct td_plan *plan,
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* The state also counts as new if another controller has overwritten the status, because
-	 * that controller may have newer data. */
+	/* If another controller has overwritten the status, treat this write as a change, too. The
+	 * other controller may have seen newer pods than this one. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

@@ -12,20 +12,24 @@
 
 /* What the informer keeps of a SidecarTemplate. */
 struct td_stored_status {
-	/* The first member, so that td_sidecartemplate_of() works on this struct, too. */
+	/* This must stay the first member, because td_sidecartemplate_of() casts this struct to a
+	 * struct td_sidecartemplate. */
 	struct td_sidecartemplate template;
 	/* A hash of the stored status, to detect that the status has changed. */
 	uint64_t key;
-	/* The members from here on are zero if the status describes another generation. */
+	/* The members below are read from the object's status. They are zero if that status was
+	 * written for an earlier generation. */
 	bool is_ready;
 	bool is_complete;
 	bool is_draining;
-	/* True if status.reason shows that status.pod is the pod being replaced. */
+	/* True if status.pod names a pod that is being replaced. status.pod can also name a pod
+	 * that the rollout only waits for, and status.reason tells which it is. */
 	bool names_target;
 	unsigned futile_replacements;
 };
 
-/* An informer's transform: value is a zeroed struct td_stored_status. */
+/* Fills in an informer's cache entry from a SidecarTemplate's JSON. value points to a zeroed struct
+ * td_stored_status. */
 void td_stored_status_from_json(const json_t *object, void *value);
 
 /* The input from which the status is composed. */
@@ -43,8 +47,8 @@ struct td_status_report {
 struct td_status_summary {
 	/* A hash of the whole status, or 0 if no status is known. */
 	uint64_t key;
-	/* A hash of only the situation, the generation, the pod and the failed check's reason. A
-	 * status is logged only when this hash changes. */
+	/* A hash of the status's main facts: the situation, the generation, the pod, and the reason
+	 * of a failed check. A new status is logged only if this hash has changed. */
 	uint64_t state;
 	enum td_situation situation;
 };
@@ -61,7 +65,8 @@ struct td_status_writer {
 	char uid[TD_UID_MAX];
 
 	struct td_status_summary written;
-	/* The object after the last write, which the watch may not show yet. */
+	/* The SidecarTemplate as the API server returned it after the last status write. The watch
+	 * may not show this version yet. */
 	struct td_stored_status response;
 	char response_version[32];
 
@@ -71,8 +76,9 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* These three members track a status that another controller has written: since when it has
-	 * been stored, its hash, and how often this controller has overwritten it in a row. */
+	/* During an upgrade, another controller may write the status, too. These members say since
+	 * when its status has been stored, that status's hash, and how often in a row this
+	 * controller has overwritten it. */
 	struct td_streak foreign;
 	uint64_t foreign_key;
 	unsigned foreign_writes;
@@ -87,7 +93,8 @@ struct td_status_writer {
 	struct td_error rejection;
 };
 
-/* The latest known version of the object's status. Borrowed until the next response. */
+/* Returns the newest known status of the SidecarTemplate: from the watch, or from the response to
+ * the last write if that is newer. The result is borrowed until the next response. */
 const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 						const struct td_kube_object *template);
 

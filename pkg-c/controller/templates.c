@@ -1,4 +1,5 @@
-/* Relates pods to SidecarTemplates. A made-with annotation begins with the template's name. */
+/* Finds the SidecarTemplate that has given a pod its sidecar, or that would give it one. A pod's
+ * made-with annotation begins with the name of the template that its sidecar came from. */
 #include "controller/templates.h"
 
 #include "base/text.h"

@@ -4,10 +4,12 @@
 
 #include "controller/sidecartemplate.h"
 
-/* True if this made-with annotation is from the SidecarTemplate of this name. */
+/* True if the value of a pod's made-with annotation (NAME/SPEC.IMAGE) has template_name as its
+ * NAME. */
 bool td_made_with_names(const char *made_with, const char *template_name);
 
-/* The SidecarTemplate that has added the pod's sidecar. NULL: none, or it is gone. */
+/* Returns the SidecarTemplate from which the pod got its sidecar. Returns NULL if the pod has no
+ * injected sidecar, or if that template has been deleted. */
 const struct td_kube_object *td_template_of_sidecar(const struct td_informer *templates,
 						    const struct td_pod_info *pod);
 

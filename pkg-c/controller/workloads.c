@@ -24,7 +24,8 @@ const struct td_kube_resource td_operator_clusters = {"core.pingcap.com", "v1alp
 /* Whether a workload's pods match the selector, in ascending order of certainty. */
 enum match {
 	MATCH_NO,
-	/* The selector has a label that TiDB Operator may add, such as the cluster's ID. */
+	/* The selector needs a label that the controller cannot predict, but that TiDB Operator may
+	 * add to the pods, such as the cluster's ID. */
 	MATCH_MAYBE,
 	MATCH_YES,
 };
@@ -109,7 +110,8 @@ static enum match match(const json_t *workload, enum td_workload_kind kind,
 {
 	if (kind == TD_WORKLOAD_GROUPS)
 		return match_group(workload, filter->selector);
-	/* Other workloads may have TiCDC's labels, too: an exporter, for example. */
+	/* Labels alone are not enough, because another workload, such as a metrics exporter, may
+	 * have the same labels as TiCDC. */
 	if (!has_container(workload, filter->container))
 		return MATCH_NO;
 	return match_selector(td_json_get_path(workload, "spec.template.metadata.labels"),
@@ -203,8 +205,8 @@ static void add_workload(struct td_workloads *summary, const json_t *workload,
 	}
 }
 
-/* Adds the workloads whose match equals `degree` to the summary. Returns false if there are
- * none. */
+/* Adds to the summary each workload that matches the filter with exactly this certainty (`degree`).
+ * Returns false if there is no such workload. */
 static bool add_matching(struct td_workloads *summary, const struct td_workload_cache *cache,
 			 const struct td_workload_filter *filter, enum match degree)
 {

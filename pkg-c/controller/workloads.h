@@ -16,7 +16,8 @@ enum td_workload_kind {
 
 extern const struct td_kube_resource td_workload_resources[TD_WORKLOAD_KIND_COUNT];
 
-/* The Clusters of TiDB Operator v2. The controller may get them by name, but not list them. */
+/* The Cluster resource of TiDB Operator v2. The controller's RBAC role allows get on it, but not
+ * list. */
 extern const struct td_kube_resource td_operator_clusters;
 
 /* A workload is TiCDC's if its pods match the selector and have the container. */
@@ -32,14 +33,15 @@ struct td_workload_cache {
 	/* For each kind of workload, the array that td_workloads_keep() has filled, or NULL if the
 	 * kind could not be listed. */
 	json_t *lists[TD_WORKLOAD_KIND_COUNT];
-	/* The Cluster that td_workloads_cluster_name() names. NULL: none was read. */
+	/* The Cluster (TiDB Operator v2) that the TiCDC pods belong to, or NULL if none was
+	 * read. */
 	json_t *cluster;
 };
 void td_workload_cache_done(struct td_workload_cache *cache);
 
-/* Appends TiCDC's workloads from one page of a LIST response to the array `kept`. The first
- * workload that runs TiCDC's container is kept even if its labels do not match. If the user's
- * selector is wrong, those labels can be suggested instead. */
+/* Appends the workloads that match the filter, from one page of a LIST response, to the array
+ * `kept`. It also keeps the first workload that has TiCDC's container, whatever its labels are. If
+ * the user's selector matches nothing, the status can then suggest that workload's labels. */
 void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page,
 		       const struct td_workload_filter *filter);
 
@@ -64,12 +66,13 @@ struct td_workloads {
 void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_cache *cache,
 			    const struct td_workload_filter *filter);
 
-/* The matchLabels of a workload whose pods have TiCDC's container. NULL: there is none. */
+/* Returns labels to suggest to a user whose selector matches no pod: the matchLabels of a workload
+ * that runs TiCDC's container. Returns NULL if there is no such workload. */
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container);
 
 /* Builds an approximate pod template for a TiCDCGroup, from TiCDC's container and the group's pod
- * overlay. Returns NULL unless the pod is certain to match the selector. The selector may have a
- * label whose value only TiDB Operator knows. */
+ * overlay. Returns NULL if the template's labels do not match the selector. That includes a
+ * selector that needs a label whose value only TiDB Operator knows. */
 json_t *td_workloads_group_template_new(const json_t *group, const char *selector);
 
 /* Returns the workload that owns the pod, borrowed from the cache, if the pod's replacement would

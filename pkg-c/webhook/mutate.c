@@ -1,6 +1,6 @@
-/* Edits a pod's JSON as the admission policies would: selects a SidecarTemplate and injects its
- * sidecar. Injection can raise the pod's grace period, so liveness and startup probes get the
- * former period as their own. Fields that this file does not know stay as they are. */
+/* Injects the sidecar into a pod's JSON, from the SidecarTemplate that selects the pod. The result
+ * is the same as with ticdc-drain's admission policies. Fields that this file does not know stay as
+ * they are. */
 #include "webhook/mutate.h"
 
 #include "base/buf.h"
@@ -20,7 +20,8 @@
 #define ANNOTATION_FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
 #define ANNOTATION_MIRROR "kubernetes.io/config.mirror"
 
-/* In the hook's command, this placeholder stands for the pod's "namespace/name". */
+/* In the command of the preStop hook, this placeholder is replaced by the pod's
+ * "namespace/name". */
 #define POD_PLACEHOLDER "$(POD)"
 #define HOOK_ARGUMENT_MAX 65536
 
@@ -28,8 +29,8 @@
 #define DEFAULT_GRACE_S 30
 /* The API server refuses a probe with a grace period of 0. */
 #define PROBE_GRACE_MIN_S 1
-/* The most digits that the annotation with the former grace period may have. The admission policies
- * have the same limit, so that the number fits an int64. */
+/* Injection saves the pod's original grace period in an annotation. A value with more digits than
+ * this is ignored, because it may not fit an int64. The admission policies have the same limit. */
 #define GRACE_DIGITS_MAX 18
 
 /* The non-root user that the sidecar's image declares. */
@@ -104,7 +105,8 @@ static const char *rollout_mode(const json_t *template)
 	return td_json_get_string_or(template, "spec.rollout", "NewPods");
 }
 
-/* True if the template's rollout mode injects the sidecar. Look injects only into dry runs. */
+/* True if the template's spec.rollout asks for the sidecar in this new pod. The mode Look injects
+ * it only into dry-run requests, so it changes no real pod. */
 static bool mode_injects(const json_t *template, bool is_dry_run)
 {
 	const char *mode = rollout_mode(template);
@@ -147,7 +149,8 @@ static bool is_refused(const json_t *template)
 
 /* ---- Injecting the sidecar ---- */
 
-/* Returns an argument of the hook's command, with "namespace/name" in place of each $(POD). */
+/* Returns a copy of one argument of the preStop hook's command, in which each $(POD) is replaced by
+ * the pod's "namespace/name". */
 static json_t *expand_argument(const char *argument, const struct td_mutate_request *request)
 {
 	const char *rest = argument;
@@ -242,7 +245,8 @@ static void merge_list(json_t *pod, const json_t *template, const char *list)
 static void inject(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
 	annotate(pod, ANNOTATION_MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
-	/* This annotation tells the controller that the webhook supports spec.rollout. */
+	/* Older webhooks ignore spec.rollout. The controller looks for this annotation in the
+	 * response to its dry run, to see that this webhook is new enough. */
 	if (request->is_dry_run)
 		annotate(pod, ANNOTATION_ROLLOUT, rollout_mode(template));
 	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), ANNOTATION_LEFT_OUT);
@@ -290,7 +294,8 @@ static bool default_probe_grace(json_t *probe, int64_t grace_s)
 	return true;
 }
 
-/* Sets the grace period of the container's restarting probes. True if a probe has changed. */
+/* Sets the grace period of the container's liveness and startup probes, unless they have their own.
+ * True if a probe has changed. */
 static bool default_container_probes(json_t *container, int64_t grace_s)
 {
 	bool changed = false;
@@ -362,7 +367,8 @@ enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
 	return mutation;
 }
 
-/* Restores the preStop hook and the probes' grace periods that the old container has. */
+/* Copies the preStop hook and the probes' grace periods from the container as it was before the
+ * update (`old`) into the updated container. */
 static void restore_container(json_t *container, const json_t *old)
 {
 	json_t *command = td_json_get_path(old, "lifecycle.preStop.exec.command");

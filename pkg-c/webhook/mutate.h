@@ -13,9 +13,11 @@
 
 enum td_mutation {
 	TD_MUTATION_NONE,
-	/* The pod already had the sidecar. Its probes or immutable fields were set. */
+	/* The pod already had the sidecar. The webhook has only completed or restored the fields
+	 * that go with it: the preStop hook and the grace periods. */
 	TD_MUTATION_KEPT,
-	/* The API server would refuse the sidecar, so the pod got only the left-out annotation. */
+	/* The API server is known to reject pods with this sidecar. So the pod got no sidecar, but
+	 * only the annotation drain.ticdc.dev/left-out. */
 	TD_MUTATION_LEFT_OUT,
 	/* The pod got the sidecar. */
 	TD_MUTATION_INJECTED,
@@ -36,7 +38,9 @@ bool td_mutate_needs_templates(const json_t *pod);
 enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
 				  const struct td_mutate_request *request);
 
-/* Restores the immutable fields that injection has changed, if an update would revert them. */
+/* Mutates an update of a pod, so that the pod keeps its injected preStop hook and grace periods.
+ * Some operators apply their whole pod again without those fields. The fields are immutable, so the
+ * API server would reject such an update. */
 enum td_mutation td_mutate_update(json_t *pod, const json_t *old);
 
 #endif

@@ -37,9 +37,9 @@ static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1a
  * unlimited list with 429. It serves a list with a limit from etcd. */
 static const char *const list_query[] = {"limit", "500", NULL};
 
-/* A review that has no response yet. Either it is in the queue, or it waits for list_call. It keeps
- * no parsed JSON, which can be 60 times as large as the body: the body is parsed again after the
- * list. */
+/* An AdmissionReview that has no response yet. It waits either in the queue, or for the LIST of
+ * SidecarTemplates. Only the raw body is kept while it waits, because parsed JSON can take 60 times
+ * as much memory. */
 struct pending_review {
 	TAILQ_ENTRY(pending_review) link;
 	struct webhook *webhook;
@@ -59,12 +59,13 @@ struct webhook {
 	struct td_kube_client *kube;
 	/* The reviews that are ready to be processed, sorted by ascending size. */
 	struct review_queue queue;
-	/* Runs process_queue. It is armed whenever the queue is not empty. */
+	/* The timer that processes the queue. It is armed whenever the queue is not empty. */
 	struct td_timer *worker;
 	struct td_timer *heartbeat_timer;
 	uint64_t *heartbeats;
 	bool is_terminating;
-	/* While is_terminating, the seconds until the process exits. Each heartbeat counts down. */
+	/* After SIGTERM or SIGINT, the seconds left until the process exits. The heartbeat timer
+	 * counts them down. */
 	int shutdown_in_s;
 };
 
