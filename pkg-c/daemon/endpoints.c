@@ -77,19 +77,19 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 	return fits;
 }
 
-/* ---- how pods have stopped ----
+/* ---- metrics about pods that have stopped ----
  *
- * These metrics are computed from the reports. A counter in the daemon would die with its pod,
- * often before the next scrape. */
+ * These metrics are computed from the DrainRequests that record each pod's termination. A counter
+ * in the sidecar would die with its pod, often before the next scrape. */
 
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
-/* The finished reports, with one row for each pair of phase and reason. The array has room for all
- * reasons that ticdc-drain writes. If other clients write more reasons than fit, the rest is left
- * out. */
+/* Statistics about the pods that have stopped, grouped by the phase and reason of their
+ * DrainRequests. The array has room for all reasons that ticdc-drain writes. If other clients write
+ * more reasons than fit, those are left out. */
 struct stops {
 	struct {
-		/* The first report of this row. It supplies the labels. */
+		/* The first DrainRequest of this group. Its phase and reason become the labels. */
 		const struct td_drainrequest *first;
 		int64_t figures[FIGURES];
 	} rows[32];
@@ -122,8 +122,8 @@ static void count_report(struct stops *stops, const struct td_drainrequest *repo
 		figures[LONGEST_S] = duration_s;
 }
 
-/* Groups the reports in a single pass: there may be thousands, and any client can cause a
- * scrape. */
+/* Groups the DrainRequests of stopped pods by phase and reason. This takes a single pass, because
+ * there may be thousands of them, and it runs for every scrape. */
 static struct stops group_reports(const struct td_informer *drains)
 {
 	const struct td_kube_object *object;
@@ -148,8 +148,8 @@ static bool append_stops(struct td_buf *out, const struct stops *stops, int figu
 	return fits;
 }
 
-/* True if this is the report of a pod that is terminating or has just stopped, and the pod's name
- * is safe to use as a label value. */
+/* True if this DrainRequest records a pod that is terminating or has just stopped, and the pod's
+ * name is safe to use as a label value. */
 static bool is_recent_stop(const struct td_drainrequest *drain, int64_t wall_ms)
 {
 	static const char name_characters[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";

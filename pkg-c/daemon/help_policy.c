@@ -1,6 +1,6 @@
-/* Implements help_policy.h. A running sidecar that cannot drain its pod asks for help in the
- * DrainRequest's status. If a sidecar has written no status at all, it hangs or cannot reach the
- * API server. */
+/* The rules for when a pod must be drained from another pod, because its own sidecar cannot do it.
+ * A sidecar that runs but is rejected by TiCDC says so in the DrainRequest's status. A sidecar that
+ * has written no status at all is taken to be hung, or cut off from the API server. */
 #include "daemon/help_policy.h"
 
 static const struct {
@@ -12,17 +12,17 @@ static const struct {
 	[TD_HELP_CAUSE_HELPER_LOST] = {"helper_lost", 0},
 	[TD_HELP_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
 	[TD_HELP_CAUSE_HELP_WANTED] = {"help_wanted", 0},
-	/* Wait 3 s, because the node may still run although its kubelet is unreachable. In that
-	 * case its sidecar writes the drain's progress every second. */
+	/* A node that Kubernetes reports as lost may still be running. The sidecar on it would then
+	 * update the DrainRequest every second, so wait 3 s for such an update. */
 	[TD_HELP_CAUSE_NODE_LOST] = {"node_lost", 3000},
-	/* Wait, because the kubelet may restart the sidecar's container. */
+	/* The sidecar's container is down. Wait 5 s, because the kubelet may restart it. */
 	[TD_HELP_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
 	[TD_HELP_CAUSE_NO_STATUS] = {"no_status", 10000},
-	/* Wait, because the supervisor process in the sidecar's container may restart the
-	 * daemon. */
+	/* The sidecar's port has closed. Wait 5 s, because a sidecar process that has crashed is
+	 * restarted inside its container. */
 	[TD_HELP_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
-	/* Wait longest, because the sidecar may be healthy: it may listen on another port, or lack
-	 * the certificate for this port. */
+	/* The sidecar's port has never accepted a connection. Wait 20 s, because the sidecar may be
+	 * healthy, and only listen on another port or lack the certificate for this port. */
 	[TD_HELP_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
 };
 
@@ -41,12 +41,13 @@ bool td_help_is_available(const struct td_pod *pod)
 	return pod->ready && !pod->deletion_deadline_wall_ms && pod->sidecar != TD_SIDECAR_DOWN;
 }
 
-/* True if a drain could still do the pod any good. */
+/* True if draining this pod from another pod is possible and still useful. */
 static bool is_drainable(const struct td_pod *pod)
 {
 	if (!pod->ip[0] || pod->is_meant_to_end)
 		return false;
-	/* A terminating pod without a sidecar has no hook that would wait for the drain. */
+	/* A terminating pod is worth draining only while its preStop hook keeps TiCDC running. A
+	 * pod without a sidecar has no such hook. */
 	return !pod->deletion_deadline_wall_ms ||
 	       (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
@@ -65,8 +66,9 @@ static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 								    : TD_HELP_CAUSE_HELPER_LOST;
 }
 
-/* Returns why the pod's own sidecar needs help, or TD_HELP_CAUSE_NONE. status is the DrainRequest
- * if it is about the running process, else NULL. */
+/* Returns why the pod's own sidecar cannot drain the pod, or TD_HELP_CAUSE_NONE if it can. status
+ * is the pod's DrainRequest. It is NULL if there is none, or if it describes an earlier TiCDC
+ * process. */
 static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 					   const struct td_drainrequest *status)
 {

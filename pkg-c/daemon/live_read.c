@@ -1,5 +1,5 @@
-/* Sends the GET requests of live_read.h one after the other. The pod is read last, so that its IP
- * is as fresh as possible when the remote drain connects to it. */
+/* Reads a pod and its DrainRequest from the API server, one GET after the other. The pod is read
+ * last, so that its IP is as fresh as possible when this daemon connects to its TiCDC. */
 #include "daemon/live_read.h"
 
 #include "api/drainrequest.h"

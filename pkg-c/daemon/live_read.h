@@ -1,6 +1,7 @@
-/* Reads the objects that decide about a remote drain from the API server, bypassing the caches: the
- * pod, its DrainRequest, and the pod of the daemon that the DrainRequest names as its helper. A
- * watch can be minutes behind without any sign of it. */
+/* Before a daemon takes over the drain of another pod, it reads the facts directly from the API
+ * server. The informer caches are not enough, because a watch can be minutes behind without any
+ * sign of it. This module reads the pod, its DrainRequest, and the pod of any daemon that is
+ * already draining it. */
 #ifndef TD_DAEMON_LIVE_READ_H
 #define TD_DAEMON_LIVE_READ_H
 
@@ -8,8 +9,9 @@
 
 struct td_live_read;
 
-/* The objects that were read. A member is NULL if its object does not exist. The values of pod and
- * helper are a struct td_pod, and the value of request is a struct td_drainrequest. */
+/* The objects that were read: the pod to drain, its DrainRequest, and the pod of the daemon that is
+ * already draining it (helper). A member is NULL if its object does not exist. Access them with
+ * td_pod_of() and td_drainrequest_of(). */
 struct td_live_objects {
 	struct td_kube_object *pod, *request, *helper;
 };

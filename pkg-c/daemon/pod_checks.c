@@ -19,9 +19,9 @@ static const char *pod_argument(const json_t *pod)
 	return strlen(name) <= NAME_IN_COMMAND_MAX ? td_message_argument(name, "POD") : "POD";
 }
 
-/* The kubelet alternates between ErrImagePull and ImagePullBackOff, and between terminated and
- * CrashLoopBackOff. Both states of a pair get the same message, because each new message is an
- * Event. */
+/* A failing container alternates between ErrImagePull and ImagePullBackOff, or between terminated
+ * and CrashLoopBackOff. This function gives both states of a pair the same message. Otherwise each
+ * alternation would record a new Event. */
 bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const json_t *ticdc = td_pod_find_ticdc(pod);
@@ -57,7 +57,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	return true;
 }
 
-/* The reserve is at most a quarter of the grace period: see drain/termination.c. */
+/* TiCDC's own shutdown gets at most a quarter of the grace period. To give it reserve_seconds, the
+ * grace period must therefore be four times as long. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
 {
 	int64_t grace_seconds = 0;

@@ -11,7 +11,8 @@
 /* Checks whether TiCDC's container is down. A container that is only starting is no problem. */
 bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX]);
 
-/* Checks whether the grace period leaves TiCDC less than the reserve for its own shutdown. */
+/* Checks whether the pod's grace period is too short to leave TiCDC reserve_seconds for its own
+ * shutdown after the drain. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX]);
 
 /* Checks whether the preStop hook names another pod in its header "Pod". On the host network the

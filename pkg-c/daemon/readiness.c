@@ -19,15 +19,15 @@
 #include <string.h>
 
 #define RETRY_MS 2000
-/* How often a ready sidecar checks TiCDC's credentials again. This is half of the alert rule's
- * waiting time. */
+/* How often the sidecar of a ready pod checks that TiCDC still accepts its credentials. The alert
+ * on ticdc_drain_ready fires after twice this time. */
 #define RECHECK_MS 300000
 #define RECHECK_RETRY_MS 30000
-/* How often the changefeeds are listed. Parsing 10,000 of them takes most of a second at
- * 100m CPU. */
+/* How often the changefeeds are listed while a new pod waits for them to catch up. Polling faster
+ * would be costly: parsing 10,000 changefeeds takes most of a second at 100m CPU. */
 #define LAG_POLL_MS 3000
-/* With at most this many changefeeds, the list is cheap, and is polled every STARTUP_RETRY_MS
- * during the startup. */
+/* Up to this many changefeeds are cheap to list. While the pod starts, such a short list is polled
+ * every STARTUP_RETRY_MS instead of every LAG_POLL_MS. */
 #define FEW_CHANGEFEEDS 500
 #define SIDECAR_HOOK "ticdc-drain-sidecar"
 /* How long the checks wait for TiCDC to join its cluster and to say whether it can be drained.
@@ -131,8 +131,8 @@ static void retry(struct td_readiness *readiness, const char *format, ...)
 					       : retry_delay_ms(readiness, RETRY_MS));
 }
 
-/* Marks the pod ready, and schedules the next check: a changed password must be noticed before the
- * pod has to stop. */
+/* Marks the pod ready, and schedules a periodic check of TiCDC's credentials. Without that check, a
+ * changed password would be noticed only when a drain fails. */
 static void become_ready(struct td_readiness *readiness)
 {
 	readiness->has_been_ready = true;
@@ -175,7 +175,8 @@ static void skip_remaining_checks(struct td_readiness *readiness)
 
 static void retry_listing(struct td_readiness *readiness, const struct td_error *err)
 {
-	/* The API server's keys were replaced, or the Secret belongs to another release. */
+	/* A 401 means that the token in the sidecar's Secret is not valid. The API server's signing
+	 * keys may have been replaced, or the Secret may belong to another Helm release. */
 	if (err->http_status == 401)
 		retry(readiness,
 		      "pods cannot be listed: the Kubernetes API does not accept the sidecar's "
@@ -250,9 +251,9 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	}
 }
 
-/* Handles the response to the dry run of creating a report. An admission policy may reject the
- * report with any HTTP status. The check still passes if a webhook merely does not support dry
- * runs, which only the error's text shows. */
+/* Handles the response to a dry-run create of a DrainRequest, which tests the sidecar's permission.
+ * Any rejection fails the check, with two exceptions: the object exists already (409), or an
+ * admission webhook does not support dry runs. Only the error's text identifies the second case. */
 static void on_report_dry_run(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_readiness *readiness = userdata;
@@ -307,7 +308,8 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 	struct td_readiness *readiness = userdata;
 	char text[TD_TEXT_MAX];
 
-	/* After an error the object is NULL, and the general message is used. */
+	/* If the pod could not be read, object is NULL, and the message "has not started" is
+	 * used. */
 	(void)err;
 	readiness->kube_call = NULL;
 	retry(readiness, "%s",
@@ -350,13 +352,13 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 {
 	struct td_readiness *readiness = userdata;
 
-	/* After an error the list is empty. */
+	/* The error needs no handling: count is then 0, which is treated as "not joined yet". */
 	(void)err;
 	readiness->ticdc_call = NULL;
 	if (td_capture_find(captures, count, readiness->capture)) {
 		advance(readiness);
 	} else if (is_within_timeout(readiness)) {
-		/* The capture may have a new ID by now. */
+		/* Go back to reading the local capture's ID, which may have changed. */
 		readiness->step = CHECK_TICDC;
 		retry(readiness, "TiCDC has not joined its cluster yet");
 	} else {
@@ -364,16 +366,17 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		       "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
 		       "ones may have to leave "
 		       "first");
-		/* A process that has not joined cannot be asked about the cluster. */
+		/* The remaining checks ask the local TiCDC about its cluster, which it cannot
+		 * answer before it has joined. */
 		skip_remaining_checks(readiness);
 	}
 }
 
 /* ---- the TiCDC cluster ---- */
 
-/* True if TiCDC has rejected the credentials. In that case a retry is scheduled. Both the drain
- * request and the move request are probed: only some TiCDC versions require a user for a drain, but
- * all require one for a move. */
+/* If TiCDC has rejected the credentials (401), schedules a retry and returns true. The credentials
+ * are tested with both the drain API and the move-table API: all TiCDC versions require a user for
+ * a move, but only some do for a drain. */
 static bool retry_if_unauthorized(struct td_readiness *readiness, const struct td_error *err)
 {
 	const struct td_config *config = readiness->context->config;

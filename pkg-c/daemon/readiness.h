@@ -1,8 +1,9 @@
-/* Checks whether a pod has all that its drain will need, and whether replication runs as before.
+/* The sidecar's readiness checks. They verify that the pod could be drained (hooks, permissions,
+ * access to TiCDC), and that the changefeeds have caught up since the pod was replaced.
  *
- * The checks run when the pod starts, so that a fault stops a rollout at its first pod. A ready pod
- * stays ready, because it would otherwise lose its traffic. After a restart of the sidecar's
- * container all checks run again, except for the replication lag. */
+ * The checks run when the pod starts, so that a fault stops a rollout at its first pod. Once ready,
+ * the pod stays ready, because it would otherwise lose its traffic. After a restart of the
+ * sidecar's container all checks run again, except for the wait for the changefeeds. */
 #ifndef TD_DAEMON_READINESS_H
 #define TD_DAEMON_READINESS_H
 
@@ -11,14 +12,15 @@
 struct td_readiness;
 
 enum td_readiness_scope {
-	/* All checks, for a pod with a TiCDC. */
+	/* Run all checks. This is for the sidecar in a TiCDC pod. */
 	TD_READY_WHEN_DRAINABLE,
-	/* Only the check that pods can be listed, for a pod without a TiCDC. */
+	/* Check only that pods can be listed. This is for the controller, whose pod has no
+	 * TiCDC. */
 	TD_READY_WHEN_PODS_LISTED,
 };
 
-/* Starts the checks. They read and update *was_ready and *family, which must lie in memory that
- * survives a restart of the daemon. */
+/* Starts the readiness checks. They store in *was_ready that they have passed, and in *family which
+ * kind of TiCDC build they found. Both must lie in memory that survives a restart of the daemon. */
 struct td_readiness *td_readiness_new(const struct td_context *context,
 				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family);

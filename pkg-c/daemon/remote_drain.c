@@ -1,11 +1,12 @@
-/* Keeps an entry for each pod that terminates or has an open request.
+/* Drains other pods whose own sidecar cannot do it. Each pod that is terminating or has an
+ * unfinished DrainRequest gets an entry with these states:
  *
  *	WATCHING -> HELPING -> STOPPING -> WATCHING	while the pod runs
  *	any state -> CLOSING -> CLOSED			when all of its containers have ended
  *
- * HELPING means that this daemon drains the pod remotely. Each remote drain is bound to one
- * DrainRequest, one pod IP and one TiCDC process. If any of them changes, the remote drain stops.
- * It begins again only after another direct read from the API server. */
+ * In HELPING this daemon drains the pod. The drain stops if the pod's DrainRequest, IP or TiCDC
+ * process changes. It begins again only after the pod has been read from the API server once
+ * more. */
 #include "daemon/remote_drain.h"
 
 #include "base/log.h"
@@ -20,27 +21,28 @@
 #include <string.h>
 #include <sys/queue.h>
 
-/* The daemons start a remote drain one after the other, in the order of td_pod_rank(). This is the
- * delay between two of them. */
+/* Several daemons may notice that a pod's sidecar has failed. So that they do not all take over its
+ * drain, they take turns this far apart, in the order of their pod names. */
 #define RANK_DELAY_MS 10000
-/* How long a direct read of the pod from the API server is trusted. It also limits how long after a
- * drain's failure that failure may still be written. */
+/* How long an observation about another pod is trusted. This applies to its IP as read from the API
+ * server, and to a failure of its drain that is not yet written to the DrainRequest. */
 #define FRESH_MS 10000
-/* The pause before a remote drain begins again after its DrainRequest, pod IP or TiCDC process has
- * changed. */
+/* The drain of another pod stops when that pod's DrainRequest, IP or TiCDC process changes. This is
+ * the pause before the drain may begin again. */
 #define RESTART_MS 1000
-/* The pause after a direct read from the API server has failed. */
+/* The pause before a failed GET of a pod or its DrainRequest is retried. */
 #define RETRY_MS 3000
-/* The pause before the next direct read, after a remote drain has turned out to be unnecessary. */
+/* The pause before a pod is checked again, after it turned out that this daemon need not drain
+ * it. */
 #define BACKOFF_MS 10000
-/* How long the write of an ended pod's final status is retried. */
+/* How long this daemon keeps trying to write the final status for a pod that has stopped. */
 #define CLOSING_MS 300000
 
 enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 
-/* A "suspicion" is a reason to think that a pod needs a remote drain. The reason must last for a
- * while before the drain begins. A write to the DrainRequest shows that its writer is alive, so a
- * new resourceVersion makes a new suspicion and restarts the wait. */
+/* A sign that a pod's own sidecar cannot drain the pod. The sign must persist for a while before
+ * this daemon takes over. The struct includes the DrainRequest's resourceVersion, so any write to
+ * the DrainRequest restarts the wait: it shows that the writer is alive. */
 struct suspicion {
 	enum td_help_cause cause;
 	/* The hash of the DrainRequest's name. */
@@ -48,14 +50,14 @@ struct suspicion {
 	char version[TD_REFLECTOR_VERSION_MAX];
 };
 
-/* The state of one remote drain, from entering HELPING until it stops. */
+/* The state of this daemon's drain of one other pod. */
 struct help {
 	struct td_target *target;
 	struct td_context context;
 	char server_name[TD_ADDRESS_MAX], address[TD_ADDRESS_MAX];
 	char ip[sizeof(((struct td_pod *)0)->ip)];
 	char object[TD_NAME_MAX], object_uid[TD_UID_MAX];
-	/* The process that is drained, or "" until TiCDC has responded. */
+	/* The capture ID of the TiCDC that is being drained, or "" while it is not known. */
 	char capture[TD_ID_MAX];
 	int64_t began_ms;
 	bool is_failure_written;
@@ -69,10 +71,11 @@ struct entry {
 	struct td_pod pod;
 	enum state state;
 
-	/* Why the pod may need a remote drain: according to the caches, and according to the last
-	 * direct read from the API server. */
+	/* Why the pod's own sidecar seems unable to drain it. `cached` is derived from the informer
+	 * caches, and `live` from the last GET to the API server. */
 	struct suspicion cached, live;
-	/* When the value of `cached` last changed, or when the state CLOSING began. */
+	/* When the current wait began: the time at which `cached` last changed, or at which the
+	 * entry entered the state CLOSING. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -80,15 +83,18 @@ struct entry {
 
 	struct help help;
 	struct td_termination termination;
-	/* The ID of a process that no longer runs in the pod. */
+	/* The pod's previous capture ID, if the ID has changed during a drain. The DrainRequest may
+	 * still show this ID, but the next drain must not use it. */
 	char ended_capture[TD_ID_MAX];
 	/* A direct read from the API server has found the pod gone, although the cache may still
 	 * have it. */
 	bool is_gone;
-	/* TiCDC ran while the pod was terminating, so the pod should have a report. */
+	/* True if TiCDC still ran when the pod was terminating. A DrainRequest must then record how
+	 * the pod's drain went. */
 	bool needs_report;
 	bool has_report;
-	/* The pod's own sidecar has replaced this daemon as the writer of the DrainRequest. */
+	/* True if this daemon was draining the pod, and the pod's own sidecar took the drain
+	 * back. */
 	bool has_taken_back;
 	/* When this daemon first saw the pod terminating, or 0. */
 	int64_t terminating_ms;
@@ -98,7 +104,7 @@ struct td_remote_drain {
 	const struct td_context *context;
 	struct td_remote_drain_options options;
 	struct td_timer *timer;
-	/* The earliest time at which an entry wants the next reconcile. */
+	/* When the next reconcile is due: the earliest time that any entry waits for. */
 	int64_t wake_ms;
 	LIST_HEAD(entries, entry) entries;
 };
@@ -123,7 +129,7 @@ static bool elapsed_or_requeue(const struct entry *entry, int64_t due_ms)
 	return false;
 }
 
-/* ---- this daemon ---- */
+/* ---- whether and when this daemon may drain other pods ---- */
 
 static bool can_help(const struct td_remote_drain *remote)
 {
@@ -136,8 +142,8 @@ static bool can_help(const struct td_remote_drain *remote)
 	return self && td_help_is_available(td_pod_of(self));
 }
 
-/* Returns how long this daemon waits before a remote drain, so that the daemons before it in
- * td_pod_rank() can start first. */
+/* Returns how long this daemon waits before it takes over another pod's drain. The daemons take
+ * turns in the order of their pod names, so that they do not all start at once. */
 static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 {
 	unsigned rank = td_pod_rank(remote->context->pods, remote->context->pod_name);
@@ -147,10 +153,10 @@ static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 	return (int64_t)rank * RANK_DELAY_MS;
 }
 
-/* ---- what the caches say ---- */
+/* ---- detecting a failed sidecar in the informer caches ---- */
 
-/* Returns the pod's DrainRequest from the cache: its report if the pod is terminating, otherwise
- * its open request. Returns NULL if there is none. */
+/* Returns the cached DrainRequest that shows the pod's drain, or NULL. For a terminating pod it is
+ * the record of the termination. For any other pod it is an unfinished request to drain it. */
 static const struct td_kube_object *cached_object(const struct entry *entry)
 {
 	const struct td_informer *drains = entry->remote->context->drains;
@@ -161,8 +167,8 @@ static const struct td_kube_object *cached_object(const struct entry *entry)
 	return td_drainrequest_active_for_pod(drains, entry->name, entry->uid, "", &other);
 }
 
-/* Writes the name of the pod's DrainRequest: of its report if the pod is terminating, even if the
- * report does not exist yet. Otherwise of its open request, or "" if there is none. */
+/* Copies the name of the pod's DrainRequest to `into`, or "" if there is none. For a terminating
+ * pod the name is derived from the pod's name and uid, so it is known before the object exists. */
 static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -207,7 +213,9 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 
 static bool is_same_suspicion(const struct suspicion *a, const struct suspicion *b)
 {
-	/* A sidecar in a crash loop alternates between causes, which must not restart the wait. */
+	/* A crash-looping sidecar shows changing symptoms, such as "container down" and "port
+	 * closed". They count as one problem, or the wait before taking over its drain would
+	 * restart forever. */
 	bool is_still_absent =
 		td_help_patience_ms(a->cause) > 0 && td_help_patience_ms(b->cause) > 0;
 
@@ -216,8 +224,9 @@ static bool is_same_suspicion(const struct suspicion *a, const struct suspicion 
 	return a->object == b->object && strcmp(a->version, b->version) == 0;
 }
 
-/* Starts to probe the port of a terminating pod's sidecar. Each daemon first waits for its rank
- * delay, so in an ordinary, short stop only one daemon probes. */
+/* Starts to probe whether a terminating pod's sidecar still listens on its port. The daemons of the
+ * other pods start their probes 10 s apart, so a pod that stops quickly is probed by a single
+ * daemon. */
 static void start_probe_if_due(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
@@ -255,10 +264,11 @@ static void observe_caches(struct entry *entry)
 		entry->has_report = true;
 }
 
-/* ---- beginning to help ---- */
+/* ---- starting to drain another pod ---- */
 
-/* Builds the core's initial state from the capture ID and the work totals in the DrainRequest. A
- * hung TiCDC cannot report its ID, but with the stored ID it can still be drained. */
+/* Returns the state from which this daemon resumes another pod's drain: the capture ID and the
+ * initial amount of work, as stored in the DrainRequest. The stored ID allows draining even a TiCDC
+ * that hangs and cannot tell its ID. */
 static struct td_core_snapshot recall(const struct entry *entry,
 				      const struct td_kube_object *object)
 {
@@ -274,8 +284,8 @@ static struct td_core_snapshot recall(const struct entry *entry,
 	return memory;
 }
 
-/* Creates the target of a remote drain. object is the DrainRequest that it may take over, or
- * NULL. */
+/* Creates the struct td_target that runs the drain of the entry's pod. object is the DrainRequest
+ * whose status this daemon may write from now on, or NULL. */
 static void create_target(struct entry *entry, const struct td_kube_object *object)
 {
 	struct help *help = &entry->help;
@@ -310,7 +320,8 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	       td_help_cause_name(entry->live.cause), NULL);
 }
 
-/* True if the live read shows the same pod address and DrainRequest as the caches. */
+/* True if the objects just read from the API server agree with the informer caches on the pod's IP
+ * and on which DrainRequest is the pod's. */
 static bool matches_caches(const struct entry *entry, const struct td_live_objects *live)
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -329,8 +340,9 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 	       strcmp(object->uid, live->request->uid) == 0;
 }
 
-/* True if the freshly read objects confirm that the pod needs a remote drain: they show the same
- * cause as the caches or the previous read, or a cause that needs no wait. Stores their cause in
+/* True if the objects just read from the API server confirm that this daemon must take over the
+ * pod's drain. Some causes, such as a missing sidecar, suffice at once. The others must have
+ * persisted: the caches or the previous read must show them too. Stores the cause in
  * entry->live. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
@@ -376,7 +388,7 @@ static void watch(struct entry *entry)
 	entry->read = td_live_read_start(context, entry->name, name, on_live_read, entry);
 }
 
-/* ---- helping ---- */
+/* ---- draining another pod ---- */
 
 static void free_target(struct entry *entry)
 {
@@ -384,8 +396,8 @@ static void free_target(struct entry *entry)
 	entry->help = (struct help){0};
 }
 
-/* Stops the remote drain, and logs why. The drain does not begin again for pause_ms, unless the
- * caches show a new reason for it. */
+/* Stops draining the entry's pod, and logs why. The drain does not begin again for pause_ms, unless
+ * the caches show a new problem with that pod's sidecar. */
 static void stop_help(struct entry *entry, const char *why, int64_t pause_ms)
 {
 	entry->state = STOPPING;
@@ -398,9 +410,9 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if the drain failed more than FRESH_MS ago, and that failure is still not written. It must
- * not be written now: this daemon may have been cut off from the network while TiCDC finished the
- * drain. */
+/* True if the drain failed more than FRESH_MS ago, and the failure is still not in the
+ * DrainRequest. It is then too late to write it: this daemon may have been cut off from the
+ * network, while TiCDC completed the drain. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -409,8 +421,7 @@ static bool has_old_failure(const struct entry *entry)
 	       now(entry) - core->entered_ms > FRESH_MS;
 }
 
-/* True if the DrainRequest that the remote drain began with is still the pod's current
- * DrainRequest. */
+/* True if the pod's current DrainRequest is the same as when this daemon began to drain the pod. */
 static bool has_same_object(const struct entry *entry)
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -423,9 +434,9 @@ static bool has_same_object(const struct entry *entry)
 	       (object && strcmp(object->uid, entry->help.object_uid) == 0);
 }
 
-/* Remembers the capture ID of the process that is being drained. Returns false if the ID has
- * changed, or was first learned more than FRESH_MS after the pod was read. The process may then
- * belong to another pod, because the IP of a deleted pod is reused. */
+/* Guards against draining the wrong TiCDC, because a new pod can reuse the IP of a deleted pod.
+ * Remembers the first capture ID that is seen at the IP. Returns false if the ID changes later, or
+ * if the first ID arrives more than FRESH_MS after the IP was read from the API server. */
 static bool pin_process(struct entry *entry)
 {
 	struct help *help = &entry->help;
@@ -441,7 +452,7 @@ static bool pin_process(struct entry *entry)
 	return now(entry) - help->began_ms < FRESH_MS;
 }
 
-/* Returns why the remote drain must stop, or NULL if it may go on. */
+/* Returns why this daemon must stop draining the entry's pod, or NULL if it may go on. */
 static const char *find_change(struct entry *entry)
 {
 	if (!can_help(entry->remote))
@@ -503,17 +514,18 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* Creates a target only to write the final report of a pod that has ended, and that this daemon was
- * not draining. That is needed if no daemon has written a report. It is also needed if the pod's
- * node was lost, because request_gc.c would close the report without naming the node. Returns true
- * if the target was created. */
+/* Decides whether this daemon writes the final status for a stopped pod that it was not draining.
+ * If so, creates the struct td_target for that write and returns true.
+ *
+ * The write is needed if no daemon has recorded the pod's termination in a DrainRequest. It is also
+ * needed if the pod's node was lost, so that the status names the node. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);
 	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
 	bool is_lost = entry->pod.is_node_lost && !has_helper;
-	/* Unless the node is lost, give the pod's own sidecar time to write the report: it runs on
-	 * for a moment after a forced deletion. */
+	/* After a forced deletion the pod's own sidecar runs on for a moment, so give it time to
+	 * write the final status itself. On a lost node there is no sidecar to wait for. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {
@@ -539,7 +551,7 @@ static void close_report(struct entry *entry)
 	entry->state = CLOSED;
 }
 
-/* ---- all entries ---- */
+/* ---- reconciling the list of pods ---- */
 
 static void add_if_new(struct td_remote_drain *remote, const struct td_kube_object *pod)
 {
@@ -585,7 +597,7 @@ static void remove_entry(struct entry *entry)
 	free(entry);
 }
 
-/* Returns false if the entry is not needed any more. */
+/* Advances the state machine of one pod. Returns false if its entry can be removed. */
 static bool reconcile_entry(struct entry *entry)
 {
 	const struct td_kube_object *pod =

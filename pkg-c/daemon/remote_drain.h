@@ -1,16 +1,16 @@
 /* Drains another pod when that pod's own sidecar cannot: the sidecar is missing, is down, has never
- * written a status, or is rejected by TiCDC. The daemon that does such a remote drain is called the
- * "helper".
+ * written a status, or is rejected by TiCDC. The code calls this a "remote drain", and the daemon
+ * that does it the "helper".
  *
- * The helper does what the pod's own sidecar would, with the same code (drain/target.h). It serves
- * the pod's DrainRequests. If the pod terminates, it drains it while the preStop hook retries, and
- * keeps it empty until it is gone. A helper never releases a hook.
+ * The helper runs the same code as the pod's own sidecar would (drain/target.h). It handles the
+ * pod's DrainRequests. If the pod terminates, the helper drains it and keeps it empty until it is
+ * gone. Meanwhile the pod's preStop hook keeps retrying its own sidecar: a helper never releases
+ * it.
  *
- * The daemons do not all start at once. Of the sidecars in Ready pods, the first by name starts
- * immediately, and another follows every 10 s. The controller waits at most 20 s. The caches may be
- * stale, so a remote drain begins only after a direct read from the API server confirms the need.
- * From then on it works without the API server. It ends when the DrainRequest names another writer
- * (drain/write_policy.h). */
+ * The sidecars of Ready pods take turns to become the helper, 10 s apart, in the order of their pod
+ * names. The controller waits at most 20 s for its turn. The caches may be stale, so the helper
+ * first confirms the need with a GET. From then on the drain works without the API server. It ends
+ * when another daemon takes over the DrainRequest's status (drain/write_policy.h). */
 #ifndef TD_DAEMON_REMOTE_DRAIN_H
 #define TD_DAEMON_REMOTE_DRAIN_H
 
@@ -19,10 +19,11 @@
 struct td_remote_drain;
 
 struct td_remote_drain_options {
-	/* The daemon helps only while the cache shows its pod as Ready and not terminating. */
+	/* If true, this daemon drains other pods only while its own pod is Ready and not
+	 * terminating. */
 	bool needs_ready_pod;
-	/* The upper limit of this daemon's rank. The rank is the number of daemons that get 10 s
-	 * each to start a remote drain before this daemon does. */
+	/* The daemons take turns, 10 s apart, to take over the drain from a failed sidecar. This
+	 * daemon waits for at most this many turns. */
 	unsigned rank_max;
 };
 

@@ -8,8 +8,8 @@
 /* The changefeeds that are behind. */
 struct laggards {
 	size_t count;
-	/* The changefeed with the oldest checkpoint, apart from those that were already behind
-	 * before the previous pod terminated. NULL if there is none. */
+	/* The changefeed with the oldest checkpoint, or NULL. Changefeeds that were lagging even
+	 * before this pod's predecessor terminated are ignored. */
 	const struct td_changefeed *slowest;
 };
 
@@ -32,9 +32,10 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	return found;
 }
 
-/* Ends a lap (the time to replicate all changes from before its start) and begins the next. Returns
- * true if the lag is steady, which means that the lap was not at least a quarter shorter than the
- * previous lap. A smaller gain may be noise. */
+/* Called when the slowest changefeed has replicated everything up to the start of the current
+ * measurement (a "lap"). Starts the next lap. Returns true if the changefeed has stopped catching
+ * up, that is, if this lap was not at least 25 % shorter than the last. A smaller gain may be
+ * noise. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;
@@ -45,7 +46,7 @@ static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 	return is_steady;
 }
 
-/* True if a retry would not list the changefeeds either. */
+/* True if listing the changefeeds has failed in a way that a retry would not fix. */
 static bool is_permanent(const struct td_error *err)
 {
 	return err->http_status / 100 == 4 || err->code == TD_ERR_TOO_LARGE;

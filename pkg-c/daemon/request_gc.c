@@ -1,12 +1,12 @@
-/* Each reconcile does one action that is due, and then sleeps until the next action is due. The
- * next reconcile continues after the object that was just tried, so an object that keeps failing
+/* The garbage collector for DrainRequests. Each reconcile finishes or deletes one DrainRequest. The
+ * next reconcile continues with the following DrainRequest, so an object whose write keeps failing
  * cannot block the others.
  *
- * Another TiCDC cluster in the namespace has pods that the cache does not hold. So a pod counts as
- * missing only when the API server confirms it.
+ * The pod cache holds only the pods of this TiCDC cluster, but the namespace may contain a second
+ * TiCDC cluster. Before the collector treats a pod as gone, it therefore asks the API server.
  *
- * The local clock may be ahead of the API server's. So the age of a new request or of a report is
- * measured against the youngest object that was ever seen. */
+ * If the local clock is ahead of the API server's, new objects look older than they are. The
+ * collector estimates the difference between the clocks, and corrects for it. */
 #include "daemon/request_gc.h"
 
 #include "base/json.h"
@@ -23,14 +23,16 @@
 #include <string.h>
 
 #define RANK_DELAY_MS 10000LL
-/* How long the daemons have to write the first status of a new DrainRequest. */
+/* A new DrainRequest normally gets a status from a sidecar within this time. The garbage collector
+ * leaves it alone for that long, before it concludes that no sidecar will handle it. */
 #define FIRST_STATUS_MS 10000
-/* How long a request for an existing pod outside the cache stays open if that pod has no sidecar.
- * The daemons of another TiCDC cluster in the namespace may still serve the request. */
+/* A DrainRequest may name a pod that has no sidecar and belongs to another TiCDC cluster in the
+ * namespace. That cluster's sidecars get this long to handle it, before it is failed as
+ * NotFound. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* A remote drain writes Drained provisionally while the pod still runs. The garbage collector makes
- * that status final only if it is younger than this. */
+/* When a pod is drained from another pod, its status Drained stays provisional until the pod has
+ * stopped. The garbage collector makes such a status final only if it is younger than this. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -39,29 +41,29 @@ struct td_request_gc {
 	struct td_timer *timer;
 	struct td_kube_call *call;
 	/* The name of the DrainRequest that was last written or skipped. The next reconcile
-	 * continues after it, or at the first DrainRequest if it is "". */
+	 * continues with the following name. With "" it starts at the first name. */
 	char last_tried[TD_NAME_MAX];
-	/* The name of the DrainRequest whose pod was last read from the API server, or "" if
-	 * another action has followed. */
+	/* The name of the DrainRequest for which the collector has just sent a GET of the pod, or
+	 * "". */
 	char pod_read_for[TD_NAME_MAX];
 	/* The name of the DrainRequest whose pod the API server has confirmed to be gone, or "". */
 	char pod_missing_for[TD_NAME_MAX];
-	/* The name of the DrainRequest that this daemon handles once its rank delay has passed,
-	 * unless another daemon is faster. */
+	/* The name of the DrainRequest that is to be cleaned up next. This daemon waits before it
+	 * does so, because the daemons of other pods may have their turn first. */
 	char waiting_for[TD_NAME_MAX];
 	int64_t waiting_since_ms;
-	/* A cache has changed since the last write began. */
+	/* True if a pod or a DrainRequest has changed since the collector sent its last write. */
 	bool changed;
-	/* An upper bound on how far the local clock is ahead of the API server's. It is the
-	 * smallest difference ever seen between the local time and an object's
-	 * creationTimestamp. */
+	/* An estimate of how far the local clock is ahead of the API server's. It is the smallest
+	 * age (local time minus creationTimestamp) that any DrainRequest has been seen with. */
 	int64_t clock_ahead_ms;
 };
 
 struct action {
 	/* When the action is due, or NEVER. */
 	int64_t due_wall_ms;
-	/* The object's pod is not in the cache, but it may belong to another TiCDC cluster. */
+	/* True if a GET must first confirm that the DrainRequest's pod is gone. The cache cannot
+	 * show that, because it lacks the pods of other TiCDC clusters. */
 	bool must_read_pod;
 	bool deletes;
 	/* The final status to write, unless the object is deleted. */
@@ -71,26 +73,28 @@ struct action {
 #define set_message(action, ...)                                                                   \
 	td_snprintf_utf8((action)->status.message, TD_MESSAGE_MAX, __VA_ARGS__)
 
-/* Returns the time, on the local wall clock, by which some daemon should have written the
- * DrainRequest's first status. */
+/* Returns the local wall-clock time by which a sidecar should have given this new DrainRequest a
+ * status. */
 static int64_t first_status_due_ms(const struct td_request_gc *gc,
 				   const struct td_drainrequest *drain)
 {
 	return drain->created_wall_ms + gc->clock_ahead_ms + FIRST_STATUS_MS;
 }
 
-/* True if the DrainRequest belongs to this TiCDC cluster, so that its pod would be in the cache if
- * it existed. Also true without status.selector, because an older CRD prunes that field. */
+/* True if status.selector shows that the DrainRequest belongs to this TiCDC cluster, and not to
+ * another in the same namespace. A missing selector also counts as a match, because older versions
+ * of the CRD drop that field. */
 static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	return !drain->selector ||
 	       drain->selector == td_hash_string(gc->context->config->pod_selector);
 }
 
-/* True if the DrainRequest still needs its final status. That includes a recent, provisional
- * Drained from a remote drain: the draining daemon may have died, and the pod may have got work
- * afterwards. An old provisional status is left alone, because earlier releases of ticdc-drain
- * never made that status final. */
+/* True if the DrainRequest still needs its final status.
+ *
+ * When a pod is drained from another pod, its status Drained is only provisional until the pod has
+ * stopped. A recent provisional status counts as unfinished, because its writer may have died. An
+ * old status does not, because earlier releases of ticdc-drain never made it final. */
 static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
@@ -111,7 +115,7 @@ static bool pod_runs(const struct td_request_gc *gc, const char *uid)
 	return false;
 }
 
-/* Plans to close the object now, with this phase and reason. */
+/* Fills *ret with the action "give the DrainRequest this final phase and reason now". */
 static void plan_closing(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 enum td_phase phase, const char *reason, struct action *ret)
 {
@@ -146,8 +150,9 @@ static void plan_for_report_without_pod(const struct td_request_gc *gc,
 	}
 }
 
-/* Plans for a report. A closed report is deleted after a week. If the pod is gone, an open report
- * is closed, and a report without a status is deleted. */
+/* Chooses the cleanup for a report, which is the DrainRequest that records a terminating pod's
+ * drain. A finished report is deleted after a week. An unfinished report whose pod is gone gets a
+ * final status, or is deleted if it never had a status. */
 static void plan_for_report(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			    struct action *ret)
 {
@@ -190,14 +195,17 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		set_message(ret, "spec.podName \"%s\": no TiCDC pod has this name", drain->pod);
 		return;
 	}
-	/* The request names a capture ID. Only the capture's own sidecar can recognize that ID, so
-	 * allow extra time for the watchdog to restart a hung sidecar. */
+	/* The DrainRequest names a capture ID instead of a pod. Only the sidecar next to that
+	 * capture knows the ID. That sidecar may be hung, so wait until its watchdog would have
+	 * restarted it. */
 	ret->due_wall_ms += TD_WATCHDOG_TIMEOUT_MS;
 	set_message(ret, "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture",
 		    drain->capture);
 }
 
-/* Plans for a request. It is deleted after its TTL, and closed if it is invalid or has no pod. */
+/* Chooses the cleanup for a DrainRequest that asks for a drain. If it is finished, it is deleted
+ * after its TTL. Otherwise it gets a final status if its spec is invalid or its pod does not
+ * exist. */
 static void plan_for_request(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			     struct action *ret)
 {
@@ -218,9 +226,11 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* ---- pods of other TiCDC clusters ---- */
 
-/* True if the pod in `object` is the pod that the DrainRequest is about, and has not ended. A
- * request that no pod has taken up has no pod uid to compare. Then the pod counts if it has a
- * sidecar, or if the request is younger than OTHER_CLUSTER_MS. */
+/* True if the DrainRequest must be left alone because of `object`, the pod that it names.
+ *
+ * If the DrainRequest has a pod uid, the pod must have that uid and must not have ended. Without a
+ * uid, no sidecar has accepted the DrainRequest yet. A sidecar may still do so if the pod has a
+ * sidecar, or if the DrainRequest is younger than OTHER_CLUSTER_MS. */
 static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 const json_t *object)
 {
@@ -258,7 +268,7 @@ static void read_pod(struct td_request_gc *gc, const struct td_kube_object *obje
 	gc->call = td_kube_start(gc->context->kube, &request, on_pod, gc);
 }
 
-/* ---- acting ---- */
+/* ---- writing and deleting DrainRequests ---- */
 
 static void on_written(json_t *object, const struct td_error *err, void *userdata)
 {
@@ -267,8 +277,8 @@ static void on_written(json_t *object, const struct td_error *err, void *userdat
 	(void)object;
 	(void)err;
 	gc->call = NULL;
-	/* The cache shows the old object until the watch delivers the write. So wait for a cache
-	 * change or for RETRY_MS, or the next reconcile would repeat the action. */
+	/* Until the watch delivers this write, the cache shows the old object, and a reconcile
+	 * would repeat the write. Wait until the cache changes, or at most RETRY_MS. */
 	td_timer_arm(gc->timer, gc->changed ? 0 : RETRY_MS);
 }
 
@@ -292,12 +302,13 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 					  .subresource = action->deletes ? NULL : "status"};
 
 	if (action->deletes) {
-		/* The cache may be stale: a report that looks empty may have been written since. */
+		/* Delete only the version that the cache shows. The cache may be stale, and a
+		 * sidecar may have written a status since. */
 		request.body =
 			json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
 	} else {
 		request.body = td_drainrequest_status_patch(&input);
-		/* If several daemons close the object, the first write wins. */
+		/* Several daemons may try to write this final status. Only the first succeeds. */
 		td_drainrequest_require_version(request.body, object->version);
 		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason",
 		       action->status.reason, "message", action->status.message, NULL);
@@ -308,10 +319,11 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 	gc->call = td_kube_start(gc->context->kube, &request, on_written, gc);
 }
 
-/* True if this daemon has waited long enough for the daemons before it in td_pod_rank() to act.
- * Otherwise arms the timer for the remaining time. If the pod has a remote drain, every daemon
- * waits one step longer: the draining daemon should write first, because it knows what became of
- * the pod. */
+/* True if it is this daemon's turn to clean up the DrainRequest. Otherwise arms the timer for its
+ * turn. The daemons take turns RANK_DELAY_MS apart, in the order of their pod names.
+ *
+ * If the DrainRequest's pod is being drained from another pod, all turns start one delay later.
+ * This lets the daemon that did the drain write the result first. */
 static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *name,
 					  const struct td_drainrequest *drain)
 {
@@ -374,8 +386,8 @@ static void reconcile(void *userdata)
 		if (action.due_wall_ms < next_ms)
 			next_ms = action.due_wall_ms;
 	}
-	/* If an action is still due, start again from the first object. Pause first if a pod was
-	 * just read and not found missing, so that it is not read in a tight loop. */
+	/* Schedule the next pass over the DrainRequests. If this pass has skipped one because its
+	 * pod may still exist, pause first. Otherwise that pod would be read in a tight loop. */
 	if (next_ms <= wall_ms)
 		td_timer_arm(gc->timer, gc->pod_read_for[0] ? RETRY_MS : 0);
 	else if (next_ms != NEVER)

@@ -1,8 +1,9 @@
-/* Closes and deletes the DrainRequests that no other part handles: requests that no pod takes up,
- * reports of pods that are gone without a final status, and objects that have expired.
+/* The garbage collector for DrainRequests. It deletes those that have expired. It also writes a
+ * final status into those that no sidecar will finish, for example because their pod is gone.
  *
- * Every daemon runs this garbage collector, but each waits 10 s longer than the daemon before it in
- * td_pod_rank(). So normally only the first daemon acts, and no leader election is needed. */
+ * Every daemon (each sidecar, and the controller) runs this collector. They take turns 10 s apart,
+ * in the order of td_pod_rank(). Normally the first does the work and the others find nothing left
+ * to do, so no leader election is needed. */
 #ifndef TD_DAEMON_REQUEST_GC_H
 #define TD_DAEMON_REQUEST_GC_H
 

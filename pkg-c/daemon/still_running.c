@@ -1,6 +1,6 @@
-/* Keeps a list of the pods that still run after their report has become final. The waiting time is
- * measured on this daemon's clock. Before the Event is recorded, the pod is read from the API
- * server, because the cache may be stale. */
+/* Keeps a list of the terminating pods that still run although their drain is over. When a pod has
+ * been on the list for too long, it gets the Event TiCDCStillRunning. The pod is first read from
+ * the API server, because the cache may be stale. */
 #include "daemon/still_running.h"
 
 #include "api/drainrequest.h"
@@ -14,8 +14,8 @@
 #include <string.h>
 #include <sys/queue.h>
 
-/* The minimum wait before the Event, even if the pod's original grace period was shorter. An
- * ordinary stop also takes some seconds. */
+/* The minimum time that a drained pod gets to stop before the Event TiCDCStillRunning is recorded.
+ * Even a normal shutdown takes some seconds. */
 #define PATIENCE_MIN_MS 5000
 #define RETRY_MS 10000
 
@@ -41,7 +41,8 @@ static bool is_stopping(const struct td_pod *pod)
 	return pod->deletion_deadline_wall_ms && !pod->is_terminal && !pod->is_node_lost;
 }
 
-/* True if the pod's own sidecar has released TiCDC's hook, and the pod has not ended. */
+/* True if the pod is still terminating although its own sidecar has finished the drain, and has let
+ * TiCDC's preStop hook return. */
 static bool lingers(const struct td_context *context, const struct td_kube_object *pod)
 {
 	const struct td_kube_object *report;
