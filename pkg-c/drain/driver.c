@@ -1,9 +1,9 @@
-/* Carries out the core's requests. At most one request of each kind is in flight: a new request
- * cancels the old request.
+/* Sends the HTTP requests that the drain's state machine (the "core") asks for. At most one request
+ * of each kind is in flight: a new request cancels the old request.
  *
- * Requests go to the local process, which forwards them to TiCDC's coordinator. If the core asks
- * for a route through a peer, the driver picks one of TiCDC's listed captures in round robin. If no
- * listed capture is available, the driver picks another pod. */
+ * Requests normally go to the TiCDC in the drained pod, which forwards them to TiCDC's coordinator.
+ * The core may ask to send a request through another capture instead. The driver then picks from
+ * TiCDC's list of captures, in round robin. If none of those is available, it tries another pod. */
 #include "drain/driver.h"
 
 #include "base/memory.h"
@@ -20,7 +20,7 @@
 
 /* The timeout for the status request that is sent to each capture in TiCDC's list. */
 #define PEER_STATUS_MS 1000
-/* The timeout for the request that checks the network. */
+/* The timeout for the GET to the API server that tests whether this pod's network works. */
 #define NETWORK_MS 3000
 
 struct td_driver {
@@ -30,22 +30,23 @@ struct td_driver {
 	void (*changed)(void *userdata);
 	void *userdata;
 
-	/* The requests in flight that are a single call to TiCDC. */
+	/* The TiCDC call in flight for each kind of request, or NULL. */
 	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
-	/* The request in flight that lists TiCDC's captures, or NULL. The core and the schedulers
-	 * of the managed family share its result. */
+	/* The request in flight that lists TiCDC's captures, or NULL. Both the drain's state
+	 * machine and `managed` use its result. */
 	struct td_captures_probe *listing;
 	bool lists_via_peer;
-	/* executor moves tables one by one, and is NULL while it is not running. move_endpoint is
-	 * the capture that the executor sends its move requests to. */
+	/* The executor moves tables off the capture one by one, and is NULL while it is not
+	 * running. It sends its move requests to move_endpoint. */
 	struct td_executor *executor;
 	struct td_ticdc_endpoint move_endpoint;
-	/* NULL unless TiCDC is known to be of the managed family. */
+	/* The scheduler for TiCDC builds that cannot drain a capture themselves, so that the
+	 * sidecars must move the work. NULL for other builds. */
 	struct td_managed *managed;
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
-	/* A hand-off moves the tables one by one, in numbered rounds. moved holds the tables that
-	 * the current round has moved, and round is the number of that round. */
+	/* When the sidecar moves tables one by one, it does so in numbered rounds. `moved` holds
+	 * the tables that were already moved in round number `round`. */
 	struct td_move_set moved;
 	unsigned round;
 
@@ -53,11 +54,11 @@ struct td_driver {
 	struct td_nodes nodes;
 	/* The sorted uids of the pods whose capture has ever responded. */
 	struct td_strv started;
-	/* The round-robin positions for picking a peer: among the listed captures, and among the
-	 * pods. */
+	/* Round-robin positions for choosing another capture to send a request through. node_cursor
+	 * indexes `nodes`, and pod_cursor indexes the pod cache. */
 	size_t node_cursor;
 	unsigned pod_cursor;
-	/* The storage for the address of the peer that was picked last. */
+	/* The address of the capture that pick_peer() chose last. Its result points here. */
 	char peer_address[TD_ADDRESS_MAX];
 	/* The changefeeds that had tables in the TiCDC process when the process was last read. */
 	struct td_strv changefeeds;
@@ -82,8 +83,9 @@ static void deliver(struct td_driver *driver, const struct td_response *response
 	schedule_tick(driver, 0);
 }
 
-/* Raises status->liveness (alive, draining, stopping) to the value in the sidecars' Lease. A TiCDC
- * of the managed family does not know that it is being drained, so only the Lease has that fact. */
+/* Corrects status->liveness (alive, draining, stopping) for TiCDC builds in which the sidecars move
+ * the work. Such a TiCDC does not know that it is being drained. The sidecars record that fact in a
+ * Lease, so the Lease's value is used if it is further along. */
 static void apply_managed_liveness(const struct td_driver *driver, const char *capture,
 				   struct td_capture_status *status)
 {
@@ -101,8 +103,8 @@ static void on_response(const struct td_response *response, const struct td_erro
 
 	adjusted.no_leader = td_ticdc_is_no_leader(err);
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
-	/* Ignore the response "unknown capture" if the drain request went through a peer. The peer
-	 * may belong to another TiCDC cluster. */
+	/* If the drain request was sent through another capture, do not believe the response
+	 * "unknown capture". That capture may belong to a different TiCDC cluster. */
 	adjusted.unknown_capture =
 		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (adjusted.family == TD_FAMILY_MANAGED)
@@ -126,9 +128,9 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	deliver(driver, &response);
 }
 
-/* Gives a capture that did not respond the liveness (alive, draining, stopping) that it last
- * reported. The old value is safe to use, because TiCDC never undoes a drain. The managed family is
- * skipped, because its liveness comes from the Lease. */
+/* If a capture did not respond, reuses the liveness (alive, draining, stopping) that it last
+ * reported. That is safe, because TiCDC never undoes a drain. It is not needed where the sidecars
+ * move the work themselves, because they keep the liveness in a Lease. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =
@@ -213,15 +215,16 @@ static const struct td_node *next_available_node(struct td_driver *driver)
 	return NULL;
 }
 
-/* True if another TiCDC server may be listening in this pod. */
+/* True if `pod` is not the drained pod, and may run a TiCDC server that can forward requests. */
 static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
 {
 	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end &&
 	       strcmp(pod->uid, driver->context->pod_uid) != 0;
 }
 
-/* Returns a peer to send a request through: a listed capture, else TiCDC's port in another pod,
- * else the local process. */
+/* Chooses another TiCDC server to send a request through. It prefers a capture from TiCDC's list,
+ * then TiCDC's port in any other pod. If there is neither, it returns the drained pod's own
+ * TiCDC. */
 static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 {
 	const struct td_ticdc_endpoint *local = &driver->context->process;
@@ -257,8 +260,8 @@ static void cancel(struct td_driver *driver, enum td_request_kind kind)
 		driver->network_check = td_kube_cancel(driver->network_check);
 }
 
-/* Starts to move the remaining tables one by one. Returns false if there is no destination, or if
- * no changefeed is known to have tables here. */
+/* Starts to move the capture's remaining tables one by one. Returns false if no other capture can
+ * take them, or if no changefeed is known to have tables on this capture. */
 static bool start_single_moves(struct td_driver *driver, const struct td_request *request,
 			       const struct td_ticdc_endpoint *through)
 {
@@ -323,7 +326,8 @@ static void check_network(struct td_driver *driver)
 		td_kube_start(driver->context->kube, &get, on_network_checked, driver);
 }
 
-/* Lists the captures for the managed schedulers, unless a list is already in flight. */
+/* Called when the scheduler in driver->managed needs a fresh list of TiCDC's captures. Requests the
+ * list, unless such a request is already in flight. */
 static void on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;
@@ -334,8 +338,9 @@ static void on_probe_requested(int64_t timeout_ms, void *userdata)
 		list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
-/* Starts the drain of a TiCDC of the managed family. The request goes to the scheduler in this
- * daemon and not to TiCDC, so the core gets the response immediately. */
+/* Starts the drain for a TiCDC build that cannot drain a capture itself. This daemon's own
+ * scheduler moves the work instead. No HTTP request is needed, so the state machine gets its
+ * response at once. */
 static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
 	struct td_response response = {.kind = TD_REQUEST_DRAIN};

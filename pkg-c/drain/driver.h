@@ -8,9 +8,9 @@
 
 struct td_driver;
 
-/* Creates a driver. changed is called whenever the core may have changed: always from the event
- * loop, never from inside a function of this header. snapshot is the core's saved state, or
- * NULL. */
+/* Creates a driver. snapshot is the saved state of an earlier drain to resume, or NULL. changed is
+ * called whenever the drain's state may have changed. It is always called from the event loop,
+ * never from inside a function of this header. */
 struct td_driver *td_driver_new(const struct td_context *context,
 				const struct td_core_snapshot *snapshot,
 				void (*changed)(void *userdata), void *userdata);
@@ -18,12 +18,12 @@ struct td_driver *td_driver_new(const struct td_context *context,
 struct td_driver *td_driver_free(struct td_driver *driver);
 
 void td_driver_set_desired(struct td_driver *driver, const struct td_desired *desired);
-/* Reports that TiCDC's container has restarted. */
+/* Tells the drain's state machine that TiCDC's container has restarted. */
 void td_driver_capture_restarted(struct td_driver *driver);
 
-/* Starts the schedulers for a TiCDC of the managed family, whose work is placed by the sidecars.
- * The schedulers also run between drains. Without this call they start with the first drain. A
- * second call does nothing. */
+/* Starts the scheduler for TiCDC builds in which the sidecars must move the work
+ * (TD_FAMILY_MANAGED). The scheduler also has work between drains, but without this call it would
+ * start only with the first drain. A second call does nothing. */
 void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);

@@ -1,5 +1,6 @@
-/* Starts from the core's view of the drain, corrects it with what the kubelet and earlier writers
- * have reported, and then adds advice. Advice is given only where it is known to be true. */
+/* Computes a DrainRequest's status in three steps. It starts with what the drain's state machine
+ * knows. It corrects that with the pod's status and the DrainRequest's earlier status. Finally it
+ * appends advice for the user, but only advice that is known to apply. */
 #include "drain/outcome.h"
 
 #include "api/message.h"
@@ -7,9 +8,9 @@
 
 #include <string.h>
 
-/* The maximum age of the last read that found the capture empty. An older read does not show that
- * the pod was still empty when it stopped. A drained pod is read every 3 s, and an ordinary stop
- * takes some seconds. */
+/* A drained capture is polled every 3 s to verify that it stays empty. If the last successful poll
+ * is older than this when the pod is gone, it does not show that the capture was empty to the
+ * end. */
 #define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
@@ -28,8 +29,9 @@ static bool is_terminating(const struct td_outcome_input *input)
 	return input->core->desired.pod_terminating || input->is_gone;
 }
 
-/* Raises the initial work counts to those in the existing status. A restarted sidecar or a remote
- * drain joins late, and finds less work than there was at first. */
+/* Raises the drain's initial work counts to the totals that the DrainRequest already shows. A
+ * daemon that resumes a drain, for example after a restart, sees only the work that is left.
+ * Without this the totals in "moved/total" would shrink. */
 static void add_previous_totals(const struct td_drainrequest *previous, struct td_core *core)
 {
 	struct td_work_counts *initial = &core->initial;
@@ -42,9 +44,9 @@ static void add_previous_totals(const struct td_drainrequest *previous, struct t
 		initial->dispatchers = previous->initial.dispatchers;
 }
 
-/* ---- the verdict ---- */
+/* ---- deciding the phase and the reason ---- */
 
-/* True if the report is about a process that had work and was not drained. */
+/* True if the DrainRequest's status says that the capture had work, and is not drained yet. */
 static bool reports_work(const struct td_drainrequest *previous)
 {
 	return previous && previous->process[0] && !previous->is_drained &&
@@ -62,8 +64,9 @@ static bool was_replaced(const struct td_outcome_input *input)
 	return strcmp(input->previous->process, input->core->status.id) != 0;
 }
 
-/* True if the capture left the TiCDC cluster before this daemon could read its work counts, and
- * probably still held work. */
+/* True if the capture has probably left the TiCDC cluster with work on it. That is assumed if it
+ * left before this daemon could count its work, and either its node is lost or an earlier status
+ * shows work. */
 static bool has_vanished(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->state != TD_STATE_GONE ||
@@ -72,8 +75,8 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if the pod was drained and is gone, but its last read is older than OLD_PROOF_MS. The pod
- * may have received new work after that read. */
+/* True if a drained pod is gone, and its capture was last seen empty more than OLD_PROOF_MS ago.
+ * The capture may have received new work since then. */
 static bool has_old_proof(const struct td_outcome_input *input)
 {
 	const struct td_core *core = input->core;
@@ -83,7 +86,9 @@ static bool has_old_proof(const struct td_outcome_input *input)
 	return core->now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
 }
 
-/* True if the pod was proven empty earlier, and this daemon can learn nothing newer. */
+/* True if the best available result is "the pod was empty when it was last checked". That is the
+ * case if the pod was drained earlier, and this daemon has no recent count of its work and cannot
+ * get it. */
 static bool keeps_previous_proof(const struct td_outcome_input *input)
 {
 	if (has_old_proof(input))
@@ -141,9 +146,9 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	}
 }
 
-/* Handles a restart of TiCDC during the drain: the report goes on describing the old process,
- * because that process's work was interrupted even if the new process is empty. The report
- * describes the new process only if the new process also stops undrained. */
+/* Handles a restart of TiCDC in the middle of the drain. The new process may be empty, but the old
+ * process's work was interrupted, so the status must not say Drained. It keeps describing the old
+ * process, unless the new process also stops undrained. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
@@ -155,7 +160,7 @@ static void keep_replaced_process(const struct td_outcome_input *input, struct t
 				      &outcome->status);
 }
 
-/* ---- advice ---- */
+/* ---- advice in the status message ---- */
 
 static void advise_more_time(const struct td_outcome_input *input, struct td_drain_status *status)
 {
@@ -176,9 +181,9 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
-/* Suggests deleting the drained pod that blocks this drain (TiCDC drains one capture at a time).
- * The advice is given only if a DrainRequest keeps that pod empty. A pod that was drained in
- * another way may have work again. */
+/* TiCDC drains one capture at a time, so a drained pod that keeps running can block this drain.
+ * This function advises deleting that pod, but only if a DrainRequest is keeping it empty.
+ * Otherwise the pod may have received work again. */
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_was_requested)
@@ -215,13 +220,14 @@ static void add_advice(const struct td_outcome_input *input, struct td_drain_sta
 
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)
 {
-	/* The duration in a message stops growing when the drain has ended. */
+	/* The status message says how long the drain took. Stop that clock when the drain ends. */
 	int64_t until_ms =
 		td_state_is_terminal(input->core->state) ? input->core->entered_ms : input->now_ms;
 
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
-	/* Without a current read, the initial counts do not show how much work has moved. */
+	/* Progress is the initial work minus the remaining work. If the remaining work has not been
+	 * read from TiCDC, show no progress. */
 	if (!has_counts(input->core))
 		ret->core.initial_known = false;
 	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,

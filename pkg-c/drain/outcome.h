@@ -1,5 +1,5 @@
-/* Computes the status that a DrainRequest shows for a drain. It combines the state of the core with
- * facts from the kubelet, the node controller, and earlier writers of the DrainRequest. It does no
+/* Computes the status that a DrainRequest shows for a drain. It combines the drain's state machine
+ * (the "core") with the pod's status and with what the DrainRequest already says. It does no
  * I/O. */
 #ifndef TD_DRAIN_OUTCOME_H
 #define TD_DRAIN_OUTCOME_H
@@ -19,14 +19,15 @@ struct td_outcome_input {
 	const char *const *changefeeds;
 	/* All containers of the pod have ended. */
 	bool is_gone;
-	/* True if an open DrainRequest has drained the pod that holds TiCDC's drain slot. (TiCDC
-	 * drains one capture at a time, and that capture "holds the slot".) */
+	/* True if this drain may be blocked by another pod that a DrainRequest has drained and
+	 * still keeps empty. (TiCDC drains only one capture at a time.) */
 	bool slot_pod_was_requested;
 	int64_t now_ms;
 };
 
 struct td_outcome {
-	/* A copy of the core, with the totals that earlier writers have reported. */
+	/* A copy of the drain's state machine. Its initial work counts are raised to the totals
+	 * that the DrainRequest already shows. */
 	struct td_core core;
 	struct td_drain_status status;
 };

@@ -1,4 +1,5 @@
-/* Sends a status request to all peers in parallel. The first sign of life ends the probe. */
+/* Sends a status request to all other TiCDC servers (the "peers") in parallel. The probe ends as
+ * soon as any peer turns out to be alive. */
 #include "drain/peer_probe.h"
 
 #include "api/pod.h"
@@ -10,8 +11,8 @@
 
 /* The most peers that one probe asks. Any further peer is assumed to be alive. */
 #define PEERS_MAX 100
-/* How long a new container may take until TiCDC listens. After this time the peer no longer counts
- * as starting. */
+/* How long a new TiCDC container may take to open its port. Until then a refused connection means
+ * "still starting", and afterwards "lost". */
 #define START_MS (2 * 60 * 1000)
 
 struct td_prober {
@@ -24,7 +25,7 @@ struct td_prober {
 		struct td_ticdc_call *call;
 		/* The peer's TiCDC has not come up yet. */
 		bool is_new;
-		/* The peer's pod is terminating, so it will have a successor. */
+		/* The peer's pod is terminating, so a replacement pod is expected. */
 		bool is_terminating;
 		/* The peer's pod no longer exists, so its DNS name may not resolve. */
 		bool is_orphan;
@@ -51,9 +52,8 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* A drained peer takes work again after a user restarts it, so it counts as starting. But
-	 * if any other peer is lost or has not responded, the drain should not wait for that
-	 * restart. */
+	/* A drained peer can take work again once a user restarts it, so report it as "starting",
+	 * which is worth waiting for. Do not do so if another peer is lost or has not responded. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);
@@ -109,9 +109,8 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_endpoin
 	prober->pending++;
 }
 
-/* True if the pod's TiCDC is starting for the first time. False for a TiCDC that has run and
- * crashed: the kubelet may restart it, but with a backoff of up to five minutes, so it counts as
- * lost. */
+/* True if the pod's TiCDC is starting for the first time, and so is worth waiting for. False if it
+ * has run before and crashed, because the kubelet's restart backoff can take five minutes. */
 static bool is_in_first_start(const struct td_prober_options *options,
 			      const struct td_kube_object *object)
 {
@@ -190,8 +189,8 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 				     (struct peer){.is_orphan = is_same_service(node->address,
 										local_address)});
 	}
-	/* If no peer is known, report "alive": the probe has no evidence that all peers are lost.
-	 * The core then relies on TiCDC's list of captures. */
+	/* If there was no peer to ask, report "alive", because nothing shows that the peers are
+	 * lost. The drain then relies on TiCDC's list of captures instead. */
 	if (!prober->count && !prober->result.starting)
 		prober->result.alive = true;
 	prober->timer = td_timer_new(context->loop, finish, prober);

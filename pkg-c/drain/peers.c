@@ -1,5 +1,5 @@
-/* Classifies each listed capture by its status and by its pod. A capture without a known pod is a
- * peer like any other. */
+/* Works out which other captures (the "peers") can take work, from each capture's status and from
+ * its pod. A capture whose pod is unknown is judged by its status alone. */
 #include "drain/peers.h"
 
 #include "base/text.h"
@@ -11,7 +11,7 @@
  * capture gets work only if no other capture can take it. */
 #define UNKNOWN_LOAD (UINT32_MAX / 2)
 
-/* The inputs of a summary. */
+/* The pods and captures that td_peers_summarize() works on. */
 struct view {
 	const struct td_informer *pods;
 	/* The local pod, or NULL if it is not known. */
@@ -30,7 +30,8 @@ static bool has_capture(const struct view *view, const struct td_kube_object *po
 	return false;
 }
 
-/* True if another pod should run a capture, and TiCDC does not list it. */
+/* True if `pod` is another TiCDC pod that is not terminating, but is missing from TiCDC's list of
+ * captures. Its TiCDC is presumably still starting. */
 static bool is_unlisted_server(const struct view *view, const struct td_kube_object *pod)
 {
 	if (pod == view->local_pod || td_pod_of(pod)->is_meant_to_end || td_pod_is_terminating(pod))
@@ -48,9 +49,9 @@ static unsigned count_starting(const struct view *view)
 	return count;
 }
 
-/* Adds a peer to the summary. A peer that is down, is drained, or stops before the local pod cannot
- * take work now. It counts as "starting", because it will restart or be replaced. TiCDC keeps
- * listing the peer until then, so the count has no gap. */
+/* Counts another capture in *peers, as either "available" or "starting". A capture cannot take work
+ * now if it is down, is drained, or will stop before the local pod. It counts as "starting" because
+ * it will be restarted or replaced, so the drain can wait for it. TiCDC lists it until then. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
 		       struct td_peers *peers)
@@ -66,8 +67,9 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	if (node->liveness > TD_ALIVE) {
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
-		/* slot_pod names a peer that is draining or drained, and so may block our drain. If
-		 * there are several, prefer a drained pod that is not terminating. */
+		/* TiCDC drains one capture at a time, so this draining or drained capture may block
+		 * the local drain. Remember its pod for the status message. Among several, prefer a
+		 * drained pod that is not terminating. */
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),
 					      pod ? pod->name : probed->capture.id);

@@ -9,16 +9,21 @@
 #include "api/context.h"
 #include "ticdc/captures.h"
 
-/* Summarizes TiCDC's list of captures into *ret. capture is the local capture's ID, or "" if that
- * is not known. ret_nodes must have room for count nodes. A node is TD_ALIVE there only if it may
- * be given work. Returns false if the list request has failed. TiCDC's response that it has no
- * coordinator does not count as a failure. */
+/* Summarizes `probed`, TiCDC's list of captures, into *ret. capture is the local capture's ID, or
+ * "" if that is not known.
+ *
+ * ret_nodes receives the captures that are not down, and must have room for `count`. Only those
+ * that may be given work have the liveness TD_ALIVE.
+ *
+ * Returns false if err says that the list could not be fetched. The error "TiCDC has no
+ * coordinator" does not count as a failure. */
 bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_probed_capture *probed, size_t count,
 			const struct td_error *err, struct td_nodes *ret_nodes,
 			struct td_peers *ret);
 
-/* Updates started, the sorted uids of the existing pods whose capture has ever responded. */
+/* Updates *started, the sorted uids of the pods whose capture has ever responded. Adds the pods
+ * that respond in `probed`, and drops those that no longer exist. */
 void td_peers_note_started(const struct td_context *context, const struct td_probed_capture *probed,
 			   size_t count, struct td_strv *started);
 

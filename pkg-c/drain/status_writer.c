@@ -1,6 +1,7 @@
-/* Writes a DrainRequest, one API request at a time: reads the object if the local copy may be
- * stale, creates a missing report, patches the status, and sets the annotation that marks the
- * object as finished. That annotation survives a backup and restore, which may drop the status. */
+/* Writes a DrainRequest's status, one API request at a time. As needed, it reads the object again,
+ * creates it for a terminating pod, and patches the status. After a final status it also sets an
+ * annotation that marks the object as finished, because a backup and restore may drop the
+ * status. */
 #include "drain/status_writer.h"
 
 #include "base/json.h"
@@ -39,22 +40,23 @@ struct selection {
 	bool exists;
 	bool must_read;
 	struct td_drainrequest copy;
-	/* The resourceVersion of the copy. */
+	/* The resourceVersion of `copy`, the writer's copy of the DrainRequest. */
 	char version[TD_REFLECTOR_VERSION_MAX];
 	/* The resourceVersion that was last seen in the informer's cache. */
 	char cached_version[TD_REFLECTOR_VERSION_MAX];
 
 	struct content sent;
-	/* The API server has stored the content that was last sent. */
+	/* True if the API server has accepted `sent`, the status that was last sent. */
 	bool is_accepted;
-	/* The copy as it was right after the last successful write. */
+	/* The DrainRequest as the API server returned it after this writer's last write. */
 	struct td_drainrequest after_write;
 	bool has_written;
 	bool owes_mark;
 
-	/* Whether the status in the last update was in progress, provisional or final. */
+	/* Whether the status that the caller last asked to write is in progress, provisional or
+	 * final. */
 	enum td_finality finality;
-	/* The request that is in flight or due. */
+	/* The API request that is in flight, or is to be sent next. */
 	enum step step;
 	int64_t sent_ms;
 	bool must_pause;
@@ -72,7 +74,7 @@ struct td_status_writer {
 	bool namespace_terminating;
 };
 
-/* ---- the copy ---- */
+/* ---- the writer's copy of the DrainRequest ---- */
 
 /* True if version is newer than `than`. Kubernetes calls a resourceVersion opaque, but this
  * function compares it as a decimal number. A wrong result only causes a write conflict. */
@@ -97,8 +99,9 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 	selected->must_read = false;
 }
 
-/* Takes the informer's copy of the object if that is newer. Each cached version is considered only
- * once, because after a restore of etcd a stale version can have a higher number. */
+/* Updates the writer's copy of the DrainRequest from the informer's cache, if the cache is newer.
+ * Each cached version is considered only once. After a restore of etcd a stale version can have a
+ * higher number, and would otherwise keep replacing the correct copy. */
 static void observe_cache(struct td_status_writer *writer)
 {
 	struct selection *selected = &writer->selected;
@@ -217,7 +220,8 @@ static bool is_same_work(const struct td_work_counts *a, const struct td_work_co
 	return a->maintainers == b->maintainers && a->dispatchers == b->dispatchers;
 }
 
-/* True if the object has this content, and no other writer has replaced it since. */
+/* True if no write is needed: this writer has already stored the same status, and no other daemon
+ * has overwritten it since. */
 static bool is_written(const struct selection *selected, const struct content *content)
 {
 	const struct content *sent = &selected->sent;

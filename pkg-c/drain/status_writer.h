@@ -12,11 +12,13 @@
 struct td_status_writer;
 
 struct td_status_update {
-	/* If core is NULL, the status fields that describe the capture are left unchanged. */
+	/* The drain's state machine. If NULL, the status fields about the capture are not
+	 * changed. */
 	const struct td_core *core;
 	const struct td_drain_status *status;
 	enum td_finality finality;
-	/* The update erases what the object says about an earlier process. */
+	/* True if the stored status describes an earlier TiCDC process. The write then clears the
+	 * fields about that process. */
 	bool is_new_process;
 };
 
@@ -36,10 +38,12 @@ struct td_status_writer *td_status_writer_new(const struct td_context *context,
 /* Cancels the API request in flight, frees the writer, and returns NULL. */
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
-/* Selects the DrainRequest to write, and takes the informer's copy if that is newer than the
- * writer's. A name of "" selects nothing. A uid of NULL selects the report of the context's pod,
- * which is created if it is missing. Returns false, and changes nothing, while the previously
- * selected DrainRequest still needs the annotation that marks it as finished. */
+/* Selects the DrainRequest that the writer works on, and refreshes the writer's copy from the
+ * informer's cache. A name of "" selects nothing. A uid of NULL selects the DrainRequest that
+ * records the pod's termination, which the writer creates if it is missing.
+ *
+ * Returns false, and changes nothing, if the writer has yet to annotate the previous DrainRequest
+ * as finished. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
 /* Gives the writer a copy of the selected DrainRequest that was read elsewhere. The writer keeps
@@ -62,7 +66,8 @@ enum td_flush td_status_writer_flush(const struct td_status_writer *writer);
 /* True if this writer has written a status into the selected object. */
 bool td_status_writer_has_written(const struct td_status_writer *writer);
 
-/* True if the API server has rejected the report because the namespace is being deleted. */
+/* True if the API server has refused to create the DrainRequest because the namespace is being
+ * deleted. */
 bool td_status_writer_namespace_terminating(const struct td_status_writer *writer);
 
 #endif

@@ -1,10 +1,10 @@
-/* Joins the parts behind target.h: the desired state goes to the driver, outcome.c turns the core
- * into a status, write_policy.c decides whether this daemon writes it, and status_writer.c sends
+/* Runs the drain of one pod and publishes its status. driver.c talks to TiCDC, outcome.c computes
+ * the status, write_policy.c decides whether this daemon may write it, and status_writer.c sends
  * it.
  *
- * A target's main DrainRequest is the pod's report while the pod terminates, and otherwise the
- * request that it serves. The daemon that writes the main DrainRequest also writes the status of
- * the pod's other requests. */
+ * A pod can have several DrainRequests: requests to drain it, and a "report" that records its
+ * termination. A single daemon writes them all. For a terminating pod that is the daemon that
+ * writes the report. Otherwise it is the daemon that writes the request being carried out. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -18,11 +18,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The time limit for a DrainRequest whose deadline has already passed when this daemon starts to
- * serve it. The pod may be empty by now, and this is enough time to verify that. */
+/* If a DrainRequest has already timed out when this daemon picks it up, it gets this much extra
+ * time. The pod may be empty by now, and this is enough to verify that. */
 #define LATE_PROOF_MS 10000
 
-/* The DrainRequest that the target serves. */
+/* The DrainRequest that is currently being carried out for the pod. */
 struct active_request {
 	/* The request's name and uid are "" if there is no request. */
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
@@ -39,9 +39,9 @@ enum presence { POD_NEVER_SEEN, POD_PRESENT, POD_REMOVED };
 
 struct td_target {
 	const struct td_context *context;
-	/* The driver is NULL once the target is stopped. */
+	/* Runs the drain's state machine. NULL after td_target_stop() or td_target_close(). */
 	struct td_driver *driver;
-	/* The core as it was when the target was stopped. */
+	/* The last state of the drain, saved when `driver` was freed. */
 	struct td_core last_core;
 	struct td_status_writer *report, *request, *duplicate;
 	struct active_request active;
@@ -53,21 +53,23 @@ struct td_target {
 	/* The restart count of TiCDC's container, or -1 if it is not known. */
 	int64_t restarts;
 
-	/* The outcome as of the last reconcile. */
+	/* The drain's status, as computed in the last reconcile. */
 	struct td_outcome outcome;
-	/* The outcome that the DrainRequests are to show. */
+	/* The status to write to the DrainRequests. It follows `outcome` until the drain's result
+	 * is final, and then stays frozen. */
 	struct td_outcome shown;
-	/* Whether the outcome in `shown` is in progress, provisional or final. */
+	/* Whether the status in `shown` is in progress, provisional or final. */
 	enum td_finality finality;
 
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
 	bool must_step_back;
 	enum td_core_state logged_state;
-	/* The phase in the last Event that reported the drain's result, or TD_PHASE_PENDING. */
+	/* The phase (such as Drained) that was last recorded as an Event, or TD_PHASE_PENDING if
+	 * none was. It prevents duplicate Events. */
 	enum td_phase recorded_phase;
 };
 
-/* ---- the objects ---- */
+/* ---- choosing the pod's DrainRequests ---- */
 
 static void select_report(struct td_target *target)
 {
@@ -96,7 +98,8 @@ static void activate(struct td_target *target, const struct td_kube_object *requ
 		active->deadline_ms = now_ms + LATE_PROOF_MS;
 }
 
-/* Returns the newest copy of the active request, or NULL if there is none or it is closed. */
+/* Returns the DrainRequest that is being carried out, or NULL if there is none or it is
+ * finished. */
 static const struct td_drainrequest *open_request(const struct td_target *target)
 {
 	const struct td_drainrequest *request = td_status_writer_object(target->request);
@@ -131,8 +134,8 @@ static void select_request(struct td_target *target)
 		memcpy(target->active.drained_capture, request->process, sizeof(request->process));
 }
 
-/* True if the request is bound to a TiCDC process that has since been replaced by another process
- * in the pod. */
+/* True if TiCDC has restarted, so that the capture that the DrainRequest names, or has drained, no
+ * longer exists. */
 static bool has_outlived_its_process(const struct td_target *target,
 				     const struct td_drainrequest *request)
 {
@@ -143,8 +146,8 @@ static bool has_outlived_its_process(const struct td_target *target,
 	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
 }
 
-/* True if the pod's report describes an earlier TiCDC process, and this target has not written to
- * the report yet. */
+/* True if the DrainRequest that records the pod's termination is left over from an earlier TiCDC
+ * process in the same pod. It stops being outdated once this daemon has written to it. */
 static bool is_report_outdated(const struct td_target *target)
 {
 	const struct td_drainrequest *report = td_status_writer_object(target->report);
@@ -157,9 +160,9 @@ static bool is_report_outdated(const struct td_target *target)
 	return td_drainrequest_is_outdated(report, &target->pod);
 }
 
-/* Returns the DrainRequest that holds this drain's status so far: the report if the pod is
- * terminating, otherwise the open request. Returns NULL if there is none, or if the report is
- * outdated. */
+/* Returns the DrainRequest that shows this drain's status so far, or NULL. For a terminating pod it
+ * is the record of the termination, unless that describes an earlier TiCDC process. For any other
+ * pod it is the request being carried out. */
 static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
 	if (!target->termination.is_terminating)
@@ -179,20 +182,21 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 		return;
 	desired->dry_run = request->dry_run;
 	desired->since_ms = target->active.since_ms;
-	/* Work that comes back to a drained pod is moved without a deadline. */
+	/* The DrainRequest's timeout applies only until the pod is first drained. If TiCDC later
+	 * puts work on the pod again, that work is moved off without a deadline. */
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
-	/* A dry run starts no drain. If the request has already drained a process, wait until the
-	 * current capture ID is known: TiCDC may have restarted, and the new process must not be
-	 * drained. */
+	/* A dry run starts no drain. Neither does a DrainRequest that has already drained the pod,
+	 * until the current capture ID is known: TiCDC may have restarted since, and the
+	 * DrainRequest does not apply to the new process. */
 	if (request->dry_run || (was_drained && !is_identified))
 		return;
 	desired->requested = !has_outlived_its_process(target, request);
 }
 
-/* True if the pod is terminating and the kubelet reports that TiCDC's container is not running. The
- * container status can be stale, so it is compared with TiCDC's last response. A container that has
- * exited must have done so after that response. A container that has never run is believed only if
- * TiCDC has not responded since the pod began to terminate. */
+/* True if the pod is terminating, and its status credibly says that TiCDC's container is not
+ * running. The status may be stale, so it is not believed if TiCDC has responded since the
+ * container's exit. If the status has no exit time, the start of the pod's termination is used
+ * instead. */
 static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -208,9 +212,11 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 	       td_loop_wall_ms(target->context->loop) - (now_ms - responded_ms);
 }
 
-/* Sets is_down and has_ended in *desired. The kubelet does not update the status of a terminating
- * pod until all its containers have ended, so the preStop hooks are a second source. TiCDC's hook
- * dies with its container. If the sidecar's hook waits and TiCDC's hook does not, TiCDC is down. */
+/* Works out whether TiCDC is down in a terminating pod, and sets is_down and has_ended in *desired.
+ *
+ * The pod's status is not enough, because the kubelet stops updating it until all containers have
+ * ended. The preStop hooks give a second sign. A hook dies with its container, so TiCDC is down if
+ * the sidecar's hook keeps waiting while TiCDC's hook is absent. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {
@@ -221,8 +227,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* has_ended is set only if TiCDC exited after the pod's deletion. If it exited
-		 * earlier, other captures have already taken over its work. */
+		/* has_ended means that TiCDC exited during the pod's termination. If it exited
+		 * before the pod was deleted, other captures have already taken over its work. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
@@ -340,7 +346,8 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
-	/* The loss of the node is worth a report even before TiCDC has had time to respond. */
+	/* Normally a daemon that drains another pod writes no status until TiCDC has had time to
+	 * respond. If the pod's node is lost, let it report that at once. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
@@ -380,28 +387,30 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* Leave out the core if it has never run, as in a target that was created only to close the
-	 * report of an ended pod. */
+	/* Include details about the capture only if this daemon has drained the terminating pod. It
+	 * has none if it only writes the final status for a pod that has already stopped. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
 }
 
-/* True if the status of the active DrainRequest should be updated from the core. */
+/* True if the drain has a status that should be written to the DrainRequest being carried out. */
 static bool has_news_for_request(const struct td_target *target)
 {
 	if (target->finality != TD_IN_PROGRESS)
 		return true;
 	if (target->shown.core.state == TD_STATE_IDLE)
-		/* It is not known yet which process runs in the pod. */
+		/* The drain starts only when the capture's ID is known. Write nothing until
+		 * then. */
 		return false;
-	/* When an already drained pod terminates, the core only verifies again that it is empty.
-	 * The request keeps its status Drained meanwhile. */
+	/* If a DrainRequest has drained the pod and the pod then terminates, the capture is checked
+	 * once more. The DrainRequest keeps showing Drained during that check. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* True if the active request gets its final status now. In the remote drain of a terminating pod,
- * Drained is not yet final, because TiCDC may give the pod work again. */
+/* True if the DrainRequest being carried out gets its final status now. While another pod's daemon
+ * drains a terminating pod, reaching Drained is not enough: TiCDC may still give the pod new
+ * work. */
 static bool closes_request(const struct td_target *target)
 {
 	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
@@ -412,8 +421,8 @@ static bool closes_request(const struct td_target *target)
 	       (target->finality == TD_PROVISIONAL && has_core_ended);
 }
 
-/* Writes the active request. may_take_over is true if this daemon is the writer of the pod's
- * report. */
+/* Writes the status of the DrainRequest being carried out. If may_take_over is true, this daemon
+ * writes it even if another daemon has done so until now. */
 static enum td_write sync_request(struct td_target *target, bool may_take_over)
 {
 	const struct td_drainrequest *request = open_request(target);
@@ -450,8 +459,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
-	/* If the TiCDC process may have ended, the second request may be meant for the next
-	 * process, and is not a duplicate. */
+	/* If TiCDC may be restarting, the second DrainRequest may be meant for the new process. Do
+	 * not treat it as a duplicate. */
 	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
 	    target->pod.is_down)
 		return NULL;
@@ -476,9 +485,9 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 			  (struct td_status_update){.status = &status, .finality = TD_FINAL});
 }
 
-/* Records an Event with the result of a terminating pod's drain. In a remote drain, a daemon
- * records the Event only after it has written the report, so that competing daemons do not all
- * record it. */
+/* Records an Event with the result of a terminating pod's drain. Several daemons may compete to
+ * drain another pod. To avoid duplicate Events, such a daemon records the Event only after its
+ * write to the DrainRequest has succeeded. */
 static void record_end(struct td_target *target)
 {
 	const struct td_drain_status *status = &target->shown.status;
@@ -496,9 +505,9 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* True if the status in a terminating pod's report may also be written to the pod's request. In a
- * remote drain, the daemon first waits for its pending write of the report, which decides whether
- * it is the writer. */
+/* A terminating pod's status is written first to the DrainRequest that records the termination.
+ * True if it may now also be written to a user's DrainRequest for that pod. A daemon in another pod
+ * must wait for the first write, because it may lose that write to a competing daemon. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||
@@ -586,7 +595,7 @@ void td_target_stop(struct td_target *target)
 
 void td_target_close(struct td_target *target, const struct td_pod *pod)
 {
-	/* The pod's address may belong to another capture by now. */
+	/* Stop talking to TiCDC: the pod is gone, and another pod may have its IP by now. */
 	stop_driver(target);
 	target->pod = *pod;
 	target->termination.is_terminating = true;
@@ -595,7 +604,7 @@ void td_target_close(struct td_target *target, const struct td_pod *pod)
 	td_target_sync_status(target, TD_FINAL);
 }
 
-/* ---- the target ---- */
+/* ---- lifecycle and accessors ---- */
 
 void td_target_enable_managed(struct td_target *target)
 {

@@ -12,8 +12,8 @@
 
 struct td_target;
 
-/* Creates a target. memory is the snapshot for td_core_init(), or NULL. changed is called from the
- * loop when the target needs to be reconciled. */
+/* Creates the drain of one pod. memory is the saved state of an earlier drain to resume, or NULL.
+ * changed is called from the event loop when td_target_reconcile() should be called again. */
 struct td_target *td_target_new(const struct td_context *context,
 				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
@@ -21,21 +21,23 @@ struct td_target *td_target_new(const struct td_context *context,
 /* Cancels all requests in flight and frees the target. Accepts NULL, and returns NULL. */
 struct td_target *td_target_free(struct td_target *target);
 
-/* Updates the core's desired state from the pod's termination and its open DrainRequest. hook_waits
- * is true if TiCDC's preStop hook is waiting for the sidecar's response. */
+/* Starts, continues or stops the drain, depending on whether the pod is terminating or has an
+ * unfinished DrainRequest. hook_waits is true if TiCDC's preStop hook is waiting for the sidecar's
+ * response. */
 void td_target_reconcile(struct td_target *target, const struct td_termination *termination,
 			 bool hook_waits);
 
-/* Writes the outcome of the last reconcile into the pod's report and requests. finality says
- * whether the pod's drain is over. A final status is frozen: the core later sees TiCDC shut down,
- * and that must not change the result. */
+/* Writes the status from the last reconcile to the pod's DrainRequests. finality says whether the
+ * drain is over. After TD_FINAL the status is frozen, so that TiCDC's shutdown after the drain does
+ * not change the result. */
 void td_target_sync_status(struct td_target *target, enum td_finality finality);
 
 /* Returns whether any status write is pending or failing, as of the last td_target_sync_status() or
  * td_target_stop(). */
 enum td_flush td_target_flush(const struct td_target *target);
 
-/* Starts the scheduling that a TiCDC of the managed family needs also between drains. */
+/* Starts the scheduler for TiCDC builds in which the sidecars must move the work. See
+ * td_driver_enable_managed(). */
 void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
@@ -43,22 +45,22 @@ const struct td_core *td_target_core(const struct td_target *target);
 /* Returns the drain's status as of the last reconcile. */
 const struct td_drain_status *td_target_status(const struct td_target *target);
 
-/* ---- only for a remote drain ---- */
+/* ---- only for a daemon that drains another pod ---- */
 
-/* Allows the target to replace the current writer of this DrainRequest's status. The permission
- * holds only while the DrainRequest keeps this resourceVersion. */
+/* Allows this daemon to overwrite the status that another daemon has written to this DrainRequest.
+ * The permission ends if the DrainRequest changes first, because the other daemon is then alive. */
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object);
 
-/* True if this daemon must end its remote drain: another daemon now writes the DrainRequest's
- * status, or the DrainRequest is finished. */
+/* True if this daemon must stop draining the other pod, because a different daemon now writes the
+ * DrainRequest's status, or the DrainRequest is finished. */
 bool td_target_must_step_back(const struct td_target *target);
 
-/* True if the object names the pod's own sidecar as its writer. */
+/* True if the DrainRequest's current status was written by the drained pod's own sidecar. */
 bool td_target_is_written_by_sidecar(const struct td_target *target);
 
-/* Stops sending requests to TiCDC, and only completes the write of a final status that has begun.
- * Call this function again after each change while td_target_flush() returns TD_FLUSH_PENDING. The
- * target must not be reconciled any more. */
+/* Stops the drain: no more requests are sent to TiCDC, and td_target_reconcile() must not be called
+ * again. A final status that is being written is still completed. For that, call this function
+ * again after each `changed` callback while td_target_flush() returns TD_FLUSH_PENDING. */
 void td_target_stop(struct td_target *target);
 
 /* Stops the target of a pod whose containers have all ended, and writes the final status. pod is

@@ -45,7 +45,8 @@ static bool is_terminating(const struct observed *observed)
 	return !observed->pod && observed->now_ms - observed->ticdc_hook_ms >= TD_HOOK_ALONE_MS;
 }
 
-/* Returns the pod's grace period: as it is now, as it was last seen, or as it is configured. */
+/* Returns the pod's grace period. If the pod is not in the cache, returns the value that was last
+ * seen, or else the configured default. */
 static int64_t known_grace_ms(const struct td_termination *termination,
 			      const struct observed *observed)
 {
@@ -56,14 +57,15 @@ static int64_t known_grace_ms(const struct td_termination *termination,
 	return observed->config->grace_seconds * 1000;
 }
 
-/* At most a quarter of the grace period is reserved for TiCDC's own shutdown. */
+/* Returns when the drain must end: at the end of the grace period, minus a reserve for TiCDC's own
+ * shutdown. The reserve is at most a quarter of the grace period. */
 static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int64_t grace_ms)
 {
 	return since_ms + grace_ms - min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
 }
 
-/* Starts the termination if the pod is terminating, and otherwise resets it. A termination that was
- * only assumed until now keeps its start time. */
+/* Fills in *termination if the pod is terminating, and otherwise resets it. If the termination had
+ * already been inferred from TiCDC's preStop hook (is_assumed), its start time is kept. */
 static void detect(struct td_termination *termination, const struct observed *observed)
 {
 	int64_t grace_ms = known_grace_ms(termination, observed);
@@ -99,8 +101,9 @@ static void follow_grace_period(struct td_termination *termination, const struct
 	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
 }
 
-/* Extends the deadline for a preStop hook that arrives late. A kubelet that was down runs the hook
- * again with a new grace period, so there is time to prove the capture empty. */
+/* Extends the deadline if TiCDC's preStop hook arrives near or after it, so that there is time to
+ * verify that the capture is empty. That can happen if the kubelet was down. The kubelet then runs
+ * the hook with a new grace period, so the extra time is available. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
 	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);

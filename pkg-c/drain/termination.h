@@ -12,8 +12,9 @@
 #include "api/pod.h"
 #include "settings/config.h"
 
-/* How long the preStop hook of one container waits for the hook of the other container, which would
- * show that the whole pod stops. A node that is evicting pods can be slow to start both hooks. */
+/* When one container's preStop hook arrives, the sidecar waits this long for the other container's
+ * hook. If both arrive, the whole pod is stopping. The wait is long because a node that is evicting
+ * pods can be slow to start the hooks. */
 #define TD_HOOK_ALONE_MS 10000
 /* The time for writing the final status before the sidecar stops. */
 #define TD_LAST_REPORT_MS 3000
@@ -39,8 +40,8 @@ struct td_termination {
 	/* When TiCDC must get SIGTERM: the end of the grace period, less a reserve for its
 	 * shutdown. */
 	int64_t deadline_ms;
-	/* When the drain gives up. This equals deadline_ms, unless holds_gate is set: then it is
-	 * shortly before the end of the grace period. */
+	/* When the drain times out. Normally this is deadline_ms. With --on-timeout=Hold the drain
+	 * goes on until shortly before the end of the grace period. */
 	int64_t until_ms;
 };
 

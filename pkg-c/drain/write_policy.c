@@ -1,15 +1,15 @@
-/* Implements write_policy.h. A "helper" is a daemon in another pod that drains this pod remotely.
- * The pod's own sidecar has priority whenever TiCDC accepts its requests. A helper takes over a
- * DrainRequest only if it has found that the current writer is gone, or if the status asks for
- * help. */
+/* Decides which daemon writes a DrainRequest's status: the pod's own sidecar, or a daemon in
+ * another pod that drains the pod in its place (a "helper"). The pod's own sidecar has priority
+ * whenever TiCDC accepts its requests. A helper takes over only if the current writer is gone, or
+ * if that writer has stated in the status that TiCDC rejects it. */
 #include "drain/write_policy.h"
 
-/* How long a daemon may try to reach TiCDC for the first time. Until then its access counts as
- * unknown. */
+/* How long a daemon waits for TiCDC's first response, before it considers the lack of a response
+ * worth reporting. */
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
-	/* The object has no status, or its status is about an earlier stop of the pod. */
+	/* The DrainRequest has no status, or its status describes an earlier TiCDC process. */
 	WRITER_NONE,
 	WRITER_SIDECAR,
 	WRITER_WANTED,
@@ -40,16 +40,17 @@ static bool is_closed(const struct td_write_input *input)
 	if (!object || !object->is_finished || input->is_outdated)
 		return false;
 	if (!object->report_of[0])
-		/* A finished request is never reopened. */
+		/* A DrainRequest without spec.podUID asks for a single drain, and stays
+		 * finished. */
 		return true;
 	if (object->help == TD_HELP_GIVEN)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The report is finished, and this sidecar has written it. The sidecar may still write: to
-	 * correct what other daemons write, and to reopen the report if TiCDC restarts. But the
-	 * sidecar must not reopen the report of a pod that is gone, because request_gc.c would
-	 * close it again. */
+	/* The DrainRequest is finished, and this sidecar has written its status. The sidecar may
+	 * still write, to correct other daemons, or to resume the drain after a restart of TiCDC.
+	 * But once the pod object is gone it writes only a final status, because the garbage
+	 * collector would overwrite any other. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -60,8 +61,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* Decides for a DrainRequest whose status asks for help. A daemon overwrites that status only if
- * TiCDC accepts its requests, or if it has a result for the drain. */
+/* Decides whether to overwrite a status that says "TiCDC rejects me, another daemon should take
+ * over". This daemon does so only if TiCDC accepts its requests, or if the drain has ended. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
@@ -83,8 +84,8 @@ static enum td_write decide_for_sidecar(const struct td_write_input *input, enum
 		return write_as_writer(input);
 	if (input->access != TD_ACCESS_WORKS)
 		return TD_WRITE_NOTHING;
-	/* Another daemon has already drained the terminating pod. Keep its status Drained while the
-	 * sidecar verifies again that the pod is empty. */
+	/* A daemon in another pod has already drained this pod. Leave the status at Drained while
+	 * this sidecar verifies that the pod is still empty. */
 	if (reports_empty_pod(input) && input->finality != TD_FINAL)
 		return TD_WRITE_NOTHING;
 	return TD_WRITE_STATUS;
@@ -98,8 +99,8 @@ static enum td_write decide_for_helper(const struct td_write_input *input, enum 
 		return answer_call_for_help(input);
 	if (is_taken && !input->is_unchanged)
 		return TD_WRITE_STEP_BACK;
-	/* A daemon that has no response from TiCDC yet writes nothing, because the existing status
-	 * says more than it could. */
+	/* This daemon has no response from TiCDC yet, so it has nothing to add to the
+	 * DrainRequest's status. */
 	if (input->access == TD_ACCESS_UNKNOWN && (is_taken || input->finality == TD_IN_PROGRESS))
 		return TD_WRITE_NOTHING;
 	return write_as_writer(input);

@@ -86,8 +86,9 @@ enum td_error_code td_framer_feed(struct td_framer *framer, const char *bytes, s
 		opens = framer->depth > old_depth;
 		starts_object = opens && old_depth == outer_depth && (is_watch || framer->in_array);
 		if (framer->in_object) {
-			/* The API server writes no newline within an event, so this event is
-			 * truncated. It would otherwise swallow all later events. */
+			/* A newline ends a watch event. If it comes before the closing brace, the
+			 * event was truncated. Fail, or all later events would be read as part of
+			 * it. */
 			if (is_watch && bytes[i] == '\n')
 				return TD_ERR_PROTOCOL;
 			if (framer->depth <= outer_depth)

@@ -1,10 +1,10 @@
-/* Connects the reflector, the framer and the store to the API server. One list or watch is in
- * flight at a time. When it ends, advance() asks the reflector for the next action.
+/* An informer, as in client-go. The reflector decides when to list and when to watch, the framer
+ * splits the response into objects, and the store holds them. One list or watch is in flight at a
+ * time.
  *
- * A list is collected in a second store, which replaces the cache only when the list is complete.
- * So the cache never mixes two states. A watch event is applied immediately. The reflector gets a
- * resourceVersion only after the cache has its data, so data that could not be stored is fetched
- * again. */
+ * A list is collected in a second store, which replaces the cache only when the list is complete. A
+ * watch event is applied immediately. The resourceVersion advances only after an object is stored,
+ * so an object that could not be stored is fetched again. */
 #include "kube/informer.h"
 
 #include "base/json.h"
@@ -20,7 +20,8 @@
 #define WATCH_GRACE_MS 30000
 /* The size limit of an object's JSON. By default, etcd rejects objects above 1.5 MiB. */
 #define OBJECT_MAX (4u << 20)
-/* The size limit of a store. During a list the informer has two stores. */
+/* The memory limit of the cache. During a list the informer may need twice as much, because it
+ * keeps the old cache until the list is complete. */
 #define STORE_MAX (18u << 20)
 
 struct td_informer {
@@ -54,7 +55,8 @@ struct td_informer *td_informer_free(struct td_informer *informer)
 
 /* ---- list items and watch events ---- */
 
-/* True if two versions of an object look the same to the informer's user. Either may be NULL. */
+/* True if two versions of an object have the same uid and the same cached fields. Either may be
+ * NULL. */
 static bool objects_equal(const struct td_kube_object *a, const struct td_kube_object *b,
 			  size_t value_size)
 {
@@ -70,7 +72,8 @@ static enum td_error_code protocol_error(struct td_informer *informer, const cha
 
 enum change { CHANGE_LISTED, CHANGE_UPDATED, CHANGE_DELETED };
 
-/* Applies a list item to the pending list, or the object of a watch event to the cache. */
+/* Stores or removes one object. A watch event changes the cache directly. An item of a list goes to
+ * pending_list, which replaces the cache when the list is complete. */
 static enum td_error_code apply_change(struct td_informer *informer, enum change change,
 				       const json_t *json)
 {
@@ -160,8 +163,8 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	return false;
 }
 
-/* True if the list's "items" is empty or null. The framer has taken out every item that is a JSON
- * object, so anything left is invalid. */
+/* True if the list's "items" is empty or null. The valid items were removed while the response was
+ * streamed, so anything that is left is not a JSON object. */
 static bool has_no_items_left(const json_t *list)
 {
 	const json_t *items = json_object_get(list, "items");
@@ -169,7 +172,8 @@ static bool has_no_items_left(const json_t *list)
 	return json_is_null(items) || (json_is_array(items) && json_array_size(items) == 0);
 }
 
-/* Validates the list's envelope. If it is valid, the pending list becomes the cache. */
+/* Called when a list response has arrived completely. If the response is valid, the listed objects
+ * replace the cache. */
 static void finish_list(struct td_informer *informer)
 {
 	const struct td_informer_options *options = &informer->options;
@@ -193,9 +197,10 @@ static void finish_list(struct td_informer *informer)
 	json_decref(list);
 }
 
-/* ---- calls ---- */
+/* ---- starting and ending lists and watches ---- */
 
-/* Reports the end of a watch or a failed list to the reflector, and any failure to the user. */
+/* Called when a list or a watch has ended. Lets the reflector schedule the next, and calls the
+ * `failed` callback if there was a failure. */
 static void end_call(struct td_informer *informer)
 {
 	const struct td_informer_options *options = &informer->options;

@@ -64,7 +64,8 @@ static int64_t back_off(struct td_reflector *reflector, int64_t retry_after_ms, 
 		reflector->backoff_ms = TD_REFLECTOR_BACKOFF_MIN_MS;
 	reflector->backed_off_ms = now_ms;
 	base_ms = reflector->backoff_ms;
-	/* The base stops at half the maximum, which leaves room for the jitter. */
+	/* Double the backoff, but only up to half the maximum, because jitter may double it
+	 * again. */
 	reflector->backoff_ms = min_ms(2 * base_ms, TD_REFLECTOR_BACKOFF_MAX_MS / 2);
 	wait_ms = random_between(reflector, base_ms, 2 * base_ms);
 	return now_ms + (wait_ms > requested_ms ? wait_ms : requested_ms);

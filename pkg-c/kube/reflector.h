@@ -66,12 +66,13 @@ struct td_reflector_action {
 
 void td_reflector_init(struct td_reflector *reflector, uint64_t seed);
 
-/* Returns the next action. A list or a watch is returned once, and then counts as started. */
+/* Returns what the caller must do next: wait, list or watch. The reflector assumes that the caller
+ * starts the list or watch at once, and does not return it again. */
 struct td_reflector_action td_reflector_next(struct td_reflector *reflector, int64_t now_ms);
 
-/* These functions record that a complete list, or an event or bookmark, has been applied. If
- * version is unusable, they change nothing and return TD_ERR_PROTOCOL. The caller must then end the
- * call. */
+/* Call these functions after storing a complete list, or a watch event or bookmark. version is its
+ * resourceVersion. If that is empty or too long, they change nothing and return TD_ERR_PROTOCOL,
+ * and the caller must abort the list or watch. */
 enum td_error_code td_reflector_listed(struct td_reflector *reflector, const char *version,
 				       int64_t now_ms);
 enum td_error_code td_reflector_event(struct td_reflector *reflector, const char *version,
@@ -80,8 +81,9 @@ enum td_error_code td_reflector_event(struct td_reflector *reflector, const char
 /* Records that a list has failed, or that a watch has ended. err is TD_OK if the server has closed
  * the watch normally, and TD_ERR_HTTP for an error response or an ERROR event.
  *
- * Returns true if this counts as a failure. A watch that breaks or times out after a while does not
- * count, because load balancers close idle connections. In a real outage the next call fails. */
+ * Returns true if the caller should report a failure. A watch that breaks or times out after
+ * running for a while is no failure, because load balancers close idle connections. If the API
+ * server is really down, the next attempt fails. */
 bool td_reflector_ended(struct td_reflector *reflector, const struct td_error *err, int64_t now_ms);
 
 #endif

@@ -34,7 +34,8 @@ static void describe_other_body(struct td_error *err, int http_status)
 {
 	const char *hint = "";
 
-	/* A missing object gets a Status. A 404 without a Status means that the path is unknown. */
+	/* For a missing object the API server's 404 has a Status as its body. A 404 without a
+	 * Status means that the resource type itself is unknown. */
 	if (http_status == 404)
 		hint = ": no such resource; is its CustomResourceDefinition installed?";
 	(void)td_error_set(err, TD_ERR_HTTP, "%d without a Status%s", http_status, hint);

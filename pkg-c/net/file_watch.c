@@ -1,5 +1,5 @@
-/* Watches a directory with inotify. A watch fires only once, so its events are never read. The
- * owner creates a new watch before it reads the file again, and therefore misses no change. */
+/* Watches a directory with inotify. Each watch fires only once, so the inotify events need not be
+ * read. To miss no change, the caller creates a new watch before it reads the file again. */
 #include "net/file_watch.h"
 
 #include "base/memory.h"

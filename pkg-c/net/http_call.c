@@ -36,8 +36,8 @@ static int response_status(CURL *easy)
 	return (int)status;
 }
 
-/* True if the request may be sent on this connection (see require_local_ip). The server is in this
- * pod if both ends of the connection have the same IP. */
+/* Enforces require_local_ip, which restricts a request to servers in this pod. True if the call has
+ * no such restriction, or if the server's IP is the connection's source IP or require_local_ip. */
 static bool is_allowed_peer(const struct td_http_call *call, const char *remote_ip,
 			    const char *local_ip)
 {
@@ -238,8 +238,8 @@ static void set_headers(struct td_http_call *call, const struct td_http_request 
 {
 	bool has_content_type = false;
 
-	/* A header without a value suppresses libcurl's default for it. Otherwise libcurl would
-	 * wait for 100 Continue, and would declare a body to be a form. */
+	/* A header without a value removes libcurl's default header of that name. By default
+	 * libcurl would send "Expect: 100-continue", and a Content-Type for form data. */
 	call->headers = curl_slist_append(NULL, "Expect:");
 	for (const char *const *header = request->headers; header && *header; header++) {
 		if (strncasecmp(*header, "Content-Type:", 13) == 0)
@@ -256,7 +256,7 @@ static void note_setopt_result(struct td_http_call *call, CURLcode code)
 		call->lacks_option = true;
 }
 
-/* Sets a libcurl option of the variable `call`, and records a failure in it. */
+/* Sets a libcurl option on `call`, which must be in scope. A failure is recorded in the call. */
 #define SET(option, value) note_setopt_result(call, curl_easy_setopt(call->easy, (option), (value)))
 
 /* True if the request is sent with a body. A POST or PUT always has a body, which may be empty. */

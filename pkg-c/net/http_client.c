@@ -33,7 +33,8 @@ struct td_http_client {
 
 /* ---- the lifetime of a call ---- */
 
-/* Removes the call from the client's list and from libcurl, which ignores an unknown call. */
+/* Removes the call from the client's list and from libcurl. That is harmless if the call was never
+ * added to libcurl. */
 static void detach_call(struct td_http_call *call)
 {
 	struct td_http_client *client = call->client;
@@ -44,8 +45,9 @@ static void detach_call(struct td_http_call *call)
 	LIST_REMOVE(call, link);
 }
 
-/* Adds queued calls to libcurl, and frees cancelled calls. Does nothing while libcurl is on the
- * stack. A call that cannot be sent fails through its timer, so no callback runs from here. */
+/* Adds queued calls to libcurl, and frees cancelled calls. Does nothing inside a libcurl callback,
+ * because libcurl is not reentrant. It never runs a done callback: a call that cannot be sent is
+ * failed later, by its timer. */
 static void apply_pending_changes(struct td_http_client *client)
 {
 	struct td_http_call *next;

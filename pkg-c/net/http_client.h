@@ -30,7 +30,8 @@ struct td_http_tls {
 	const char *key_file;
 };
 
-/* td_http_start() copies all that a request points to, except require_local_ip. */
+/* td_http_start() copies the request and its strings, so they need not outlive that call. The
+ * exception is require_local_ip. */
 struct td_http_request {
 	/* Any method but HEAD, such as "GET" or "PUT". */
 	const char *method;
@@ -41,10 +42,10 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* If not NULL, the server must run in this pod: its address must be a local address, or
-	 * this IP. With "", only a local address is allowed. For any other address nothing is sent,
-	 * and the request fails with TD_ERR_CONNECT. The string must stay valid until the request
-	 * has ended. */
+	/* If not NULL, the request is sent only to a server in this pod. The server's IP must equal
+	 * either the connection's source IP or this string, which may be "". Otherwise nothing is
+	 * sent, and the request fails with TD_ERR_CONNECT. The string must stay valid until the
+	 * request has ended. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */

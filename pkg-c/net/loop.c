@@ -32,8 +32,9 @@ struct td_loop {
 	struct event_base *base;
 	struct signal_watch *signals;
 	bool must_stop;
-	/* The value of libevent's cached time when now_ms and wall_ms were read. A different value
-	 * shows that a new iteration has begun, also within one call of event_base_loop(). */
+	/* libevent's cached time at the moment when now_ms and wall_ms were read. libevent updates
+	 * its time in each loop iteration, so a different value means that the clocks must be read
+	 * again. */
 	struct timeval cached_time;
 	int64_t now_ms;
 	int64_t wall_ms;
@@ -130,8 +131,8 @@ static int64_t clock_ms(clockid_t id)
 	return (int64_t)ts.tv_sec * 1000 + (int64_t)ts.tv_nsec / 1000000;
 }
 
-/* Reads the clocks, unless they were read in this iteration. Outside of an iteration libevent
- * caches no time, so the clocks are then read again. */
+/* Updates now_ms and wall_ms, at most once in each loop iteration. When the loop is not running, it
+ * updates them on every call. */
 static void update_time(struct td_loop *loop)
 {
 	struct timeval libevent_time;

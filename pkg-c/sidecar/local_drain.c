@@ -1,5 +1,6 @@
-/* Every change leads to the same reconcile, so nothing depends on the order of events. This is the
- * only file that releases hooks, and it does so as prestop_policy.c decides. */
+/* Drains the sidecar's own pod. Every change to a pod, a DrainRequest or a preStop hook triggers
+ * the same reconcile, so the order of events does not matter. Only this file lets a waiting preStop
+ * hook return, and prestop_policy.c decides when. */
 #include "sidecar/local_drain.h"
 
 #include "base/log.h"
@@ -10,14 +11,15 @@
 #include <stdlib.h>
 
 #define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
-/* A hook can arrive before the watch shows the pod's deletion. If no deletion shows within this
- * time, only the container is probably restarting. */
+/* A preStop hook can arrive before the watch shows the pod's deletionTimestamp. If none shows
+ * within this time, probably just TiCDC's container is restarting, and the pod stays. */
 #define PROBABLY_ALONE_MS 1000
 
-/* The work that TiCDC holds while its container is about to restart without a drain. */
+/* When only TiCDC's container restarts, it is not drained. This struct counts the work that the
+ * restart interrupts, for the Event RestartedUndrained. */
 struct restart {
-	/* The arrival time of the preStop hook that caused the read of TiCDC's work. It ensures one
-	 * read for each hook. */
+	/* The arrival time of the preStop hook for which the work was counted. It prevents a second
+	 * count for the same hook. */
 	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;
@@ -49,9 +51,9 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		restart->counts = load->counts;
 }
 
-/* Reads how much work TiCDC holds if only its container is about to restart. The Event
- * RestartedUndrained reports that amount. Returns the time at which to call again, or INT64_MAX if
- * no call is needed. */
+/* If TiCDC's container is about to restart without a drain, asks TiCDC how much work it has. The
+ * Event RestartedUndrained reports that amount. Returns when to call this function again, or
+ * INT64_MAX if there is no need. */
 static int64_t read_before_restart(struct td_local_drain *drain,
 				   const struct td_prestop_input *input)
 {
@@ -104,8 +106,9 @@ static void release_ticdc_hook(struct td_local_drain *drain)
 	td_gate_release(drain->options.gate, TD_HOOK_TICDC, status->message);
 }
 
-/* Releases TiCDC's preStop hook if it is due, writes the status, and then releases the sidecar's
- * hook if it is due. Returns the time at which to call again, or INT64_MAX. */
+/* Lets each waiting preStop hook return if prestop_policy.c allows it, and writes the drain's
+ * status. The sidecar's own hook comes last, because the sidecar must live to write the status.
+ * Returns when to call this function again, or INT64_MAX. */
 static int64_t release_hooks_and_report(struct td_local_drain *drain,
 					const struct td_prestop_input *input)
 {

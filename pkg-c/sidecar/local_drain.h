@@ -9,17 +9,16 @@
 
 struct td_local_drain;
 
-/* All members are borrowed. The non-const state lies in shared memory, which outlives a restart of
- * the daemon. */
+/* All pointers are borrowed. *termination, *process and *network must lie in shared memory, so that
+ * they survive a restart of the daemon process. */
 struct td_local_drain_options {
 	const struct td_context *context;
 	struct td_gate *gate;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
-	/* *network is set once the pod has been seen. */
+	/* Receives whether the pod uses the host network, once the pod is in the cache. */
 	enum td_network *network;
-	/* The family (kind of version) of the local TiCDC, as the readiness check has detected
-	 * it. */
+	/* Which kind of TiCDC build runs in this pod, as detected by the readiness checks. */
 	const enum td_family *family;
 };
 

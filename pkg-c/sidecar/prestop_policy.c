@@ -1,15 +1,17 @@
-/* Implements prestop_policy.h. No DrainRequest status and no other daemon can release a hook. */
+/* Decides when the waiting preStop hooks may return. The decision rests only on what this sidecar
+ * has observed itself. A DrainRequest's status or another pod's daemon cannot release a hook. */
 #include "sidecar/prestop_policy.h"
 
 #include <string.h>
 
-/* How long the sidecar's own preStop hook waits at least if TiCDC's hook never came. The kubelet
- * may restart TiCDC's container, whose hook then needs the sidecar. */
+/* If TiCDC's preStop hook never arrived, the sidecar delays its own stop by at least this long. The
+ * kubelet may be restarting TiCDC's container, whose hook would then need the sidecar. */
 #define RESTART_MS 5000
 /* The kubelet waits at least this long between SIGTERM and SIGKILL, even if the preStop hook has
  * used up the grace period. */
 #define KUBELET_MIN_GRACE_MS 2000
-/* Two hooks that the kubelet starts together arrive within this time, unless the node is slow. */
+/* The shortest time that TiCDC's preStop hook waits for the sidecar's hook. When a whole pod stops,
+ * both hooks arrive within this time, unless the node is slow. */
 #define HOOK_ALONE_MIN_MS 2000
 
 static const struct td_prestop_decision hold = {.wake_ms = INT64_MAX};
@@ -32,9 +34,10 @@ static struct td_prestop_decision release_after(const struct td_prestop_input *i
 				  : hold;
 }
 
-/* Returns how long TiCDC's preStop hook waits for the sidecar's hook, which would show that the
- * whole pod stops. The kubelet also runs TiCDC's hook after a failed probe. So the wait is
- * shortened to fit into the probe's grace period, and does not delay the kill of a hung TiCDC. */
+/* Returns how long TiCDC's preStop hook is kept waiting for the sidecar's hook. If that second hook
+ * does not come, only TiCDC's container is restarting, for example after a failed liveness probe.
+ * The wait is shortened to fit into the probe's grace period, so that it does not delay the restart
+ * of a hung TiCDC. */
 static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 {
 	int64_t free_ms = probe_grace_ms - KUBELET_MIN_GRACE_MS;
@@ -68,8 +71,8 @@ static void finish(struct td_prestop *prestop, const struct td_prestop_input *in
 	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
-/* True if there is something to drain again: TiCDC's hook has come again, or another process
- * runs. */
+/* True if a finished drain must start again, because TiCDC's preStop hook is waiting again, or a
+ * new TiCDC process runs in the pod. */
 static bool begins_again(const struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const char *running = input->core->status.id;
@@ -78,9 +81,9 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* Marks an ended drain as finished although TiCDC's preStop hook has not come. That hook is no
- * longer expected once TiCDC is down, or the sidecar's hook has waited alone for TD_HOOK_ALONE_MS.
- * Returns when to decide again. */
+/* Handles a drain that has ended while TiCDC's preStop hook has not arrived. Marks the drain as
+ * finished without that hook if TiCDC is down, or if the sidecar's own hook has waited for
+ * TD_HOOK_ALONE_MS. Returns when to call this function again, or INT64_MAX. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;

@@ -12,7 +12,7 @@
 #include "drain/termination.h"
 #include "sidecar/prestop_server.h"
 
-/* The state that the decisions keep between calls. It starts zeroed. */
+/* What the functions below remember between calls about the end of the drain. It starts zeroed. */
 struct td_prestop {
 	/* The drain is over: TiCDC's hook was released, or is no longer expected. */
 	bool is_finished;
@@ -44,14 +44,16 @@ struct td_prestop_decision {
 struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop,
 						   const struct td_prestop_input *input);
 
-/* Decides about the sidecar's own hook. Call it after td_prestop_decide_ticdc(). is_reported is
- * true once the final status is written, or its write keeps failing. */
+/* Decides whether the preStop hook of the sidecar's own container may return. Call it after
+ * td_prestop_decide_ticdc(). is_reported is true once the drain's final status is written, or the
+ * write keeps failing. */
 struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop,
 						     const struct td_prestop_input *input,
 						     bool is_reported);
 
-/* True if the status is final: the drain is over, or TiCDC's hook is held until the kubelet kills
- * it. */
+/* True if the drain's status will not change any more. Either the drain is over, or it has timed
+ * out and --on-timeout=Hold keeps TiCDC's preStop hook waiting until the kubelet kills the
+ * container. */
 bool td_prestop_is_final(const struct td_prestop *prestop, const struct td_prestop_input *input);
 
 #endif

@@ -1,5 +1,5 @@
-/* Keeps the list of waiting hooks, and streams the progress to them. It never releases a hook by
- * itself. */
+/* Keeps the connections of the waiting preStop hooks open, and streams the drain's progress to
+ * them. A hook returns only when the caller calls td_gate_release(). */
 #include "sidecar/prestop_server.h"
 
 #include "base/memory.h"
@@ -87,7 +87,7 @@ static void add_waiter(struct td_http_exchange *exchange, struct td_gate *gate, 
 	gate->changed(gate->userdata);
 }
 
-/* True if the hook names this pod, or names no pod. */
+/* True if the preStop hook's HTTP header "Pod" names this pod, or names no pod. */
 static bool names_this_pod(const struct td_http_exchange *exchange, const struct td_gate *gate)
 {
 	const char *pod = td_http_header(exchange, "Pod");

@@ -37,13 +37,14 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
 /* Aborts the waiting hooks and frees the gate. Accepts NULL, and returns NULL. */
 struct td_gate *td_gate_free(struct td_gate *gate);
 
-/* Returns since when this hook has waited without a break, or INT64_MAX if it does not wait. */
+/* Returns when this preStop hook began to wait at the server, or INT64_MAX if it is not waiting. */
 int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook);
 
 /* Sets the line of progress that the waiting hooks receive. */
 void td_gate_set_progress(struct td_gate *gate, const char *text);
 
-/* Releases all waiting connections of this hook, with text as the last line. */
+/* Lets this preStop hook return: ends the response on all its connections, with text as the last
+ * line. */
 void td_gate_release(struct td_gate *gate, enum td_hook hook, const char *text);
 
 #endif
