@@ -32,6 +32,7 @@ class Types:
     @staticmethod
     def file_of(importer, where):
         where = os.path.join(os.path.dirname(importer), where) if where.startswith(".") else where
+        where = where.removeprefix("kubernetes-models/")  # that package is the root of the zip
         return re.sub(r"\.js$", "", os.path.normpath(where)) + ".d.ts"
 
     def wrongs(self, item):

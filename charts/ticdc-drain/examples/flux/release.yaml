@@ -1,0 +1,47 @@
+# The release, once for each TiCDC cluster. Fill in REGISTRY, and NS, the namespace of the TiCDC pods.
+# See docs/gitops.md.
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: OCIRepository
+metadata:
+  name: ticdc-drain
+  namespace: ${NS}
+spec:
+  url: oci://${REGISTRY}/charts/ticdc-drain
+  ref:
+    tag: 0.4.0
+  layerSelector:
+    mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
+    operation: copy
+  interval: 10m
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: ticdc-drain
+  namespace: ${NS}
+spec:
+  releaseName: ticdc-drain
+  chartRef:
+    kind: OCIRepository
+    name: ticdc-drain
+  dependsOn:
+    - name: ticdc-drain-system
+      namespace: flux-system
+  interval: 10m
+  driftDetection:
+    mode: enabled # creates a deleted SidecarTemplate or token again
+  # Do not add `remediation`. A rollout can outlast Flux's timeout, and a rollback would replace the
+  # TiCDC pods again. RetryOnFailure lets the rollout go on.
+  install:
+    crds: Skip # the system chart has them
+    strategy:
+      name: RetryOnFailure
+  upgrade:
+    crds: Skip
+    strategy:
+      name: RetryOnFailure
+  values:
+    sidecarTemplate:
+      rollout: AllPods # Look changes no pod. Set Remove, and wait, before you delete this file.
+    serviceAccount:
+      deleteWithRelease: true

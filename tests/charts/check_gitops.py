@@ -1,0 +1,214 @@
+"""The files of examples/flux and examples/argocd: against those projects' types, and against what the charts render
+from their values. Neither Flux nor Argo CD runs here."""
+import copy
+import json
+import os
+import re
+import string
+import subprocess
+import unittest
+
+import check_types
+import schema
+from rendering import CHART, NAMESPACE, ROOT, must, parse, read
+
+REGISTRY = "registry.test/team"
+TOOLS = ("flux", "argocd")
+VERSION = re.search(r"^version: (\S+)", read(CHART, "Chart.yaml"), re.MULTILINE)[1]
+
+
+def example(tool, name):
+    """The objects of a file by kind, filled in as docs/gitops.md says."""
+    text = string.Template(read(CHART, "examples", tool, f"{name}.yaml")).substitute(REGISTRY=REGISTRY, NS=NAMESPACE)
+    return {item["kind"]: item for item in parse(text)}
+
+
+def flux_release(objects):
+    source, release = objects["OCIRepository"], objects["HelmRelease"]
+    spec = release["spec"]
+    assert spec["chartRef"] == {"kind": "OCIRepository", "name": source["metadata"]["name"]}
+    assert source["metadata"]["namespace"] == release["metadata"]["namespace"]
+    return {"url": source["spec"]["url"], "version": source["spec"]["ref"]["tag"], "name": spec["releaseName"],
+            "namespace": spec.get("targetNamespace", release["metadata"]["namespace"]), "values": spec["values"],
+            "skips_crds": spec["install"].get("crds") == spec["upgrade"].get("crds") == "Skip"}
+
+
+def argocd_release(objects):
+    spec = objects["Application"]["spec"]
+    source, helm = spec["source"], spec["source"]["helm"]
+    return {"url": f"oci://{source['repoURL']}/{source['chart']}", "version": source["targetRevision"],
+            "name": helm["releaseName"], "namespace": spec["destination"]["namespace"], "values": helm["valuesObject"],
+            "skips_crds": helm.get("skipCrds", False)}
+
+
+def release_of(tool, name):
+    """What a file tells its tool to give to Helm."""
+    return {"flux": flux_release, "argocd": argocd_release}[tool](example(tool, name))
+
+
+def rendered(release, kubernetes="1.34.0"):
+    """The release's objects, from this tree's chart. Not cached: each rendering may differ."""
+    chart = os.path.join(ROOT, "charts", release["url"].removeprefix(f"oci://{REGISTRY}/charts/"))
+    options = [f"--set-json={key}={json.dumps(value)}" for key, value in release["values"].items()]
+    if not release["skips_crds"]:
+        options.append("--include-crds")
+    return parse(must("helm", "template", release["name"], chart, "--namespace", release["namespace"],
+                      "--kube-version", kubernetes, *options))
+
+
+class GitOpsTypes(unittest.TestCase):
+    def setUp(self):
+        self.types = schema.Types(check_types.TYPES)
+        self.addCleanup(self.types.zip.close)
+
+    def test_each_object_fits(self):
+        kinds = set()
+        for tool in TOOLS:
+            for name in "system", "release":
+                for kind, item in example(tool, name).items():
+                    self.assertEqual(self.types.wrongs(item), [], f"{tool}/{name}")
+                    kinds.add(kind)
+        self.assertEqual(kinds, {"OCIRepository", "HelmRelease", "Application"})
+
+    def test_mistakes_are_found(self):
+        for tool, kind, right, wrong, finding in (
+                ("flux", "HelmRelease", '"strategy"', '"strategies"', "no such field"),
+                ("flux", "HelmRelease", "RetryOnFailure", "Retry", "is none of"),
+                ("flux", "OCIRepository", '"url"', '"uri"', "url is missing"),
+                ("argocd", "Application", '"skipCrds"', '"skipCRDs"', "no such field"),
+                ("argocd", "Application", '"limit": -1', '"limit": "-1"', "is not of")):
+            item = json.loads(json.dumps(example(tool, "release")[kind]).replace(right, wrong))
+            self.assertIn(finding, str(self.types.wrongs(item)), wrong)
+
+
+class GitOpsReleases(unittest.TestCase):
+    def test_they_are_the_releases_of_the_readme(self):
+        for tool in TOOLS:
+            for name, chart, namespace in (("system", "ticdc-drain-system", "ticdc-drain"),
+                                           ("release", "ticdc-drain", NAMESPACE)):
+                release = release_of(tool, name)
+                self.assertEqual([release[key] for key in ("url", "version", "name", "namespace")],
+                                 [f"oci://{REGISTRY}/charts/{chart}", VERSION, chart, namespace], f"{tool}/{name}.yaml")
+
+    def test_the_system_chart_brings_the_crds_and_a_way_to_add_sidecars(self):
+        webhook, policy = "MutatingWebhookConfiguration", "MutatingAdmissionPolicy"
+        for tool, kubernetes, way in (("flux", "1.30.0", webhook), ("flux", "1.37.0", policy),
+                                      ("argocd", "1.30.0", webhook), ("argocd", "1.37.0", webhook)):
+            kinds = [item["kind"] for item in rendered(release_of(tool, "system"), kubernetes)]
+            self.assertEqual((kinds.count("CustomResourceDefinition"), {webhook, policy} & set(kinds)), (2, {way}))
+
+    def test_the_release_rolls_out_and_leaves_nothing_behind(self):
+        for tool in TOOLS:
+            objects = rendered(release_of(tool, "release"))
+            kinds = {item["kind"]: item for item in objects}
+            self.assertEqual(kinds["SidecarTemplate"]["spec"]["rollout"], "AllPods")
+            self.assertLessEqual({"ServiceAccount", "Role", "RoleBinding", "Secret"}, set(kinds))
+            self.assertNotIn("CustomResourceDefinition", kinds)
+            for item in objects:
+                self.assertNotIn("helm.sh/resource-policy", item["metadata"].get("annotations", {}), item["kind"])
+
+    def test_flux_never_rolls_back(self):
+        for name in "system", "release":
+            spec = example("flux", name)["HelmRelease"]["spec"]
+            for action in "install", "upgrade":
+                self.assertEqual(spec[action]["strategy"], {"name": "RetryOnFailure"})
+                self.assertNotIn("remediation", spec[action])
+
+    def test_the_release_waits_for_the_system_chart(self):
+        self.assertEqual(example("flux", "release")["HelmRelease"]["spec"]["dependsOn"],
+                         [example("flux", "system")["HelmRelease"]["metadata"]])
+        self.assertEqual(example("argocd", "release")["Application"]["spec"]["syncPolicy"]["retry"]["limit"], -1)
+
+
+def remove(value, path):
+    """Removes a path of keys, in which [] stands for each item of a list. Returns the number of removed fields."""
+    key, *rest = path
+    if key == "[]":
+        return sum(remove(item, rest) for item in value)
+    if key not in value:
+        return 0
+    if rest:
+        return remove(value[key], rest)
+    del value[key]
+    return 1
+
+
+def ignored_paths(rule):
+    """The paths of an entry of ignoreDifferences. Of jq, only keys and [] are understood."""
+    paths = [pointer.split("/")[1:] for pointer in rule.get("jsonPointers", [])]
+    for expression in rule.get("jqPathExpressions", []):
+        assert re.fullmatch(r"(\.\w+|\[\])+", expression), expression
+        paths.append(re.findall(r"\w+|\[\]", expression))
+    return paths
+
+
+def applies(rule, item):
+    group, name = item["apiVersion"].rpartition("/")[0], item["metadata"]["name"]
+    return (rule.get("group", ""), rule["kind"], rule.get("name", name)) == (group, item["kind"], name)
+
+
+class ArgoCdDifferences(unittest.TestCase):
+    def test_only_the_certificate_differs_between_renderings_and_it_is_ignored(self):
+        spec = example("argocd", "system")["Application"]["spec"]
+        self.assertIn("RespectIgnoreDifferences=true", spec["syncPolicy"]["syncOptions"])
+        first, second = (rendered(release_of("argocd", "system")) for _ in range(2))
+        differing = [one["kind"] for one, other in zip(first, second) if one != other]
+        self.assertEqual(sorted(differing), ["MutatingWebhookConfiguration", "MutatingWebhookConfiguration", "Secret"])
+        for rule in spec["ignoreDifferences"]:
+            for path in ignored_paths(rule):
+                removed = [remove(item, path) for item in first + second if applies(rule, item)]
+                self.assertTrue(removed and all(removed), f"{rule} matches nothing")
+        self.assertEqual(first, second)
+
+    def test_the_release_renders_the_same_each_time(self):
+        self.assertEqual(*(rendered(release_of("argocd", "release")) for _ in range(2)))
+
+
+def as_lua(value):
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"[{as_lua(key)}] = {as_lua(item)}" for key, item in value.items()) + "}"
+    if isinstance(value, list):
+        return "{" + ", ".join(as_lua(item) for item in value) + "}"
+    return json.dumps(value)
+
+
+def controller_status(reason, health):
+    """A status as pkg-c/controller/status.c writes it. A failed check alone decides nothing."""
+    conditions = {"Ready": health == "READY", "Stalled": health == "STALLED", "PodsFound": True, "PeersFound": False}
+    return {"observedGeneration": 2, "reason": reason, "message": "why",
+            "conditions": [{"type": kind, "status": str(holds)} for kind, holds in conditions.items()]}
+
+
+class ArgoCdHealth(unittest.TestCase):
+    def health(self, **parts):
+        """What the check says of a SidecarTemplate of generation 2. As in Argo CD: Lua 5.1, with few libraries."""
+        crd = parse(read(CHART, "cluster", "crd.yaml"))[0]["spec"]
+        data = parse(read(CHART, "examples", "argocd", "health.yaml"))[0]["data"]
+        script = data[f"resource.customizations.health.{crd['group']}_{crd['names']['kind']}"]
+        program = f"""
+            local check = assert(loadstring({as_lua(script)}))
+            debug.setmetatable("", nil)
+            string, math, io, debug, coroutine = nil
+            obj = {as_lua({"metadata": {"generation": 2}, **parts})}
+            local health = check()
+            print(health.status .. "|" .. health.message)"""
+        done = subprocess.run(["lua5.1", "-"], input=program, capture_output=True, text=True, check=False)
+        self.assertEqual(done.stderr, "")
+        return tuple(done.stdout.strip().split("|"))
+
+    def test_each_state_of_the_controller(self):
+        expected = {"READY": "Healthy", "STALLED": "Degraded", "PROGRESSING": "Progressing"}
+        states = set(re.findall(r'\{"(\w+)", TD_HEALTH_(\w+)\}', read("pkg-c", "controller", "plan_text.c")))
+        self.assertEqual({health for _, health in states}, set(expected))
+        for reason, health in states:
+            self.assertEqual(self.health(status=controller_status(reason, health)),
+                             (expected[health], f"{reason}: why"))
+
+    def test_only_a_current_and_ready_status_is_healthy(self):
+        complete = controller_status("Complete", "READY")
+        unknown = copy.deepcopy(complete)
+        unknown["conditions"][0]["status"] = "Unknown"
+        self.assertEqual(self.health()[0], "Progressing")
+        for status in ({}, {"observedGeneration": 2}, unknown, {**complete, "observedGeneration": 1},
+                       {**controller_status("Refused", "STALLED"), "observedGeneration": 1}):
+            self.assertEqual(self.health(status=status)[0], "Progressing", status)
