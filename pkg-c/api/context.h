@@ -1,5 +1,6 @@
-/* The clients, caches and configuration that the parts of a daemon share, and the recording of
- * Events. Everything in a context is borrowed, and outlives the parts that use it. */
+/* The clients, caches and configuration that the modules of a running ticdc-drain share, and
+ * functions that record Kubernetes Events. All pointers in a context are borrowed, and outlive the
+ * modules that use it. */
 #ifndef TD_API_CONTEXT_H
 #define TD_API_CONTEXT_H
 
@@ -15,8 +16,8 @@ struct td_context {
 	/* The caches. Their values are struct td_pod and struct td_drainrequest. */
 	const struct td_informer *pods, *drains;
 	const char *namespace_;
-	/* The pod that the context is about, and its TiCDC process. In a remote drain that is not
-	 * the daemon's own pod. */
+	/* The pod to drain, and its TiCDC process. That is this program's own pod, unless is_remote
+	 * is true. */
 	const char *pod_name, *pod_uid;
 	struct td_ticdc_endpoint process;
 	bool is_remote;
@@ -27,7 +28,7 @@ struct td_context {
 void td_event_record(const struct td_context *context, const char *type, const char *reason,
 		     const char *message);
 
-/* The object in the daemon's namespace that an Event is about. */
+/* The object that an Event is about. It is in this program's own namespace. */
 struct td_object_reference {
 	const char *api_version, *kind, *name, *uid;
 };
@@ -41,8 +42,8 @@ extern const struct td_kube_resource td_events;
 json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject,
 		     const char *type, const char *reason, const char *message);
 
-/* Records a Warning that several daemons may try to record. The Event's name is derived from the
- * object's uid and the reason, so the API server stores the first Event and rejects the
+/* Records a Warning Event only once, even if several pods try to. The Event's name is derived from
+ * the object's uid and the reason, so the API server stores the first Event and rejects the
  * duplicates. */
 void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
 			const char *reason, const char *message);

@@ -134,9 +134,10 @@ static bool holds_work(const struct td_core *core)
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms && td_work_counts_nonzero(&core->counts);
 }
 
-/* True if TiCDC keeps rejecting this daemon's requests. A failing status request counts only while
- * the capture ID is unknown: with the ID, the drain can go through other captures. While TiCDC has
- * no coordinator, every daemon gets errors, so the limit is extended by the time of an election. */
+/* True if this sidecar's requests to TiCDC keep failing, so that another pod should try the drain.
+ * Failing status requests matter only while the capture ID is unknown, because with the ID the
+ * drain can be requested through other captures. While TiCDC has no coordinator, requests fail from
+ * every pod, so this allows extra time for an election. */
 static bool is_refused(const struct td_core *core)
 {
 	bool has_coordinator = core->peers.coordinator[0] &&
@@ -312,7 +313,8 @@ static void describe_moving(const struct td_core *core, const char *pod,
 static void describe_drained(const struct td_core *core, const char *pod,
 			     struct td_drain_status *ret)
 {
-	/* If the DrainRequest was deleted during the drain, the capture is not proven empty. */
+	/* If the DrainRequest was deleted during the drain, the sidecar has stopped checking, so
+	 * the message must not claim that the pod is empty. */
 	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
 	char initial[64];
 

@@ -25,8 +25,8 @@ const char *td_phase_name(enum td_phase phase);
 /* True if the drain has no result yet. */
 bool td_phase_is_progressing(enum td_phase phase);
 
-/* An obstacle to a drain that the user could remove. drain/outcome.c adds the advice to the
- * message, because the advice depends on facts that the core does not have. */
+/* What kept a drain from finishing, if the user can do something about it. drain/outcome.c appends
+ * the matching advice to the status message. */
 enum td_obstacle {
 	TD_OBSTACLE_NONE,
 	/* The drain needed more time. */
@@ -39,10 +39,11 @@ struct td_drain_status {
 	enum td_phase phase;
 	/* The reason for the phase, as one word in CamelCase. */
 	const char *reason;
-	/* True if work was left behind that other captures could have taken. */
+	/* True if the result deserves a warning, for example because work was left behind that
+	 * other captures could have taken. */
 	bool is_fault;
-	/* True if TiCDC rejects this daemon or does not respond to it. Another daemon may do
-	 * better. */
+	/* True if this sidecar's requests to TiCDC keep failing, so ticdc-drain in another pod
+	 * should take over the drain. */
 	bool wants_help;
 	enum td_obstacle obstacle;
 	/* What is happening, and what the user can do about it. */
@@ -60,7 +61,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod,
 				     struct td_drain_status *ret);
 
-/* Computes the final status of a request whose process has been replaced by another process. */
+/* Computes the final status of a DrainRequest whose TiCDC process has restarted. */
 void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 					   struct td_drain_status *ret);
 

@@ -156,8 +156,9 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* When a report is reopened, its "finished" annotation is removed only by a second write.
-	 * So if a report has a status, ignore the annotation and use only completionTime. */
+	/* A DrainRequest that shows a terminating pod's drain can go from finished back to running.
+	 * Its status changes first, and its "ended" annotation is removed by a later write. So if
+	 * it has a status, trust only status.completionTime. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -202,7 +203,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
-	/* An open report stays current if TiCDC has restarted during this termination. */
+	/* The drain is unfinished. If TiCDC has restarted after the pod was deleted, the same drain
+	 * goes on, and the DrainRequest is not outdated. */
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 
@@ -226,7 +228,7 @@ bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 	       a->finished_wall_ms == b->finished_wall_ms;
 }
 
-/* ---- choosing ---- */
+/* ---- finding a pod's DrainRequests ---- */
 
 static bool is_open_request_for(const struct td_drainrequest *drain, const char *pod,
 				const char *pod_uid, const char *capture)
@@ -246,7 +248,8 @@ static bool comes_before(const struct td_drainrequest *a, const struct td_drainr
 		return b->dry_run;
 	if (a->created_wall_ms != b->created_wall_ms)
 		return a->created_wall_ms < b->created_wall_ms;
-	/* Among requests of the same second, a request that is already being served comes first. */
+	/* Both were created in the same second. Prefer the request whose drain has already
+	 * begun. */
 	return a->taken_by[0] && !b->taken_by[0];
 }
 
@@ -370,7 +373,8 @@ void td_drainrequest_require_version(json_t *patch, const char *version)
 				  td_json_string(version));
 }
 
-/* Formats a progress field as "moved/total". In a dry run it is the amount that the pod holds. */
+/* Formats status.tables or status.changefeeds as "moved/total". For a dry run, the result is only
+ * the number that the pod holds. */
 static json_t *format_progress(const struct td_core *core, uint32_t now, uint32_t initial)
 {
 	if (core->state == TD_STATE_DRY_RUN)
@@ -388,7 +392,8 @@ static json_t *format_date(const struct td_drainrequest_status_input *input, int
 	return json_string(text);
 }
 
-/* Builds a condition. Its lastTransitionTime is the start of the drain until the drain ends. */
+/* Builds a status condition. Its lastTransitionTime is the start of the drain while the drain is in
+ * progress, and the current time after that. */
 static json_t *new_condition(const struct td_drainrequest_status_input *input, const char *type,
 			     bool is_true, const char *message)
 {
@@ -402,7 +407,8 @@ static json_t *new_condition(const struct td_drainrequest_status_input *input, c
 		format_date(input, has_begun ? input->core->desired.since_ms : input->now_ms));
 }
 
-/* Builds the condition Helped, which names the writer. Returns NULL for the pod's own sidecar. */
+/* Builds the status condition Helped. It is False if ticdc-drain in another pod should take over
+ * the drain, and True, with that pod's name, if it has. Otherwise returns NULL. */
 static json_t *helped_condition(const struct td_drainrequest_status_input *input)
 {
 	if (input->status->wants_help)
@@ -421,8 +427,8 @@ static void add_capture_fields(json_t *fields, const struct td_drainrequest_stat
 
 	set_field(fields, "startTime", format_date(input, core->desired.since_ms));
 	set_field(fields, "deadline", format_date(input, core->desired.deadline_ms));
-	/* Write captureID only if it is known. A restarted daemon does not know it yet, and must
-	 * not erase the stored ID, which says which process the stored totals belong to. */
+	/* Write captureID only if it is known. Just after the sidecar restarts it is not, and the
+	 * stored ID must stay: it says which capture the stored progress belongs to. */
 	if (core->status.id[0])
 		set_field(fields, "captureID", json_string(core->status.id));
 	set_field(fields, "family", json_string(td_family_name(core->family)));

@@ -1,6 +1,7 @@
-/* The DrainRequest (drain.ticdc.dev/v1alpha1), as C values and as JSON. A DrainRequest is either a
- * request, which a user, the drain API or the controller creates, or the report of a terminating
- * pod. A unit test checks the field names against manifests/crd.yaml. */
+/* Reads and writes DrainRequest objects (drain.ticdc.dev/v1alpha1). There are two kinds. A
+ * "request" asks for a drain, and is created by a user, the drain API or the controller. A "report"
+ * only shows the drain of a terminating pod. A unit test checks the field names against
+ * manifests/crd.yaml. */
 #ifndef TD_API_DRAINREQUEST_H
 #define TD_API_DRAINREQUEST_H
 
@@ -11,24 +12,27 @@
 
 #include <jansson.h>
 
-/* How long a report, or a request of the drain API, is kept: a week. */
+/* How long ticdc-drain keeps the DrainRequests that record a drain, such as those of terminating
+ * pods: a week. */
 #define TD_DRAINREQUEST_TTL_S 604800
 
 extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64
 
-/* Whether a remote drain (by another pod's daemon) is not needed, wanted, or under way. In the
- * status, the condition Helped is then absent, False, or True. See drain/write_policy.h. */
+/* If a pod's own sidecar cannot drain it, ticdc-drain in another pod can. The status condition
+ * Helped says whether that is not needed (absent), wanted (False), or happening (True). See
+ * drain/write_policy.h. */
 enum td_remote_drain_state { TD_HELP_NONE, TD_HELP_WANTED, TD_HELP_GIVEN };
 
 /* What the cache keeps of a DrainRequest. Strings are "" and times are 0 if the field is not
  * set. */
 struct td_drainrequest {
-	/* spec.podName, or the pod that has taken up a request for a capture. */
+	/* The name of the pod to drain: spec.podName, or status.podName if the spec names a capture
+	 * instead. */
 	char pod[TD_NAME_MAX];
-	/* The process that the request is bound to: spec.captureID, or the capture that it has
-	 * drained. If it is "", the request is for any process in the pod. */
+	/* The ID of the capture to drain: spec.captureID, or status.captureID once the phase is
+	 * Drained. If it is "", the DrainRequest applies to whichever capture runs in the pod. */
 	char capture[TD_ID_MAX];
 	/* spec.podUID. If it is set, the DrainRequest is a "report": it only shows the drain of
 	 * that terminating pod, and never starts a drain. */
@@ -53,20 +57,20 @@ struct td_drainrequest {
 	/* True if the annotation drain.ticdc.dev/ended marks the object as finished. */
 	bool has_finished_annotation;
 	enum td_remote_drain_state help;
-	/* The hash of the name of the pod whose daemon drains this pod remotely (the "helper"). */
+	/* If ticdc-drain in another pod is draining this pod, the hash of that other pod's name. */
 	uint64_t helper;
-	/* status.captureID: the process that the status is about. */
+	/* status.captureID: the capture that the status describes. */
 	char process[TD_ID_MAX];
-	/* The work at the start of the drain: the totals in status.changefeeds and status.tables,
-	 * which have the form "moved/total". */
+	/* The work at the start of the drain. For example, status.tables "24/40" gives 40 tables,
+	 * and status.changefeeds is read likewise. */
 	struct td_work_counts initial;
-	/* status.podUID: the pod that serves the request. */
+	/* status.podUID: the UID of the pod that is being drained for this DrainRequest. */
 	char taken_by[TD_UID_MAX];
 	/* The hash of status.selector, or 0. It tells TiCDC clusters in one namespace apart. */
 	uint64_t selector;
 	int64_t created_wall_ms, began_wall_ms, finished_wall_ms;
-	/* The phase and reason of a finished report, for use as metric labels. Each is "" for any
-	 * other DrainRequest, and if the value has characters other than letters. */
+	/* status.phase and status.reason, for use as metric labels. They are set only for the
+	 * finished drain of a terminating pod, and only if they consist of letters. */
 	char phase[16], reason[32];
 };
 
@@ -78,52 +82,58 @@ uint64_t td_hash_string(const char *text);
  * for each object. Invalid fields of the status count as missing. */
 void td_drainrequest_from_json(const json_t *object, void *value);
 
-/* Returns the DrainRequest in a cached object. */
+/* Returns the parsed DrainRequest of an entry in the informer's cache. */
 const struct td_drainrequest *td_drainrequest_of(const struct td_kube_object *object);
 
-/* Returns the open DrainRequest that this pod is to serve, or NULL. Drains come before dry runs,
- * and older requests first. A request that is bound to an earlier pod of the same name is skipped.
+/* Returns the unfinished DrainRequest that this pod should carry out now, or NULL. Real drains come
+ * before dry runs, and older requests before newer ones. A request that an earlier pod of the same
+ * name had begun is skipped.
  *
- * capture is the pod's capture ID, or "" if it is not known. *ret_other is set to another open
- * request for the pod, or to NULL. */
+ * `capture` is the pod's capture ID, or "" if it is not known. *ret_other is set to another
+ * unfinished request for the pod, or to NULL. */
 const struct td_kube_object *
 td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod,
 			       const char *pod_uid, const char *capture,
 			       const struct td_kube_object **ret_other);
 
-/* The first function writes the name of a pod's report. The second returns that report from the
- * cache, or NULL. */
+/* Each terminating pod gets a DrainRequest that shows its drain (its "report"). The first function
+ * computes that object's name. The second returns the object from the cache, or NULL. */
 void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX]);
 const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_informer *drains,
 							    const char *pod, const char *pod_uid);
 
-/* True if this is a report about an earlier TiCDC process than the process that runs in the pod.
- * That happens when the kubelet stops all containers and starts them again, as for a new
- * sandbox. */
+/* True if this DrainRequest shows the drain of a terminating pod, but TiCDC has been started again
+ * in that pod since then. That happens when the kubelet stops and restarts all of a pod's
+ * containers, for example to recreate its sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if a remote drain has written a result into this report, but has not yet confirmed it after
- * the pod stopped. */
+/* True if ticdc-drain in another pod has drained this terminating pod and written a result that may
+ * still change. The result becomes final only after the pod has stopped. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
-/* True if the condition Helped names this pod as the writer of the status, in a remote drain. */
+/* True if ticdc-drain in the pod named `pod` is carrying out this drain for another pod, according
+ * to the status condition Helped. */
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod);
 
-/* Returns the pod whose daemon writes the object in a remote drain, or "". object may be NULL. */
+/* If ticdc-drain in another pod is carrying out this DrainRequest, returns that pod's name.
+ * Otherwise returns "". `object` may be NULL. */
 const char *td_drainrequest_helper_name(const json_t *object);
 
-/* True if two copies of an object agree in their writer, their process and their result. */
+/* True if two copies of a DrainRequest agree on which pod writes the status, which capture it
+ * describes, and how the drain has ended. */
 bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 				     const struct td_drainrequest *b);
 
-/* True if an open request has drained this pod, and so keeps it empty. */
+/* True if an unfinished DrainRequest asks to drain this pod and has the phase Drained. The pod is
+ * kept empty as long as that is so. */
 bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod);
 
-/* Returns when the last earlier pod of this name began to terminate, or 0 if it has no report. */
+/* Returns when the previous pod with this name began to terminate, according to the DrainRequest
+ * that shows its drain. Returns 0 if there is no such DrainRequest. */
 int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *drains,
 						     const char *pod, const char *pod_uid);
 
-/* Returns a new report for a terminating pod. */
+/* Returns a new DrainRequest that shows the drain of a terminating pod. */
 json_t *td_drainrequest_new_report(const char *name, const char *pod, const char *pod_uid);
 
 /* Returns a new request to drain a capture. */
@@ -138,20 +148,21 @@ json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64
 
 struct td_drainrequest_status_input {
 	const char *namespace_, *pod, *pod_uid;
-	/* The value of --pod-selector. */
+	/* The label selector of the TiCDC pods, from the option --pod-selector. */
 	const char *selector;
-	/* If core is NULL, the patch leaves the status fields that describe the capture
-	 * unchanged. */
+	/* The state of the drain. If it is NULL, the patch does not change the status fields about
+	 * the capture, such as captureID and tables. */
 	const struct td_core *core;
 	const struct td_drain_status *status;
 	bool is_finished;
-	/* The patch erases what the status says about an earlier process. */
+	/* True if TiCDC has restarted. The patch then erases the old capture's ID and progress from
+	 * the status. */
 	bool is_new_process;
-	/* In a remote drain, the name of the pod whose daemon writes the status. NULL if the pod's
-	 * own sidecar writes it. */
+	/* If ticdc-drain in another pod carries out the drain and writes the status, the name of
+	 * that pod. NULL if the pod's own sidecar does. */
 	const char *helper;
-	/* The current time on the monotonic clock and on the wall clock. The pair converts the
-	 * core's monotonic times into timestamps. */
+	/* The current time on the monotonic clock and on the wall clock. Together they convert the
+	 * drain's monotonic times into timestamps. */
 	int64_t now_ms, wall_ms;
 };
 
@@ -159,8 +170,8 @@ struct td_drainrequest_status_input {
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input);
 
 /* Returns a new merge patch that sets the annotation drain.ticdc.dev/ended to phase, or removes it
- * if phase is NULL. A backup keeps annotations even if it drops the status, so a restored request
- * does not run again. */
+ * if phase is NULL. The annotation keeps a finished DrainRequest from running again after it is
+ * restored from a backup, which may drop the status. */
 json_t *td_drainrequest_finished_patch(const char *phase);
 
 /* Makes the API server reject this patch unless the object has this resourceVersion. */

@@ -6,12 +6,13 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* True if name could be a Kubernetes object's: at most 253 lower-case letters, digits, '-' and '.',
- * with a letter or digit first. Such a name is safe in a command, because it has no shell syntax
- * and cannot be a kubectl option. */
+/* True if `name` could be the name of a Kubernetes object: at most 253 lower-case letters, digits,
+ * '-' and '.', with a letter or digit first. Such a name is safe in a command, because it has no
+ * shell syntax and cannot be a kubectl option. */
 bool td_is_dns_name(const char *name);
 
-/* Returns name if it may stand in a printed command, otherwise the placeholder ("POD"). */
+/* Returns `name` if it is safe to print in a command that the user may copy. Otherwise returns the
+ * placeholder, such as "POD". */
 const char *td_message_argument(const char *name, const char *placeholder);
 
 /* Replaces with spaces the characters that could break a line or control a terminal: control

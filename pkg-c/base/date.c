@@ -48,7 +48,8 @@ bool td_time_parse(const char *text, int64_t *ret_wall_ms)
 	if (!end)
 		return false;
 	wall_ms = (int64_t)timegm(&tm) * 1000;
-	/* timegm() turns February 30 into a day of March. Formatting the result reveals that. */
+	/* Reject dates that do not exist. timegm() turns February 30 into a day of March, so the
+	 * formatted result then differs from the input. */
 	td_time_format(wall_ms, canonical);
 	if (strcmp(text, canonical) != 0)
 		return false;

@@ -25,7 +25,8 @@ void td_secret_free(char *text)
 	free(text);
 }
 
-/* Zeroes and releases a JSON string, which may be NULL. The union removes the const. */
+/* Zeroes and releases a JSON string, which may be NULL. jansson returns the text as const, so a
+ * union converts it to a writable pointer. */
 static void free_secret_string(json_t *string)
 {
 	union {
@@ -38,8 +39,9 @@ static void free_secret_string(json_t *string)
 	json_decref(string);
 }
 
-/* Converts UTF-16 to UTF-8 by parsing it as a JSON string of escapes, so that jansson joins the
- * surrogate pairs. NULL if the input is invalid or contains a NUL. */
+/* Converts UTF-16 to UTF-8. It writes the input as a JSON string of \uXXXX escapes and lets jansson
+ * parse that, which also handles surrogate pairs. Returns NULL if the input is invalid or contains
+ * a NUL. */
 static char *from_utf16(const unsigned char *bytes, size_t len, bool is_little_endian)
 {
 	size_t size = len / 2 * strlen("\\uFFFF") + sizeof("\"\"");

@@ -1,5 +1,6 @@
-/* The timing of the watchdog. The daemon increments a heartbeat counter, and the supervisor
- * restarts the daemon if that counter stops changing. */
+/* The timing of the watchdog. ticdc-drain runs as two processes: the daemon does the work and
+ * increments a heartbeat counter, and the supervisor restarts the daemon if that counter stops
+ * changing. */
 #ifndef TD_BASE_WATCHDOG_H
 #define TD_BASE_WATCHDOG_H
 

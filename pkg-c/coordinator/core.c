@@ -1,6 +1,6 @@
-/* The core's inputs and outputs: it stores the desired state and the responses, and hands out the
- * requests that the current state wants. The decisions are in states.c. A response counts only for
- * the process and the drain that its request was sent for. */
+/* The inputs and outputs of the drain's state machine. This file stores the desired state and
+ * TiCDC's responses, and returns the requests that are due. states.c makes the decisions. A
+ * response is ignored if its request was sent for an earlier drain or an earlier TiCDC process. */
 #include "coordinator/core.h"
 
 #include "base/text.h"
@@ -16,14 +16,15 @@
 /* If the core runs this much later than its wake-up time, it assumes that the sidecar was
  * suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-/* A remote drain of a terminating pod waits at most this long for other drained pods to stop. */
+/* When this sidecar drains another, terminating pod, it waits at most this long for already drained
+ * pods to exit first. */
 #define REMOTE_WAIT_MS 10000
-/* After this many errors in a row, or one timeout, requests switch between the local process and a
- * peer. */
+/* After this many errors in a row, or one timeout, the sidecar changes where it sends requests for
+ * TiCDC's coordinator: from the local capture to another capture, or back. */
 #define STRIKES_MAX 3
 
-/* Sets the time. After a suspension it discards the requests in flight, because their responses may
- * have waited in a socket all that time. */
+/* Sets the current time. If the sidecar was suspended, this discards the requests in flight,
+ * because their responses may have waited in a socket all that time and be outdated. */
 static void set_clock(struct td_core *core, int64_t now_ms)
 {
 	core->now_ms = now_ms;
@@ -37,8 +38,8 @@ static void set_clock(struct td_core *core, int64_t now_ms)
 	}
 }
 
-/* Forgets all responses, for a new drain. Keeps the capture's status, and its initial counts if
- * TiCDC is already draining it. */
+/* Forgets TiCDC's responses, so that a new drain starts from nothing. The capture's status is kept.
+ * If TiCDC is already draining the capture, the amount of work that it began with is kept, too. */
 static void forget_responses(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
@@ -56,8 +57,8 @@ static void forget_responses(struct td_core *core)
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	/* peer_loss.since_ms is kept: whether the peers are reachable does not depend on the drain,
-	 * and an old value expires by itself. */
+	/* Do not reset peer_loss.since_ms: captures that were unreachable before this drain are
+	 * still unreachable. */
 	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
@@ -98,8 +99,9 @@ void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot,
 	core->initial_known = snapshot->is_marked;
 	if (snapshot->has_lost_peers)
 		core->peer_loss = snapshot->peer_loss;
-	/* The restart may have interrupted a round of table moves. The snapshot does not say which
-	 * tables that round has moved, so the round counts as complete. */
+	/* The sidecar may have restarted in the middle of a round of table moves. The snapshot does
+	 * not say which tables were moved, so treat the round as complete rather than move them
+	 * twice. */
 	core->hand_off = snapshot->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
@@ -134,7 +136,8 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->peers_terminating == b->peers_terminating;
 }
 
-/* True if the change asks for a new drain or dry run. A new since_ms means another DrainRequest. */
+/* True if `desired` asks for a drain or a dry run that `old` did not ask for. If only since_ms
+ * differs, a second DrainRequest has replaced the first. */
 static bool is_new_drain(const struct td_desired *old, const struct td_desired *desired)
 {
 	bool is_for_request = !desired->pod_terminating && (desired->requested || desired->dry_run);
@@ -170,7 +173,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 			core->peers.slot_pod[0] = '\0';
 	}
 	if (desired->peers_terminating != old->peers_terminating)
-		/* Terminating pods count as having a capture until TiCDC's list shows otherwise. */
+		/* Assume that each terminating pod still runs a capture, until TiCDC's list of
+		 * captures shows otherwise. */
 		core->peers.has_terminating = desired->peers_terminating;
 	core->desired = *desired;
 	if (restarts) {
@@ -181,8 +185,9 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 
 /* ---- responses ---- */
 
-/* Updates *since_ms, the time since which a condition has held in the responses of this kind. A
- * long gap between two responses restarts that time. */
+/* Keeps *since_ms at the time when a condition became true, or at INT64_MAX while it is false.
+ * `holds` says whether the newest response shows the condition. If the previous response is stale,
+ * the condition may have been false in between, so the time starts again. */
 static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
 			bool holds)
 {
@@ -193,7 +198,7 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 		*since_ms = core->now_ms;
 }
 
-/* Records that work has left the capture. That also shows that its work can be moved. */
+/* Records that work has left the capture, and clears the suspicion that its work is unmovable. */
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->now_ms;
@@ -218,8 +223,9 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	core->initial_known = true;
 }
 
-/* True if the pod has time to wait until another drained pod has stopped. A pod in a remote drain
- * has little time: its preStop hook gives up after a minute, whatever its grace period is. */
+/* True if this drain has time to wait for another, already drained pod to exit. Time is short when
+ * this sidecar drains a terminating pod other than its own: that pod's preStop hook gives up after
+ * a minute, whatever the grace period is. */
 static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
@@ -246,17 +252,18 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
 }
 
-/* True if this response may come from a TiCDC build whose drain API is a stub: it returns 0, and 10
- * on every tenth call. While the family is unknown, such a 10 is treated like a 0. */
+/* Some TiCDC builds have a fake drain API that moves nothing: it returns 0, but 10 on every tenth
+ * call. True if `remaining` fits that pattern and the kind of build is still unknown. The change
+ * between 0 and 10 must then not be taken for progress. */
 static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
 	       remaining == (core->remaining ? 0 : 10);
 }
 
-/* True if the last drain response suggests that another capture holds TiCDC's drain slot. In that
- * case TiCDC returns 1. During a real drain it returns the number of maintainers or of dispatchers,
- * whichever is larger. */
+/* True if TiCDC seems to be busy with another capture's drain. TiCDC then responds "1 remaining" to
+ * the drain request. In a real drain it responds with the capture's number of maintainers or of
+ * dispatchers, whichever is larger. */
 static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
@@ -266,8 +273,9 @@ static bool is_slot_taken(const struct td_core *core)
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
 }
 
-/* True if this drain response shows progress. TiCDC returns 1 while its drain slot is taken, so a
- * rise from 1 means that the drain has begun. */
+/* True if this response to the drain request shows progress: it is the first, or the remaining work
+ * has fallen. A rise from 1 is progress too, because TiCDC reports 1 for a queued drain and the
+ * real amount once the drain begins. */
 static bool is_progress(const struct td_core *core, int64_t remaining)
 {
 	return core->remaining < 0 || remaining < core->remaining ||
@@ -288,11 +296,13 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	if (is_progress(core, remaining))
 		note_progress(core);
 	else if (remaining > core->remaining)
-		/* TiCDC's count has risen, so it may now move work that seemed unmovable. */
+		/* TiCDC now reports more remaining work than before, so its drain may have picked
+		 * up the tables that seemed unmovable. */
 		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
-	/* Only a coordinator responds to a drain request, except in the managed family. */
+	/* A response to the drain request shows that TiCDC has a coordinator. The exception is
+	 * TD_FAMILY_MANAGED, where the sidecar computes that response itself. */
 	if (core->family != TD_FAMILY_MANAGED)
 		core->no_coordinator_ms = INT64_MAX;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
@@ -311,8 +321,8 @@ static void store_moves(struct td_core *core, const struct td_response *response
 	}
 }
 
-/* While this sidecar's own network is down, failed requests say nothing about a remote process. So
- * the time for which that process has been unresponsive starts again. */
+/* Stores the result of the test of this sidecar's own network. If the network is down, the TiCDC
+ * process in another pod is not to blame for failed requests, so its timeout starts again. */
 static void store_network(struct td_core *core, bool connected)
 {
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
@@ -358,8 +368,8 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	}
 }
 
-/* True if a request of this kind may be slow. Its failures then do not mean that the route to
- * TiCDC's coordinator is broken. */
+/* True if a request of this kind may be slow even when all is well. Such a request gets no short
+ * first timeout, and its failures do not make the sidecar send requests to another capture. */
 static bool may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
@@ -384,8 +394,8 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 	core->via_peer = !poll->via_peer;
 }
 
-/* Handles the error "no leader" from the local process. That process has reached etcd, so a retry
- * through a peer would get the same error. */
+/* Handles TiCDC's error "no leader" from the local capture. The error comes from etcd, so every
+ * capture would return it, and the sidecar keeps sending its requests to the local capture. */
 static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
 	poll->strikes = 0;
@@ -452,8 +462,9 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 
 /* ---- requests ---- */
 
-/* Abandons first attempts that hang, so that the retry can take another route. Retries are not
- * abandoned: otherwise a slow TiCDC could never respond. */
+/* Fails the first attempt of a request after FIRST_TIMEOUT_MS, so that it can soon be retried
+ * through another capture. Retries get the full timeout, so that a TiCDC that is merely slow can
+ * still respond. */
 static void time_out_first_attempts(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
@@ -469,7 +480,7 @@ static void time_out_first_attempts(struct td_core *core)
 	}
 }
 
-/* Runs the current state, and each state that it leads to. */
+/* Runs the current state's function, and repeats that until the state no longer changes. */
 static void run_states(struct td_core *core)
 {
 	enum td_core_state before;

@@ -28,76 +28,78 @@
 #define TD_PROOF_VALID_MS 2000
 /* The time allowed for an election. TiCDC needs up to 15 s for a new coordinator. */
 #define TD_ELECTION_MS 20000
-/* A peer that takes longer than this to respond to a probe counts as unresponsive ("silent"). The
- * value is below the connect timeout. */
+/* The timeout for checking whether another capture is alive. A capture that takes longer counts as
+ * unresponsive. The value is below the HTTP client's connect timeout. */
 #define TD_PROBE_MS 1800
 
 enum td_core_state {
 	/* No drain is wanted. */
 	TD_STATE_IDLE,
-	/* The core learns the capture ID, the peers and TiCDC's family. */
+	/* The sidecar finds out the capture's ID, the other captures, and which kind of drain API
+	 * TiCDC has. */
 	TD_STATE_IDENTIFYING,
-	/* The local capture is TiCDC's coordinator, and must resign first. */
+	/* The local capture is TiCDC's coordinator, and must resign before it is drained. */
 	TD_STATE_MOVING_OWNERSHIP,
 	/* The drain is requested, and TiCDC has not begun it. */
 	TD_STATE_ASKING,
-	/* Work is moving to the peers. */
+	/* Work is moving to the other captures. */
 	TD_STATE_MOVING,
-	/* The last read found no work in the process, but that does not yet prove it empty. */
+	/* The capture's metrics show no work, and the sidecar is verifying that it is empty. */
 	TD_STATE_PROVING,
-	/* The capture is proven empty (proof.h), and that proof has not expired. */
+	/* The capture was verified to be empty (see proof.h) less than TD_PROOF_VALID_MS ago. */
 	TD_STATE_EMPTY,
-	/* The drained process keeps running. The core repeats the drain request, so that TiCDC does
-	 * not give the process new work. */
+	/* The capture is drained and its process still runs. The sidecar repeats the drain request,
+	 * so that TiCDC does not give the capture new work. */
 	TD_STATE_DRAINED,
 	/* This TiCDC has no working drain, so the sidecar itself moves the tables just before the
 	 * pod stops (a "hand-off"). */
 	TD_STATE_HANDING_OFF,
 
-	/* The remaining states are terminal. They send no requests, except about a remote pod that
-	 * has not stopped yet. All but DryRun release the preStop hook although the capture is not
-	 * proven empty. */
+	/* The states below end the drain. In all of them but DryRun, the preStop hook is released
+	 * although the capture was not verified to be empty. They send no more requests, except to
+	 * keep watching another pod that this sidecar was draining. */
 
 	/* The dry run has its result. */
 	TD_STATE_DRY_RUN,
 	/* TiCDC does not know the capture: it never joined, or its work was reassigned. */
 	TD_STATE_GONE,
-	/* The process exited before it was proven empty. */
+	/* The TiCDC process exited before its drain was complete. */
 	TD_STATE_DIED,
 	/* No other capture can take the work. */
 	TD_STATE_NOWHERE_TO_GO,
 	/* The remaining work cannot be moved. */
 	TD_STATE_UNDRAINABLE,
-	/* The process does not respond. */
+	/* The TiCDC process does not respond. */
 	TD_STATE_UNRESPONSIVE,
 	/* The deadline has passed. */
 	TD_STATE_TIMED_OUT,
 	TD_STATE_COUNT
 };
 
-/* What Kubernetes and the user want of the local capture, and what they know about its pod. */
+/* The input from Kubernetes: whether the local capture should be drained, and the state of its
+ * pod. */
 struct td_desired {
 	bool pod_terminating;
 	/* The pod is terminating, and TiCDC's preStop hook waits for the sidecar's response. */
 	bool hook_waits;
-	/* A DrainRequest wants the capture drained although its pod stays. */
+	/* A DrainRequest asks to drain the capture even though its pod is not terminating. */
 	bool requested;
-	/* A DrainRequest wants to know what a drain would move. The core only reads. */
+	/* A DrainRequest asks what a drain would move. Nothing is changed in TiCDC. */
 	bool dry_run;
 	bool namespace_terminating;
-	/* The kubelet reports that the TiCDC process which the sidecar last reached is not
-	 * running. */
+	/* The TiCDC process is no longer running, according to the kubelet or the preStop hooks. */
 	bool is_down;
-	/* The process is down, and was still running when the pod began to terminate. */
+	/* The TiCDC process has exited, and did so after the pod began to terminate. */
 	bool has_ended;
-	/* Another pod's sidecar is draining the capture, because local requests fail. */
+	/* Another pod's sidecar is draining this capture, because the requests of the pod's own
+	 * sidecar to TiCDC fail. */
 	bool drained_remotely;
-	/* True in a remote drain: the TiCDC process runs in another pod than this sidecar. The
-	 * value is set by drain/driver.c, and never changes. */
+	/* True if this sidecar is draining the capture of another pod (a "remote drain").
+	 * drain/driver.c sets the value, and it never changes. */
 	bool is_remote;
-	/* When the drain or the dry run was first wanted. */
+	/* When the drain or the dry run was requested. */
 	int64_t since_ms;
-	/* When the core gives up, or 0 for never. */
+	/* When the drain times out, or 0 for never. */
 	int64_t deadline_ms;
 	/* The number of other TiCDC pods that are terminating. */
 	unsigned peers_terminating;
@@ -108,19 +110,20 @@ struct td_desired {
 enum td_request_kind {
 	/* Reads the status of the local process. */
 	TD_REQUEST_STATUS,
-	/* Reads the work and the status of the local process. */
+	/* Reads the metrics of the local process, to count its work, and then its status. */
 	TD_REQUEST_COUNTS,
-	/* Reads whether other captures use the event broker of the local process. */
+	/* Reads TiCDC's setting enable_data_sharing. If it is on, other captures may read change
+	 * events from the local process. */
 	TD_REQUEST_SHARING,
 	/* Lists TiCDC's captures, and reads the status of each. */
 	TD_REQUEST_CAPTURES,
-	/* Detects TiCDC's family. */
+	/* Detects which kind of drain API TiCDC has (enum td_family). */
 	TD_REQUEST_FAMILY,
 	/* Asks TiCDC's coordinator to resign. */
 	TD_REQUEST_RESIGN,
 	/* Asks TiCDC to drain the local capture, and returns the remaining work. */
 	TD_REQUEST_DRAIN,
-	/* Goes once through the remaining tables, and requests a move for each. */
+	/* Asks TiCDC to move each of the capture's remaining tables, one by one. */
 	TD_REQUEST_MOVE,
 	/* Probes the other pods and captures directly, to see if any is alive. */
 	TD_REQUEST_PEERS,
@@ -131,60 +134,66 @@ enum td_request_kind {
 
 struct td_request {
 	enum td_request_kind kind;
-	/* The local capture's ID, or "" while it is unknown. Without an ID the core requests only
-	 * the status. */
+	/* The local capture's ID, or "" while it is unknown. */
 	char capture[TD_ID_MAX];
-	/* TiCDC's family, if it is known. */
+	/* Which kind of drain API TiCDC has, or TD_FAMILY_UNKNOWN. */
 	enum td_family family;
-	/* Send the request to a peer: the local process hangs or cannot reach the coordinator. */
+	/* If true, send the request to another capture, because the local process hangs or cannot
+	 * reach TiCDC's coordinator. */
 	bool via_peer;
-	/* For MOVE: the number of the current round of a hand-off (see struct td_hand_off), or 0
-	 * outside a hand-off. No table is moved twice in one round. */
+	/* For TD_REQUEST_MOVE. If TiCDC cannot drain, the sidecar moves all tables itself, in
+	 * rounds that move each table at most once. This is the number of the current round, or 0
+	 * in a normal drain. */
 	unsigned round;
 };
 
-/* A summary of TiCDC's list of captures. If TiCDC responds that it has no coordinator, that is a
- * valid summary too: registered is true, and the list is otherwise empty. */
+/* A summary of TiCDC's list of captures. If TiCDC cannot list them because it has no coordinator,
+ * the summary is empty, except that `registered` is true. */
 struct td_peers {
 	/* TiCDC lists the local capture. */
 	bool registered;
 	/* The ID of TiCDC's coordinator. It is "" if there is none, or more than one. */
 	char coordinator[TD_ID_MAX];
-	/* The number of peers that can take work: they are not draining, and their pod stays or
-	 * stops after the local pod. An unresponsive peer counts for as long as TiCDC lists it. */
+	/* The number of other captures that can take work: they are not draining, and their pod
+	 * will outlive the local pod. A capture that does not respond counts as long as TiCDC lists
+	 * it. */
 	unsigned available;
-	/* The number of peers that may become available after they register or restart. */
+	/* The number of other captures that may be able to take work once they have started or
+	 * restarted. */
 	unsigned starting;
-	/* A listed peer does not respond. */
+	/* Another capture is in TiCDC's list but does not respond. */
 	bool has_unresponsive;
 	/* True if another terminating pod still runs a capture. A pod that is merely stuck in
 	 * Terminating, without a capture, does not count. */
 	bool has_terminating;
-	/* A terminating pod with a capture has an earlier deadline, so its drain goes first. */
+	/* Another terminating pod has an earlier deadline, so it is drained first. */
 	bool has_earlier_deadline;
 	/* TiCDC is draining the capture of a terminating pod. */
 	bool has_draining;
 	/* TiCDC has finished draining the capture of a terminating pod. */
 	bool has_drained;
-	/* TiCDC drains one capture at a time: that capture holds the "drain slot". This is the name
-	 * of its pod, or the capture itself if the pod is unknown. "" if no holder is known. */
+	/* The name of another pod that is draining or drained, or "". TiCDC drains one capture at a
+	 * time, so that pod may block this drain. If the pod is unknown, this is its capture ID. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if slot_pod is drained but not terminating, so it can give up TiCDC's drain slot. */
+	/* True if the pod that blocks other drains (slot_pod) is already drained and is not
+	 * terminating, so waiting for it to exit is useless. */
 	bool slot_pod_stays;
 };
 
-/* The result of a direct probe of all peers. If both fields are false, all peers are lost. */
+/* The result of contacting all other captures directly. If both fields are false, none is alive and
+ * none is expected to start. */
 struct td_peer_probe {
-	/* A peer responds and is not draining, or the probe cannot tell whether it is alive. */
+	/* Another capture responds and is not draining, or it is unclear whether it is alive. */
 	bool alive;
-	/* A peer may be available soon: its pod is new, is being replaced, or was drained. */
+	/* Another capture may be available soon: its pod is new, is being replaced, or was drained
+	 * and may restart. */
 	bool starting;
 };
 
 struct td_response {
 	enum td_request_kind kind;
-	/* NULL on success. Otherwise the error message, and of the fields below only refused,
-	 * unknown_capture and no_leader are valid. */
+	/* The error message, or NULL on success. After an error, the only valid fields below are
+	 * `refused`, `unknown_capture` and `no_leader`. */
 	const char *error;
 	/* The port refused the connection. */
 	bool refused;
@@ -193,65 +202,69 @@ struct td_response {
 	/* TiCDC responded that it has no coordinator. */
 	bool no_leader;
 
-	/* The result of STATUS and of COUNTS. */
+	/* The result of TD_REQUEST_STATUS. TD_REQUEST_COUNTS returns it, too. */
 	struct td_capture_status status;
-	/* The result of COUNTS. */
+	/* The result of TD_REQUEST_COUNTS: the work that the capture's metrics show. */
 	struct td_work_counts counts;
-	/* The result of SHARING. */
+	/* The result of TD_REQUEST_SHARING: whether TiCDC's enable_data_sharing is on. */
 	bool shares_data;
-	/* The result of CAPTURES. */
+	/* The result of TD_REQUEST_CAPTURES: a summary of TiCDC's list of captures. */
 	struct td_peers peers;
-	/* The result of FAMILY. */
+	/* The result of TD_REQUEST_FAMILY: which kind of drain API TiCDC has. */
 	enum td_family family;
-	/* The result of DRAIN. */
+	/* The result of TD_REQUEST_DRAIN: how much work TiCDC has yet to move. */
 	int64_t remaining;
-	/* For MOVE: all remaining tables belong to changefeeds without a maintainer. */
+	/* For TD_REQUEST_MOVE: no table can be moved, because their changefeeds have no
+	 * maintainer. */
 	bool unmovable;
-	/* For MOVE: TiCDC has accepted at least one move. */
+	/* For TD_REQUEST_MOVE: TiCDC has accepted at least one move. */
 	bool moved;
-	/* For MOVE: the request went through all remaining tables, and did not stop early. */
+	/* For TD_REQUEST_MOVE: all remaining tables were handled. False if the request stopped
+	 * early, at its limit of moves. */
 	bool covers_all;
-	/* The result of PEERS. */
+	/* The result of TD_REQUEST_PEERS: whether any other capture is alive. */
 	struct td_peer_probe probe;
-	/* The result of NETWORK. */
+	/* The result of TD_REQUEST_NETWORK: whether the API server could be reached. */
 	bool connected;
 };
 
-/* ---- the core ---- */
+/* ---- the state of a drain ---- */
 
 /* Tracks for how long no other capture has been reachable. peer_loss.c updates it. */
 struct td_peer_loss {
-	/* When a peer last showed a sign of life. */
+	/* When a response last showed that another capture is alive. */
 	int64_t seen_ms;
-	/* Since when every probe has found all peers lost, or INT64_MAX. */
+	/* Since when no other capture has been reachable, or INT64_MAX if any is reachable. */
 	int64_t since_ms;
-	/* When a probe last found all peers lost. */
+	/* When a probe last found no other capture reachable. */
 	int64_t probed_ms;
 	/* The last probe found a pod that is starting. */
 	bool newcomer;
-	/* The least work that the local process has held since since_ms. */
+	/* The lowest count of maintainers and tables that the local capture has had since the other
+	 * captures became unreachable. */
 	uint32_t least_work;
-	/* When least_work last fell. */
+	/* When work last left the local capture while the other captures were unreachable. */
 	int64_t work_left_ms;
 };
 
 /* The progress of a hand-off, in which the sidecar itself moves the tables of a capture that TiCDC
  * cannot drain. Each round requests one move for each table of the local process. */
 struct td_hand_off {
-	/* The desired.since_ms of the drain that this hand-off belongs to. */
+	/* The start time (desired.since_ms) of the drain that this record belongs to. */
 	int64_t desired_since_ms;
-	/* The number of rounds that have begun. */
+	/* How many rounds of table moves the sidecar has begun. */
 	unsigned begun;
-	/* The number of rounds that are complete. */
+	/* How many rounds of table moves the sidecar has completed. */
 	unsigned rounds;
-	/* When the last complete round sent its final MOVE request. A round can need several. */
+	/* When the last completed round of table moves sent its final TD_REQUEST_MOVE. A round with
+	 * many tables needs several of these requests. */
 	int64_t began_ms;
-	/* When the last complete round had sent all its requests. */
+	/* When the sidecar finished requesting the last completed round of table moves. */
 	int64_t ended_ms;
 	/* The number of tables that TiCDC has moved back to the local capture since the first move.
 	 * This is a lower bound: a table that comes back while another leaves is not seen. */
 	uint32_t returned;
-	/* When the count of tables last rose. */
+	/* When the local capture's table count last rose, because TiCDC moved a table back. */
 	int64_t returned_ms;
 };
 
@@ -262,11 +275,11 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN. */
 	int64_t sent_ms;
-	/* The value of the counter td_core.events when the request was last sent. 0 means that a
-	 * response which still arrives is outdated, and is ignored. */
+	/* The value of the sequence counter td_core.events when the request was last sent. It is
+	 * reset to 0 to make the core ignore a response that is still on its way. */
 	uint64_t sent_event;
-	/* When the last successful request was sent: as a time, and as a value of td_core.events.
-	 * Both are 0 if no request has succeeded. */
+	/* When the last successful request was sent: in milliseconds, and as a value of the
+	 * sequence counter td_core.events. Both are 0 if no request has succeeded. */
 	int64_t fresh_ms;
 	uint64_t fresh_event;
 	/* When the last successful response arrived. */
@@ -275,13 +288,14 @@ struct td_poll {
 	int64_t failing_ms;
 	/* When a request last failed. */
 	int64_t failed_ms;
-	/* The number of failures in a row on the current route (direct, or through a peer). */
+	/* The number of failures in a row. Too many make the sidecar switch between sending
+	 * requests to the local capture and sending them to another capture. */
 	unsigned strikes;
-	/* The last request went to a peer. */
+	/* The last request was sent to another capture instead of the local capture. */
 	bool via_peer;
 };
 
-/* Any code may read the core. Only coordinator/ writes to it. */
+/* All state of one capture's drain. Any code may read it, but only coordinator/ writes to it. */
 struct td_core {
 	enum td_core_state state;
 	/* When the current state began. */
@@ -290,12 +304,14 @@ struct td_core {
 	int64_t now_ms;
 	int64_t wake_ms;
 
-	/* A logical clock. It orders requests, responses and states within a millisecond. */
+	/* A sequence counter, incremented for each request, response and change of state. It shows
+	 * their order even if they happen in the same millisecond. */
 	uint64_t events;
-	/* The logical time (events) at which the current state began. */
+	/* The value of the sequence counter `events` when the current state began. */
 	uint64_t entered_event;
 	struct td_poll polls[TD_REQUEST_COUNT];
-	/* The next requests to TiCDC's coordinator go through a peer. */
+	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
+	 * them. */
 	bool via_peer;
 	/* The last error, for messages to the user. */
 	char last_error[TD_TEXT_MAX];
@@ -311,20 +327,22 @@ struct td_core {
 	int64_t responded_ms;
 	/* When the last request that got "connection refused" was sent, or INT64_MIN for never. */
 	int64_t refused_ms;
-	/* Other captures may read from the local event broker. This is assumed until the process
-	 * reports otherwise. */
+	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
+	 * the local process. It is assumed to be on until the setting has been read. */
 	bool shares_data;
 
 	/* ---- the last responses of TiCDC's coordinator ---- */
 
 	struct td_peers peers;
 	enum td_family family;
-	/* The ID of the capture that was TiCDC's coordinator when the family was detected. */
+	/* The ID of the capture that was TiCDC's coordinator when its kind of drain API (`family`)
+	 * was detected. A different coordinator needs a new detection. */
 	char family_of[TD_ID_MAX];
 	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
 	int64_t remaining;
-	/* The current coordinator has reported more than 1 unit of remaining work. That shows that
-	 * the local capture holds TiCDC's only drain slot. */
+	/* True if the current coordinator is known to have begun this capture's drain, because it
+	 * has reported more than 1 remaining. TiCDC reports exactly 1 for a drain that must wait
+	 * for another drain. */
 	bool has_slot;
 
 	/* ---- history ---- */
@@ -339,56 +357,59 @@ struct td_core {
 	int64_t peer_marked_ms;
 	/* When TiCDC last accepted the move of a single table, or INT64_MIN for never. */
 	int64_t moved_ms;
-	/* How often this drain has asked TiCDC's coordinator to resign. */
+	/* How many times this drain has asked TiCDC's coordinator to resign. */
 	unsigned resigns;
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
 
-	/* ---- since when a condition has held; INT64_MAX while it does not hold ---- */
+	/* ---- the start times of conditions; each is INT64_MAX while its condition is false
+	 * ---- */
 
-	/* Since when TiCDC does not list the local capture. */
+	/* Since when the local capture has been missing from TiCDC's list of captures. */
 	int64_t unregistered_ms;
-	/* Since when no peer is available. */
+	/* Since when no other capture has been available to take work. */
 	int64_t no_destination_ms;
-	/* Since when TiCDC has no coordinator. */
+	/* Since when TiCDC has had no coordinator. */
 	int64_t no_coordinator_ms;
-	/* Since when TiCDC responds to the drain request that no work remains. */
+	/* Since when TiCDC has been responding "0 remaining" to the drain request. */
 	int64_t zero_ms;
-	/* Since when the drain response suggests that another capture has the drain slot. */
+	/* Since when TiCDC has seemed to be busy with another capture's drain. */
 	int64_t blocked_ms;
-	/* Since when all remaining tables belong to changefeeds without a maintainer. */
+	/* Since when the remaining tables have been unmovable, because their changefeeds have no
+	 * maintainer. */
 	int64_t unmovable_ms;
 
-	/* ---- the evidence for the proof (proof.c) ---- */
+	/* ---- the evidence that the capture is empty (see proof.h) ---- */
 
-	/* Since when every read of the process's metrics has found no work. INT64_MAX if the last
-	 * read found work, or if no read counts yet. */
+	/* Since when the capture's metrics have shown no work, or INT64_MAX if they show work or
+	 * have yet to be read. */
 	int64_t empty_ms;
-	/* True if the count of event broker entries has fallen since empty_ms. That shows that
-	 * TiCDC has refreshed this gauge. */
+	/* True if TiCDC's event broker metric has fallen since the capture became empty. TiCDC
+	 * refreshes that metric only every 5 s, and a fall shows that its value is current. */
 	bool broker_fell;
-	/* The value of the counter `events` when the process's metrics had shown no work for long
-	 * enough, or 0 if they have not yet. To prove the capture empty, a drain request sent after
-	 * that point must also return "no work remains". */
+	/* The value of the sequence counter `events` when the capture's metrics had shown no work
+	 * for long enough, or 0 until then. Only a drain request that is sent after this point can
+	 * confirm that the capture is empty. */
 	uint64_t settled_event;
 	/* Since when the same coordinator has responded to every drain request that no work
 	 * remains, or INT64_MAX. */
 	int64_t first_zero_ms;
-	/* The time of the last proof that the capture is empty, or INT64_MIN if there was none. A
-	 * proof has two parts, a read that found no work and TiCDC's confirmation. This is the time
-	 * of the older part. */
+	/* When the capture was last verified to be empty, or INT64_MIN for never. Both its metrics
+	 * and TiCDC's drain response must show no work, and this is the time of the older of the
+	 * two. */
 	int64_t proof_ms;
 };
 
-/* The state that a restarted sidecar cannot get from TiCDC again. {0} is an empty snapshot. */
+/* The part of a drain's state that is saved across a restart of the sidecar, because it cannot be
+ * read from TiCDC again. {0} is an empty snapshot. */
 struct td_core_snapshot {
 	char capture[TD_ID_MAX];
-	/* When the process last responded, or 0. */
+	/* When the TiCDC process last responded, or 0 for never. */
 	int64_t responded_ms;
-	/* TiCDC has begun to drain the capture. Only then is initial valid. */
+	/* True if TiCDC has begun to drain the capture. If false, `initial` is not set. */
 	bool is_marked;
 	struct td_work_counts initial;
-	/* All peers were lost. Only then is peer_loss valid. */
+	/* True if no other capture was reachable. If false, `peer_loss` is ignored. */
 	bool has_lost_peers;
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
@@ -398,9 +419,11 @@ struct td_core_snapshot {
 void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms);
 void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret);
 
-/* Sets the desired state. A new hook, termination, request or dry run starts from scratch, unless a
- * drain is in progress. When the process is replaced, the core clears requested, and the caller
- * must set it again if it applies to the new process. */
+/* Sets the desired state. If it newly asks for a drain or a dry run, and none is in progress, the
+ * core forgets all earlier responses and starts from the beginning.
+ *
+ * When TiCDC restarts, the core clears desired.requested. The caller must set it again if the
+ * DrainRequest also applies to the new process. */
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms);
 
 /* True if a and b are equal. Ignores is_remote, which never changes. */
@@ -414,28 +437,32 @@ bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_reques
 void td_core_handle_response(struct td_core *core, const struct td_response *response,
 			     int64_t now_ms);
 
-/* Returns when td_core_next_request is due without a new input, or INT64_MAX for never. */
+/* Returns when td_core_next_request() must be called again even if nothing else happens, or
+ * INT64_MAX for never. */
 int64_t td_core_wake_ms(const struct td_core *core);
 
-/* True if the last read of the process found no work. That alone does not prove it empty. */
+/* True if the capture's metrics showed no work when they were last read. That alone does not prove
+ * that the capture is empty. */
 bool td_core_looks_empty(const struct td_core *core);
 
 /* True if the waiting preStop hook may be released now: the capture was proven empty less than
  * TD_PROOF_VALID_MS ago. */
 bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms);
 
-/* True if TiCDC's only drain slot is held by another capture, or has not been freed yet. */
+/* True if this drain is queued behind another capture's drain. TiCDC drains one capture at a
+ * time. */
 bool td_core_waits_for_slot(const struct td_core *core);
 
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);
 
-/* True if there is a maintainer, a table or a trigger. Event broker entries do not count. */
+/* True if the counts include any maintainer or dispatcher. Event broker entries are ignored. */
 bool td_work_counts_nonzero(const struct td_work_counts *counts);
 
 bool td_state_is_terminal(enum td_core_state state);
 
-/* Return the names for statuses, Events, logs and metrics, such as "MovingOwnership". */
+/* These functions return the names that statuses, Events, logs and metrics use, such as
+ * "MovingOwnership" for a state. */
 const char *td_state_name(enum td_core_state state);
 const char *td_family_name(enum td_family family);
 

@@ -1,24 +1,27 @@
-/* Tracks for how long all other captures have been lost. The drain then ends after at most the sum
- * of QUIET_MS, TD_PROBE_MS, LOST_MS and the time for two more probes. */
+/* Tracks for how long all other captures (the "peers") have been unreachable, and decides when the
+ * drain gives up because of that. From the loss, this takes at most QUIET_MS + TD_PROBE_MS +
+ * LOST_MS, plus the time for two more probes. */
 #include "coordinator/peer_loss.h"
 
 #include "coordinator/polling.h"
 
 #include <string.h>
 
-/* The core begins to probe the peers after this time without a sign of life from any of them. It is
- * longer than the poll intervals of the drain request and of the list of captures. */
+/* If no response has shown for this long that another capture is alive, the sidecar contacts the
+ * other captures directly. A healthy drain gets such responses more often than this. */
 #define QUIET_MS 6000
-/* The drain ends when all peers have been unreachable for this long. In this time the kubelet can
- * restart a container, and a deleted pod's replacement can appear. */
+/* The drain gives up when all other captures have been unreachable for this long. That is enough
+ * time for the kubelet to restart a container, or for a deleted pod's replacement to appear. */
 #define LOST_MS 12000
-/* This shorter time replaces LOST_MS if TiCDC also reports that it has no coordinator. */
+/* If all other captures are unreachable and TiCDC also reports that it has no coordinator, a
+ * draining capture gives up after only this long. */
 #define LEADERLESS_MS 4000
-/* This longer time replaces LOST_MS if the capture looks empty, so that td_proof_by_duration() can
- * prove it empty before the drain gives up. */
+/* If all other captures are unreachable but the local capture looks empty, the drain waits this
+ * long before it gives up. That leaves time to verify that the capture is empty. */
 #define PROVING_MS 14000
-/* The drain does not give up on the peers for this long after work has left the capture. A peer has
- * taken that work, and may be alive although its HTTP server hangs. */
+/* After work has left the capture, the drain goes on for at least this long even if all other
+ * captures seem unreachable. One of them has taken that work, so perhaps only its HTTP server
+ * hangs. */
 #define WORK_LEFT_MS 5000
 
 void td_peer_loss_reset(struct td_core *core)
@@ -27,9 +30,9 @@ void td_peer_loss_reset(struct td_core *core)
 	core->peer_loss.since_ms = INT64_MAX;
 }
 
-/* True if the local capture cannot be elected TiCDC's coordinator until it restarts, because it is
- * draining or drained. In the managed family it still can: there TiCDC does not know that a capture
- * is draining. */
+/* True if the local capture cannot be elected TiCDC's coordinator until it restarts, because TiCDC
+ * has marked it as Draining or Stopping. With TD_FAMILY_MANAGED only the sidecars know of the
+ * drain, so the capture can still be elected. */
 static bool needs_restart(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
@@ -43,8 +46,8 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* A capture that can still become coordinator keeps replicating, so it can wait for a pod
-	 * that is starting. */
+	/* If another pod is starting, wait for it, as long as the local capture can become
+	 * coordinator and so keep replication running alone. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If the local process is unreachable too, this sidecar's network may be at fault. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
@@ -59,12 +62,13 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 					      .least_work = total(&core->counts)};
 	loss->probed_ms = core->now_ms;
 	loss->newcomer = probe->starting;
-	/* All peers are unreachable, so stop sending requests through them. */
+	/* No other capture is reachable, so send all requests to the local capture. */
 	core->via_peer = false;
 }
 
-/* Records when work has left. Tables that are dropped and created again are no progress, so only a
- * new minimum counts. */
+/* Records the time if the capture has less work than ever since the other captures became
+ * unreachable. A count that merely goes down and up, as when tables are dropped and created again,
+ * does not show that another capture has taken work. */
 static void observe_counts(struct td_core *core, const struct td_work_counts *counts)
 {
 	if (total(counts) >= core->peer_loss.least_work)
@@ -73,8 +77,9 @@ static void observe_counts(struct td_core *core, const struct td_work_counts *co
 	core->peer_loss.work_left_ms = core->now_ms;
 }
 
-/* True if this response shows that another capture is alive. In the managed family a drain response
- * does not show that, because the sidecar computes it itself. */
+/* True if this response shows that another capture is alive, for example a drain response from a
+ * coordinator in another pod. With TD_FAMILY_MANAGED the sidecar computes the drain response
+ * itself, so that response shows nothing. */
 static bool is_sign_of_life(const struct td_core *core, const struct td_response *response)
 {
 	const struct td_peers *peers = &response->peers;
@@ -98,7 +103,8 @@ void td_peer_loss_observe(struct td_core *core, const struct td_response *respon
 		td_peer_loss_reset(core);
 }
 
-/* True if a probe that was sent span_ms after since_ms has still found no peer. */
+/* True if the last probe, which found no other capture, was sent at least span_ms after
+ * since_ms. */
 static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
 {
 	return core->polls[TD_REQUEST_PEERS].fresh_ms - since_ms >= span_ms;
@@ -132,7 +138,8 @@ bool td_peer_loss_is_confirmed(struct td_core *core)
 		return false;
 	}
 	td_poll_every(core, TD_REQUEST_PEERS, POLL_SLOW_MS);
-	/* The last probe is too old to decide on, as after a suspension of the machine. */
+	/* Do not give up on the basis of an old probe. The last probe can be old if the machine was
+	 * suspended. */
 	if (core->now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
 		return false;
 	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_left_ms, WORK_LEFT_MS);

@@ -15,14 +15,15 @@
 
 #include "coordinator/core.h"
 
-/* Resets the tracking, so that the peers count as alive now. */
+/* Forgets that the other captures were unreachable, and treats them as alive now. */
 void td_peer_loss_reset(struct td_core *core);
 
-/* Records a successful response of any kind. Call it before the core stores the response. */
+/* Checks a successful response for signs that other captures are alive or gone. Call it before the
+ * response is stored in the core. */
 void td_peer_loss_observe(struct td_core *core, const struct td_response *response);
 
-/* True if all peers have been unreachable for long enough to end the drain. Also schedules the next
- * probe of the peers when it is due. */
+/* True if all other captures have been unreachable for long enough to end the drain. Also schedules
+ * the next probe of those captures when it is due. */
 bool td_peer_loss_is_confirmed(struct td_core *core);
 
 #endif

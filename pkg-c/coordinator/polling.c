@@ -1,5 +1,5 @@
-/* Poll schedules and time checks for the states. Each check that waits for a time also sets the
- * core's wake-up time, so no timer is missed. */
+/* Schedules the requests of the drain's state machine, and checks its timeouts. A check whose time
+ * has not come yet lowers core->wake_ms, so that the state machine runs again at that time. */
 #include "coordinator/polling.h"
 
 void td_core_become(struct td_core *core, enum td_core_state state)

@@ -1,44 +1,46 @@
-/* The building blocks of the states: poll schedules, time checks, and the only writer of the state.
- * Only coordinator/ includes this file. */
+/* Functions with which the drain's state machine schedules requests, checks timeouts and changes
+ * its state. Only coordinator/ includes this file. */
 #ifndef TD_COORDINATOR_POLLING_H
 #define TD_COORDINATOR_POLLING_H
 
 #include "coordinator/core.h"
 
-/* A response that is at least this old is stale, and no longer counts as evidence. */
+/* A response from TiCDC that is at least this old is stale, and no decision is based on it. */
 #define TD_STALE_MS 15000
 
-/* The poll interval when the next response may release the preStop hook, or when TiCDC may be about
- * to accept this drain after another. */
+/* The poll interval when every moment matters: the drain is about to finish, or is next in line to
+ * begin. */
 #define POLL_FAST_MS 250
-/* The poll interval when a short-lived state waits for the response. */
+/* The poll interval while the drain waits for a short step, such as a resignation. */
 #define POLL_MEDIUM_MS 500
-/* The poll interval for following progress. */
+/* The poll interval for following the progress of a drain. */
 #define POLL_SLOW_MS 1000
 
-/* Enters a state. This is the only writer of core->state. */
+/* Changes the state, and records when. No other function writes core->state. */
 void td_core_become(struct td_core *core, enum td_core_state state);
 
 /* Schedules the request if it was last sent at least every_ms ago. */
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* Schedules the request, unless it was sent since core->events had the value `event`. */
+/* Schedules the request, unless it was already sent after the moment `event`, which is a value of
+ * the sequence counter core->events. */
 void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_t event);
 
 /* Schedules the request when the state begins, and then at intervals of every_ms. */
 void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* True if span_ms have passed since from_ms, or if from_ms is INT64_MIN. Otherwise sets the wake-up
- * time. Use this for intervals and deadlines. To test how long a condition has held, use
- * td_observed_for(). */
+/* True if span_ms have passed since from_ms, or if from_ms is INT64_MIN ("never"). If not, this
+ * arranges for the state machine to run again when they have passed.
+ *
+ * Use td_observed_for() instead to test how long a condition in TiCDC has lasted. */
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 
 /* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* True if responses show that a condition has held for span_ms: it began at since_ms, and a request
- * sent span_ms later still saw it. Only time in the current state counts, and the response must be
- * recent. */
+/* True if a condition that began at since_ms is known to have lasted for span_ms. The clock alone
+ * is not enough: a request of this kind, sent at least span_ms after since_ms, must have succeeded
+ * recently. Time before the current state began is not counted. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

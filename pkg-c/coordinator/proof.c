@@ -1,9 +1,9 @@
-/* Collects the evidence that a capture is empty, and decides when it suffices.
+/* Collects the evidence that a capture is empty, and decides when it is sufficient.
  *
- * If captures share data, the event broker keeps feeding moved dispatchers until they have found
- * another source (TiCDC issue 6316). So the proof also waits for the broker's gauge. TiCDC
- * refreshes that gauge every 5 s. A 0 counts only if the gauge was seen to fall, or a full interval
- * has passed. An entry can leak permanently, so the wait ends after 15 s. */
+ * With TiCDC's enable_data_sharing, a table that has moved away keeps reading change events from
+ * the old capture's event broker for a while (TiCDC issue 6316). So the broker's metric must reach
+ * 0, too. TiCDC refreshes that metric every 5 s, so a 0 is trusted only if the value was seen to
+ * fall, or after 5 s. The metric can stay above 0 forever, so it is ignored after 15 s. */
 #include "coordinator/proof.h"
 
 #include "coordinator/polling.h"
@@ -35,9 +35,9 @@ bool td_proof_by_duration(const struct td_core *core)
 	return has_been_empty_for(core, BY_DURATION_MS);
 }
 
-/* True if the reads of the process are sufficient for a proof, so that only TiCDC's confirmation is
- * missing. Classic TiCDC needs two empty reads in a row. The other families need an empty event
- * broker, too, if captures share data. */
+/* True if the capture's metrics have shown no work for long enough, so that only TiCDC's
+ * confirmation is missing. The classic architecture needs two such reads in a row. The new
+ * architecture needs one, but with enable_data_sharing its event broker must be idle, too. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
 	if (core->family == TD_FAMILY_CLASSIC)
@@ -68,16 +68,17 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* True if the process reports a finished drain (liveness Stopping). Always true in the classic
- * family, which never reports Stopping for a capture that was already empty. */
+/* True if the capture's liveness is Stopping, which means that TiCDC has finished its drain. Always
+ * true in the classic architecture, because there a capture that had no work never becomes
+ * Stopping. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
 }
 
-/* True if TiCDC may have assigned tables to the capture that the last read does not show yet. A
- * capture that is not draining can get work at any time. A new coordinator first reports "no work
- * remains" just as it begins to assign all tables. */
+/* True if the capture looks empty but may have just been given tables that its metrics do not show
+ * yet. This happens after an election: the new coordinator responds "0 remaining" to the drain
+ * request just before it assigns all tables. A capture that is Draining or Stopping gets none. */
 static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)
@@ -107,8 +108,8 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* The proof is as old as its older part: the read that found no work, or TiCDC's
-	 * confirmation. */
+	/* The evidence has expired if either the read of the metrics or TiCDC's "0 remaining" is
+	 * too old. evidence_ms is the time of the older of the two. */
 	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;

@@ -9,15 +9,15 @@
 
 #include "coordinator/core.h"
 
-/* Stores a new read of the local process's counts. */
+/* Stores the work counts from a new read of the capture's metrics. */
 void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts);
 
-/* Discards the earlier reads as evidence. */
+/* Forgets that earlier reads of the metrics have shown the capture empty. */
 void td_proof_reset(struct td_core *core);
 
-/* True if every read for 15 s found no work. That proves the capture empty without TiCDC's
- * confirmation, which may never come: TiCDC can keep counting a changefeed that waits for a retry
- * and runs nowhere. */
+/* True if the capture's metrics have shown no work for 15 s. The capture then counts as empty even
+ * if TiCDC still reports remaining work: TiCDC can keep counting a failed changefeed that waits for
+ * a retry and runs on no capture. */
 bool td_proof_by_duration(const struct td_core *core);
 
 /* True if the capture is proven empty, and then sets core->proof_ms. Otherwise schedules the

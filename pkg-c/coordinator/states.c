@@ -1,9 +1,10 @@
-/* The states of a drain, one function for each, in their normal order. A state says which requests
- * it wants and how often, and leaves only because of responses to requests that were sent since it
- * began. The transitions that apply to all states are in check_exits.
+/* The states of a drain, with one function for each state, in their normal order. A state's
+ * function schedules the requests that it needs, and chooses the next state from the responses. It
+ * relies only on requests that were sent after the state began. check_exits() has the transitions
+ * that the states share, such as the deadline.
  *
- * Functions that take a non-const core may have side effects: they can want a request, set the
- * wake-up time, or, where their comment says so, change the state. */
+ * A function that takes a non-const core may schedule a request or set the next wake-up time. A
+ * predicate changes the state only if its comment says so. */
 #include "coordinator/states.h"
 
 #include "coordinator/peer_loss.h"
@@ -18,20 +19,22 @@
 
 /* The poll interval of a request that needs to succeed only once, or is not urgent. */
 #define RETRY_MS (2 * SECOND)
-/* The interval between two MOVE requests, each of which moves the remaining tables one by one. */
+/* The interval between two TD_REQUEST_MOVE requests. Each of them asks TiCDC to move the capture's
+ * remaining tables one by one. */
 #define MOVE_POLL_MS (2 * SECOND)
 /* The poll interval for a terminating pod, which may stop at any moment. */
 #define TERMINATING_POLL_MS (3 * SECOND)
-/* The poll interval of the status request. Its response shows that the process is alive even when
- * its metrics are slow. */
+/* How often the sidecar reads TiCDC's status during a drain. The status is quick to read, so it
+ * shows that the process is alive even when reading its metrics is slow. */
 #define STATUS_POLL_MS (5 * SECOND)
 /* The poll interval of the list of captures, while the drain makes no progress. */
 #define CAPTURES_POLL_MS (5 * SECOND)
-/* The initial backoff between two requests that TiCDC's coordinator resign. */
+/* The initial backoff between two attempts to make TiCDC's coordinator resign. */
 #define RESIGN_MS (5 * SECOND)
-/* The poll interval of facts that rarely change, and of a drained capture's drain request. */
+/* How often the sidecar polls TiCDC while no change is expected, for example after a finished
+ * drain. */
 #define REMIND_MS (10 * SECOND)
-/* How often TiCDC's family is detected again during a long drain. */
+/* How often a long drain checks again which kind of drain API TiCDC has. */
 #define FAMILY_POLL_MS (60 * SECOND)
 
 /* ---- how long TiCDC takes ---- */
@@ -44,58 +47,61 @@
 #define BEGIN_MS 2500
 /* The longest pause between two batches of moves. */
 #define BATCH_PAUSE_MS (5 * SECOND)
-/* TiCDC drains one capture at a time. After the drained capture exits, TiCDC begins no other drain
- * for at least this long: its "drain slot" is still busy. */
+/* TiCDC drains one capture at a time. After a drained capture exits, at least this much time passes
+ * before TiCDC begins the next drain. */
 #define SLOT_BUSY_MS (5 * SECOND)
-/* Within this time after a drained capture exits, TiCDC has begun the next drain. */
+/* After a drained capture exits, TiCDC begins the next drain within this time. */
 #define SLOT_FREE_MS (10 * SECOND)
 /* TiCDC acts on a drain request within this time. */
 #define TAKE_EFFECT_MS (10 * SECOND)
-/* TiCDC's list shows within this time that a capture has started or exited. */
+/* TiCDC's list of captures shows within this time that a capture has started or exited. */
 #define LIST_DELAY_MS (15 * SECOND)
 
-/* ---- timeouts of the core ---- */
+/* ---- timeouts and limits of the sidecar ---- */
 
 /* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
  * so that TiCDC drains the more urgent pod first. */
 #define HEAD_START_MS (2 * SECOND)
-/* How long to wait for the preStop hook of a terminating pod to arrive. */
+/* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* How long a capture that has just become empty keeps TiCDC's drain slot to complete its proof.
- * This includes one refresh of the event broker's gauge. */
+/* How long a capture that has just become empty may delay the drains of other pods while the
+ * sidecar verifies that it is empty. This covers one refresh of TiCDC's event broker metric. */
 #define FIRST_PROOF_MS (8 * SECOND)
-/* How long to wait for a response that the drain can do without. */
+/* How long an optional request, such as listing the captures, may keep failing before the drain
+ * continues without its result. */
 #define OPTIONAL_RESPONSE_MS (10 * SECOND)
 /* How long to wait for the replacement of a deleted pod to appear. */
 #define SUCCESSOR_MS (10 * SECOND)
-/* After this long without progress, the core polls the list of captures to find the cause. */
+/* After this long without progress, the sidecar lists TiCDC's captures to find the cause. */
 #define SLOW_MS (10 * SECOND)
-/* How long to wait while a capture of an older TiCDC build blocks the drain, unless that capture is
- * about to exit. */
+/* TiCDC drains nothing while a capture of an older build is in the cluster. After this long in that
+ * situation, the sidecar moves the tables itself. */
 #define OLDER_BUILD_MS (11 * SECOND)
-/* The timeout for an unresponsive process, a resignation, or a hand-off without progress. */
+/* How long the sidecar waits before it gives up: for a hung TiCDC process to respond, for a
+ * coordinator to resign, or for tables that the sidecar moves itself to leave. */
 #define GIVE_UP_MS (15 * SECOND)
-/* The timeout for a table move that the core has requested itself. */
+/* How long a table move that the sidecar has requested itself may take. */
 #define OWN_MOVE_MS (20 * SECOND)
-/* How long work must seem unmovable before the core gives up on it. */
+/* How long work must seem unmovable before the drain gives up on it. */
 #define UNMOVABLE_MS (30 * SECOND)
 /* How long to wait for a capture that is starting or restarting. */
 #define NEWCOMER_MS (60 * SECOND)
 /* Without progress for this long, TiCDC counts as stuck. */
 #define STANDSTILL_MS (60 * SECOND)
-/* The timeout for a whole hand-off, in which the sidecar itself moves the tables. */
+/* If TiCDC cannot drain, the sidecar moves the tables itself, for at most this long. */
 #define HAND_OFF_MS (60 * SECOND)
-/* A pod whose sidecar is down stops within this time: its preStop hook gives up after a minute. */
+/* A terminating pod whose sidecar is down stops within this time, because its preStop hook gives up
+ * calling the sidecar after a minute. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-/* The time before the deadline that is reserved for the local drain, when the core first waits for
- * another drained pod to stop. */
+/* A drain may have to wait for other pods to stop before it begins. It extends that wait only if
+ * this much time is then still left to move its own work. */
 #define OWN_DRAIN_MS (40 * SECOND)
 
 /* TiCDC moves this many maintainers, or tables of a changefeed, at a time. */
 #define BATCH_SIZE 10
 /* The backoff between two resignations doubles at most this many times. */
 #define BACKOFF_STEPS_MAX 6
-/* In a hand-off the sidecar itself moves the tables. It moves each at most this many times. */
+/* If TiCDC cannot drain, the sidecar moves the tables itself: each at most this many times. */
 #define HAND_OFF_ROUNDS 2
 
 /* True if the last request of this kind has failed. */
@@ -104,13 +110,13 @@ static bool is_failing(const struct td_core *core, enum td_request_kind kind)
 	return core->polls[kind].failing_ms != INT64_MAX;
 }
 
-/* True if a read in the current state has found work in the local process. */
+/* True if the capture's metrics were read recently, in the current state, and showed work. */
 static bool is_read_with_work(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts);
 }
 
-/* True if a read in the current state has found the local process empty. */
+/* True if the capture's metrics were read recently, in the current state, and showed no work. */
 static bool is_read_as_empty(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts);
@@ -121,15 +127,16 @@ static bool wants_drain(const struct td_core *core)
 	return core->desired.pod_terminating || core->desired.requested;
 }
 
-/* True if the local process reports Draining or Stopping. Only a drain or a shutdown causes
- * that. */
+/* True if the local capture's liveness is Draining or Stopping, which means that it is being
+ * drained or is shutting down. */
 static bool is_marked(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE;
 }
 
-/* True if the capture has just become empty, and still needs TiCDC's confirmation for its first
- * proof. Until then it must not yield TiCDC's drain slot. */
+/* True for the first seconds after the capture has become empty, until TiCDC confirms that no work
+ * remains. That confirmation is the response to a drain request, so the sidecar must keep sending
+ * drain requests even if other pods are waiting for their turn. */
 static bool awaits_first_proof(const struct td_core *core)
 {
 	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
@@ -148,8 +155,8 @@ bool td_core_yields_slot(const struct td_core *core)
 	       (!core->desired.pod_terminating || is_empty);
 }
 
-/* True if the local capture is TiCDC's coordinator. If its process does not respond, TiCDC's list
- * of captures decides. */
+/* True if the local capture is TiCDC's coordinator. While the capture's own status cannot be read,
+ * this uses the coordinator's ID from TiCDC's list of captures. */
 static bool is_coordinator(const struct td_core *core)
 {
 	if (is_failing(core, TD_REQUEST_STATUS))
@@ -157,33 +164,35 @@ static bool is_coordinator(const struct td_core *core)
 	return core->status.is_coordinator;
 }
 
-/* True if the local capture must resign before its drain. A draining capture resigns by itself, and
- * in the managed family the capture resigns only when it is empty. */
+/* True if the local capture is TiCDC's coordinator and must be told to resign before it is drained.
+ * A capture that is already draining resigns by itself. If the sidecars schedule the moves
+ * (TD_FAMILY_MANAGED), the coordinator resigns later, when it is empty. */
 static bool must_resign(const struct td_core *core)
 {
 	return is_coordinator(core) && !is_marked(core) && core->family != TD_FAMILY_MANAGED;
 }
 
-/* True if another capture can take the work. Otherwise changes the state to NowhereToGo, once no
- * capture can be expected any more. */
+/* True if another capture can take the work. If none can, and the wait for a capture to start or
+ * restart has timed out, this also ends the drain in the state NowhereToGo. */
 static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
 	int64_t since_ms = core->no_destination_ms;
-	/* How long no peer must have been available before the drain gives up. Even with 0, a
-	 * second list of captures must confirm the first. */
+	/* How long the drain waits for another capture to become available. Even with 0, it gives
+	 * up only after it has listed the captures a second time. */
 	int64_t span_ms = 0;
 
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
 	if (!peers->coordinator[0]) {
-		/* If no election succeeds in this time, TiCDC needs the restart of the local
-		 * pod. */
+		/* TiCDC has no coordinator. Wait for one election. If that fails, give up the
+		 * drain, because TiCDC may recover only when this pod restarts. */
 		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* Time spent waiting for another pod's drain does not count as timeout. */
+		/* A pod with an earlier deadline is drained first. Start the timeout only when that
+		 * pod's drain has ended. */
 		if (peers->has_earlier_deadline && !is_marked(core) &&
 		    core->peer_draining_ms > since_ms)
 			since_ms = core->peer_draining_ms;
@@ -196,8 +205,9 @@ static bool check_destination(struct td_core *core)
 	return false;
 }
 
-/* True if the family is known, or if its detection has failed for so long that the drain goes on
- * without it. Requests the family again under each new coordinator, which may be another build. */
+/* Detects which kind of drain API TiCDC has (its "family"), and does so again after each change of
+ * coordinator, because the new coordinator may be a different build. Returns true once the family
+ * is known, or once detection has failed for so long that the drain goes on without it. */
 static bool ensure_family(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_UNKNOWN &&
@@ -207,9 +217,9 @@ static bool ensure_family(struct td_core *core)
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, OPTIONAL_RESPONSE_MS);
 }
 
-/* The state Idle. Reads the capture ID before any drain, because a process that hangs later can be
- * drained only if its ID is known. Also polls the status for a while: a drain request sent before
- * this sidecar restarted may still take effect. */
+/* The state Idle: no drain is wanted. The sidecar polls TiCDC's status only at first, for two
+ * reasons. It needs the capture ID, to be able to drain the capture even if the process hangs
+ * later. And a drain that was requested just before the sidecar restarted may still begin. */
 static void idle(struct td_core *core)
 {
 	if (wants_drain(core) || core->desired.dry_run)
@@ -228,8 +238,8 @@ static bool has_stopped_listening(const struct td_core *core)
 	       core->responded_ms >= core->desired.since_ms;
 }
 
-/* Ends the drain of a capture that TiCDC does not list. It has never joined, or TiCDC has given its
- * work to other captures. */
+/* Ends the drain of a capture that is missing from TiCDC's list of captures. Either the capture
+ * never joined the cluster, or TiCDC has dropped it and reassigned its work. */
 static void handle_unregistered(struct td_core *core)
 {
 	if (is_read_as_empty(core))
@@ -251,7 +261,8 @@ static void identifying(struct td_core *core)
 		return;
 	if (wants_drain(core) &&
 	    td_core_failing_for(core, TD_REQUEST_CAPTURES, OPTIONAL_RESPONSE_MS)) {
-		/* The drain request may succeed although listing the captures fails. */
+		/* Listing the captures keeps failing. Request the drain anyway, because that
+		 * request may still work. */
 		td_core_become(core, TD_STATE_ASKING);
 	} else if (!td_core_is_fresh(core, TD_REQUEST_CAPTURES)) {
 		return;
@@ -270,10 +281,11 @@ static void identifying(struct td_core *core)
 	}
 }
 
-/* True if the deadline is too close to wait any longer for other pods to stop. The core waits for
- * half of the time that the drain has. It waits at least HOOK_RETRIES_MS if that leaves
- * OWN_DRAIN_MS for the local drain. Waiting is worthwhile because work that moves to a pod just
- * before that pod stops is interrupted. */
+/* True if this drain must stop waiting for other terminating pods to exit, because its own deadline
+ * is near. It waits at all because it could otherwise move work to a pod that is about to stop.
+ *
+ * The wait lasts half of the time until the deadline. A wait shorter than HOOK_RETRIES_MS is
+ * extended to that length, if OWN_DRAIN_MS are then still left for the drain itself. */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
@@ -285,9 +297,9 @@ static bool is_short_of_time(struct td_core *core)
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
 }
 
-/* True if the local capture may resign as TiCDC's coordinator without harming another pod's drain.
- * A new coordinator does not know of earlier drains: it would abandon a running drain, and would
- * move work back to a drained pod that has not stopped yet. */
+/* True if the local capture may now resign as TiCDC's coordinator. While another terminating pod is
+ * draining or drained, the capture waits as long as its deadline allows. A new coordinator would
+ * not know of that pod's drain, and would move work back to that pod. */
 static bool may_resign(struct td_core *core)
 {
 	return !core->peers.has_terminating ||
@@ -295,8 +307,8 @@ static bool may_resign(struct td_core *core)
 	       is_short_of_time(core);
 }
 
-/* Asks TiCDC's coordinator to resign, with exponential backoff: two captures that must both resign
- * would otherwise elect each other without end. */
+/* Asks TiCDC's coordinator to resign, with exponential backoff. Without the backoff, two captures
+ * that are both to be drained could pass the coordinator role back and forth forever. */
 static void request_resignation(struct td_core *core, int64_t pause_ms)
 {
 	unsigned steps = core->resigns < BACKOFF_STEPS_MAX ? core->resigns : BACKOFF_STEPS_MAX;
@@ -308,19 +320,21 @@ static void moving_ownership(struct td_core *core)
 {
 	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
-	/* While the local capture waits to resign, it gets the work of pods that stop before it. */
+	/* Keep reading the capture's metrics: while it waits to resign, it can receive work from
+	 * other terminating pods. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
-		/* The new coordinator may be another build, so the family is detected again. */
+		/* The capture has resigned. The new coordinator may be a different TiCDC build, so
+		 * detect again how it drains. */
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (check_destination(core) && may_resign(core))
 		request_resignation(core, RETRY_MS);
 }
 
-/* True if the resignation should be postponed, because it would disturb the drain of another
- * terminating pod. Two pods could wait for each other forever, so the pod with the earlier deadline
- * stops waiting after STANDSTILL_MS. */
+/* True if TiCDC's coordinator should not be asked to resign yet, because a change of coordinator
+ * would undo the drain of another terminating pod. So that two pods cannot wait for each other
+ * forever, the pod with the earliest deadline stops waiting after STANDSTILL_MS. */
 static bool spares_terminating_pod(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
@@ -330,9 +344,9 @@ static bool spares_terminating_pod(struct td_core *core)
 	return peers->has_draining || (peers->has_drained && !is_short_of_time(core));
 }
 
-/* Frees TiCDC's only drain slot if a drained pod that is not terminating holds it. TiCDC would keep
- * the slot for that pod forever. A new coordinator starts with a free slot, so this asks the
- * current coordinator to resign. */
+/* Unblocks the drain of this terminating pod if another pod was drained and keeps running. TiCDC
+ * begins no new drain until that pod's capture exits, which may be never. A new coordinator does
+ * not know of the earlier drain, so this asks the current coordinator to resign. */
 static void free_the_slot(struct td_core *core)
 {
 	if (core->desired.pod_terminating && core->peers.slot_pod_stays &&
@@ -340,8 +354,9 @@ static void free_the_slot(struct td_core *core)
 		request_resignation(core, RESIGN_MS);
 }
 
-/* Handles a drain that TiCDC does not begin: checks the destinations and the drain slot, and may
- * change the state. A capture that stays empty need not wait for the slot. */
+/* Handles a drain that was requested but that TiCDC has not begun in time. If the capture has been
+ * empty for a while, the drain goes on to verify that. Otherwise this checks the two usual causes:
+ * no capture can take the work, or an earlier drain of another pod blocks this drain. */
 static void diagnose_wait(struct td_core *core)
 {
 	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
@@ -352,17 +367,18 @@ static void diagnose_wait(struct td_core *core)
 		free_the_slot(core);
 }
 
-/* TiCDC reports a remaining work of 1 while it drains another capture, but a real drain can also
- * begin with 1. To tell the two apart, this waits for a later status response: if the local drain
- * has begun, the status is Draining. */
+/* TiCDC responds "1 remaining" to a drain request while it is busy with another capture's drain. A
+ * real drain can also begin with "1 remaining". So this function returns true only after a later
+ * status request has had the chance to show the local capture as Draining. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
 	return !is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }
 
-/* Returns the interval of the drain request. TiCDC frees its slot about 6 s after the drained
- * capture exits, so the core polls quickly only around that time. */
+/* Returns how often to repeat the drain request until TiCDC begins the drain. If another capture
+ * was drained first, TiCDC accepts the next drain about 6 s after that capture exits. The interval
+ * is shortest around that moment. */
 static int64_t drain_interval_ms(struct td_core *core)
 {
 	if (!td_core_waits_for_slot(core))
@@ -373,9 +389,9 @@ static int64_t drain_interval_ms(struct td_core *core)
 										 : POLL_FAST_MS;
 }
 
-/* True if the drain response shows that the drain has begun, before the status does. A native TiCDC
- * returns 1 while it drains another capture, so only a higher count shows it. A classic TiCDC does
- * not queue drains, so any response shows it. */
+/* True if TiCDC's response to the drain request shows that the drain has begun. In the classic
+ * architecture any successful response does. In the new architecture the remaining work must be
+ * above 1, because TiCDC also responds with 1 while it is busy draining another capture. */
 static bool has_begun(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_DRAIN) &&
@@ -383,29 +399,31 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if another pod's sidecar is draining this capture, and the core should wait for that instead
- * of moving tables itself. This applies only if the core could not detect TiCDC's family, because
- * the other sidecar may still get a real drain from TiCDC. The other sidecar may have died, so the
- * wait ends when progress stops. */
+/* True if this sidecar should not move tables itself, because another pod's sidecar is draining the
+ * capture in its place. This sidecar has failed to detect TiCDC's drain API, but the other sidecar
+ * may be able to use it. If no work leaves for STANDSTILL_MS, the other sidecar may have died, and
+ * the result is false. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
-/* True if the local drain could move tables to a drained terminating pod. TiCDC normally keeps its
- * drain slot for that pod, but a new coordinator has forgotten it, and would begin this drain. */
+/* True if the drain request should be postponed, because another terminating pod is already drained
+ * and has not exited yet. If TiCDC's coordinator has changed since that pod's drain, the new
+ * coordinator would move this capture's tables to that pod. */
 static bool would_refill_another_pod(struct td_core *core)
 {
 	return core->family == TD_FAMILY_NATIVE && core->peers.has_drained &&
 	       !is_short_of_time(core);
 }
 
-/* True if TiCDC keeps returning 0 while the capture stays Alive and is not empty. Then a capture of
- * an older build is in the cluster, and TiCDC drains nothing (docs/ticdc.md).
+/* True if TiCDC keeps responding "0 remaining" to the drain request although the capture has not
+ * begun to drain and is not known to be empty. TiCDC does that while a capture of an older build is
+ * in the cluster (docs/ticdc.md).
  *
- * The timeout is longer if that capture may be about to leave TiCDC's list. Tables that are handed
- * off come back, so it is better to wait for a real drain. */
+ * If the older capture may be about to exit, this waits a little longer: TiCDC's own drain would
+ * then work, and is better than moves by the sidecar, which TiCDC soon reverses. */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
@@ -418,8 +436,8 @@ static bool is_blocked_by_older_build(const struct td_core *core)
 	       td_observed_for(core, TD_REQUEST_STATUS, core->zero_ms, span_ms - POLL_SLOW_MS);
 }
 
-/* True if TiCDC should have begun the drain by now. After another pod is gone, it first needs time
- * to free its slot. */
+/* True if TiCDC should have begun the drain by now. If the drain is queued behind another pod's
+ * drain, TiCDC gets SLOT_FREE_MS more after that pod is gone. */
 static bool is_overdue(struct td_core *core, int64_t start_ms)
 {
 	if (!td_elapsed(core, core->entered_ms, BEGIN_MS) || !td_elapsed(core, start_ms, BEGIN_MS))
@@ -434,12 +452,13 @@ static void asking(struct td_core *core)
 
 	td_poll_every(core, TD_REQUEST_STATUS,
 		      td_core_waits_for_slot(core) ? STATUS_POLL_MS : POLL_SLOW_MS);
-	/* The work of other terminating pods may move here meanwhile. */
+	/* Keep reading the capture's metrics: until its drain begins, it can receive work from
+	 * other terminating pods. */
 	if (core->peers.has_terminating)
 		td_poll_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	if (is_marked(core) || has_begun(core)) {
-		/* Discard earlier reads that found no work. Work may have come and gone since then,
-		 * and left entries in the event broker. */
+		/* The drain has begun. Forget that the capture looked empty earlier: it may have
+		 * had work since then, and its event broker may still be serving that work. */
 		td_proof_reset(core);
 		td_core_become(core, TD_STATE_MOVING);
 	} else if (must_resign(core)) {
@@ -458,9 +477,9 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if, for UNMOVABLE_MS, TiCDC has counted no remaining work while the process's metrics still
- * show work, but no tables. That work is maintainers. The sidecar cannot move them, and TiCDC's
- * gauge of maintainers can be too high. */
+/* True if the capture's metrics have shown maintainers but no tables for UNMOVABLE_MS, while TiCDC
+ * reports that no work remains. Waiting longer is useless: the sidecar cannot move these
+ * maintainers, and the metric may simply be too high. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -468,8 +487,9 @@ static bool has_only_uncounted_maintainers(const struct td_core *core)
 	       td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS);
 }
 
-/* Moves the tables that TiCDC does not count (docs/ticdc.md) or is stuck on. Gives up on tables
- * whose changefeed has no maintainer: they cannot be moved, and they replicate nothing. */
+/* Moves tables one by one if TiCDC's drain leaves them behind: TiCDC reports that no work remains,
+ * or has made no progress for STANDSTILL_MS. Ends the drain as Undrainable if the remaining work
+ * cannot be moved, for example tables whose changefeed has no maintainer. */
 static void move_leftovers(struct td_core *core)
 {
 	if (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, BATCH_PAUSE_MS) ||
@@ -480,8 +500,9 @@ static void move_leftovers(struct td_core *core)
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
-/* True if TiCDC's coordinator is now an older build that drains nothing. Also detects the family
- * again from time to time, because a newer build may have been the coordinator only briefly. */
+/* True if TiCDC's coordinator is now an older build that cannot drain. This also repeats the
+ * detection of TiCDC's drain API from time to time, because the build that was detected at the
+ * start may have been the coordinator only briefly. */
 static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
@@ -493,8 +514,9 @@ static bool has_become_undrainable(struct td_core *core)
 	       core->family == TD_FAMILY_UNDRAINABLE;
 }
 
-/* Polls quickly when the drain may be about to finish, because TiCDC checks for completion on each
- * drain request. A drain of more than one batch cannot finish in its first second. */
+/* Polls TiCDC while work is moving. TiCDC notices that a drain is complete when it gets a drain
+ * request, so that request is repeated faster when the drain may be about to finish. A drain with
+ * more than BATCH_SIZE items left cannot finish in its first second, and is not polled then. */
 static void poll_progress(struct td_core *core)
 {
 	bool is_last_batch = core->remaining <= BATCH_SIZE &&
@@ -512,7 +534,8 @@ static void poll_progress(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_STATUS, STATUS_POLL_MS);
 }
 
-/* True if the drain request fails, TiCDC's slot is taken, or no work has left for a while. */
+/* True if the drain seems stuck: the drain request fails, TiCDC is busy with another capture's
+ * drain, or no work has left for SLOW_MS. */
 static bool is_stalled(struct td_core *core)
 {
 	return is_failing(core, TD_REQUEST_DRAIN) ||
@@ -539,9 +562,10 @@ static void moving(struct td_core *core)
 	}
 }
 
-/* Asks an empty capture to resign if it is the coordinator of a managed TiCDC. Returns true while
- * the drain must wait for that. Resigning last avoids disturbing the drains of other pods. The wait
- * ends if no peer is available, or after GIVE_UP_MS. */
+/* If the sidecars schedule the moves (TD_FAMILY_MANAGED), a capture that is TiCDC's coordinator
+ * resigns only after it is empty, so that the election does not disturb other pods' drains. This
+ * requests that resignation, and returns true while the drain must wait for it. The wait ends if no
+ * other capture is available, or after GIVE_UP_MS. */
 static bool resign_before_stopping(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
@@ -572,12 +596,12 @@ static void empty(struct td_core *core)
 		td_core_become(core, TD_STATE_PROVING);
 }
 
-/* The state Drained. Repeats the drain request, because a new coordinator would give the capture
- * work. The work of a terminating pod is read more often, because the pod's DrainRequest must show
- * the work that was left when it stopped. */
+/* The state Drained: the capture is empty and its process still runs. The sidecar keeps repeating
+ * the drain request, because a newly elected coordinator would otherwise give the capture work. It
+ * also keeps reading the metrics, so that the DrainRequest shows any work that comes back. */
 static void drained(struct td_core *core)
 {
-	/* Only the status shows that another process has replaced the drained process. */
+	/* Keep reading the status: a new capture ID in it shows that TiCDC has restarted. */
 	td_poll_every(core, TD_REQUEST_STATUS, REMIND_MS);
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->desired.pod_terminating ? TERMINATING_POLL_MS : REMIND_MS);
@@ -590,8 +614,9 @@ static void drained(struct td_core *core)
 	}
 }
 
-/* True if TiCDC moves tables back to the capture faster than they leave, after the last round of a
- * hand-off has taken effect. A round that has shown no effect yet gets MOVE_POLL_MS to do so. */
+/* True if the capture's table count is rising again after the sidecar's last round of table moves,
+ * which means that TiCDC is moving tables back. If that round has moved no table away yet, a rise
+ * in the first MOVE_POLL_MS after it is ignored. */
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
@@ -602,9 +627,9 @@ static bool is_refilling(const struct td_core *core)
 	       hand_off->returned_ms > core->progress_ms;
 }
 
-/* Moves the tables in at most HAND_OFF_ROUNDS rounds. TiCDC moves tables back, each changefeed on
- * its own timer, so with many changefeeds the capture may never be empty. The second round moves
- * the tables that have come back. More rounds would only interrupt tables again. */
+/* Moves the tables off a capture that TiCDC cannot drain, in at most HAND_OFF_ROUNDS rounds. The
+ * first round moves every table, and the second moves those that TiCDC's balancer has moved back.
+ * The balancer never stops doing that, so more rounds would only interrupt the tables again. */
 static void move_in_rounds(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
@@ -638,10 +663,10 @@ static bool is_hand_off_over(struct td_core *core, bool resigns_first)
 	       td_elapsed(core, core->entered_ms, HAND_OFF_MS);
 }
 
-/* The state HandingOff: the sidecar itself moves the tables of a capture that TiCDC cannot drain.
- * TiCDC moves them back within seconds, so the moves begin as late as possible: when the preStop
- * hook waits and the capture has resigned as coordinator. If the new coordinator is able to drain,
- * the hand-off ends. */
+/* The state HandingOff: TiCDC cannot drain the capture, so the sidecar moves the tables itself.
+ * TiCDC moves them back within seconds, so the sidecar starts as late as possible: after the
+ * preStop hook has called, and after the capture has resigned as coordinator. If the new
+ * coordinator is a build that can drain, a normal drain begins instead. */
 static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
@@ -701,19 +726,20 @@ bool td_state_is_terminal(enum td_core_state state)
 	return !states[state].run;
 }
 
-/* True if TiCDC has counted no remaining work for GIVE_UP_MS, and no table move that the core
- * requested can still be running. False if tables are known to be unmovable: that drain should end
- * as Undrainable, which tells the user more than Unresponsive. */
+/* True if TiCDC has reported for GIVE_UP_MS that no work remains, and the sidecar's own table moves
+ * have had time to finish. False if some tables are known to be unmovable, so that such a drain
+ * ends with the more helpful result Undrainable. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
 
-/* True if the core should give up on an unresponsive TiCDC process. The core keeps waiting while
- * the work still moves. If it never learned the capture ID, it waits twice as long, so that another
- * pod's sidecar can take over the drain. When the core drains another pod, this also schedules a
- * check of the sidecar's own network. */
+/* True if the drain should give up because the TiCDC process does not respond. The drain goes on as
+ * long as work still leaves the capture. If the capture ID is unknown, the timeout is doubled, to
+ * give another pod's sidecar time to take over the drain.
+ *
+ * If the process is in another pod, this also schedules a test of this sidecar's own network. */
 static bool is_unresponsive(struct td_core *core)
 {
 	if (core->desired.is_remote && is_failing(core, TD_REQUEST_STATUS))
@@ -730,16 +756,16 @@ static bool is_unresponsive(struct td_core *core)
 	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
-/* True if both the kubelet and the port show that the process is down. The port must have refused a
- * connection during this drain, and after the last response. */
+/* True if the TiCDC process is certainly down: Kubernetes shows that it has exited, and its port
+ * has refused a connection during this drain and has not responded since. */
 static bool is_process_down(const struct td_core *core)
 {
 	return core->desired.is_down && core->refused_ms >= core->desired.since_ms &&
 	       core->refused_ms > core->responded_ms;
 }
 
-/* Applies the transitions that all states share, except Idle and Drained. Returns true if the
- * current state's function should run. */
+/* Checks whether the drain must end, for example because it is no longer wanted or its deadline has
+ * passed, and then changes the state. Returns true if the current state goes on. */
 static bool check_exits(struct td_core *core)
 {
 	bool is_terminal = td_state_is_terminal(core->state);
@@ -764,9 +790,9 @@ static bool check_exits(struct td_core *core)
 	return false;
 }
 
-/* True if this sidecar has given up draining another pod, which is terminating but still runs. That
- * pod's preStop hook keeps it running for up to a minute, and its final status must show the work
- * that it holds at the end. */
+/* True if this sidecar was draining another pod and has given up, but that pod is still
+ * terminating. Its preStop hook can keep it running for another minute. The sidecar keeps reading
+ * its metrics, to report how much work it held when it stopped. */
 static bool outlives_remote_drain(const struct td_core *core)
 {
 	bool has_given_up = core->state == TD_STATE_UNDRAINABLE ||
@@ -777,8 +803,9 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* Restarts the drain of another pod if its TiCDC process joins the cluster late. That pod's own
- * sidecar is down, so its preStop hook keeps retrying, and meanwhile the process can get work. */
+/* This sidecar may be draining another, terminating pod whose capture had not joined the TiCDC
+ * cluster. That capture can still join and get work before its pod stops. This watches TiCDC's list
+ * of captures, and starts the drain again if the capture appears. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

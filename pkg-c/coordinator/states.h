@@ -1,4 +1,4 @@
-/* The core's state machine. Only coordinator/ includes this file. */
+/* The state machine of a drain. Only coordinator/ includes this file. */
 #ifndef TD_COORDINATOR_STATES_H
 #define TD_COORDINATOR_STATES_H
 
@@ -8,8 +8,9 @@
  * td_core_run_state again if the state has changed. */
 void td_core_run_state(struct td_core *core);
 
-/* True if the local capture is already drained and another pod is terminating. TiCDC drains one
- * capture at a time, so the core stops repeating its drain request to free the slot. */
+/* True if the sidecar should stop repeating its drain request, because the local capture is already
+ * drained and another pod is terminating. TiCDC drains one capture at a time, so the repeated
+ * request would block that pod's drain. */
 bool td_core_yields_slot(const struct td_core *core);
 
 #endif

@@ -1,5 +1,5 @@
-/* The types that the core, the TiCDC client and the sidecar share. docs/ticdc.md is the source of
- * each statement about TiCDC. */
+/* The types that the drain's state machine, the TiCDC client and the sidecar share. docs/ticdc.md
+ * describes the behaviour of TiCDC that they reflect. */
 #ifndef TD_COORDINATOR_TYPES_H
 #define TD_COORDINATOR_TYPES_H
 
@@ -18,13 +18,15 @@
  * family from TiCDC's behaviour, because the version does not show it. */
 enum td_family {
 	TD_FAMILY_UNKNOWN,
-	/* The new architecture, with a drain API that moves all work. */
+	/* TiCDC's new architecture, with a drain API that moves all work. */
 	TD_FAMILY_NATIVE,
-	/* The architecture with an owner and processors. Its drain API moves the tables. */
+	/* TiCDC's classic architecture, with an owner and processors. Its drain API moves the
+	 * tables. */
 	TD_FAMILY_CLASSIC,
-	/* TiCDC accepts single moves of maintainers and dispatchers. The sidecars schedule them. */
+	/* TiCDC has no working drain API, but can move one maintainer or table on request. The
+	 * sidecars drain a capture by requesting each move. */
 	TD_FAMILY_MANAGED,
-	/* The new architecture, with a drain API that moves nothing. */
+	/* TiCDC's new architecture, with a drain API that moves nothing. */
 	TD_FAMILY_UNDRAINABLE,
 	TD_FAMILY_COUNT
 };
@@ -37,8 +39,8 @@ struct td_capture_status {
 	/* The capture ID, or "" if the process has none yet. */
 	char id[TD_ID_MAX];
 	bool is_coordinator;
-	/* An enum td_liveness, as TiCDC sends it. The families differ in what TD_DRAINING means,
-	 * but only a capture that is being drained or about to stop reports it. */
+	/* An enum td_liveness, as TiCDC reports it. Builds differ in when they report TD_DRAINING,
+	 * but it always means that the capture is being drained or is about to stop. */
 	int liveness;
 };
 
@@ -52,18 +54,21 @@ struct td_table {
 /* The work that a process really runs, according to its own metrics. */
 struct td_work_counts {
 	uint32_t maintainers;
-	/* Table dispatchers. In the classic family, tables. */
+	/* The number of table dispatchers. In TiCDC's classic architecture, the number of
+	 * tables. */
 	uint32_t dispatchers;
-	/* Dispatchers for schema changes. They move with their maintainer. */
+	/* The number of dispatchers for schema changes. They move with their maintainer. */
 	uint32_t triggers;
-	/* Entries in the event broker. TiCDC refreshes this gauge every 5 s. */
+	/* The number of dispatchers that read change events from this capture's event broker. TiCDC
+	 * refreshes this metric every 5 s. */
 	uint32_t brokers;
 };
 
-/* The kinds of work that can be moved on their own. */
+/* The kinds of work that TiCDC can be asked to move: a changefeed's maintainer, or a table. */
 enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 
-/* A complete read of a process: its status, its work, and the changefeeds of that work. */
+/* What one read of a TiCDC process returns: its status, how much work it runs, and for which
+ * changefeeds. */
 struct td_capture_load {
 	struct td_capture_status status;
 	struct td_work_counts counts;

@@ -1,4 +1,5 @@
-/* Balances one kind of work at a time, maintainers first. Only Alive captures get a share. */
+/* Chooses the capture to take work from when rebalancing. Maintainers are balanced first, and then
+ * tables. Captures that are draining or drained are left out. */
 #include "managed/balance.h"
 
 #include <string.h>

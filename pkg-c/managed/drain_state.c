@@ -1,4 +1,5 @@
-/* The transitions of the drain state. They are pure: the caller reads and writes the Lease. */
+/* Updates the record of which captures are draining or drained. There is no I/O here: the caller
+ * reads the record from the Lease and writes it back. */
 #include "managed/drain_state.h"
 
 #include <string.h>
@@ -40,7 +41,7 @@ void td_drain_state_mark_stopping(struct td_drain_state *state, const char *capt
 {
 	if (is_stopping(state, capture))
 		return;
-	/* A full list drops its oldest entry. */
+	/* If the list of Stopping captures is full, drop its oldest entry. */
 	if (state->stopping_count == TD_STOPPING_MAX)
 		memmove(state->stopping[0], state->stopping[1],
 			--state->stopping_count * sizeof(state->stopping[0]));

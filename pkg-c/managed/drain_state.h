@@ -1,8 +1,9 @@
-/* The drain state of a managed cluster: which capture is being drained, and which drained captures
- * still run. The Lease stores it (managed/lease.c), so it outlives every process.
+/* The record of which capture is being drained, and which drained captures still run. The sidecars
+ * keep it for a TiCDC that has no working drain API. It is stored in a Lease (managed/lease.c), so
+ * it survives restarts.
  *
- * The liveness of each capture follows from it. These functions are its only transitions: a capture
- * goes from Alive to Draining to Stopping, and at most one capture is Draining. */
+ * Only these functions change it. A capture goes from Alive to Draining to Stopping, and at most
+ * one capture is Draining. */
 #ifndef TD_MANAGED_DRAIN_STATE_H
 #define TD_MANAGED_DRAIN_STATE_H
 

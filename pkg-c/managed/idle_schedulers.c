@@ -1,7 +1,7 @@
-/* Repairs and rebalances a managed cluster between drains. One such run is a "job", and it works in
- * rounds. Each round lists the changefeeds and the captures, which shows the missing maintainers
- * and the load. The first round that finds something to do acquires the Lease, and the first round
- * that finds nothing releases it. */
+/* Repairs and rebalances the TiCDC cluster between drains. One such run is a "job". Every few
+ * seconds the job lists the changefeeds and the captures, to find changefeeds without a maintainer
+ * and to compare the captures' loads. It acquires the Lease when it finds something to move, and
+ * releases the Lease when nothing is left. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
@@ -13,10 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A job begins when no pod has been terminating for this long. */
+/* Repairing and rebalancing begin only after no pod has been terminating for this long. */
 #define QUIET_MS 30000
 #define ROUND_MS 3000
-/* A job that takes longer than this is abandoned, which frees the Lease. */
+/* Repairing and rebalancing are abandoned after this long, and the Lease is released. */
 #define JOB_MS (5 * 60 * 1000)
 #define PROBE_TIMEOUT_MS 30000
 
@@ -24,16 +24,17 @@ struct td_idle_schedulers {
 	const struct td_managed_options *options;
 	struct td_lease *lease;
 	char capture[TD_ID_MAX];
-	/* A job is due: a pod has terminated since the last job, or the local process is new. */
+	/* True if the cluster must be checked for repair and rebalancing, because a pod has
+	 * terminated or the local TiCDC has started since the last check. */
 	bool is_due;
-	/* True if this job has found the local capture empty. It then moves work there until the
-	 * load is balanced. */
+	/* True if the local capture was found empty, so work is moved to it until the load is
+	 * balanced. */
 	bool is_share_due;
-	/* Since when no pod is terminating. */
+	/* Since when no pod has been terminating. */
 	int64_t quiet_ms;
-	/* When the job began, not counting its wait for the Lease. */
+	/* When the current repair or rebalancing began, not counting its wait for the Lease. */
 	int64_t begun_ms;
-	/* When the job last began to list the changefeeds and the captures (a "round"). */
+	/* When the changefeeds and the captures were last requested from TiCDC. */
 	int64_t round_ms;
 
 	struct td_ticdc_call *listing;
@@ -41,7 +42,7 @@ struct td_idle_schedulers {
 	struct td_strv running;
 	/* The sorted changefeeds that had no maintainer when the captures were last listed. */
 	struct td_strv missing;
-	/* True while the job waits for the list of captures that it has requested. */
+	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
 	/* The address of the capture that work is taken from for rebalancing, or "" while missing
@@ -71,11 +72,13 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	struct td_idle_schedulers *idle = userdata;
 
 	if (!load || td_executor_is_done(idle->executor))
-		/* The next list of captures shows whether more work must move. */
+		/* Stop moving. If work is still unbalanced, the next list of the captures will show
+		 * that, and the moves start again. */
 		idle->executor = td_executor_free(idle->executor);
 }
 
-/* Starts an executor. If from is NULL, td_executor_observe supplies the work to place. */
+/* Starts moving work off the capture `from`. If `from` is NULL, this prepares to place maintainers
+ * that run on no capture, which the caller then passes to td_executor_observe(). */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -98,9 +101,9 @@ static bool contains(const struct td_strv *sorted, const char *name)
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
-/* Assigns a capture to each changefeed that had no maintainer in two lists in a row. One list is
- * not enough, because a maintainer that is moving is missing briefly, too. Returns true if any
- * maintainer is missing in this list. */
+/* Starts a maintainer on some capture for each changefeed that has had none in two checks in a row.
+ * One check is not enough, because a maintainer is also missing briefly while it moves. Returns
+ * true if any changefeed has no maintainer now. */
 static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
 	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
@@ -130,8 +133,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 	return missing.count > 0;
 }
 
-/* Moves work to the local capture if this job has found it empty. Returns true while the local
- * capture has less than its fair share. */
+/* Rebalances the cluster after the local capture was found empty, by moving work to it from the
+ * busiest capture. Returns true while the local capture has less than its fair share. */
 static bool take_share(struct td_idle_schedulers *idle)
 {
 	const struct td_nodes *nodes = idle->options->nodes;
@@ -153,9 +156,10 @@ static bool take_share(struct td_idle_schedulers *idle)
 	return true;
 }
 
-/* ---- rounds ---- */
+/* ---- checking the cluster ---- */
 
-/* Ends the job, and removes the captures that TiCDC no longer lists from the drain state. */
+/* Ends the repair and rebalancing. Releases the Lease, and removes from its annotation the captures
+ * that TiCDC no longer lists. */
 static void finish_job(struct td_idle_schedulers *idle)
 {
 	struct td_drain_state state = td_lease_view(idle->lease)->state;
@@ -192,7 +196,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 
 	idle->listing = NULL;
 	if (err->http_status >= 400 && err->http_status < 500)
-		/* This TiCDC does not list its changefeeds, so the job cannot be done. */
+		/* TiCDC refuses to list its changefeeds, so give up repairing and rebalancing. */
 		idle->is_due = false;
 	if (err->code != TD_OK)
 		return;
@@ -203,15 +207,15 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True if the job must not list the changefeeds and captures again yet: a list is in flight, or
- * work is being rebalanced. Rebalancing tracks its own progress. Placing maintainers does not count
- * as busy, because only the next list shows its result. */
+/* True if the next check of the cluster must wait, because TiCDC is still listing the changefeeds
+ * or work is being rebalanced. Placing missing maintainers does not delay the check, because only
+ * the check shows whether they have started. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);
 }
 
-/* Stops the job and releases the Lease, so that the next holder of the Lease can finish it. */
+/* Stops repairing and rebalancing, and releases the Lease if this pod holds it. */
 static void abandon_job(struct td_idle_schedulers *idle)
 {
 	td_idle_schedulers_stop(idle);

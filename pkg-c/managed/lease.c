@@ -1,5 +1,5 @@
-/* Reads and writes the Lease, one request at a time. Each update carries the resourceVersion, so
- * the API server decides between two sidecars. */
+/* Reads and writes the Lease, one request at a time. Each update carries the resourceVersion, so if
+ * two sidecars write at once, the API server accepts only the first. */
 #include "managed/lease.h"
 
 #include "base/date.h"
@@ -27,13 +27,14 @@ struct td_lease {
 	int64_t written_ms;
 	/* The request in flight is a write. */
 	bool is_writing;
-	/* The last write failed. A read does not clear this, unless it shows a new version. */
+	/* True if the last write of the Lease failed. It is cleared when a write succeeds, or when
+	 * a read shows that the Lease has changed. */
 	bool write_failed;
 	char name[TD_NAME_MAX], version[64];
 	char identity[TD_HOLDER_MAX];
 };
 
-/* ---- the annotation ---- */
+/* ---- the Lease's annotation, which stores the drain state as JSON ---- */
 
 static json_t *encode(const struct td_drain_state *state)
 {
@@ -100,8 +101,7 @@ static void update_view(struct td_lease *lease, const json_t *object)
 	view->exists = true;
 	if (!version || strcmp(version, lease->version) != 0) {
 		view->changed_ms = td_loop_now_ms(lease->context->loop);
-		/* The version is new, so some write has succeeded: the API server accepts
-		 * writes. */
+		/* The Lease has changed, so the API server accepts writes again. */
 		lease->write_failed = false;
 	}
 	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);
@@ -117,7 +117,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	struct td_lease_view *view = &lease->view;
 
 	lease->call = NULL;
-	/* Another sidecar has written first. */
+	/* A conflict: another sidecar has changed the Lease first. Read it again. */
 	if (err->http_status == 409) {
 		td_lease_read(lease);
 		return;

@@ -1,10 +1,11 @@
-/* The Lease of a managed cluster. Its holder is the pod that moves work now. An annotation has the
- * drain state (managed/drain_state.h), so one write changes both. The Lease orders the drains; it
- * is not a safety lock.
+/* The Lease through which the sidecars take turns to move work, if TiCDC has no working drain API.
+ * An annotation of the Lease stores which captures are draining or drained (managed/drain_state.h),
+ * so one write changes both the holder and that state. The Lease only orders the drains: a pod may
+ * move work without it.
  *
- * The holder, "<pod>_<uid>", renews it while it moves work. Each sidecar uses its own clock to
- * notice a holder that has stopped renewing. While no work moves, the Lease is neither read nor
- * written. If it is deleted, the last state is remembered. */
+ * The holder, "<pod>_<uid>", renews the Lease while it moves work. Each sidecar uses its own clock
+ * to notice a holder that has stopped renewing. While no work moves, the Lease is neither read nor
+ * written. If the Lease is deleted, the sidecar remembers its last state. */
 #ifndef TD_MANAGED_LEASE_H
 #define TD_MANAGED_LEASE_H
 
@@ -35,7 +36,7 @@ struct td_lease_view {
 /* The callback `changed` runs from the event loop after each request, also if it failed. */
 struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(void *userdata),
 			      void *userdata);
-/* Returns NULL. */
+/* Frees the object and cancels its request. The Lease in Kubernetes stays. Always returns NULL. */
 struct td_lease *td_lease_free(struct td_lease *lease);
 
 const struct td_lease_view *td_lease_view(const struct td_lease *lease);

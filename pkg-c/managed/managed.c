@@ -1,8 +1,9 @@
-/* The drain of a managed capture. It advances in ticks of 100 ms through four steps: IDLE,
- * ACQUIRING the Lease, MOVING the work, RELEASING the Lease, and IDLE again.
+/* Drains a capture by requesting each move, for a TiCDC that has no working drain API. A timer
+ * advances the drain every 100 ms through four steps: IDLE, ACQUIRING the Lease that lets one pod
+ * drain at a time, MOVING the work, and RELEASING the Lease.
  *
- * The write that acquires the Lease records the drain before the first move. The write that
- * releases the Lease records the result. */
+ * The write that acquires the Lease also records in it that the capture is Draining. The write that
+ * releases the Lease records that the capture is Stopping. */
 #include "managed/managed.h"
 
 #include "base/log.h"
@@ -26,24 +27,25 @@
 #define API_OUTAGE_MS (10 * SECOND)
 /* A terminating pod waits for the Lease at most this long. */
 #define QUEUE_MS (60 * SECOND)
-/* If the Lease's holder is not draining a capture, a terminating pod waits only this long, and then
- * moves its work without the Lease. */
+/* If another pod holds the Lease only to repair or rebalance the cluster, a terminating pod waits
+ * this long, and then moves its work without the Lease. */
 #define IDLE_HOLDER_MS (2 * SECOND)
-/* If the drain of the Lease's holder makes no progress for this long, a terminating pod moves its
- * work without the Lease. */
+/* If another pod holds the Lease and its drain makes no progress for this long, a terminating pod
+ * moves its work without the Lease. */
 #define STUCK_HOLDER_MS (5 * SECOND)
-/* The pod of TiCDC's coordinator lets other terminating pods take a free Lease for this long. */
+/* When the Lease becomes free, the pod of TiCDC's coordinator waits this long before it takes the
+ * Lease, so that other terminating pods are drained first. */
 #define COORDINATOR_YIELD_MS (3 * POLL_MS)
 /* The interval for listing the captures while work moves. */
 #define PROBE_MS (10 * SECOND)
-/* A drain that the core has not requested for this long is abandoned. */
+/* The drain is abandoned if td_managed_drain() has not been called for this long. */
 #define ABANDONED_MS (30 * SECOND)
 
 struct td_managed {
 	struct td_managed_options options;
 	const struct td_core *core;
 	struct td_lease *lease;
-	/* The schedulers that run in the step IDLE. */
+	/* Repairs and rebalances the cluster while no drain is running. */
 	struct td_idle_schedulers *idle;
 	struct td_timer *timer;
 	enum { IDLE, ACQUIRING, MOVING, RELEASING } step;
@@ -55,13 +57,13 @@ struct td_managed {
 	/* The local capture's liveness. It advances even if the Lease cannot be written. */
 	enum td_liveness liveness;
 
-	/* The capture that forwards the moves. */
+	/* The capture that the move requests are sent to. */
 	struct td_ticdc_endpoint endpoint;
-	/* When the core last requested the drain. */
+	/* When td_managed_drain() was last called. */
 	int64_t requested_ms;
-	/* The local capture's work at its last read. */
+	/* The number of maintainers and tables on the local capture, when last read. */
 	int64_t remaining;
-	/* Since when the Lease is free, or INT64_MAX if it is not known to be free. */
+	/* Since when the Lease has been free, or INT64_MAX if it is not known to be free. */
 	int64_t free_ms;
 
 	/* When a list of the captures was last requested, and how many pods were terminating. */
@@ -69,7 +71,8 @@ struct td_managed {
 	unsigned peers_terminating;
 	/* When the last list of captures arrived. */
 	int64_t probed_ms;
-	/* The work of the capture that the Lease's holder drains, and when that last changed. */
+	/* The amount of work on the capture that is being drained according to the Lease, and when
+	 * that amount last changed. They show whether another pod's drain is stuck. */
 	uint32_t target_load;
 	int64_t progress_ms;
 	struct td_executor *executor;
@@ -99,7 +102,7 @@ static void become_idle(struct td_managed *managed)
 	enter(managed, IDLE);
 }
 
-/* ---- peers ---- */
+/* ---- the other captures ---- */
 
 /* True if another pod holds the Lease. A holder whose pod is gone, or that has not renewed the
  * Lease, does not count. */
@@ -132,8 +135,8 @@ static void probe_captures(struct td_managed *managed)
 	managed->options.request_probe(TD_LOADS_MS, managed->options.userdata);
 }
 
-/* Marks drained captures as available again. For a terminating pod, a drained destination is better
- * than no destination. */
+/* Lets captures that were drained, but whose pods are not terminating, take work again. This is the
+ * last resort for a terminating pod that has no other capture to move its work to. */
 static void recover_drained(const struct td_managed *managed, struct td_peers *peers)
 {
 	struct td_nodes *nodes = managed->options.nodes;
@@ -146,15 +149,15 @@ static void recover_drained(const struct td_managed *managed, struct td_peers *p
 	}
 }
 
-/* Tells the core which pod is being drained now (peers->slot_pod): the holder of the Lease. Unlike
- * in a native TiCDC, a capture that is already drained does not block the next drain. */
+/* Sets peers->slot_pod, the pod that this drain must wait for, to the holder of the Lease. A pod
+ * whose drain has finished has released the Lease, so it does not block this drain. */
 static void report_lease_holder(const struct td_managed *managed, struct td_peers *peers)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* No peer is available, so slot_pod keeps naming the drained pod that must
-		 * restart. */
+		/* No capture can take work. Leave slot_pod as it is: it names a drained pod, which
+		 * can take work again after a restart. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
@@ -186,7 +189,7 @@ void td_managed_observe(struct td_managed *managed, const struct td_strv *mainta
 		td_idle_schedulers_observe(managed->idle, maintained);
 }
 
-/* ---- MOVING ---- */
+/* ---- the step MOVING: move the work to other captures ---- */
 
 static void on_load(const struct td_capture_load *load, void *userdata)
 {
@@ -211,17 +214,18 @@ static void begin_moves(struct td_managed *managed)
 	enter(managed, MOVING);
 }
 
-/* ---- ACQUIRING ---- */
+/* ---- the step ACQUIRING: wait for the Lease ---- */
 
-/* Acquires the Lease, and records the local capture as Draining. A capture that was drained before
- * stays Stopping. */
+/* Acquires the Lease, and records in it that the local capture is Draining. If the Lease already
+ * lists the capture as Stopping, from an earlier drain, that entry is kept. */
 static void acquire_lease(struct td_managed *managed, const struct td_lease_view *lease)
 {
 	struct td_drain_state state = lease->state;
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		/* The drain of another capture was abandoned, and that capture still runs. */
+		/* The Lease shows an unfinished drain of another capture. Only one capture can be
+		 * Draining, so record that capture as Stopping. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),
@@ -229,7 +233,8 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 	td_lease_write(managed->lease, true, &state);
 }
 
-/* True if the captures were listed in this step, a peer is available, and the work is known. */
+/* True if all that the moves need is there: a current list of the captures, a capture that can take
+ * work, and a count of the local capture's work. */
 static bool is_ready_to_move(const struct td_managed *managed)
 {
 	const struct td_core *core = managed->core;
@@ -245,7 +250,8 @@ static bool has_queued_too_long(const struct td_managed *managed)
 	       now(managed) - managed->entered_ms >= QUEUE_MS;
 }
 
-/* True if the Lease's holder makes no progress, so that a terminating pod need not wait for it. */
+/* True if the local pod is terminating and may move its work without the Lease, because the pod
+ * that holds the Lease makes no progress. */
 static bool can_overtake_holder(const struct td_managed *managed, const struct td_lease_view *lease)
 {
 	int64_t timeout_ms = lease->state.target[0] ? STUCK_HOLDER_MS : IDLE_HOLDER_MS;
@@ -255,7 +261,8 @@ static bool can_overtake_holder(const struct td_managed *managed, const struct t
 	return now(managed) - managed->progress_ms >= timeout_ms;
 }
 
-/* True if the local capture is TiCDC's coordinator, and lets other terminating pods go first. */
+/* True if this pod should leave the free Lease to other terminating pods for a moment, because its
+ * capture is TiCDC's coordinator and is best drained last. */
 static bool yields_free_lease(const struct td_managed *managed)
 {
 	const struct td_core *core = managed->core;
@@ -282,8 +289,8 @@ static void wait_for_lease(struct td_managed *managed)
 		become_idle(managed);
 		return;
 	}
-	/* List the captures only after the Lease was read, or its read has failed: each capture's
-	 * liveness comes from the Lease. */
+	/* The Lease says which captures are draining, so list the captures only after the Lease has
+	 * been read, or reading it has failed. */
 	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))
@@ -308,7 +315,7 @@ static void wait_for_lease(struct td_managed *managed)
 	}
 }
 
-/* ---- RELEASING ---- */
+/* ---- the step RELEASING: record the result and free the Lease ---- */
 
 static void release_lease(struct td_managed *managed)
 {
@@ -328,9 +335,9 @@ static void release_lease(struct td_managed *managed)
 	}
 }
 
-/* ---- all steps ---- */
+/* ---- the timer and the public functions ---- */
 
-/* Abandons the drain when another process has replaced the local process. */
+/* Abandons the drain if the capture ID has changed, which means that TiCDC has restarted. */
 static void follow_capture_id(struct td_managed *managed)
 {
 	if (strcmp(managed->capture, managed->core->status.id) == 0)

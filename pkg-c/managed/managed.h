@@ -1,10 +1,10 @@
-/* The scheduler for the managed family, whose TiCDC accepts single moves but has no drain. This
- * module provides what a native TiCDC would: the remaining work of a drain, and the liveness of
- * each capture. So the coordinator core treats both families alike.
+/* Drains a capture of a TiCDC that has no working drain API but can move one maintainer or table on
+ * request (TD_FAMILY_MANAGED). This module stands in for the missing API: it moves the work, and
+ * reports the remaining work and each capture's liveness. The drain's state machine can therefore
+ * treat such a TiCDC like any other.
  *
- * Only the sidecar whose pod holds the Lease (managed/lease.h) moves work. Between drains it also
- * places changefeeds that an interrupted drain has left without a maintainer, and gives an empty
- * capture its share. */
+ * The sidecars take turns through a Lease (managed/lease.h). Between drains they also repair and
+ * rebalance the cluster (managed/idle_schedulers.h). */
 #ifndef TD_MANAGED_MANAGED_H
 #define TD_MANAGED_MANAGED_H
 
@@ -32,23 +32,25 @@ struct td_managed_options {
 
 /* The pointers in options are borrowed, and must outlive the result. */
 struct td_managed *td_managed_new(const struct td_managed_options *options);
-/* Accepts NULL, and returns NULL. */
+/* Frees `managed`, which may be NULL. Always returns NULL. */
 struct td_managed *td_managed_free(struct td_managed *managed);
 
-/* Returns the enum td_liveness of a capture, according to the Lease. */
+/* Returns a capture's liveness (an enum td_liveness), as the sidecars have recorded it in the
+ * Lease. */
 int td_managed_liveness(const struct td_managed *managed, const char *capture);
 
-/* Begins or continues the drain, and returns the remaining work. It returns 0 only if the core has
- * read the capture as empty, no move is open, and the capture is Stopping. The drain is abandoned
- * unless this call is repeated.
+/* Begins or continues the drain, and returns the remaining work. Call it repeatedly, or the drain
+ * is abandoned. It returns 0 only when the capture's metrics show no work, all moves have finished,
+ * and the capture is marked as Stopping.
  *
- * through is the capture that forwards the moves to TiCDC. Its strings are borrowed. */
+ * `through` is the capture to send the move requests to. Its strings are borrowed. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* Processes a new list of all captures. `maintained` has the changefeeds that have a maintainer, or
- * is NULL if a capture has not responded. Adds to `peers` what only the Lease shows: which pod's
- * drain goes first, and whether a drained capture must take the work because no other capture
- * can. */
+/* Processes a new list of all captures. `maintained` names the changefeeds that have a maintainer,
+ * or is NULL if some capture has not responded.
+ *
+ * This also updates `peers`: it names the pod that holds the Lease, and counts drained captures as
+ * available if a terminating pod has no other capture to move its work to. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

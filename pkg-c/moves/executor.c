@@ -1,5 +1,5 @@
-/* Sends the planner's requests to TiCDC. The source's own metrics show when a move has finished, so
- * a move costs one request, and one read serves all open moves. */
+/* Sends the moves that the planner has chosen to TiCDC. It does not poll each move: one read of the
+ * source capture's metrics shows which moves have finished. */
 #include "moves/executor.h"
 
 #include "base/log.h"
@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The shortest pause between two reads of the source. */
+/* The shortest pause between two reads of the source capture's metrics. */
 #define READ_MS 250
-/* An executor that does not wait for its moves (options.pass_finished) stops after TiCDC has
- * accepted this many. TiCDC does not report how many moves it is still working on. */
+/* If the executor does not wait for moves to finish (options.pass_finished is set), it stops after
+ * TiCDC has accepted this many. This keeps it from flooding TiCDC, which does not report its
+ * backlog of moves. */
 #define ACCEPTED_MAX 200
 
 struct td_executor {
@@ -20,15 +21,16 @@ struct td_executor {
 	char capture[TD_ID_MAX];
 	struct td_planner planner;
 	struct td_timer *timer;
-	/* The read of the source's work that is in flight, and when it began. */
+	/* The request in flight that reads the source capture's metrics, and when it was sent. */
 	struct td_ticdc_call *reading;
 	int64_t read_ms;
-	/* The list of a changefeed's tables that is in flight. */
+	/* The request in flight that lists a changefeed's tables. */
 	struct td_ticdc_call *listing;
-	/* How many changefeeds were listed, and how many of those had no maintainer. */
+	/* The number of changefeeds whose tables were requested, and how many of them had no
+	 * maintainer. */
 	size_t listed_count;
 	size_t unmaintained;
-	/* How many moves TiCDC has accepted, if the executor makes a single pass. */
+	/* How many moves TiCDC has accepted. Counted only if options.pass_finished is set. */
 	size_t accepted_count;
 	struct td_error first_error;
 	/* The move requests in flight. An entry without a call is free. */
@@ -53,7 +55,8 @@ static void on_move_response(const struct td_response *response, const struct td
 {
 	struct post *post = userdata;
 	struct td_executor *executor = post->executor;
-	/* Some builds respond only when the move has finished, so a timeout counts as accepted. */
+	/* Some TiCDC builds respond only when the move has finished, so treat a request that timed
+	 * out as accepted. */
 	bool accepted = err->code == TD_OK || err->code == TD_ERR_TIMEOUT;
 
 	(void)response;
@@ -81,7 +84,8 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 
 	while (post < executor->posts + TD_BATCH_MAX && post->call)
 		post++;
-	/* No entry is free, because earlier move requests still hang. */
+	/* Too many earlier move requests are still in flight. Treat this move as failed, so that it
+	 * is retried later. */
 	if (post == executor->posts + TD_BATCH_MAX) {
 		td_planner_move_failed(&executor->planner, move, now(executor));
 		return;
@@ -97,7 +101,7 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 			move->changefeed, move->table, move->to, on_move_response, post);
 }
 
-/* Gives the planner the listed tables, except those that are already in options.moved. */
+/* Passes a changefeed's tables to the planner, except those that were moved already. */
 static void plan_tables(struct td_executor *executor, const struct td_table *tables, size_t count)
 {
 	const struct td_move_set *moved = executor->options.moved;
@@ -143,7 +147,7 @@ static void run_planner(struct td_executor *executor)
 	}
 }
 
-/* ---- reading ---- */
+/* ---- reading the source capture's metrics ---- */
 
 void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load)
 {
@@ -151,9 +155,9 @@ void td_executor_observe(struct td_executor *executor, const struct td_capture_l
 	run_planner(executor);
 }
 
-/* Handles a read of the source's metrics, and schedules the next read. After a slow read the pause
- * is longer, but only a quarter of the read's duration, because only a read shows that moves have
- * finished. */
+/* Handles a read of the source capture's metrics, and schedules the next read. After a slow read it
+ * pauses longer, to spare TiCDC. The pause is only a quarter of the read's duration, because
+ * further moves wait for the next read. */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_executor *executor = userdata;

@@ -1,5 +1,5 @@
-/* Carries out a planner's actions (moves/planner.h): reads the source's work, lists its tables, and
- * requests moves. */
+/* Moves work off one capture (the "source"). It reads the source's metrics, lists its tables, and
+ * asks TiCDC for the moves that moves/planner.h chooses. */
 #ifndef TD_MOVES_EXECUTOR_H
 #define TD_MOVES_EXECUTOR_H
 
@@ -10,29 +10,29 @@
 
 struct td_executor;
 
-/* All pointers are borrowed, and must outlive the executor. Only capture is copied. */
+/* All pointers are borrowed and must outlive the executor, except `capture`, which is copied. */
 struct td_executor_options {
 	const struct td_context *context;
-	/* The capture that receives the requests and forwards them. */
+	/* The TiCDC process that the requests are sent to. It forwards them to the coordinator. */
 	const struct td_ticdc_endpoint *process;
-	/* The process to take work from. If NULL, the caller reports that work with
-	 * td_executor_observe. */
+	/* The TiCDC process to take work from. If it is NULL, the executor reads no metrics, and
+	 * the caller passes the work to move to td_executor_observe(). */
 	const struct td_ticdc_endpoint *source;
-	/* The source's capture ID, or "". */
+	/* The ID of the capture to take work from, or "" if there is none. */
 	const char *capture;
 	enum td_family family;
-	/* How much work of each kind stays at the source, or NULL for none. */
+	/* How many maintainers and tables stay on the source capture, or NULL to move all. */
 	const uint32_t *keep;
 	/* The tables that were already moved and are skipped, or NULL. The executor adds each table
 	 * whose move TiCDC accepts. */
 	struct td_move_set *moved;
-	/* Called after each read of the source. load is NULL if the read failed. It may free the
-	 * executor. */
+	/* Called after each read of the source capture's metrics. `load` is NULL if the read
+	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
-	/* Selects the mode. If this callback is NULL, the executor watches each move until its work
-	 * has left, and retries until the source is done. Otherwise the executor goes through the
-	 * work once (one "pass"), does not wait for the moves, and calls this with the response to
-	 * TD_REQUEST_MOVE. The callback may free the executor. */
+	/* If this callback is NULL, the executor waits for its moves and retries them until the
+	 * work has left. If it is set, the executor requests each move only once, does not wait for
+	 * the moves to finish, and then calls it with the result. The callback may free the
+	 * executor. */
 	void (*pass_finished)(const struct td_response *response, void *userdata);
 	void *userdata;
 };

@@ -1,5 +1,5 @@
-/* The planner's passes and batches. A destination's load includes the open moves towards it, and
- * ties break by ID, so the same inputs give the same moves. */
+/* Chooses which work moves next, and to which capture. A capture's load includes the work that is
+ * on its way there. Ties are broken by capture ID, so the same inputs give the same moves. */
 #include "moves/planner.h"
 
 #include "base/memory.h"
@@ -9,11 +9,13 @@
 #include <string.h>
 
 #define MOVE_TIMEOUT_MS 5000
-/* A failed move counts as unfinished for this long, which limits the rate of failing requests. */
+/* After a move has failed, no other move takes its place for this long. This limits the rate of
+ * failing requests. */
 #define FAILURE_PAUSE_MS 1000
 /* The shortest time between the starts of two passes through all changefeeds. */
 #define PASS_MS 1000
-/* The limit for the tables kept from one changefeed's list. The others are listed again later. */
+/* The planner remembers at most this many tables of one changefeed. Any others are moved later,
+ * when the changefeed's tables are listed again. */
 #define LIST_MAX 10000
 
 /* ---- destinations ---- */
@@ -26,7 +28,7 @@ const struct td_node *td_node_find(const struct td_node *nodes, size_t count, co
 	return NULL;
 }
 
-/* True if a has less of this work than b. The ID breaks a tie. */
+/* True if capture a has less work of this kind than capture b. The ID breaks a tie. */
 static bool is_less_loaded(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
 {
 	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
@@ -43,7 +45,7 @@ static struct td_node *least_loaded(struct td_planner *planner)
 	return least;
 }
 
-/* Counts an open move in the load of its destination. */
+/* Adds `by` (1 or -1) to the load of the capture that the move goes to. */
 static void add_load(struct td_planner *planner, const struct td_move *move, int by)
 {
 	for (size_t i = 0; i < planner->destination_count; i++)
@@ -72,7 +74,7 @@ size_t td_planner_set_destinations(struct td_planner *planner, const struct td_n
 	return planner->destination_count;
 }
 
-/* ---- passes ---- */
+/* ---- going through the changefeeds ---- */
 
 static void enter_phase(struct td_planner *planner, enum td_work_kind phase)
 {
@@ -84,7 +86,8 @@ static void enter_phase(struct td_planner *planner, enum td_work_kind phase)
 		planner->lists[i].count = planner->lists[i].next = 0;
 }
 
-/* Returns the next changefeed of this phase, or NULL after the last. */
+/* Returns the next changefeed whose maintainer or tables are to be moved, or NULL after the
+ * last. */
 static const char *next_changefeed(struct td_planner *planner)
 {
 	const struct td_buf *names = &planner->names[planner->phase];
@@ -139,9 +142,9 @@ static void expire_moves(struct td_planner *planner, int64_t now_ms)
 	}
 }
 
-/* Closes the moves that have finished. A move has finished if its changefeed has no such work at
- * the source any more. Otherwise the metrics show only how many moves have finished, so the oldest
- * are closed. */
+/* Removes the finished moves from planner->moves. A move has finished if its changefeed no longer
+ * has that kind of work on the source capture. For other table moves, the metrics show only how
+ * many tables have left and not which, so the oldest moves are assumed to have finished. */
 static void end_finished_moves(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS];
@@ -228,9 +231,11 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
 	return true;
 }
 
-/* Plans the move of a table whose changefeed has fewer than TD_BATCH_PART open moves, or else lists
- * the tables of the next changefeed. An entry of planner->lists is always free for that: if every
- * entry had tables waiting, TD_BATCH_MAX moves would be open, and this would not be called. */
+/* Plans the next table move, for a changefeed that has fewer than TD_BATCH_PART moves in progress.
+ * If there is no such table, asks the caller to list the tables of the next changefeed.
+ *
+ * planner->lists always has a free entry for that. If all entries had tables waiting, TD_BATCH_MAX
+ * moves would be in progress, and this function would not be called. */
 static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;
