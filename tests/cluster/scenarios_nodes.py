@@ -10,7 +10,6 @@ import workers
 from scenarios_plugin import plugin
 from scenarios_rollout import PREFLIGHT, Rollout, budget, is_ready
 from scenarios_stops import delete, expect_drained
-from scenarios_webhook import webhook
 from schedule import LAST, runs
 from world import kubectl, wait_for, wait_for_value
 
@@ -69,11 +68,11 @@ class Placed(Rollout):
         return state["coordinator"] and not any(state["absent"].values())
 
 
-@runs(when=LAST, seconds=200)
+@runs(on=("1.34",), when=LAST, seconds=200)
 def scenario_pool_upgrade(name):
     """`kubectl drain` of each node, with no flag for our sake. The webhook and the controller move, too."""
     nodes = [node.NODE] + [worker.name for worker in workers.join()]
-    with webhook(name), Placed(name, "NewPods", nodes, controller_node=nodes[1]) as world:
+    with Placed(name, "NewPods", nodes, controller_node=nodes[1]) as world:
         budget(world, 1)
         for drained in nodes:
             pods = [pod for pod in world.pods() if pod["spec"]["nodeName"] == drained]

@@ -90,7 +90,6 @@ def old_ways(name):
 @runs(when=OWN_CLUSTER, seconds=130)
 def scenario_released_rollout(name):
     """Three releases of the last two versions are upgraded: running sidecars get the new image, and no TiCDC restarts."""
-    cluster_part(NEW, "delete", "--ignore-not-found")
     cluster_part(OLD, "apply")
     rows, ways = [], list(old_ways(name))
     try:
@@ -143,7 +142,6 @@ class MergedWorld(World):
 @runs(when=OWN_CLUSTER, seconds=70)
 def scenario_released_upgrade(name):
     """By somebody who has one namespace, under the CRD of then; then the CRD; then one pod. Each is drained, whichever sidecar it has."""
-    cluster_part(NEW, "delete", "--ignore-not-found")
     with MergedWorld(name, OLD) as world:
         world.kubectl("create", "rolebinding", "jane", "--clusterrole=admin", "--user=jane")
         world.wait_settled()

@@ -132,6 +132,47 @@ def check_failing_calls(cluster, new_pod):
     cluster.wait_until("the webhook is back", lambda: cluster.adds() == "webhook")
 
 
+def check_asked_pods(cluster, new_pod):
+    """The system chart, with the entry app=cdc in `pods`: the API server asks about TiCDC pods, and about no others.
+
+    The webhook is stopped, so each call fails and is counted.
+    """
+    def unlabelled(**container):
+        return new_pod({}, ticdc={"name": "main", "image": "other:1", **container})
+
+    ticdc_pods = [
+        new_pod(),
+        new_pod({"app": "cdc"}, ticdc={"name": "main", "image": "other:1"}),
+        unlabelled(name="ticdc"),
+        unlabelled(image="pingcap/ticdc"),
+        unlabelled(image="registry:5000/mirror/ticdc:v8.5.7"),
+        unlabelled(image="ticdc@sha256:" + "0" * 64),
+        unlabelled(command=["/cdc"], args=["server", "--pd=pd:2379"]),
+        unlabelled(command=["sh", "-c", "set -e\nexec /cdc \\\n  server --pd=pd:2379"]),
+    ]
+    other_pods = [
+        unlabelled(),
+        unlabelled(name="cdc", image="debezium/server:3"),
+        unlabelled(image="registry/ticdc-drain:1"),
+        unlabelled(image="registry/ticdc/exporter:1"),
+        unlabelled(image="ticdc:5000/exporter"),
+        unlabelled(command=["/cdc", "cli", "changefeed", "list", "--server=ticdc:8300"]),
+        unlabelled(command=["/mysql-cdc", "server"]),
+        new_pod({}, restartPolicy="Never"),
+    ]
+    cluster.webhook.kill()
+    cluster.webhook.wait()
+    for pods, expected in ((ticdc_pods, TRIES), (other_pods, 0)):
+        for pod in pods:
+            before = failed_calls(cluster)
+            dry_run(cluster, pod)
+            calls = failed_calls(cluster) - before
+            if calls != expected:
+                yield f"{calls} calls, not {expected}, for the pod {pod}"
+    cluster.start_webhook()
+    cluster.wait_until("the webhook is back", lambda: cluster.adds() == "webhook")
+
+
 def check_large_reviews(cluster, new_pod):
     """Many clients send a review whose parsed tree has 14 MiB. Pods get their sidecar meanwhile.
 

@@ -1,0 +1,121 @@
+"""charts/ticdc-drain-system as Helm renders it without a cluster. What it reads from a cluster is tested in
+tests/cluster/scenarios_system.py.
+"""
+import json
+import os
+import shutil
+import tempfile
+import unittest
+
+from rendering import ROOT, must, parse, read, run, values
+
+SYSTEM = os.path.join(ROOT, "charts", "ticdc-drain-system")
+DEFAULT_LABEL = {"app.kubernetes.io/component": "ticdc"}
+POLICY, WEBHOOK = "MutatingAdmissionPolicy", "MutatingWebhookConfiguration"
+ADMISSION_API = "--api-versions=admissionregistration.k8s.io/v1/"
+ISSUER = "--set=certificate.issuer.name=ca"  # makes a rendering quick and repeatable: Helm generates no key
+
+
+def template(*args, version="1.34.0", chart=SYSTEM):
+    return run("helm", "template", "ticdc-drain-system", chart, "-n", "ticdc-drain", f"--kube-version={version}",
+               ISSUER, *args)
+
+
+def objects(*args, **options):
+    done = template(*args, **options)
+    assert done.returncode == 0, done.stderr
+    return parse(done.stdout)
+
+
+def first(kind, *args):
+    return next(item for item in objects(*args) if item["kind"] == kind)
+
+
+def by_name(items):
+    return {(item["kind"], item["metadata"]["name"]): item for item in items}
+
+
+def asked_labels(*args):
+    return [webhook.get("objectSelector", {}).get("matchLabels") for webhook in first(WEBHOOK, *args)["webhooks"]
+            if webhook["name"].startswith("first-")]
+
+
+class SystemChart(unittest.TestCase):
+    def test_has_exactly_the_loose_files_from_1_36_on(self):
+        paths = ("crds/drainrequests.yaml", "cluster/crd.yaml", "cluster/policies.yaml")
+        loose = [item for path in paths for item in parse(read("charts", "ticdc-drain", path))]
+        self.assertEqual(by_name(objects(version="1.36.0")), by_name(loose))
+
+    def test_chooses_by_version_or_value(self):
+        for version, options, expected in (
+            ("1.30.0", [], {WEBHOOK}),
+            ("v1.35.9-eks-1a2b3c", [], {WEBHOOK}),
+            ("v1.36.0-gke.100", [], {POLICY}),
+            ("1.36.0", [ADMISSION_API + WEBHOOK, ADMISSION_API + POLICY], {POLICY}),
+            ("1.36.0", [ADMISSION_API + WEBHOOK], {WEBHOOK}),
+            ("1.34.0", values("admission=policies"), {POLICY}),
+            ("1.37.0", values("admission=webhook"), {WEBHOOK}),
+            ("1.37.0", values("admission=both"), {POLICY, WEBHOOK}),
+        ):
+            with self.subTest(version=version, options=options):
+                lines = template(*options, version=version).stdout.splitlines()
+                self.assertEqual({kind for kind in (POLICY, WEBHOOK) if f"kind: {kind}" in lines}, expected)
+
+    def test_crds_outlive_the_release(self):
+        crds = [item for item in objects() if item["kind"] == "CustomResourceDefinition"]
+        self.assertEqual([item["metadata"]["annotations"]["helm.sh/resource-policy"] for item in crds], ["keep"] * 2)
+
+    def test_shares_no_object_with_the_webhook_chart(self):
+        """Otherwise the removal of that release would delete it."""
+        old = objects("--set=image=r:1,allowFrom[0].ipBlock.cidr=10.0.0.0/28",
+                      chart=os.path.join(ROOT, "charts", "ticdc-drain", "webhook"))
+        self.assertFalse(by_name(old).keys() & by_name(objects("--set=allowFrom[0].ipBlock.cidr=10.0.0.0/28")).keys())
+
+    def test_takes_the_values_of_the_webhook_chart_with_their_defaults(self):
+        old, = parse(read("charts", "ticdc-drain", "webhook", "values.yaml"))
+        del old["image"]
+        self.assertEqual(objects(*(f"--set-json={key}={json.dumps(value)}" for key, value in old.items())), objects())
+
+    def test_pods_add_to_the_default(self):
+        for setting in ("pods[0].app=cdc", "pods[1].app=cdc", "pods[0].app=cdc,pods[1].app=cdc"):
+            self.assertEqual(asked_labels("--set", setting), [DEFAULT_LABEL, {"app": "cdc"}, None], setting)
+
+    def test_image(self):
+        digest = "sha256:" + "a" * 64
+        release_chart, = parse(read("charts", "ticdc-drain", "Chart.yaml"))
+        for setting, expected in (
+            ("image.repository=r", f"r:{release_chart['appVersion']}"),
+            ("image.tag=20261226", "ticdc-drain:20261226"),
+            (f"image.tag=1,image.digest={digest}", f"ticdc-drain@{digest}"),
+        ):
+            settings = values(setting, "image.pullSecrets={secret}", "image.pullPolicy=Always")
+            pod = first("Deployment", *settings)["spec"]["template"]["spec"]
+            container, = pod["containers"]
+            self.assertEqual((container["image"], container["imagePullPolicy"], pod["imagePullSecrets"]),
+                             (expected, "Always", [{"name": "secret"}]))
+
+    def test_refusals_name_the_field_and_the_cure(self):
+        for options, words in (
+            (values("admission=policy"), "admission.*policies"),
+            ([*values("admission=policies"), ADMISSION_API + WEBHOOK], "admission: policies .* Set admission=auto"),
+            (values("image=r:1"), 'image: "r:1" .* image.repository'),
+            (["--set-json=pods=[{}]"], r"pods\[0\]: .* Name a label"),
+            (values("pods.app=cdc"), "pods.*array"),
+            (values("replica=3"), "replica"),
+        ):
+            with self.subTest(options=options):
+                done = template(*options)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertRegex(done.stderr, words)
+
+    def test_package_is_whole_and_quiet(self):
+        with tempfile.TemporaryDirectory() as folder:
+            must("helm", "package", SYSTEM, "--destination", folder)
+            package, = os.listdir(folder)
+            packaged = template("--set=admission=both", chart=os.path.join(folder, package))
+        self.assertEqual((packaged.stdout, packaged.stderr), (template("--set=admission=both").stdout, ""))
+
+    def test_copy_without_its_links_is_refused(self):
+        with tempfile.TemporaryDirectory() as folder:
+            shutil.copytree(SYSTEM, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("files", "shared"))
+            self.assertIn("has lost its symbolic links", template(version="1.37.0", chart=folder).stderr)

@@ -1,0 +1,199 @@
+"""The system chart, by the commands of docs/system-chart.md: takeover, change to the policies, and removal."""
+
+import functools
+import json
+import re
+import subprocess
+import threading
+
+import node
+from machine import CACHE, ENVIRONMENT, FOLDER, KUBERNETES
+from scenarios_requests import apply, wait_phase
+from scenarios_rollout import ticdc
+from schedule import OWN_CLUSTER, runs
+from world import ROOT, SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
+
+CHART = ROOT / "charts" / "ticdc-drain"
+LAST_CHART = CACHE / "last" / "charts" / "ticdc-drain"
+HAS_POLICIES = KUBERNETES == "1.37"
+DEFAULT_LABEL = {"app.kubernetes.io/component": "ticdc"}
+
+
+def helm(*args):
+    return kubectl(*map(str, args), program="helm", timeout=330)
+
+
+@functools.cache
+def package():
+    """The system chart as it is published: without symbolic links, and with an image that the node has."""
+    helm("package", ROOT / "charts" / SYSTEM, "--app-version=latest", f"--destination={FOLDER}")
+    return next(FOLDER.glob(f"{SYSTEM}-*.tgz"))
+
+
+def run_documented(words):
+    """Runs the only block of commands in docs/system-chart.md that has these words."""
+    blocks = re.findall(r"^```sh\n(.*?)^```$", (ROOT / "docs" / "system-chart.md").read_text(), re.MULTILINE | re.S)
+    commands, = [block for block in blocks if words in block]
+    done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, env={**ENVIRONMENT, "SYSTEM": str(package())},
+                          capture_output=True, text=True, timeout=400, check=False)
+    assert done.returncode == 0, commands + done.stdout + done.stderr
+
+
+def install_as_readme():
+    helm("upgrade", "--install", SYSTEM, package(), "-n", SYSTEM_NAMESPACE, "--create-namespace", "--wait")
+
+
+def install_old_webhook(chart, tag, *options):
+    helm("upgrade", "--install", "ticdc-drain-webhook", chart / "webhook", "-n", SYSTEM_NAMESPACE, "--create-namespace",
+         "--reset-then-reuse-values", f"--set=image=ticdc-drain:{tag}", "--wait", *options)
+
+
+def install_last_release(*webhook_options):
+    """What the docs of the last release tell an administrator to install on this Kubernetes."""
+    if HAS_POLICIES:
+        kubectl("apply", "-f", f"{LAST_CHART}/crds", "-f", f"{LAST_CHART}/cluster")
+    else:
+        kubectl("apply", "-f", f"{LAST_CHART}/crds", "-f", f"{LAST_CHART}/cluster/crd.yaml")
+        install_old_webhook(LAST_CHART, "last", *webhook_options)
+
+
+class EveryPodGetsASidecar(threading.Thread):
+    """A context that creates TiCDC pods as dry runs, without a pause. It fails if a pod gets no sidecar."""
+
+    def __init__(self, world, during):
+        super().__init__(daemon=True)
+        self.world, self.during = world, during
+        self.ended = threading.Event()
+        self.count = 0
+        self.failures = []
+
+    def gets_sidecar(self):
+        pod = {"metadata": {"generateName": "new-", "labels": self.world.labels}, "spec": self.world.bare_pod()}
+        created = node.ask("POST", f"/api/v1/namespaces/{self.world.namespace}/pods?dryRun=All", pod)
+        return any(container["name"] == "ticdc-drain" for container in created["spec"]["containers"])
+
+    def run(self):
+        while not self.ended.is_set():
+            self.count += 1
+            try:
+                if not self.gets_sidecar():
+                    self.failures.append(f"pod {self.count} has no sidecar")
+            except OSError as error:
+                self.failures.append(f"pod {self.count}: {error}")
+
+    def __enter__(self):
+        wait_for("pods get a sidecar", self.gets_sidecar, 60)
+        self.start()
+
+    def __exit__(self, exception, *_):
+        self.ended.set()
+        self.join()
+        print(f"     {self.during}: {self.count} new pods, {len(self.failures)} without a sidecar", flush=True)
+        if not exception:
+            assert self.count > 20 and not self.failures, (self.during, self.count, self.failures[:10])
+
+
+def webhook_pods(release):
+    selector = f"labelSelector=app.kubernetes.io/name%3D{release}"
+    return node.read(f"/api/v1/namespaces/{SYSTEM_NAMESPACE}/pods?{selector}")["items"]
+
+
+def wait_until_gone(release):
+    wait_for(f"the pods of {release} are gone", lambda: not webhook_pods(release), 90)
+
+
+def asked_labels():
+    configuration = node.read(f"/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/{SYSTEM}")
+    return [webhook["objectSelector"].get("matchLabels") for webhook in configuration["webhooks"]
+            if webhook["name"].startswith("first-")]
+
+
+def expect_objects_of_the_chart():
+    """The CRDs, policies and roles are the release's own, and nothing of their older content is left."""
+    documents = helm("get", "manifest", SYSTEM, "-n", SYSTEM_NAMESPACE).split("\n---\n")
+    manifest = "\n---\n".join(text for text in documents if "templates/webhook.yaml" not in text)
+    live = json.loads(kubectl("get", "-o", "json", "-f", "-", stdin=manifest))["items"]
+    replaced = kubectl("replace", "--dry-run=server", "-o", r"jsonpath={.spec}{.rules}{'\n'}", "-f", "-",
+                       stdin=manifest)
+    for item, wanted in zip(live, replaced.splitlines(), strict=True):
+        assert item["metadata"]["annotations"]["meta.helm.sh/release-name"] == SYSTEM, item["metadata"]
+        assert item.get("spec", item.get("rules")) == json.loads(wanted), item["metadata"]["name"]
+
+
+def user_objects(world):
+    return {item["metadata"]["uid"]: item["spec"] for item in
+            [world.get("sidecartemplates", "ticdc-drain"), world.get("drainrequests", "before")]}
+
+
+def expect_usual_command_refused():
+    try:
+        install_as_readme()
+    except RuntimeError as error:
+        assert "--set takeOver=true --take-ownership" in str(error), error
+    else:
+        raise AssertionError("the usual command has taken over loose files")
+    assert SYSTEM not in helm("list", "--all-namespaces", "--short")
+
+
+def expect_old_values_and_add_pods():
+    """The old release's entry of `pods` outlives an upgrade that adds another team's."""
+    assert webhook_pods(SYSTEM)[0]["spec"]["imagePullSecrets"] == [{"name": "registry"}]
+    run_documented("pods[0].app=cdc")
+    assert asked_labels() == [DEFAULT_LABEL, {"team": "old"}, {"app": "cdc"}, None], asked_labels()
+
+
+def change_to_webhook_and_back():
+    for admission in ("both", "webhook"):
+        helm("upgrade", SYSTEM, package(), "-n", SYSTEM_NAMESPACE, f"--set=admission={admission}", "--wait")
+    assert not kubectl("get", "mutatingadmissionpolicies", "-o", "name")
+    run_documented("admission=auto")
+    wait_until_gone(SYSTEM)
+    assert not kubectl("get", "mutatingwebhookconfigurations", "-o", "name")
+
+
+def remove_and_install_again(world):
+    """The CRDs and their objects stay, also after a release chart has applied its own crds/."""
+    before = user_objects(world)
+    helm("install", "other", CHART, "-n", "other", "--create-namespace", "--set=preflight.enabled=false")
+    run_documented("helm uninstall ticdc-drain-system")
+    assert "ticdc-drain" not in kubectl("get", "clusterroles,validatingadmissionpolicies", "-o", "name")
+    install_as_readme()
+    assert user_objects(world) == before
+
+
+@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=120)
+def scenario_takeover(name):
+    """The last release is taken over and upgraded. No TiCDC restarts, and no new pod lacks its sidecar."""
+    install_last_release("--set=pods[0].team=old,pullSecrets={registry}")
+    with World(name, pods=2, install_with=None, start=False, labels={"team": "old"}) as world:
+        helm("install", "ticdc-drain", LAST_CHART, "-n", name, "--skip-crds",
+             "--set=image.tag=last,sidecarTemplate.rollout=AllPods")
+        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.deploy_bare()
+        apply(world, "before", podName="ticdc-1", dryRun=True)
+        wait_phase(world, "before", "DryRun")
+        running, objects = ticdc(world.pods()), user_objects(world)
+
+        with EveryPodGetsASidecar(world, "takeover"):
+            expect_usual_command_refused()
+            run_documented("--take-ownership")
+            wait_until_gone("ticdc-drain-webhook")
+        expect_objects_of_the_chart()
+        assert user_objects(world) == objects
+
+        with EveryPodGetsASidecar(world, "later upgrades"):
+            install_as_readme()
+            if HAS_POLICIES:
+                change_to_webhook_and_back()
+            else:
+                expect_old_values_and_add_pods()
+
+        helm("upgrade", "ticdc-drain", CHART, "-n", name, "--reset-then-reuse-values", "--set=image.tag=latest")
+        world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=200s", timeout=230)
+        assert all(pod["spec"]["containers"][-1]["image"] == "ticdc-drain:latest" for pod in world.pods())
+        remove_and_install_again(world)
+        assert ticdc(world.pods()) == running
+        rows = world.finish()
+    run_documented("helm uninstall ticdc-drain-system")
+    run_documented("kubectl delete crd")
+    return rows
