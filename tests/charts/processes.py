@@ -8,7 +8,8 @@ import sys
 def in_processes(command, names):
     """As many at a time as there are processors: most of the time goes into kubectl's start. Returns the exit code for them all."""
     def run_one(name):
-        return subprocess.run([sys.executable, *command, name], capture_output=True, text=True, check=False)
+        env = {**os.environ, "GOGC": "off"}  # helm and kubectl end before their garbage matters
+        return subprocess.run([sys.executable, *command, name], env=env, capture_output=True, text=True, check=False)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         done = dict(zip(names, pool.map(run_one, names)))
     for name, process in done.items():
