@@ -360,14 +360,19 @@ const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, 
 	return pod;
 }
 
-bool td_pod_exists(const struct td_informer *pods, const char *uid)
+const struct td_kube_object *td_pod_find_by_uid(const struct td_informer *pods, const char *uid)
 {
 	const struct td_kube_object *pod;
-	size_t i = 0;
 
-	while ((pod = td_informer_at(pods, i++)) && strcmp(pod->uid, uid) != 0)
-		;
-	return pod != NULL;
+	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++)
+		if (strcmp(pod->uid, uid) == 0)
+			return pod;
+	return NULL;
+}
+
+bool td_pod_exists(const struct td_informer *pods, const char *uid)
+{
+	return td_pod_find_by_uid(pods, uid) != NULL;
 }
 
 unsigned td_pod_count_terminating(const struct td_informer *pods, const char *uid)

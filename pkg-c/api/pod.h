@@ -116,6 +116,9 @@ bool td_pod_has_address(const struct td_kube_object *pod, const char *address, c
 const struct td_kube_object *td_pod_for_address(const struct td_informer *pods, const char *address,
 						const char *own);
 
+/* Returns the cached pod with this uid, or NULL. */
+const struct td_kube_object *td_pod_find_by_uid(const struct td_informer *pods, const char *uid);
+
 bool td_pod_exists(const struct td_informer *pods, const char *uid);
 
 /* Counts the terminating TiCDC pods, except the pod with this uid. */

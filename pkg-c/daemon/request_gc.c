@@ -107,12 +107,9 @@ static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainr
  * after its containers have ended. */
 static bool pod_runs(const struct td_request_gc *gc, const char *uid)
 {
-	const struct td_kube_object *pod;
+	const struct td_kube_object *pod = td_pod_find_by_uid(gc->context->pods, uid);
 
-	for (size_t i = 0; (pod = td_informer_at(gc->context->pods, i)); i++)
-		if (strcmp(pod->uid, uid) == 0)
-			return !td_pod_of(pod)->is_terminal;
-	return false;
+	return pod && !td_pod_of(pod)->is_terminal;
 }
 
 /* Fills *ret with the action "give the DrainRequest this final phase and reason now". */
