@@ -2,8 +2,6 @@
  * the clocks of other machines may be wrong. */
 #include "drain/termination.h"
 
-#include <strings.h>
-
 /* The time that is granted to verify that the capture is empty, if TiCDC's preStop hook arrives
  * near or after the deadline. */
 #define LATE_PROOF_MS 10000
@@ -122,7 +120,7 @@ static void track_lone_hook(struct td_termination *termination, const struct obs
 
 static void apply_timeout_policy(struct td_termination *termination, const struct td_config *config)
 {
-	bool wants_hold = strcasecmp(config->on_timeout, "Hold") == 0;
+	bool wants_hold = td_config_holds_on_timeout(config);
 	int64_t last_report_ms = termination->since_ms + termination->grace_ms - TD_LAST_REPORT_MS;
 
 	termination->holds_gate = wants_hold && !termination->is_grace_shortened;
