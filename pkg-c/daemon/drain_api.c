@@ -61,7 +61,7 @@ static void finish_with_error(struct request *request, int status, const char *c
 	request_free(request);
 }
 
-/* Responds with the object's status, under field names in TiCDC's style. */
+/* Responds with the DrainRequest's status, using field names in the style of TiCDC's API. */
 static void finish_with_object(struct request *request, int status, const json_t *object)
 {
 	reply(request->exchange, status,

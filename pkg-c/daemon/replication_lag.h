@@ -26,8 +26,8 @@ struct td_replication_lag {
 	/* When the current "lap" began. The lap ends when the checkpoint of the slowest changefeed
 	 * reaches this time. The first lap begins when this pod starts. */
 	int64_t lap_ms;
-	/* How long the slowest changefeed's checkpoint took to reach the previous value of lap_ms,
-	 * or INT64_MAX if that has not happened yet. */
+	/* How long the previous lap took, or INT64_MAX if there was none. A lap is the time that
+	 * the slowest changefeed needs to replicate everything up to the lap's start. */
 	int64_t last_lap_ms;
 };
 

@@ -31,7 +31,7 @@
  * NotFound. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* When a pod is drained from another pod, its status Drained stays provisional until the pod has
+/* When another pod's daemon drains a pod, the status Drained stays provisional until the pod has
  * stopped. The garbage collector makes such a status final only if it is younger than this. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX

@@ -55,7 +55,8 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 	probe->context = context;
 	probe->changed = changed;
 	probe->userdata = userdata;
-	/* If the pod is Ready, the port has been open: the kubelet's readiness probe uses it. */
+	/* The kubelet's readiness probe uses the same port. If the pod is Ready, the port must
+	 * therefore have been open. */
 	probe->was_open = pod->ready;
 	(void)snprintf(port, sizeof(port), ":%u", pod->sidecar_port);
 	td_pod_address(pod->ip, pod->sidecar_port ? port : context->config->listen, probe->address);

@@ -349,7 +349,7 @@ void td_status_writer_sync(struct td_status_writer *writer, const struct td_stat
 		send_step(writer, update);
 }
 
-/* ---- the writer ---- */
+/* ---- lifecycle and accessors ---- */
 
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid)
 {

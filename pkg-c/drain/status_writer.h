@@ -63,7 +63,7 @@ void td_status_writer_sync(struct td_status_writer *writer, const struct td_stat
 /* Returns whether writes are still pending, as of the last td_status_writer_sync(). */
 enum td_flush td_status_writer_flush(const struct td_status_writer *writer);
 
-/* True if this writer has written a status into the selected object. */
+/* True if this writer has written a status to its current DrainRequest. */
 bool td_status_writer_has_written(const struct td_status_writer *writer);
 
 /* True if the API server has refused to create the DrainRequest because the namespace is being

@@ -134,8 +134,7 @@ static void select_request(struct td_target *target)
 		memcpy(target->active.drained_capture, request->process, sizeof(request->process));
 }
 
-/* True if TiCDC has restarted, so that the capture that the DrainRequest names, or has drained, no
- * longer exists. */
+/* True if TiCDC has restarted since the DrainRequest chose its capture, so that capture is gone. */
 static bool has_outlived_its_process(const struct td_target *target,
 				     const struct td_drainrequest *request)
 {
@@ -400,8 +399,8 @@ static bool has_news_for_request(const struct td_target *target)
 	if (target->finality != TD_IN_PROGRESS)
 		return true;
 	if (target->shown.core.state == TD_STATE_IDLE)
-		/* The drain starts only when the capture's ID is known. Write nothing until
-		 * then. */
+		/* The drain has not started, for example because the capture's ID is not known
+		 * yet. */
 		return false;
 	/* If a DrainRequest has drained the pod and the pod then terminates, the capture is checked
 	 * once more. The DrainRequest keeps showing Drained during that check. */
@@ -449,8 +448,8 @@ static enum td_write sync_request(struct td_target *target, bool may_take_over)
 	return sync_object(target, target->request, input, update);
 }
 
-/* Returns a second open request for the pod, which is redundant because the active request already
- * drains the pod. Returns NULL if there is none. */
+/* Returns a second unfinished DrainRequest for the pod, or NULL. It is redundant, because the first
+ * DrainRequest already drains the pod. */
 static const struct td_kube_object *find_duplicate(const struct td_target *target)
 {
 	const struct td_core *core = td_target_core(target);
@@ -549,7 +548,7 @@ enum td_flush td_target_flush(const struct td_target *target)
 	return worst;
 }
 
-/* ---- remote drains ---- */
+/* ---- draining another pod ---- */
 
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object)
 {

@@ -63,9 +63,9 @@ bool td_target_is_written_by_sidecar(const struct td_target *target);
  * again after each `changed` callback while td_target_flush() returns TD_FLUSH_PENDING. */
 void td_target_stop(struct td_target *target);
 
-/* Stops the target of a pod whose containers have all ended, and writes the final status. pod is
- * the pod as it was last seen. Call this function again after each change until td_target_flush()
- * returns TD_FLUSH_DONE. */
+/* Ends the drain of a pod whose containers have all stopped, and writes the final status. pod is
+ * the pod as it was last seen. Call this function again after each `changed` callback until
+ * td_target_flush() returns TD_FLUSH_DONE. */
 void td_target_close(struct td_target *target, const struct td_pod *pod);
 
 #endif

@@ -16,7 +16,7 @@ struct td_local_drain_options {
 	struct td_gate *gate;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
-	/* Receives whether the pod uses the host network, once the pod is in the cache. */
+	/* The drain stores here whether the pod uses the host network, once it has seen the pod. */
 	enum td_network *network;
 	/* Which kind of TiCDC build runs in this pod, as detected by the readiness checks. */
 	const enum td_family *family;
