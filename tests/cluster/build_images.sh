@@ -1,17 +1,16 @@
 #!/bin/sh
 # Builds the images of the cluster tests without any registry, and writes them as archives into CACHE/images (CACHE: first argument):
 # the sidecar's by the Dockerfile that users have, those of older versions by their own ones, ticdc-sim's, and the pause container's. Debian's base
-# image, which those Dockerfiles start from, is made here by mmdebstrap. What is slow (base, packages) is kept in CACHE, and so are the
-# older versions; only the project's own layers are made anew.
+# images, which those Dockerfiles start from, are made here by mmdebstrap. What is slow (bases, packages) is kept in CACHE, and so are the
+# older versions; only the project's own layers are made anew. With `current` as second argument, the older versions are left out.
 set -eu
 
 cache=$1
 cd "$(dirname "$0")/../.."
-export STORAGE_DRIVER=vfs BUILDAH_ISOLATION=chroot
-base=docker.io/library/debian:bookworm-slim
+export STORAGE_DRIVER=overlay BUILDAH_ISOLATION=chroot # registry.py builds in the same store
 
 say() { printf 'cluster: %s\n' "$*"; }
-buildah() { command buildah --root "$cache/buildah" --runroot "$cache/buildah-run" "$@"; }
+buildah() { command buildah --root "$cache/layers" --runroot "$cache/layers-run" "$@"; }
 
 # from_scratch IMAGE FOLDER-OR-TAR DESTINATION [buildah config flags]
 from_scratch() {
@@ -21,11 +20,24 @@ from_scratch() {
   buildah commit --quiet --rm "$container" "$1" >/dev/null
 }
 
+make_base() { # SUITE [mmdebstrap flags]
+  suite=$1
+  shift
+  ! buildah inspect --type image "docker.io/library/debian:$suite-slim" >/dev/null 2>&1 || return 0
+  say "making Debian's base image, $suite"
+  mmdebstrap --quiet --variant=apt --dpkgopt=force-unsafe-io "$@" "$suite" "$cache/$suite.tar" - <<END
+deb http://deb.debian.org/debian $suite main
+deb http://deb.debian.org/debian-security $suite-security main
+END
+  from_scratch "docker.io/library/debian:$suite-slim" "$cache/$suite.tar" /
+  rm "$cache/$suite.tar"
+}
+
 build() { # IMAGE FOLDER DOCKERFILE [flags]
   image=$1 folder=$2 file=$3
   shift 3
-  buildah bud --quiet --pull-never --layers "$@" -t "$image" -f "$folder/$file" "$folder" >"$cache/images/build.log" 2>&1 || {
-    cat "$cache/images/build.log" >&2
+  log=$(buildah bud --quiet --pull-never --platform linux/amd64 "$@" -t "$image" -f "$folder/$file" "$folder" 2>&1) || {
+    echo "$log" >&2
     exit 1
   }
 }
@@ -35,6 +47,8 @@ archive() { # IMAGE NAME
   buildah push --quiet "$1" "docker-archive:$cache/images/$2.tar:$1"
   say "image $1: $(($(stat -c %s "$cache/images/$2.tar") / 1000)) kB"
 }
+
+old_packages="gcc make pkg-config libc6-dev libcurl4-openssl-dev libjansson-dev libyaml-dev libssl-dev libevent-dev libcmocka-dev python3 openssl curl"
 
 # An older version that people still have: its image, with NAME as tag, and its tree in CACHE/NAME.
 build_old() { # NAME COMMIT
@@ -46,36 +60,46 @@ build_old() { # NAME COMMIT
   [ "$(cat "$cache/$1/commit" 2>/dev/null)" != "$commit" ] || [ ! -e "$cache/images/ticdc-drain-$1.tar" ] || return 0
   rm -rf "${cache:?}/$1"
   mkdir "$cache/$1"
-  git -c tar.umask=user archive "$commit" | tar -x -C "$cache/$1" # with the modes of a checkout: by them buildah knows its layers again
+  git -c tar.umask=user archive "$commit" | tar -x -C "$cache/$1"
+  # The base has what these versions' Dockerfiles install, so that it is installed once and not for each.
+  make_base bookworm --include="$old_packages"
   build "docker.io/library/ticdc-drain:$1" "$cache/$1" Dockerfile --build-arg VERSION="$(git describe --always "$commit")"
   archive "docker.io/library/ticdc-drain:$1" "ticdc-drain-$1"
   echo "$commit" >"$cache/$1/commit"
 }
 
-mkdir -p "$cache/images"
-if ! buildah inspect --type image "$base" >/dev/null 2>&1; then
-  say "making Debian's base image"
-  tar=$(mktemp "$cache/base.XXXXXX")
-  trap 'rm -f "$tar"' EXIT
-  mmdebstrap --quiet --variant=minbase --format=tar bookworm "$tar"
-  from_scratch "$base" "$tar" /
-  rm "$tar"
-fi
-build localhost/ticdc-drain-deps . Dockerfile --target deps
-build docker.io/library/ticdc-drain:latest . Dockerfile --build-arg VERSION="$(git describe --always --dirty)"
-build docker.io/library/ticdc-sim:latest . tests/cluster/ticdc-sim.Dockerfile
-# What people upgrade from, and roll back to: the newest tag below HEAD, and until there is one, what was given out last.
-tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
-build_old last "${tag:-0816bc0}"
-build_old released 63f47e8 # 0.2.0: its plugin brought the sidecars into the pods
-build_old first 63cea1d # given out first: its sidecars came by text that was merged into StatefulSets
-if [ ! -e "$cache/images/pause.tar" ] || [ tests/cluster/pause.c -nt "$cache/images/pause.tar" ]; then
+build_older_versions() {
+  # What people upgrade from, and roll back to: the newest tag below HEAD, and until there is one, what was given out last.
+  tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
+  build_old last "${tag:-0816bc0}"
+  build_old released 63f47e8 # 0.2.0: its plugin brought the sidecars into the pods
+  build_old first 63cea1d # given out first: its sidecars came by text that was merged into StatefulSets
+}
+
+build_current() {
+  make_base trixie
+  build localhost/ticdc-drain-objects . Dockerfile --layers --target objects # a name keeps these layers from being pruned
+  build docker.io/library/ticdc-drain:latest . Dockerfile --layers --build-arg VERSION="$(git describe --always --dirty)"
+  archive docker.io/library/ticdc-drain:latest ticdc-drain
+  build docker.io/library/ticdc-sim:latest . tests/cluster/ticdc-sim.Dockerfile --layers
+  archive docker.io/library/ticdc-sim:latest ticdc-sim
+}
+
+build_pause() {
+  [ ! -e "$cache/images/pause.tar" ] || [ tests/cluster/pause.c -nt "$cache/images/pause.tar" ] || return 0
   ${CC:-cc} -Os -static -s -o "$cache/images/pause" tests/cluster/pause.c
   from_scratch registry.local/pause:1 "$cache/images/pause" /pause --entrypoint '["/pause"]'
   rm "$cache/images/pause"
   archive registry.local/pause:1 pause
-fi
-archive docker.io/library/ticdc-drain:latest ticdc-drain
-archive docker.io/library/ticdc-sim:latest ticdc-sim
+}
+
+mkdir -p "$cache/images"
+# Side by side, because apt and buildah use one core each.
+{ [ "${2:-}" = current ] || build_older_versions; } &
+older=$!
+trap wait EXIT
+build_current
+build_pause
+wait "$older"
 buildah rm --all >/dev/null
-buildah rmi --prune >/dev/null # what the last change replaced; the layers of the packages have names
+buildah rmi --prune >/dev/null # what the last change replaced

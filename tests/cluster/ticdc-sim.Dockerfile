@@ -1,6 +1,6 @@
 # The "cdc container" of the cluster tests: it serves one capture's port and dies with its container. See tests/fakes/ticdc_sim.
 # curl is the preStop hook's, as in TiCDC's own images.
-FROM docker.io/library/debian:bookworm-slim
+FROM docker.io/library/debian:trixie-slim
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 curl >/dev/null && rm -rf /var/lib/apt/lists/*
 COPY tests/fakes/ticdc_sim /usr/lib/python3/dist-packages/ticdc_sim
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1
