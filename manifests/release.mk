@@ -1,7 +1,43 @@
-# The targets that make a release. The Makefile includes this file.
+# The targets that make a release: docs/releasing.md. The Makefile includes this file.
 
-URL    ?= https://example.com/ticdc-drain
-DOCKER ?= docker
-.PHONY: dist
-dist: fetch-clients ## build the release files in build/dist: make dist [URL=download address] [DOCKER=podman; DOCKER= for no image]
-	@sh manifests/dist.sh build/dist $(CACHE)/bin/helm $(URL) "$(DOCKER)"
+URL       ?= https://example.com/ticdc-drain
+DOCKER    ?= $(firstword $(foreach builder,docker podman buildah,$(shell command -v $(builder))) docker)
+PLATFORMS ?= linux/amd64,linux/arm64
+HELM      ?= $(or $(shell command -v helm),$(CACHE)/bin/helm)
+HELM_FETCH = $(if $(filter $(CACHE)/bin/helm,$(HELM)),fetch-clients)
+DIST      := # a folder of make dist, whose image is published in place of a new one
+
+.PHONY: dist publish sign check-tag github-release lint-workflows skopeo
+
+dist: $(HELM_FETCH) $(if $(DOCKER),skopeo) ## build the release files in build/dist: make dist [URL=download address] [DOCKER=podman; DOCKER= for no image]
+	@sh manifests/dist.sh build/dist "$(HELM)" "$(URL)" "$(DOCKER)" "$(PLATFORMS)"
+
+publish: $(if $(REGISTRY),$(HELM_FETCH) skopeo) ## push the image and both charts: make publish REGISTRY=host/path [PLATFORMS=linux/amd64] [DOCKER=podman]
+	@sh manifests/publish.sh build/publish "$(HELM)" "$(REGISTRY)" "$(DOCKER)" "$(PLATFORMS)" "$(DIST)"
+
+sign: ## sign with cosign what make publish has pushed, and the checksums of make dist: make sign [COSIGN_FLAGS="--key FILE"]
+	@[ -e build/publish/digests ] || { echo "sign: nothing is published. Run make publish first." >&2; exit 1; }
+	xargs -n 1 cosign sign --yes $(COSIGN_FLAGS) <build/publish/digests
+	[ ! -e build/dist/SHA256SUMS ] || cosign sign-blob --yes $(COSIGN_FLAGS) --bundle build/dist/SHA256SUMS.sigstore.json build/dist/SHA256SUMS
+
+skopeo:
+	@command -v skopeo >/dev/null || $(MAKE) --no-print-directory PACKAGES=skopeo BUILD=build/skopeo deps
+
+# ---- for .github/workflows ----
+
+RELEASE_TAG = v$(shell sed -n 's/^version: *//p' charts/ticdc-drain/Chart.yaml)
+
+check-tag:
+	@[ "$$TAG" = $(RELEASE_TAG) ] || { echo "TAG: \"$$TAG\" is not the charts' version. Tag $(RELEASE_TAG), or change Chart.yaml." >&2; exit 1; }
+
+github-release:
+	gh release create $(RELEASE_TAG) --verify-tag --notes "See CHANGELOG.md." build/dist/*
+
+ACTIONLINT := $(CACHE)/actionlint/bin/actionlint
+
+lint: lint-workflows
+lint-workflows: lint-deps
+	@if [ ! -x $(ACTIONLINT) ] && command -v micromamba >/dev/null; then \
+	  micromamba create --quiet --yes --prefix $(CACHE)/actionlint --override-channels --channel conda-forge actionlint; fi
+	@if [ -x $(ACTIONLINT) ]; then $(ACTIONLINT) .github/workflows/*.yaml; \
+	else echo "lint: the workflows are NOT checked. actionlint comes from conda-forge: install micromamba." >&2; fi

@@ -1,7 +1,7 @@
 """What `make dist` makes for people who have no checkout, and the docs, which are the same for them."""
 import glob
-import gzip
 import hashlib
+import json
 import os
 import re
 import subprocess
@@ -9,26 +9,9 @@ import tarfile
 import tempfile
 import unittest
 
+import release_tools
 import rendering
 from rendering import ROOT, must, parse, read
-
-
-# These take the place of docker and podman: they write as image the platforms that they are asked for.
-BUILDERS = {"docker": """#!/bin/sh
-case "$*" in
---version) echo Docker version 29 ;;
-buildx\\ build*) echo "$6" >"${8##*dest=}" ;;
-esac
-""", "podman": """#!/bin/sh
-for last; do :; done
-case "$*" in
---version) echo podman version 5 ;;
-build*/arm64*) printf linux/arm64 >"$0.all" ;;
-build*/amd64*) echo linux/amd64 >"$0.one" && echo ,linux/amd64 >>"$0.all" ;;
-manifest\\ push*) cat "$0.all" >"${last#*:}" ;;
-push*) last=${last#*:} && cat "$0.one" >"${last%%:*}" ;;
-esac
-"""}
 
 
 def dist(out, *docker):
@@ -62,10 +45,7 @@ class Dist(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(folder.cleanup)
         cls.folder = folder.name
-        for name, text in BUILDERS.items():
-            with open(os.path.join(cls.folder, name), "w", encoding="utf-8") as file:
-                file.write(text)
-            os.chmod(file.name, 0o755)
+        release_tools.install(cls.folder)
         cls.out = os.path.join(cls.folder, "dist")
         done = dist(cls.out, os.path.join(cls.folder, "docker"))
         assert done.returncode == 0, done.stderr
@@ -118,6 +98,9 @@ class Dist(unittest.TestCase):
 
     def test_installs_the_same(self):
         self.assertEqual(must("helm", "template", "x", self.chart), must("helm", "template", "x", os.path.join(ROOT, "charts", "ticdc-drain")))
+        for system in os.path.join(self.out, f"ticdc-drain-system-{self.version}.tgz"), os.path.join(self.source, "charts", "ticdc-drain-system"):
+            self.assertEqual(*(must("helm", "template", "ticdc-drain-system", chart, "-n", "ticdc-drain", "--kube-version=1.37.0")
+                               for chart in (system, os.path.join(ROOT, "charts", "ticdc-drain-system"))))
         kinds = [item["kind"] for item in parse(text_of(os.path.join(self.out, "install.yaml")))]
         self.assertEqual(sorted(set(kinds)), ["ClusterRole", "CustomResourceDefinition", "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding",
                                               "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"])
@@ -143,9 +126,12 @@ class Dist(unittest.TestCase):
         for out in self.out, with_podman:
             self.check_sums(out)
             image = os.path.join(out, f"ticdc-drain-{self.version}-image")
-            self.assertEqual(sorted(text_of(f"{image}.tar").strip().split(",")), ["linux/amd64", "linux/arm64"])
-            with gzip.open(f"{image}-amd64.tar.gz", "rt") as file:
-                self.assertEqual(file.read(), "linux/amd64\n")
+            for architecture in "amd64", "arm64":  # each was copied out of the archive with both
+                self.assertEqual(text_of(os.path.join(out, f"ticdc-drain-{self.version}-sbom-{architecture}.cdx.json")), f"linux/{architecture}")
+            with tarfile.open(f"{image}-amd64.tar.gz") as tar:
+                manifest, = json.load(tar.extractfile("manifest.json"))
+                self.assertEqual(manifest["RepoTags"], [f"docker.io/library/ticdc-drain:{self.version}"])
+                self.assertEqual(json.load(tar.extractfile(manifest["Config"]))["architecture"], "amd64")
 
     def test_without_docker_all_else_is_made(self):
         out = os.path.join(self.folder, "no-docker")
@@ -153,4 +139,4 @@ class Dist(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("the image is missing", done.stderr)
         self.check_sums(out)
-        self.assertEqual(len(os.listdir(out)), len(os.listdir(self.out)) - 2)
+        self.assertEqual(len(os.listdir(out)), len(os.listdir(self.out)) - 4)

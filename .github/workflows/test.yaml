@@ -1,0 +1,56 @@
+# The tests of .ci/run, one job for each. This workflow has not run yet: docs/releasing.md says what to expect.
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    name: make ${{ matrix.target }}
+    strategy:
+      fail-fast: false
+      matrix:
+        target:
+          - test
+          - unit UNIT_MODES=release
+          - lint
+          - unit-arm64
+          - e2e SCENARIO=--rest
+          - exhaustive
+          - fuzz
+          - cover
+          - demo
+          - plugin
+          - test-cluster KUBERNETES=1.34 CLUSTERS=2
+          - test-webhook
+          - test-cluster KUBERNETES=1.37 CLUSTERS=2
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      # Debian 12, whose packages the make targets install, with git, make and Go.
+      image: golang:1.26-bookworm
+      # The clusters need namespaces and mounts, and folders that are not on an overlay file system.
+      options: --privileged --volume /var/tmp
+    env:
+      TICDC_DRAIN_CACHE: /var/tmp/cache
+      PARALLEL: 6
+      # The checkout belongs to the runner's user, and the container runs as root.
+      GIT_CONFIG_COUNT: 1
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the upgrade tests build older versions
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: make ${{ matrix.target }}
