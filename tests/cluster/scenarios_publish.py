@@ -1,0 +1,112 @@
+"""What `make publish` delivers: README.md's two commands install it, and scanners find all that its image contains."""
+
+import hashlib
+import json
+import pathlib
+import re
+import subprocess
+import tarfile
+import time
+
+import registry
+from machine import CACHE, FOLDER
+from registry import ROOT
+from schedule import OWN_CLUSTER, runs
+from world import World, wait_for
+
+NEWER = "99.0.0"
+
+
+def run_readme(address, namespace):
+    """Runs the first block of commands in README.md as it is written, outside the checkout."""
+    commands = re.search(r"^```sh\n(.*?)^```$", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)[1]
+    assert commands.count("helm upgrade --install") == 2, commands
+    done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
+                          env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace})
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def sidecars(world):
+    """The status of each sidecar container."""
+    statuses = [pod["status"].get(kind, []) for pod in world.pods()
+                for kind in ("initContainerStatuses", "containerStatuses")]
+    return [status for status in sum(statuses, []) if status["name"] == "ticdc-drain"]
+
+
+def wait_for_image(world, image):
+    def all_run_it():
+        return [status["image"] for status in sidecars(world) if status["ready"]] == [image] * world.count
+
+    wait_for(f"all sidecars run {image}", all_run_it, 240)
+    world.wait_settled()
+
+
+def install_repeat_upgrade_drain(world):
+    version = re.search(r"(?m)^version: (.*)", (ROOT / "charts/ticdc-drain/Chart.yaml").read_text())[1]
+    address, pushed_image = registry.publish("readme")
+    world.deploy_bare()
+
+    run_readme(address, world.namespace)
+    wait_for_image(world, f"{address}/ticdc-drain:{version}")
+    assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
+    pods = {pod["metadata"]["uid"] for pod in world.pods()}
+
+    template = world.get("sidecartemplates", "ticdc-drain")["spec"]
+    run_readme(address, world.namespace)
+    assert world.get("sidecartemplates", "ticdc-drain")["spec"] == template
+
+    registry.publish("readme", NEWER)
+    run_readme(address, world.namespace)
+    wait_for_image(world, f"{address}/ticdc-drain:{NEWER}")
+    assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "a repetition or a new image has replaced pods"
+
+    pod = max(world.pods(), key=lambda pod: world.capture(pod)["belief"]["dispatchers"])
+    began = time.time()
+    world.kubectl("delete", "pod", pod["metadata"]["name"], "--wait=false")
+    world.wait_stopped(pod)
+    report = world.row("kubectl delete pod", pod, began, grace=600)
+    assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
+
+
+@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=120)
+def scenario_publish(name):
+    """The same two commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
+    with World(name, pods=2, install_with=None, start=False) as world:
+        install_repeat_upgrade_drain(world)
+        return world.finish()
+
+
+def image_files():
+    """{path: content} of the regular files in the image that the pods run."""
+    with tarfile.open(CACHE / "images" / "ticdc-drain.tar") as archive:
+        layer, = json.load(archive.extractfile("manifest.json"))[0]["Layers"]
+        with tarfile.open(fileobj=archive.extractfile(layer)) as files:
+            return {member.name: files.extractfile(member).read() for member in files if member.isfile()}
+
+
+@runs(seconds=1)
+def scenario_image_contents(_):
+    """Each shared object belongs to a package that has a record, a licence, and an entry in the SBOM."""
+    files = image_files()
+    assert b'VERSION_ID="13"' in files["etc/os-release"]
+    assert files["usr/share/doc/ticdc-drain/LICENSE"] == (ROOT / "LICENSE").read_bytes()
+
+    owners = {line: pathlib.Path(path).stem for path in files if path.endswith(".md5sums")
+              for line in files[path].decode().splitlines()}
+    shared_objects = {path for path in files if files[path].startswith(b"\x7fELF")}
+    shared_objects.remove("usr/local/bin/ticdc-drain-sidecar")
+    assert any("/libcurl.so" in path for path in shared_objects), shared_objects
+
+    versions = {}
+    for path in shared_objects:
+        package = owners.get(f"{hashlib.md5(files[path]).hexdigest()}  {path}")
+        assert package, f"{path} belongs to no package"
+        record = files[f"var/lib/dpkg/status.d/{package}"].decode()
+        assert "\nStatus: install ok installed\n" in record, record
+        versions[package] = re.search(r"(?m)^Version: (.*)", record)[1]
+        licence = files[f"usr/share/doc/{package}/copyright"].decode()
+        for text in re.findall(r"usr/share/common-licenses/[\w.-]*\w", licence):
+            assert text in files, f"the licence of {package} refers to {text}"
+
+    components = json.loads(files["usr/share/doc/ticdc-drain/bom.json"])["components"]
+    assert {item["name"]: item["version"] for item in components if item["type"] == "library"} == versions
