@@ -8,6 +8,7 @@
 #include "coordinator/polling.h"
 #include "coordinator/proof.h"
 #include "coordinator/states.h"
+#include "coordinator/turn.h"
 
 #include <string.h>
 

@@ -59,3 +59,8 @@ bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, 
 {
 	return core->polls[kind].failed_ms - core->polls[kind].failing_ms >= span_ms;
 }
+
+bool td_core_is_failing(const struct td_core *core, enum td_request_kind kind)
+{
+	return core->polls[kind].failing_ms != INT64_MAX;
+}

@@ -44,4 +44,7 @@ bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 
+/* True if the last request of this kind has failed. */
+bool td_core_is_failing(const struct td_core *core, enum td_request_kind kind);
+
 #endif

@@ -1,0 +1,119 @@
+/* Decides when a drain gives up. A TiCDC process that merely does not respond gets a long timeout,
+ * because it may still be running work. */
+#include "coordinator/exits.h"
+
+#include "coordinator/peer_loss.h"
+#include "coordinator/polling.h"
+#include "coordinator/timing.h"
+
+bool td_state_is_terminal(enum td_core_state state)
+{
+	return state >= TD_STATE_DRY_RUN;
+}
+
+bool td_core_wants_drain(const struct td_core *core)
+{
+	return core->desired.pod_terminating || core->desired.requested;
+}
+
+bool td_core_has_stopped_listening(const struct td_core *core)
+{
+	return core->refused_ms > core->responded_ms &&
+	       core->responded_ms >= core->desired.since_ms;
+}
+
+/* True if TiCDC has reported for GIVE_UP_MS that no work remains, and the sidecar's own table moves
+ * have had time to finish. False if some tables are known to be unmovable, so that such a drain
+ * ends with the more helpful result Undrainable. */
+static bool has_nothing_left_to_move(struct td_core *core)
+{
+	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
+	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
+}
+
+/* True if the drain should give up because the TiCDC process does not respond. The drain goes on as
+ * long as work still leaves the capture. If the capture ID is unknown, the timeout is doubled, to
+ * give another pod's sidecar time to take over the drain.
+ *
+ * If the process is in another pod, this also schedules a test of this sidecar's own network. */
+static bool is_unresponsive(struct td_core *core)
+{
+	if (core->desired.is_remote && td_core_is_failing(core, TD_REQUEST_STATUS))
+		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
+	if (core->desired.drained_remotely)
+		return false;
+	if (!core->status.id[0])
+		return td_core_failing_for(core, TD_REQUEST_STATUS, 2 * GIVE_UP_MS);
+	if (!td_core_failing_for(core, TD_REQUEST_STATUS, GIVE_UP_MS))
+		return false;
+	if (has_nothing_left_to_move(core))
+		return true;
+	return td_core_failing_for(core, TD_REQUEST_STATUS, STANDSTILL_MS) &&
+	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
+}
+
+/* True if the TiCDC process is certainly down: Kubernetes shows that it has exited, and its port
+ * has refused a connection during this drain and has not responded since. */
+static bool is_process_down(const struct td_core *core)
+{
+	return core->desired.is_down && core->refused_ms >= core->desired.since_ms &&
+	       core->refused_ms > core->responded_ms;
+}
+
+bool td_exits_check(struct td_core *core)
+{
+	bool is_terminal = td_state_is_terminal(core->state);
+	bool is_dry_run =
+		core->desired.dry_run && (is_terminal || core->state == TD_STATE_IDENTIFYING);
+	bool was_running = core->desired.has_ended || td_core_has_stopped_listening(core);
+
+	if (!td_core_wants_drain(core) && !is_dry_run)
+		td_core_become(core, TD_STATE_IDLE);
+	else if (is_terminal)
+		return false;
+	else if (is_process_down(core))
+		td_core_become(core, was_running ? TD_STATE_DIED : TD_STATE_GONE);
+	else if (core->desired.deadline_ms && td_elapsed(core, core->desired.deadline_ms, 0))
+		td_core_become(core, TD_STATE_TIMED_OUT);
+	else if (is_unresponsive(core))
+		td_core_become(core, TD_STATE_UNRESPONSIVE);
+	else if (td_core_wants_drain(core) && core->status.id[0] && td_peer_loss_is_confirmed(core))
+		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
+	else
+		return true;
+	return false;
+}
+
+/* True if this sidecar was draining another pod and has given up, but that pod is still
+ * terminating. Its preStop hook can keep it running for another minute. The sidecar keeps reading
+ * its metrics, to report how much work it held when it stopped. */
+static bool outlives_remote_drain(const struct td_core *core)
+{
+	bool has_given_up = core->state == TD_STATE_UNDRAINABLE ||
+			    core->state == TD_STATE_TIMED_OUT ||
+			    core->state == TD_STATE_NOWHERE_TO_GO;
+
+	return has_given_up && core->desired.is_remote && core->desired.pod_terminating &&
+	       core->status.id[0];
+}
+
+/* This sidecar may be draining another, terminating pod whose capture had not joined the TiCDC
+ * cluster. That capture can still join and get work before its pod stops. This watches TiCDC's list
+ * of captures, and starts the drain again if the capture appears. */
+static void watch_for_registration(struct td_core *core)
+{
+	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))
+		return;
+	td_poll_every(core, TD_REQUEST_CAPTURES, TERMINATING_POLL_MS);
+	if (td_core_is_fresh(core, TD_REQUEST_CAPTURES) && core->peers.registered &&
+	    core->peers.coordinator[0])
+		td_core_become(core, TD_STATE_IDENTIFYING);
+}
+
+void td_exits_watch_remote_pod(struct td_core *core)
+{
+	if (core->state == TD_STATE_GONE)
+		watch_for_registration(core);
+	if (outlives_remote_drain(core))
+		td_poll_every(core, TD_REQUEST_COUNTS, TERMINATING_POLL_MS);
+}

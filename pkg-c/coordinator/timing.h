@@ -1,0 +1,97 @@
+/* The poll intervals, timeouts and limits of the drain's state machine. Only coordinator/ includes
+ * this file. */
+#ifndef TD_COORDINATOR_TIMING_H
+#define TD_COORDINATOR_TIMING_H
+
+#define SECOND 1000
+
+/* ---- poll intervals ---- */
+
+/* The poll interval of a request that needs to succeed only once, or is not urgent. */
+#define RETRY_MS (2 * SECOND)
+/* The interval between two TD_REQUEST_MOVE requests. Each of them asks TiCDC to move the capture's
+ * remaining tables one by one. */
+#define MOVE_POLL_MS (2 * SECOND)
+/* The poll interval for a terminating pod, which may stop at any moment. */
+#define TERMINATING_POLL_MS (3 * SECOND)
+/* How often the sidecar reads TiCDC's status during a drain. The status is quick to read, so it
+ * shows that the process is alive even when reading its metrics is slow. */
+#define STATUS_POLL_MS (5 * SECOND)
+/* The poll interval of the list of captures, while the drain makes no progress. */
+#define CAPTURES_POLL_MS (5 * SECOND)
+/* The initial backoff between two attempts to make TiCDC's coordinator resign. */
+#define RESIGN_MS (5 * SECOND)
+/* How often the sidecar polls TiCDC while no change is expected, for example after a finished
+ * drain. */
+#define REMIND_MS (10 * SECOND)
+/* How often a long drain checks again which kind of drain API TiCDC has. */
+#define FAMILY_POLL_MS (60 * SECOND)
+
+/* ---- how long TiCDC takes ---- */
+
+/* TiCDC's first batch of moves takes at least this long. */
+#define BATCH_MS SECOND
+/* Most drains finish within this time. */
+#define USUAL_DRAIN_MS (2 * SECOND)
+/* TiCDC begins a drain within this time, unless it is draining another capture. */
+#define BEGIN_MS 2500
+/* The longest pause between two batches of moves. */
+#define BATCH_PAUSE_MS (5 * SECOND)
+/* TiCDC drains one capture at a time. After a drained capture exits, at least this much time passes
+ * before TiCDC begins the next drain. */
+#define SLOT_BUSY_MS (5 * SECOND)
+/* After a drained capture exits, TiCDC begins the next drain within this time. */
+#define SLOT_FREE_MS (10 * SECOND)
+/* TiCDC acts on a drain request within this time. */
+#define TAKE_EFFECT_MS (10 * SECOND)
+/* TiCDC's list of captures shows within this time that a capture has started or exited. */
+#define LIST_DELAY_MS (15 * SECOND)
+
+/* ---- timeouts and limits of the sidecar ---- */
+
+/* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
+ * so that TiCDC drains the more urgent pod first. */
+#define HEAD_START_MS (2 * SECOND)
+/* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
+#define HOOK_WAIT_MS (10 * SECOND)
+/* How long a capture that has just become empty may delay the drains of other pods while the
+ * sidecar verifies that it is empty. This covers one refresh of TiCDC's event broker metric. */
+#define FIRST_PROOF_MS (8 * SECOND)
+/* How long an optional request, such as listing the captures, may keep failing before the drain
+ * continues without its result. */
+#define OPTIONAL_RESPONSE_MS (10 * SECOND)
+/* How long to wait for the replacement of a deleted pod to appear. */
+#define SUCCESSOR_MS (10 * SECOND)
+/* After this long without progress, the sidecar lists TiCDC's captures to find the cause. */
+#define SLOW_MS (10 * SECOND)
+/* TiCDC drains nothing while a capture of an older build is in the cluster. After this long in that
+ * situation, the sidecar moves the tables itself. */
+#define OLDER_BUILD_MS (11 * SECOND)
+/* How long the sidecar waits before it gives up: for a hung TiCDC process to respond, for a
+ * coordinator to resign, or for tables that the sidecar moves itself to leave. */
+#define GIVE_UP_MS (15 * SECOND)
+/* How long a table move that the sidecar has requested itself may take. */
+#define OWN_MOVE_MS (20 * SECOND)
+/* How long work must seem unmovable before the drain gives up on it. */
+#define UNMOVABLE_MS (30 * SECOND)
+/* How long to wait for a capture that is starting or restarting. */
+#define NEWCOMER_MS (60 * SECOND)
+/* Without progress for this long, TiCDC counts as stuck. */
+#define STANDSTILL_MS (60 * SECOND)
+/* If TiCDC cannot drain, the sidecar moves the tables itself, for at most this long. */
+#define HAND_OFF_MS (60 * SECOND)
+/* A terminating pod whose sidecar is down stops within this time, because its preStop hook gives up
+ * calling the sidecar after a minute. */
+#define HOOK_RETRIES_MS (75 * SECOND)
+/* A drain may have to wait for other pods to stop before it begins. It extends that wait only if
+ * this much time is then still left to move its own work. */
+#define OWN_DRAIN_MS (40 * SECOND)
+
+/* TiCDC moves this many maintainers, or tables of a changefeed, at a time. */
+#define BATCH_SIZE 10
+/* The backoff between two resignations doubles at most this many times. */
+#define BACKOFF_STEPS_MAX 6
+/* If TiCDC cannot drain, the sidecar moves the tables itself: each at most this many times. */
+#define HAND_OFF_ROUNDS 2
+
+#endif

@@ -1,0 +1,91 @@
+/* The rules by which several pods take turns to be drained. The sidecars do not talk to each other:
+ * each decides from TiCDC's responses and from the deadlines of the terminating pods. */
+#include "coordinator/turn.h"
+
+#include "coordinator/polling.h"
+#include "coordinator/timing.h"
+
+/* True for the first seconds after the capture has become empty, until TiCDC confirms that no work
+ * remains. That confirmation is the response to a drain request, so the sidecar must keep sending
+ * drain requests even if other pods are waiting for their turn. */
+static bool awaits_first_proof(const struct td_core *core)
+{
+	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
+	    core->peers.has_draining)
+		return false;
+	return core->now_ms - core->entered_ms < FIRST_PROOF_MS;
+}
+
+bool td_core_yields_slot(const struct td_core *core)
+{
+	bool is_empty = core->state == TD_STATE_DRAINED && !td_work_counts_nonzero(&core->counts);
+
+	if (awaits_first_proof(core))
+		return false;
+	return core->peers.has_terminating && core->status.liveness == TD_STOPPING &&
+	       (!core->desired.pod_terminating || is_empty);
+}
+
+/* True if this drain must stop waiting for other terminating pods to exit, because its own deadline
+ * is near. It waits at all because it could otherwise move work to a pod that is about to stop.
+ *
+ * The wait lasts half of the time until the deadline. A wait shorter than HOOK_RETRIES_MS is
+ * extended to that length, if OWN_DRAIN_MS are then still left for the drain itself. */
+static bool is_short_of_time(struct td_core *core)
+{
+	const struct td_desired *desired = &core->desired;
+	int64_t total_ms = desired->deadline_ms - desired->since_ms;
+	int64_t wait_ms = total_ms / 2;
+
+	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
+		wait_ms = HOOK_RETRIES_MS;
+	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
+}
+
+bool td_turn_may_resign(struct td_core *core)
+{
+	return !core->peers.has_terminating ||
+	       td_observed_for(core, TD_REQUEST_CAPTURES, core->peer_marked_ms, SLOT_FREE_MS) ||
+	       is_short_of_time(core);
+}
+
+bool td_turn_spares_terminating_pod(struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+
+	if (!peers->has_earlier_deadline && td_elapsed(core, core->entered_ms, STANDSTILL_MS))
+		return false;
+	return peers->has_draining || (peers->has_drained && !is_short_of_time(core));
+}
+
+/* TiCDC responds "1 remaining" to a drain request while it is busy with another capture's drain. A
+ * real drain can also begin with "1 remaining". So this function returns true only after a later
+ * status request has had the chance to show the local capture as Draining. */
+bool td_core_waits_for_slot(const struct td_core *core)
+{
+	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
+	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
+}
+
+int64_t td_turn_drain_interval_ms(struct td_core *core)
+{
+	if (!td_core_waits_for_slot(core))
+		return core->remaining == 1 ? USUAL_DRAIN_MS : POLL_MEDIUM_MS;
+	if (!td_elapsed(core, core->peer_gone_ms, SLOT_BUSY_MS))
+		return SLOT_BUSY_MS;
+	return td_elapsed(core, core->peer_gone_ms, SLOT_FREE_MS - POLL_SLOW_MS) ? POLL_SLOW_MS
+										 : POLL_FAST_MS;
+}
+
+bool td_turn_would_refill_another_pod(struct td_core *core)
+{
+	return core->family == TD_FAMILY_NATIVE && core->peers.has_drained &&
+	       !is_short_of_time(core);
+}
+
+bool td_turn_is_overdue(struct td_core *core, int64_t start_ms)
+{
+	if (!td_elapsed(core, core->entered_ms, BEGIN_MS) || !td_elapsed(core, start_ms, BEGIN_MS))
+		return false;
+	return !td_core_waits_for_slot(core) || td_elapsed(core, core->peer_gone_ms, SLOT_FREE_MS);
+}
