@@ -58,8 +58,8 @@ static void forget_responses(struct td_core *core)
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	/* Do not reset peer_loss.since_ms: captures that were unreachable before this drain are
-	 * still unreachable. */
+	/* peer_loss.since_ms is not reset, because the start of a new drain does not change whether
+	 * the other captures are reachable. */
 	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;

@@ -110,7 +110,7 @@ struct td_desired {
 enum td_request_kind {
 	/* Reads the status of the local process. */
 	TD_REQUEST_STATUS,
-	/* Reads the metrics of the local process, to count its work, and then its status. */
+	/* Counts the local capture's work from its metrics. Also reads the capture's status. */
 	TD_REQUEST_COUNTS,
 	/* Reads TiCDC's setting enable_data_sharing. If it is on, other captures may read change
 	 * events from the local process. */
@@ -391,8 +391,8 @@ struct td_core {
 	 * for long enough, or 0 until then. Only a drain request that is sent after this point can
 	 * confirm that the capture is empty. */
 	uint64_t settled_event;
-	/* Since when the same coordinator has responded to every drain request that no work
-	 * remains, or INT64_MAX. */
+	/* Since when the current coordinator has been responding "0 remaining" to every drain
+	 * request, or INT64_MAX. Unlike zero_ms, it starts again after an error or an election. */
 	int64_t first_zero_ms;
 	/* When the capture was last verified to be empty, or INT64_MIN for never. Both its metrics
 	 * and TiCDC's drain response must show no work, and this is the time of the older of the

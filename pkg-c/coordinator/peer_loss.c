@@ -1,6 +1,6 @@
-/* Tracks for how long all other captures (the "peers") have been unreachable, and decides when the
- * drain gives up because of that. From the loss, this takes at most QUIET_MS + TD_PROBE_MS +
- * LOST_MS, plus the time for two more probes. */
+/* Makes the drain give up when all other captures (the "peers") have been unreachable for too long.
+ * That takes at most QUIET_MS + TD_PROBE_MS + LOST_MS after they became unreachable, plus the time
+ * for two more probes. */
 #include "coordinator/peer_loss.h"
 
 #include "coordinator/polling.h"

@@ -71,8 +71,8 @@ struct td_managed {
 	unsigned peers_terminating;
 	/* When the last list of captures arrived. */
 	int64_t probed_ms;
-	/* The amount of work on the capture that is being drained according to the Lease, and when
-	 * that amount last changed. They show whether another pod's drain is stuck. */
+	/* How much work is left in the drain that the Lease records, and when that amount last
+	 * changed. They show whether another pod's drain is stuck. */
 	uint32_t target_load;
 	int64_t progress_ms;
 	struct td_executor *executor;
@@ -233,8 +233,8 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 	td_lease_write(managed->lease, true, &state);
 }
 
-/* True if all that the moves need is there: a current list of the captures, a capture that can take
- * work, and a count of the local capture's work. */
+/* True if the moves can begin: the list of captures is current, some capture can take work, and the
+ * local capture's work has been counted. */
 static bool is_ready_to_move(const struct td_managed *managed)
 {
 	const struct td_core *core = managed->core;

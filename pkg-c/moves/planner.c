@@ -28,7 +28,7 @@ const struct td_node *td_node_find(const struct td_node *nodes, size_t count, co
 	return NULL;
 }
 
-/* True if capture a has less work of this kind than capture b. The ID breaks a tie. */
+/* True if capture `a` has less work of this kind than capture `b`. The ID breaks a tie. */
 static bool is_less_loaded(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
 {
 	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
