@@ -7,63 +7,6 @@
 
 #include <string.h>
 
-static const struct {
-	const char *reason;
-	enum td_health health;
-} states[TD_SITUATION_COUNT] = {
-	[TD_SITUATION_RELEASE_STARTS] = {"WaitingForRelease", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED},
-	[TD_SITUATION_CONFLICT] = {"Conflict", TD_HEALTH_STALLED},
-	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY},
-	[TD_SITUATION_WRONG_SELECTOR] = {"NoPods", TD_HEALTH_STALLED},
-	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED},
-	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED},
-	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED},
-	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_CHECK_UNANSWERED] = {"Refused", TD_HEALTH_STALLED},
-	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED},
-	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED},
-	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED},
-	[TD_SITUATION_DRY_DRAIN_OVERDUE] = {"Refused", TD_HEALTH_STALLED},
-	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED},
-	[TD_SITUATION_POD_MISSING] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_POD_MISSING_OVERDUE] = {"WaitingForPod", TD_HEALTH_STALLED},
-	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED},
-	[TD_SITUATION_SIDECAR_RESTARTING] = {"NewImage", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_EXTERNAL_DRAIN] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED},
-	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_NO_PROGRESS] = {"NoProgress", TD_HEALTH_STALLED},
-	[TD_SITUATION_UPDATING_IMAGE] = {"NewImage", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_DRAIN_FAILED] = {"NotDrained", TD_HEALTH_STALLED},
-	[TD_SITUATION_DRAIN_RETRY] = {"Draining", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED},
-	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_EVICTING_FOR_COORDINATOR] = {"Replacing", TD_HEALTH_PROGRESSING},
-	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED},
-	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY},
-	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED},
-	[TD_SITUATION_IMAGE_CHANGED] = {"Refused", TD_HEALTH_STALLED},
-	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY},
-	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY},
-};
-
-const char *td_situation_reason(enum td_situation situation)
-{
-	return states[situation].reason;
-}
-
-enum td_health td_situation_health(enum td_situation situation)
-{
-	return states[situation].health;
-}
-
 int64_t td_count_pods(const struct td_snapshot *snapshot)
 {
 	int64_t staying = 0;
@@ -86,14 +29,29 @@ int64_t td_count_updated(const struct td_snapshot *snapshot)
 	return updated;
 }
 
-/* ---- messages ---- */
+/* What a status message is written from. */
+struct facts {
+	const struct td_snapshot *snapshot;
+	const struct td_plan *plan;
+	/* plan->pod, or an empty pod named "" if plan->pod is NULL. */
+	const struct td_pod_snapshot *pod;
+};
 
 /* Appends to a message of TD_PLAN_MESSAGE_MAX bytes. */
 #define append(message, ...)                                                                       \
 	td_snprintf_utf8((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message),       \
 			 __VA_ARGS__)
 
-static void describe_release(const struct td_snapshot *snapshot, char *message)
+/* ---- messages about the SidecarTemplate and its selector ---- */
+
+static void describe_starting_release(const struct facts *facts, char *message)
+{
+	(void)facts;
+	append(message, "the rollout begins when the controller runs the new version: kubectl "
+			"get pods -l app.kubernetes.io/component=preflight");
+}
+
+static void describe_outdated_template(const struct facts *facts, char *message)
 {
 	static const char *const commands[TD_ROLLOUT_MODE_COUNT] = {
 		[TD_ROLLOUT_NEW_PODS] = "upgrade",
@@ -103,26 +61,54 @@ static void describe_release(const struct td_snapshot *snapshot, char *message)
 	};
 
 	append(message, "the release has changed since this SidecarTemplate was created. ");
-	append(message, "To update it: kubectl ticdc-drain %s", commands[snapshot->mode]);
+	append(message, "To update it: kubectl ticdc-drain %s", commands[facts->snapshot->mode]);
 }
 
-static void describe_checking(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-			      char *message)
+static void describe_conflict(const struct facts *facts, char *message)
 {
-	if (snapshot->watch_is_stale)
-		append(message, "the controller's watches lag behind, so the state of the pods is "
-				"not known");
-	else if (pod)
-		append(message, "the controller checks whether %s can be replaced", pod->name);
-	else
-		append(message, "the controller checks the pods, and what a new pod would get");
-	if (snapshot->checks.error[0])
-		append(message, ". There is no answer yet: %s", snapshot->checks.error);
+	append(message, "the SidecarTemplate %s selects the same pods. ",
+	       facts->snapshot->conflicting_template);
+	append(message, "Each release needs a podSelector that selects only its own TiCDC "
+			"cluster. ");
+	append(message, "If one release is too many, set its rollout to Remove, and that of "
+			"the other to AllPods");
 }
+
+static void describe_no_pods_yet(const struct facts *facts, char *message)
+{
+	append(message,
+	       "no pod has the labels %s (podSelector), and the namespace has no other "
+	       "TiCDC pod",
+	       facts->snapshot->selector);
+}
+
+static void describe_wrong_selector(const struct facts *facts, char *message)
+{
+	append(message,
+	       "no pod has the labels %s (podSelector), but other pods have TiCDC's "
+	       "container or the sidecar",
+	       facts->snapshot->selector);
+}
+
+static void describe_wrong_owner(const struct facts *facts, char *message)
+{
+	append(message, "no pod belongs to %s: ", facts->snapshot->only);
+	append(message, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or "
+			"TiCDCGroup");
+}
+
+static void describe_unselected_sidecars(const struct facts *facts, char *message)
+{
+	append(message, "pods without the labels %s have this release's sidecar. ",
+	       facts->snapshot->selector);
+	append(message, "Set a podSelector that selects them, or give them a release of their own");
+}
+
+/* ---- messages about the prechecks ---- */
 
 /* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
  * If pod is NULL, the sentence is about new pods. */
-static void describe_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
+static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
 		append(message, "new pods would not match the SidecarTemplate: %s", cause);
@@ -136,11 +122,34 @@ static void describe_refusal(const struct td_pod_snapshot *pod, const char *caus
 		append(message, "%s stays as it is: %s", pod->name, cause);
 }
 
+static void describe_checking(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_pod_snapshot *pod = facts->plan->pod;
+
+	if (snapshot->watch_is_stale)
+		append(message, "the controller's watches lag behind, so the state of the pods is "
+				"not known");
+	else if (pod)
+		append(message, "the controller checks whether %s can be replaced", pod->name);
+	else
+		append(message, "the controller checks the pods, and what a new pod would get");
+	if (snapshot->checks.error[0])
+		append(message, ". There is no answer yet: %s", snapshot->checks.error);
+}
+
+static void describe_unanswered_check(const struct facts *facts, char *message)
+{
+	append(message, "no pod is replaced, because a check keeps failing: %s",
+	       facts->snapshot->checks.error);
+}
+
 /* Appends the message for a failed precheck. If the pod is already drained, the command that lets
  * it work again comes first, because kubectl's columns cut off the end of a long message. */
-static void describe_failed_check(const struct td_snapshot *snapshot, const struct td_plan *plan,
-				  char *message)
+static void describe_failed_check(const struct facts *facts, char *message)
 {
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_plan *plan = facts->plan;
 	const struct td_pod_snapshot *pod = plan->pod;
 	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
 	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
@@ -151,27 +160,49 @@ static void describe_failed_check(const struct td_snapshot *snapshot, const stru
 		       pod->name);
 	if (is_started && td_only_restart_helps(snapshot, pod))
 		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
-	describe_refusal(pod, plan->check->message, message);
+	append_refusal(pod, plan->check->message, message);
 	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
 		append(message, ". To replace this broken pod undrained: kubectl delete pod %s",
 		       pod->name);
 }
 
-static void describe_stuck_pod(const struct td_pod_snapshot *pod, char *message)
+static void describe_overdue_dry_drain(const struct facts *facts, char *message)
 {
+	append(message, "the dry run of a drain of %s does not end: kubectl get drains -o wide",
+	       facts->pod->name);
+}
+
+/* ---- messages about waiting for a pod ---- */
+
+static void describe_terminating_pod(const struct facts *facts, char *message)
+{
+	append(message, "%s stops", facts->pod->name);
+}
+
+static void describe_starting_pod(const struct facts *facts, char *message)
+{
+	append(message, "%s is not Ready yet: kubectl describe pod %s", facts->pod->name,
+	       facts->pod->name);
+}
+
+static void describe_settling_pod(const struct facts *facts, char *message)
+{
+	append(message, "%s is Ready. The rollout goes on when that has lasted %s",
+	       facts->pod->name, facts->pod->stable ? "for its owner's minReadySeconds" : "10 s");
+}
+
+static void describe_stuck_pod(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->pod;
+
 	append(message, "%s does not %s: %s. kubectl describe pod %s says more", pod->name,
 	       pod->terminating ? "stop" : "become Ready", pod->stuck_reason, pod->name);
 }
 
-static void describe_settling_pod(const struct td_pod_snapshot *pod, char *message)
+static void describe_missing_pod(const struct facts *facts, char *message)
 {
-	append(message, "%s is Ready. The rollout goes on when that has lasted %s", pod->name,
-	       pod->stable ? "for its owner's minReadySeconds" : "10 s");
-}
-
-static void describe_missing_pod(const struct td_snapshot *snapshot, const struct td_plan *plan,
-				 char *message)
-{
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_plan *plan = facts->plan;
 	const struct td_condition *recreated =
 		snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
 	const struct td_pod_snapshot *next = td_plan_subject(snapshot);
@@ -197,19 +228,36 @@ static void describe_missing_pod(const struct td_snapshot *snapshot, const struc
 		append(message, ". If an operator creates the pods, check that it runs");
 }
 
-static void describe_replacement(const struct td_snapshot *snapshot,
-				 const struct td_pod_snapshot *pod, char *message)
+static void describe_restarting_sidecar(const struct facts *facts, char *message)
 {
+	append(message, "%s: its sidecar restarts with the new image. TiCDC does not restart",
+	       facts->pod->name);
+}
+
+static void describe_external_drain(const struct facts *facts, char *message)
+{
+	append(message, "%s is being drained. After that its sidecar gets the new image",
+	       facts->pod->name);
+}
+
+static void describe_replacement(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->plan->pod;
+
 	if (pod)
 		append(message, "%s stops", pod->name);
 	else
 		append(message, "%s is being replaced: the new pod is not created yet",
-		       snapshot->replaced_pod);
+		       facts->snapshot->replaced_pod);
 }
 
-static void describe_futile(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-			    char *message)
+/* ---- messages about a replacement that has not worked ---- */
+
+static void describe_futile(const struct facts *facts, char *message)
 {
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_pod_snapshot *pod = facts->pod;
+
 	append(message, "%s is new, but ", pod->is_target ? pod->name : "a replaced pod");
 	append(message, "does not match the SidecarTemplate, although a dry run does. ");
 	append(message,
@@ -226,14 +274,90 @@ static void describe_futile(const struct td_snapshot *snapshot, const struct td_
 	       td_rollout_mode_name(snapshot->mode));
 }
 
-static void describe_failed_drain(const struct td_pod_snapshot *pod, char *message)
+static void describe_awaited_progress(const struct facts *facts, char *message)
 {
+	append(message, "%s is next, when the changefeeds have advanced since the last replacement",
+	       facts->pod->name);
+}
+
+static void describe_no_progress(const struct facts *facts, char *message)
+{
+	append(message,
+	       "%s stays as it is: these changefeeds have made no progress since the last "
+	       "replacement: %s. ",
+	       facts->pod->name, facts->snapshot->ticdc.stuck_changefeeds);
+	append(message, "The rollout goes on when they move or are paused, or with "
+			"replicationWaitSeconds=0");
+}
+
+/* ---- messages about updating, draining or evicting a pod ---- */
+
+static void describe_image_update(const struct facts *facts, char *message)
+{
+	append(message, "%s: its sidecar gets the new image. TiCDC does not restart",
+	       facts->pod->name);
+}
+
+static void describe_running_drain(const struct facts *facts, char *message)
+{
+	append(message, "%s is being drained: kubectl get drain %s", facts->pod->name,
+	       facts->pod->drain.name);
+}
+
+static void describe_expired_drain(const struct facts *facts, char *message)
+{
+	append(message, "%s was drained before, and may have work again: it is drained once more",
+	       facts->pod->name);
+}
+
+static void describe_failed_drain(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->pod;
+
 	append(message, "%s could not be drained: kubectl get drain %s -o wide says why. ",
 	       pod->name, pod->drain.name);
 	append(message, "It is tried again later. To try again now: kubectl delete drain %s. ",
 	       pod->drain.name);
 	append(message, "To replace the pod undrained: kubectl delete pod %s", pod->name);
 }
+
+static void describe_drain_retry(const struct facts *facts, char *message)
+{
+	append(message, "the last drain of %s has failed: it is tried again", facts->pod->name);
+}
+
+static void describe_unconfirmed_drain(const struct facts *facts, char *message)
+{
+	append(message,
+	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
+	       facts->pod->name,
+	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
+	append(message, "To replace the pod all the same: kubectl delete pod %s", facts->pod->name);
+}
+
+static void describe_eviction(const struct facts *facts, char *message)
+{
+	append(message, "%s is empty, and is being replaced", facts->pod->name);
+}
+
+static void describe_eviction_for_coordinator(const struct facts *facts, char *message)
+{
+	append(message, "%s is replaced before it is empty: no other capture is left, ",
+	       facts->pod->name);
+	append(message, "and TiCDC has no coordinator until this pod restarts");
+}
+
+static void describe_refused_action(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->pod;
+
+	append_refusal(pod, pod->action_error, message);
+	append(message, ". This is tried again");
+	if (td_pod_looks_empty(pod))
+		append(message, ". To replace the empty pod now: kubectl delete pod %s", pod->name);
+}
+
+/* ---- messages about a rollout that changes no more pods ---- */
 
 static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 {
@@ -251,11 +375,12 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 		       first, count - 1);
 }
 
-static void describe_look(const struct td_snapshot *snapshot, char *message)
+static void describe_look(const struct facts *facts, char *message)
 {
 	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED,
 							  TD_CONDITION_TICDC_UNCHANGED,
 							  TD_CONDITION_GRACE_PERIOD_KEPT};
+	const struct td_snapshot *snapshot = facts->snapshot;
 	int64_t pods = td_count_pods(snapshot);
 
 	append(message,
@@ -271,8 +396,29 @@ static void describe_look(const struct td_snapshot *snapshot, char *message)
 	}
 }
 
-static void describe_only_new_pods(const struct td_snapshot *snapshot, char *message)
+static void describe_kept_sidecar(const struct facts *facts, char *message)
 {
+	append(message, "%s still has the sidecar: ", facts->pod->name);
+	if (facts->pod->is_merged)
+		append(message, "it is a part of the owner's pod template. Take it out there "
+				"(docs/merge.md)");
+	else
+		append(message, "rolloutOnly names another owner. Clear that value");
+}
+
+static void describe_changed_image(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->pod;
+
+	append(message, "another client has changed the sidecar's image in %s, ", pod->name);
+	append(message, "and the pod keeps that image: %s. ", pod->image_refusal);
+	append(message, "When that client has stopped: kubectl delete pod %s", pod->name);
+}
+
+static void describe_only_new_pods(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
 		append(message,
 		       "the pods of %s match the SidecarTemplate. Other pods change when they are "
@@ -292,24 +438,90 @@ static void describe_only_new_pods(const struct td_snapshot *snapshot, char *mes
 	}
 }
 
-static void describe_kept_sidecar(const struct td_pod_snapshot *pod, char *message)
+static void describe_complete(const struct facts *facts, char *message)
 {
-	append(message, "%s still has the sidecar: ", pod->name);
-	if (pod->is_merged)
-		append(message, "it is a part of the owner's pod template. Take it out there "
-				"(docs/merge.md)");
-	else
-		append(message, "rolloutOnly names another owner. Clear that value");
-}
-
-static void describe_complete(const struct td_snapshot *snapshot, char *message)
-{
-	if (snapshot->mode == TD_ROLLOUT_REMOVE) {
+	if (facts->snapshot->mode == TD_ROLLOUT_REMOVE) {
 		append(message, "no pod has the sidecar of this release any more");
 		return;
 	}
 	append(message, "all pods match the SidecarTemplate");
-	append_opted_out(snapshot, message);
+	append_opted_out(facts->snapshot, message);
+}
+
+/* ---- the reason and the message of each situation ---- */
+
+static const struct {
+	const char *reason;
+	enum td_health health;
+	/* Appends the text of status.message. */
+	void (*describe)(const struct facts *facts, char *message);
+} states[TD_SITUATION_COUNT] = {
+	[TD_SITUATION_RELEASE_STARTS] = {"WaitingForRelease", TD_HEALTH_PROGRESSING,
+					 describe_starting_release},
+	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED,
+					    describe_outdated_template},
+	[TD_SITUATION_CONFLICT] = {"Conflict", TD_HEALTH_STALLED, describe_conflict},
+	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY, describe_no_pods_yet},
+	[TD_SITUATION_WRONG_SELECTOR] = {"NoPods", TD_HEALTH_STALLED, describe_wrong_selector},
+	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED, describe_wrong_owner},
+	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
+					      describe_unselected_sidecars},
+	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED,
+							describe_unselected_sidecars},
+	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING, describe_checking},
+	[TD_SITUATION_CHECK_UNANSWERED] = {"Refused", TD_HEALTH_STALLED, describe_unanswered_check},
+	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED, describe_failed_check},
+	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED, describe_failed_check},
+	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED, describe_failed_check},
+	[TD_SITUATION_DRY_DRAIN_OVERDUE] = {"Refused", TD_HEALTH_STALLED,
+					    describe_overdue_dry_drain},
+	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+					  describe_terminating_pod},
+	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+				       describe_starting_pod},
+	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+				       describe_settling_pod},
+	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED, describe_stuck_pod},
+	[TD_SITUATION_POD_MISSING] = {"WaitingForPod", TD_HEALTH_PROGRESSING, describe_missing_pod},
+	[TD_SITUATION_POD_MISSING_OVERDUE] = {"WaitingForPod", TD_HEALTH_STALLED,
+					      describe_missing_pod},
+	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED, describe_missing_pod},
+	[TD_SITUATION_SIDECAR_RESTARTING] = {"NewImage", TD_HEALTH_PROGRESSING,
+					     describe_restarting_sidecar},
+	[TD_SITUATION_EXTERNAL_DRAIN] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+					 describe_external_drain},
+	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING,
+					       describe_replacement},
+	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, describe_futile},
+	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+					    describe_awaited_progress},
+	[TD_SITUATION_NO_PROGRESS] = {"NoProgress", TD_HEALTH_STALLED, describe_no_progress},
+	[TD_SITUATION_UPDATING_IMAGE] = {"NewImage", TD_HEALTH_PROGRESSING, describe_image_update},
+	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING, describe_running_drain},
+	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING, describe_expired_drain},
+	[TD_SITUATION_DRAIN_FAILED] = {"NotDrained", TD_HEALTH_STALLED, describe_failed_drain},
+	[TD_SITUATION_DRAIN_RETRY] = {"Draining", TD_HEALTH_PROGRESSING, describe_drain_retry},
+	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
+					    describe_unconfirmed_drain},
+	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING, describe_eviction},
+	[TD_SITUATION_EVICTING_FOR_COORDINATOR] = {"Replacing", TD_HEALTH_PROGRESSING,
+						   describe_eviction_for_coordinator},
+	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED, describe_refused_action},
+	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, describe_look},
+	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED, describe_kept_sidecar},
+	[TD_SITUATION_IMAGE_CHANGED] = {"Refused", TD_HEALTH_STALLED, describe_changed_image},
+	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY, describe_only_new_pods},
+	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, describe_complete},
+};
+
+const char *td_situation_reason(enum td_situation situation)
+{
+	return states[situation].reason;
+}
+
+enum td_health td_situation_health(enum td_situation situation)
+{
+	return states[situation].health;
 }
 
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
@@ -317,169 +529,8 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 {
 	static const struct td_pod_snapshot no_pod = {
 		.name = "", .stuck_reason = "", .action_error = ""};
-	const struct td_pod_snapshot *pod = plan->pod ? plan->pod : &no_pod;
+	const struct facts facts = {snapshot, plan, plan->pod ? plan->pod : &no_pod};
 
 	into[0] = '\0';
-	switch (plan->situation) {
-	case TD_SITUATION_RELEASE_STARTS:
-		append(into, "the rollout begins when the controller runs the new version: kubectl "
-			     "get pods -l app.kubernetes.io/component=preflight");
-		break;
-	case TD_SITUATION_TEMPLATE_OUTDATED:
-		describe_release(snapshot, into);
-		break;
-	case TD_SITUATION_CONFLICT:
-		append(into, "the SidecarTemplate %s selects the same pods. ",
-		       snapshot->conflicting_template);
-		append(into, "Each release needs a podSelector that selects only its own TiCDC "
-			     "cluster. ");
-		append(into, "If one release is too many, set its rollout to Remove, and that of "
-			     "the other to AllPods");
-		break;
-	case TD_SITUATION_NO_PODS_YET:
-		append(into,
-		       "no pod has the labels %s (podSelector), and the namespace has no other "
-		       "TiCDC pod",
-		       snapshot->selector);
-		break;
-	case TD_SITUATION_WRONG_SELECTOR:
-		append(into,
-		       "no pod has the labels %s (podSelector), but other pods have TiCDC's "
-		       "container or the sidecar",
-		       snapshot->selector);
-		break;
-	case TD_SITUATION_WRONG_OWNER:
-		append(into, "no pod belongs to %s: ", snapshot->only);
-		append(into, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or "
-			     "TiCDCGroup");
-		break;
-	case TD_SITUATION_SIDECARS_UNSELECTED:
-	case TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE:
-		append(into, "pods without the labels %s have this release's sidecar. ",
-		       snapshot->selector);
-		append(into,
-		       "Set a podSelector that selects them, or give them a release of their own");
-		break;
-	case TD_SITUATION_CHECKING:
-		describe_checking(snapshot, plan->pod, into);
-		break;
-	case TD_SITUATION_CHECK_UNANSWERED:
-		append(into, "no pod is replaced, because a check keeps failing: %s",
-		       snapshot->checks.error);
-		break;
-	case TD_SITUATION_CHECK_FAILED:
-	case TD_SITUATION_OWNER_PAUSED:
-	case TD_SITUATION_INJECTION_TOO_OLD:
-		describe_failed_check(snapshot, plan, into);
-		break;
-	case TD_SITUATION_DRY_DRAIN_OVERDUE:
-		append(into,
-		       "the dry run of a drain of %s does not end: kubectl get drains -o wide",
-		       pod->name);
-		break;
-	case TD_SITUATION_POD_TERMINATING:
-		append(into, "%s stops", pod->name);
-		break;
-	case TD_SITUATION_POD_STARTING:
-		append(into, "%s is not Ready yet: kubectl describe pod %s", pod->name, pod->name);
-		break;
-	case TD_SITUATION_POD_SETTLING:
-		describe_settling_pod(pod, into);
-		break;
-	case TD_SITUATION_POD_STUCK:
-		describe_stuck_pod(pod, into);
-		break;
-	case TD_SITUATION_POD_MISSING:
-	case TD_SITUATION_POD_MISSING_OVERDUE:
-	case TD_SITUATION_POD_MISSING_PAUSED:
-		describe_missing_pod(snapshot, plan, into);
-		break;
-	case TD_SITUATION_SIDECAR_RESTARTING:
-		append(into, "%s: its sidecar restarts with the new image. TiCDC does not restart",
-		       pod->name);
-		break;
-	case TD_SITUATION_EXTERNAL_DRAIN:
-		append(into, "%s is being drained. After that its sidecar gets the new image",
-		       pod->name);
-		break;
-	case TD_SITUATION_AWAITING_REPLACEMENT:
-		describe_replacement(snapshot, plan->pod, into);
-		break;
-	case TD_SITUATION_FUTILE:
-		describe_futile(snapshot, pod, into);
-		break;
-	case TD_SITUATION_AWAITING_PROGRESS:
-		append(into,
-		       "%s is next, when the changefeeds have advanced since the last replacement",
-		       pod->name);
-		break;
-	case TD_SITUATION_NO_PROGRESS:
-		append(into,
-		       "%s stays as it is: these changefeeds have made no progress since the last "
-		       "replacement: %s. ",
-		       pod->name, snapshot->ticdc.stuck_changefeeds);
-		append(into, "The rollout goes on when they move or are paused, or with "
-			     "replicationWaitSeconds=0");
-		break;
-	case TD_SITUATION_UPDATING_IMAGE:
-		append(into, "%s: its sidecar gets the new image. TiCDC does not restart",
-		       pod->name);
-		break;
-	case TD_SITUATION_DRAINING:
-		append(into, "%s is being drained: kubectl get drain %s", pod->name,
-		       pod->drain.name);
-		break;
-	case TD_SITUATION_DRAIN_EXPIRED:
-		append(into,
-		       "%s was drained before, and may have work again: it is drained once more",
-		       pod->name);
-		break;
-	case TD_SITUATION_DRAIN_FAILED:
-		describe_failed_drain(pod, into);
-		break;
-	case TD_SITUATION_DRAIN_RETRY:
-		append(into, "the last drain of %s has failed: it is tried again", pod->name);
-		break;
-	case TD_SITUATION_DRAIN_UNCONFIRMED:
-		append(into,
-		       "%s was drained, but its TiCDC does not confirm that it is still empty "
-		       "(%s). ",
-		       pod->name, snapshot->ticdc.error[0] ? snapshot->ticdc.error : "no answer");
-		append(into, "To replace the pod all the same: kubectl delete pod %s", pod->name);
-		break;
-	case TD_SITUATION_EVICTING:
-		append(into, "%s is empty, and is being replaced", pod->name);
-		break;
-	case TD_SITUATION_EVICTING_FOR_COORDINATOR:
-		append(into, "%s is replaced before it is empty: no other capture is left, ",
-		       pod->name);
-		append(into, "and TiCDC has no coordinator until this pod restarts");
-		break;
-	case TD_SITUATION_ACTION_REFUSED:
-		describe_refusal(pod, pod->action_error, into);
-		append(into, ". This is tried again");
-		if (td_pod_looks_empty(pod))
-			append(into, ". To replace the empty pod now: kubectl delete pod %s",
-			       pod->name);
-		break;
-	case TD_SITUATION_LOOKING:
-		describe_look(snapshot, into);
-		break;
-	case TD_SITUATION_NOT_REMOVED:
-		describe_kept_sidecar(pod, into);
-		break;
-	case TD_SITUATION_IMAGE_CHANGED:
-		append(into, "another client has changed the sidecar's image in %s, ", pod->name);
-		append(into, "and the pod keeps that image: %s. ", pod->image_refusal);
-		append(into, "When that client has stopped: kubectl delete pod %s", pod->name);
-		break;
-	case TD_SITUATION_ONLY_NEW_PODS:
-		describe_only_new_pods(snapshot, into);
-		break;
-	case TD_SITUATION_COMPLETE:
-		describe_complete(snapshot, into);
-		break;
-	case TD_SITUATION_COUNT:
-		break;
-	}
+	states[plan->situation].describe(&facts, into);
 }
