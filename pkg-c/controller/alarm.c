@@ -7,8 +7,6 @@
 #include "controller/protection.h"
 #include "controller/templates.h"
 
-#include <string.h>
-
 /* A missing SidecarTemplate is reported only after this time, so that a user can delete and
  * recreate the template without a warning. */
 #define TEMPLATE_ABSENT_MS 30000
@@ -91,7 +89,7 @@ void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *templa
 {
 	int64_t generation = template ? td_sidecartemplate_of(template)->generation : 0;
 	struct td_protection_input input = {.snapshot = snapshot};
-	const char *reason;
+	bool is_lost;
 
 	if (generation != alarm->generation)
 		alarm->protection = (struct td_condition){.status = TD_STATUS_UNSET};
@@ -108,8 +106,9 @@ void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *templa
 		input.exposed_pods += (size_t)snapshot->checks.stray_pods;
 	if (!td_protection_assess(&input, &alarm->protection))
 		return;
-	reason = alarm->protection.status == TD_STATUS_FALSE ? alarm->protection.reason : NULL;
-	if (reason && (!alarm->reason || strcmp(reason, alarm->reason) != 0))
+	is_lost = alarm->protection.status == TD_STATUS_FALSE;
+	if (is_lost && (!alarm->is_lost || alarm->protection.cause != alarm->lost_cause))
 		report_loss(alarm, template);
-	alarm->reason = reason;
+	alarm->is_lost = is_lost;
+	alarm->lost_cause = alarm->protection.cause;
 }

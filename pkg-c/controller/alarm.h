@@ -19,10 +19,11 @@ struct td_alarm {
 	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* Why new pods would get no sidecar, or NULL if no such problem is known. Unlike the
-	 * condition above, this is not reset when the SidecarTemplate changes, so the same problem
-	 * is not reported twice. */
-	const char *reason;
+	/* True if new pods are known to get no sidecar, and the cause that was reported for it.
+	 * Both are kept when the SidecarTemplate changes, so that the same problem is not reported
+	 * twice. */
+	bool is_lost;
+	enum td_cause lost_cause;
 
 	struct td_streak template_absent;
 	/* The last known spec.rollout of the SidecarTemplate. It is kept after the template is

@@ -144,6 +144,7 @@ static void describe_no_container(struct td_condition *ret, const json_t *pod, c
 	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer",
 			 "the pods have no container %s. Their containers are:%s", wanted,
 			 td_buf_str(&names));
+	ret->cause = TD_CAUSE_NO_CONTAINER;
 	if (first)
 		td_cure_values(ret, "ticdc.containerName=%s", td_name_for_command(first));
 	td_buf_done(&names);
@@ -281,7 +282,9 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 
 	if (!find_container(dry_run->request, dry_run->template->container)) {
 		describe_no_container(ret, dry_run->request, dry_run->template->container);
-	} else if (default_label_works) {
+		return;
+	}
+	if (default_label_works) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 				 "the webhook works, but does not cover pods with the labels %s, "
 				 "so a new pod gets no sidecar.",
@@ -581,6 +584,7 @@ static void describe_no_pods(struct td_condition *ret, const struct td_pods_foun
 {
 	td_condition_set(ret, TD_STATUS_FALSE, "NoPods", "no pod has the labels %s (podSelector)",
 			 input->filter->selector);
+	ret->cause = TD_CAUSE_NO_PODS;
 	/* No selector is suggested if the namespace has other SidecarTemplates, because the TiCDC
 	 * pods that were found may belong to another release. */
 	if (!input->has_other_templates)
@@ -629,6 +633,7 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 	td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer",
 			 "no TiCDC answers at port %s of the pods (%s).", configured_port(input),
 			 error[0] ? error : "no error is known");
+	ret->cause = TD_CAUSE_NO_ANSWER;
 	if (strstr(error, "subject name")) {
 		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
 	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
@@ -670,6 +675,7 @@ static void describe_only_one_pod(struct td_condition *ret, const struct td_pods
 	td_workloads_summarize(&workloads, input->cache, input->filter);
 	td_condition_set(ret, TD_STATUS_FALSE, "OnlyOnePod",
 			 "there is only one TiCDC pod, and its work has nowhere to go:");
+	ret->cause = TD_CAUSE_ONLY_ONE_POD;
 	suggest_second_replica(ret, &workloads);
 }
 
@@ -687,6 +693,7 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
 				 "TiCDC has no other capture that takes work. A drained pod takes "
 				 "none until it restarts: kubectl get drains");
+		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* The configured port may be wrong although the pods work. A running sidecar keeps
 		 * its old port if the new port does not work, so only a new pod would fail. */

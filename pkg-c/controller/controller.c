@@ -205,7 +205,7 @@ void td_controller_enqueue(struct td_controller *controller)
 
 bool td_controller_protection_lost(const struct td_controller *controller)
 {
-	return controller->alarm.reason != NULL;
+	return controller->alarm.is_lost;
 }
 
 /* ---- putting it together ---- */

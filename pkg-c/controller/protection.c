@@ -11,20 +11,23 @@ static void assess_without_injection(const struct td_protection_input *input,
 	const char *lose = pods == 1 ? "pod has a sidecar and loses it when it is"
 				     : "pods have a sidecar and lose it when they are";
 
-	if (pods == 0)
+	if (pods == 0) {
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
-	else if (!input->snapshot)
+	} else if (!input->snapshot) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecarTemplate",
 			"%zu %s next created, because the release has no SidecarTemplate any more. "
 			"Upgrade the release with sidecarTemplate.rollout=AllPods, or with Remove "
 			"to take the sidecars out",
 			pods, lose);
-	else
+		ret->cause = TD_CAUSE_NO_TEMPLATE;
+	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "Look",
 				 "%zu %s next created, because rollout is Look. Set it to NewPods "
 				 "or AllPods, or to Remove to take the sidecars out",
 				 pods, lose);
+		ret->cause = TD_CAUSE_LOOK_MODE;
+	}
 	if (pods && input->snapshot && input->snapshot->is_from_release)
 		td_cure_values(ret, "sidecarTemplate.rollout=AllPods");
 }
@@ -32,6 +35,7 @@ static void assess_without_injection(const struct td_protection_input *input,
 static void assess_admission(const struct td_condition *admitted, struct td_condition *ret)
 {
 	bool gets_none = admitted->cause == TD_CAUSE_NO_SIDECAR ||
+			 admitted->cause == TD_CAUSE_NO_CONTAINER ||
 			 admitted->cause == TD_CAUSE_SIDECAR_REFUSED;
 
 	if (gets_none)
@@ -69,14 +73,16 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	selector_misses_pods = snapshot->expected == 0 && snapshot->checks.stray_pods;
 	if (selector_misses_pods && !found)
 		return false;
-	if (selector_misses_pods)
+	if (selector_misses_pods) {
 		*ret = *found;
-	else if (snapshot->count > 0 && snapshot->checks.stray_pods)
+	} else if (snapshot->count > 0 && snapshot->checks.stray_pods) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NotSelected",
 				 "pods without the labels %s have a sidecar, and lose it when they "
 				 "are next created. Set a podSelector that selects them",
 				 snapshot->selector);
-	else
+		ret->cause = TD_CAUSE_NOT_SELECTED;
+	} else {
 		assess_admission(admitted, ret);
+	}
 	return true;
 }

@@ -39,7 +39,10 @@ enum td_condition_type {
 enum td_condition_status { TD_STATUS_UNSET, TD_STATUS_TRUE, TD_STATUS_FALSE, TD_STATUS_UNKNOWN };
 
 /* The causes of a condition's status that the controller's code needs to tell apart. All other
- * causes are TD_CAUSE_OTHER. */
+ * causes are TD_CAUSE_OTHER.
+ *
+ * Each reason for NewPodsProtected=False needs a cause of its own, because the Event
+ * ProtectionLost is recorded again only when the cause changes. */
 enum td_cause {
 	TD_CAUSE_OTHER,
 	/* TiDB Operator creates no pods, because the Cluster resource is paused or suspended. */
@@ -53,6 +56,22 @@ enum td_cause {
 	TD_CAUSE_SIDECAR_REFUSED,
 	/* The new pod would opt out of the sidecar. */
 	TD_CAUSE_OPTED_OUT,
+	/* The pod has no container of the name that is configured for TiCDC's container. */
+	TD_CAUSE_NO_CONTAINER,
+	/* No pod matches the pod selector. */
+	TD_CAUSE_NO_PODS,
+	/* TiCDC does not respond at the configured port. */
+	TD_CAUSE_NO_ANSWER,
+	/* There is only one TiCDC pod, so a drain has nowhere to move the work. */
+	TD_CAUSE_ONLY_ONE_POD,
+	/* There are several TiCDC pods, but no other capture accepts work. */
+	TD_CAUSE_NO_OTHER_CAPTURE,
+	/* Pods have an injected sidecar, but the Helm release has no SidecarTemplate any more. */
+	TD_CAUSE_NO_TEMPLATE,
+	/* Pods have an injected sidecar, but spec.rollout is Look, which gives new pods none. */
+	TD_CAUSE_LOOK_MODE,
+	/* Some pods have an injected sidecar, but do not match the pod selector any more. */
+	TD_CAUSE_NOT_SELECTED,
 };
 
 struct td_condition {
