@@ -19,8 +19,8 @@ struct td_clock {
 	 * contains "wall". */
 	int64_t now_ms;
 	int64_t wall_ms;
-	/* When the next reconcile must run: the earliest future deadline that this reconcile has
-	 * tested. INT64_MAX if there is none. */
+	/* When the next reconcile must run, or INT64_MAX if nothing is scheduled. Code that waits
+	 * for a deadline lowers this value to that deadline. */
 	int64_t wake_ms;
 };
 

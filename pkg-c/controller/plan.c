@@ -15,7 +15,8 @@ enum priority {
 	 * is still outdated. The rollout stays with this pod, because going on would repeat the
 	 * failure with every other pod. */
 	PRIORITY_TARGET,
-	/* A user has drained the pod, so it gets no work anyway. */
+	/* A user has asked to drain the pod. Replacing it first costs little, because its work
+	 * moves away anyway. */
 	PRIORITY_DRAINED_BY_USER,
 	/* The pod is outdated and stays not Ready. The rollout updates no healthy pod while a pod
 	 * is not Ready, so this pod goes first. The new spec may repair it. */

@@ -41,7 +41,8 @@ struct td_pod_info {
 	 * td_pod. */
 	struct td_pod pod;
 
-	/* The annotation TD_MADE_WITH, or "" if the pod has none. */
+	/* The pod's annotation drain.ticdc.dev/made-with, which identifies the version of its
+	 * sidecar. "" if the pod has none. */
 	char made_with[TD_MADE_WITH_MAX];
 	/* Why the pod is not Ready, such as "container ticdc: ErrImagePull". It is "" if the pod is
 	 * Ready, or if no cause is known. */

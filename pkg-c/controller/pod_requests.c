@@ -1,5 +1,5 @@
-/* Builds request bodies. The pod of a dry run imitates what the owner would send, because
- * admission may depend on any of its fields. */
+/* Builds the JSON bodies of the controller's requests about pods. The pod of a dry run imitates the
+ * pod that the owner would create, because admission may depend on any of its fields. */
 #include "controller/pod_requests.h"
 
 #include "base/json.h"

@@ -223,9 +223,9 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 			 int64_t now_ms, struct td_check_snapshot *ret)
 {
 	set_subject(prechecks, subject);
-	/* Recompute the conditions after a new response, and also when the inputs of the checks
-	 * have changed. Inputs that change back to earlier values make a stored response valid
-	 * again, without any new response. */
+	/* Recompute the conditions after a new response. Do so also when the checks' inputs have
+	 * changed: if they have changed back to earlier values, a stored response is valid
+	 * again. */
 	if (!prechecks->is_evaluated ||
 	    prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
 		td_checks_evaluate(prechecks, now_ms);

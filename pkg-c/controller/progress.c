@@ -20,8 +20,8 @@ struct td_progress_entry {
 	 * before the one that saw it advance. TD_NEVER_MS if it has not been seen to advance. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
-	/* The last time that a poll did not list this changefeed yet, which shows that the
-	 * changefeed is newer. TD_NEVER_MS if the very first poll listed it. */
+	/* The changefeed was created after this time, which is the time of the last poll that did
+	 * not list it. TD_NEVER_MS if the very first poll listed it. */
 	int64_t absent_wall_ms;
 };
 

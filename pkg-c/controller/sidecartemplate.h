@@ -93,7 +93,7 @@ struct td_last_transition {
 
 struct td_sidecartemplate {
 	enum td_rollout_mode mode;
-	/* spec.rolloutOnly. "": all pods. */
+	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	char only[TD_NAME_MAX];
 	/* spec.madeWith, which identifies the sidecar's version as NAME/SPEC.IMAGE. NAME is the
 	 * object's name, SPEC is a hash of the settings that only a new pod can get, and IMAGE is a

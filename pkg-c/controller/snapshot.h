@@ -216,8 +216,8 @@ struct td_snapshot {
 	struct td_ticdc_snapshot ticdc;
 };
 
-/* The "pace" is how often the controller polls the API server and TiCDC. Later values poll more
- * often. */
+/* The "pace" is how often the controller polls the API server and TiCDC. The values are ordered
+ * from slowest to fastest. */
 enum td_pace {
 	/* The rollout has nothing to do. */
 	TD_PACE_IDLE,
