@@ -3,11 +3,13 @@ they meet the same machine. Told is the mean of some rounds, each with chances o
 
     python3 tests/bench/rollout.py [BUILD ...]      folders of build/, to compare a change; default: release
 
-Table-seconds: how long tables ran on no capture, summed up.
+Table-seconds: how long tables ran on no capture, summed up. Without arguments the first round of the smallest cluster is drawn as
+docs/lag.svg, the README's picture.
 """
 
 import concurrent.futures
 import os
+import pathlib
 import statistics
 import sys
 import time
@@ -16,9 +18,12 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from claims import Stop
 from harness import PODS, Cluster, wait_for
+from lag_picture import draw, sampled_lag
 
 SIZES = (3, 5)
 ROUNDS = 4
+PICTURE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "lag.svg"
+CURVES = {"no hook": ("without a drain", "#cf222e"), "curl": ("a curl loop as hook", "#8c959f"), "release": ("with ticdc-drain", "#0969da")}
 HOOKS = {
     "curl": """
         api=http://$POD_IP:8300
@@ -49,9 +54,9 @@ class Hooked(Cluster):
 
 
 def roll(way, pods, chance):
-    """(seconds until the last new pod is ready, table-seconds, longest lag in seconds, pods that stopped with work)"""
+    """(seconds until the last new pod is ready, table-seconds, longest lag in seconds, pods that stopped with work), and the lag's samples"""
     options = {"pods": pods, "grace": 90, "sim_args": ("--seed", str(chance))}
-    with Hooked(HOOKS[way], **options) if way in HOOKS else Cluster("N1", mode=way, **options) as cluster:
+    with Hooked(HOOKS[way], **options) if way in HOOKS else Cluster("N1", mode=way, **options) as cluster, sampled_lag(cluster) as lags:
         began = time.monotonic()
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
@@ -60,7 +65,13 @@ def roll(way, pods, chance):
         took_s = time.monotonic() - began
         wait_for("replication runs as before", lambda: cluster.sim("GET", "/sim/state")["ready"] and cluster.judge()["lag_ms"] < 1500, 60, 0.5)
         judge = cluster.judge()
-        return took_s, judge["absent_table_ms"] / 1000, judge["worst_lag_ms"] / 1000, len(cluster.early_releases())
+        return (took_s, judge["absent_table_ms"] / 1000, judge["worst_lag_ms"] / 1000, len(cluster.early_releases())), lags
+
+
+def write_picture(pods, lags):
+    title = f"Replication lag in a rolling restart of {pods} pods (simulated TiCDC, 30 changefeeds, 600 tables)"
+    PICTURE.write_text(draw(title, [(name, color, lags[way]) for way, (name, color) in CURVES.items()]), encoding="utf-8")
+    print(f"rollout:  drew {PICTURE}", flush=True)
 
 
 def main():
@@ -69,7 +80,10 @@ def main():
         rounds = []
         for chance in range(ROUNDS):
             with concurrent.futures.ThreadPoolExecutor(len(ways)) as pool:
-                rounds.append(list(pool.map(roll, ways, [pods] * len(ways), [chance] * len(ways))))
+                figures, lags = zip(*pool.map(roll, ways, [pods] * len(ways), [chance] * len(ways)))
+            rounds.append(figures)
+            if not sys.argv[1:] and (pods, chance) == (SIZES[0], 0):
+                write_picture(pods, dict(zip(ways, lags)))
         results = {way: [statistics.mean(values) for values in zip(*rows)] for way, rows in zip(ways, zip(*rounds))}
         print(f"rollout:  {pods} pods, 30 changefeeds, 600 tables, mean of {ROUNDS}", flush=True)
         for way, (took_s, absent_s, lag_s, early) in results.items():
