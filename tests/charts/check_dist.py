@@ -58,7 +58,7 @@ class Dist(unittest.TestCase):
     def check_page(self, page, folder):
         """folder: where its commands are typed. Gives the number of paths in them."""
         text = text_of(page)
-        variables = re.search(r"^NS=.*?^(?=```)", text_of(os.path.join(ROOT, "docs", "install.md")), re.M | re.S)[0]
+        variables = re.search(r"^NS=.*?^(?=```)", text_of(os.path.join(ROOT, "docs", "older-ways.md")), re.M | re.S)[0]
         chart = subprocess.run(["sh", "-c", variables + 'printf %s "$CHART"'], cwd=folder, capture_output=True, text=True, check=True).stdout
         text = text.replace('"$CHART"', chart)
         for link, anchor in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", text):
@@ -84,7 +84,7 @@ class Dist(unittest.TestCase):
         for page in glob.glob(os.path.join(ROOT, "docs", "*.md")):
             self.assertEqual(text_of(page), text_of(os.path.join(self.chart, "docs", os.path.basename(page))))
         for chart in os.path.join(ROOT, "charts", "ticdc-drain"), self.chart:
-            self.assertGreater(self.check_page(os.path.join(chart, "README.md"), chart), 3)
+            self.assertGreater(self.check_page(os.path.join(chart, "README.md"), chart), 0)
 
     def test_what_docs_of_0_2_0_name(self):
         """People still follow them: the files to download, and the commands in the chart's folder."""

@@ -3,7 +3,8 @@
 import re
 import subprocess
 
-from machine import ENVIRONMENT, HERE
+import registry
+from machine import HERE
 
 ROOT = HERE.parent.parent
 _BLOCK = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
@@ -16,18 +17,13 @@ def blocks(page="install.md"):
     return {heading: commands for heading, commands in found.items() if commands}
 
 
-def plain(words):
-    """The commands with these words that stand there for other clusters than this one."""
-    text = (ROOT / "docs" / "install.md").read_text(encoding="utf-8")
-    return next(commands for commands in re.findall(r"^```\n(.*?)^```$", text, re.MULTILINE | re.DOTALL) if words in commands)
-
-
 def run(commands, namespace, timeout=600):
-    """What they print. The image is the one that was built here; the block that says where is left out."""
+    """What they print. The registry is one that this checkout is published to; the block that names another is left out."""
     if commands.startswith("NS="):
         return ""
-    where = {"NS": namespace, "REPOSITORY": "docker.io/library/ticdc-drain", "TAG": "latest", "CHART": "charts/ticdc-drain"}
-    done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=ROOT, env={**ENVIRONMENT, **where}, capture_output=True, text=True,
+    address = registry.published()
+    where = {"NS": namespace, "REGISTRY": address, "CHART": f"oci://{address}/charts/ticdc-drain"}
+    done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=ROOT, env={**registry.ENVIRONMENT, **where}, capture_output=True, text=True,
                           timeout=timeout, check=False)
     if done.returncode:
         raise RuntimeError(f"docs: {commands}\n{done.stdout}{done.stderr}")

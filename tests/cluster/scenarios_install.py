@@ -11,8 +11,9 @@ def scenario_install_guide(name):
     with World(name, install_with=None, start=False) as world:
         world.deploy_bare()
         steps = guide.blocks()
-        upgrade, remove, uninstall = steps.pop("7. Upgrade and removal")
-        works = steps.pop("5. See that it works")
+        upgrade, = steps.pop("Upgrade")
+        remove, uninstall = steps.pop("Removal")
+        works = steps.pop("See that it works")
         said = ""
         for commands in sum(steps.values(), []):
             if commands.startswith("kubectl get sidecartemplates"):  # a reader is slower than the preflight pod
