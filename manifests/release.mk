@@ -3,9 +3,13 @@
 URL       ?= https://example.com/ticdc-drain
 DOCKER    ?= $(firstword $(foreach builder,docker podman buildah,$(shell command -v $(builder))) docker)
 PLATFORMS ?= linux/amd64,linux/arm64
-HELM      ?= $(or $(shell command -v helm),$(CACHE)/bin/helm)
-HELM_FETCH = $(if $(filter $(CACHE)/bin/helm,$(HELM)),fetch-clients)
+HELM      ?= $(shell command -v helm)
 DIST      := # a folder of make dist, whose image is published in place of a new one
+
+ifeq ($(HELM),)
+override HELM := $(CACHE)/bin/helm
+HELM_FETCH    := fetch-clients
+endif
 
 .PHONY: dist publish sign check-tag github-release lint-workflows skopeo
 
