@@ -135,6 +135,15 @@ def expect_usual_command_refused():
     assert SYSTEM not in helm("list", "--all-namespaces", "--short")
 
 
+def expect_crd_changed_last():
+    """The takeover's first revision, while only the old webhook serves, has the old CRD. Dry runs cannot show this:
+    with etcd 3.4 the API server hides the moment in which a changed CRD makes that webhook fail.
+    """
+    new_field = "sidecarRefusedGeneration"
+    assert new_field not in helm("get", "manifest", SYSTEM, "-n", SYSTEM_NAMESPACE, "--revision=1")
+    assert new_field in helm("get", "manifest", SYSTEM, "-n", SYSTEM_NAMESPACE, "--revision=2")
+
+
 def expect_old_values_and_add_pods():
     """The old release's entry of `pods` outlives an upgrade that adds another team's."""
     assert webhook_pods(SYSTEM)[0]["spec"]["imagePullSecrets"] == [{"name": "registry"}]
@@ -186,6 +195,7 @@ def scenario_takeover(name):
             if HAS_POLICIES:
                 change_to_webhook_and_back()
             else:
+                expect_crd_changed_last()
                 expect_old_values_and_add_pods()
 
         helm("upgrade", "ticdc-drain", CHART, "-n", name, "--reset-then-reuse-values", "--set=image.tag=latest")

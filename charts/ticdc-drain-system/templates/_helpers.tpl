@@ -44,6 +44,16 @@ true
 {{- end -}}
 {{- end }}
 
+{{/* Not empty while the SidecarTemplate's CRD must stay as it is. After a change of that CRD, an API server refuses the requests of a webhook of 0.3.0
+     for a moment, and new pods would get no sidecar. So in a takeover the change waits until this chart's webhook is Ready. */}}
+{{- define "ticdc-drain-system.crdMustWait" -}}
+{{- $oldWebhook := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" "ticdc-drain-webhook" -}}
+{{- $readyReplicas := lookup "apps/v1" "Deployment" .Release.Namespace "ticdc-drain-system" | dig "status" "readyReplicas" 0 -}}
+{{- if and $oldWebhook (not $readyReplicas) (include "ticdc-drain-system.hasWebhook" .) -}}
+true
+{{- end -}}
+{{- end }}
+
 {{/* The label sets of the pods that the webhook is asked about, as YAML under the key pods: the default, those in the cluster, and the value. */}}
 {{- define "ticdc-drain-system.pods" -}}
 {{- $pods := list (dict "app.kubernetes.io/component" "ticdc") -}}

@@ -1,11 +1,22 @@
 {{- /* Helm refuses objects that are not its own, but does not say what to do. A template cannot see --take-ownership, so the value takeOver stands for it. */ -}}
-{{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "sidecartemplates.drain.ticdc.dev" -}}
+{{- $liveCrds := dict -}}
+{{- range $plural := list "drainrequests" "sidecartemplates" -}}
+{{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" (print $plural ".drain.ticdc.dev") -}}
+{{- $_ := set $liveCrds $plural $crd -}}
 {{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $crd -}}
-{{- if and .Release.IsInstall $crd (not $owner) (not .Values.takeOver) -}}
-{{- fail (print "this cluster has ticdc-drain's CRDs from kubectl apply. Nothing was changed. To take them over, repeat the command with "
-  "--set takeOver=true --take-ownership --server-side=false (Helm 3.18 or later: without --server-side). "
-  "If the cluster has the release ticdc-drain-webhook, use the command in docs/system-chart.md, section Takeover, which keeps its values") -}}
+{{- if and $.Release.IsInstall $crd (not $owner) (not $.Values.takeOver) -}}
+{{- fail (print "this cluster has an older installation of ticdc-drain. Nothing was changed. "
+  "If it has the release ticdc-drain-webhook, run the command in docs/system-chart.md, section Takeover. Otherwise repeat this command with "
+  "--set takeOver=true --take-ownership --server-side=false (Helm 3.18 or later: without --server-side)") -}}
+{{- end -}}
+{{- end -}}
+
+{{- $text := include "ticdc-drain-system.file" (dict "root" . "path" "cluster/crd.yaml") -}}
+{{- if and $liveCrds.sidecartemplates (include "ticdc-drain-system.crdMustWait" .) -}}
+{{- $documents := splitList "\n---\n" $text -}}
+{{- $unchangedCrd := set (first $documents | fromYaml) "spec" $liveCrds.sidecartemplates.spec -}}
+{{- $text = prepend (rest $documents) (toYaml $unchangedCrd) | join "\n---\n" -}}
 {{- end -}}
 {{ include "ticdc-drain-system.file" (dict "root" . "path" "crds/drainrequests.yaml") }}
 ---
-{{ include "ticdc-drain-system.file" (dict "root" . "path" "cluster/crd.yaml") }}
+{{ $text }}
