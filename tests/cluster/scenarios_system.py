@@ -40,7 +40,8 @@ def run_documented(words):
 
 
 def install_as_readme():
-    helm("upgrade", "--install", SYSTEM, package(), "-n", SYSTEM_NAMESPACE, "--create-namespace", "--wait")
+    helm("upgrade", "--install", SYSTEM, package(), "-n", SYSTEM_NAMESPACE, "--create-namespace",
+         "--reset-then-reuse-values", "--wait")
 
 
 def install_old_webhook(chart, tag, *options):

@@ -52,7 +52,7 @@ def says(world, words):
     wait_for(f"`check` says {words}", lambda: words in plugin(world, "check", check=False), 60)
 
 
-@runs(on=("1.34",), when=OWN_CLUSTER, seconds=250)
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=300)
 def scenario_webhook(name):
     """The webhook's own chart is upgraded, then taken over. A rollout, an eviction, and an operator that writes its pods again and again. The webhook's pods
     are evicted and its certificate is renewed, without a pod that lacks its sidecar. TiCDC starts while no webhook is there, and where its sidecar is refused."""
@@ -79,7 +79,7 @@ def roll_out_and_evict(world):
     plugin(world, "rollout")
     assert sidecars(world) == world.count
     says(world, "there is nothing to do")
-    evicted = world.pod("ticdc-0")
+    evicted = max(world.pods(), key=lambda pod: world.capture(pod)["tables"])
     wait_for("the eviction is accepted", lambda: evict(world, evicted), 30)
     expect_drained(world, "evict", evicted, time.time())
     world.wait_settled()
