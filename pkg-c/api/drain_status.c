@@ -134,16 +134,17 @@ static bool holds_work(const struct td_core *core)
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms && td_work_counts_nonzero(&core->counts);
 }
 
-/* True if this sidecar's requests to TiCDC keep failing, so that another pod should try the drain.
- * Failing status requests matter only while the capture ID is unknown, because with the ID the
- * drain can be requested through other captures. While TiCDC has no coordinator, requests fail from
- * every pod, so this allows extra time for an election. */
+/* True if this sidecar's requests to TiCDC keep failing, so that another pod should try the
+ * drain. */
 static bool is_refused(const struct td_core *core)
 {
 	bool has_coordinator = core->peers.coordinator[0] &&
 			       core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
+	/* Without a coordinator, requests fail from every pod. Allow time for an election. */
 	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
 
+	/* Failing status requests matter only while the capture ID is unknown. With the ID, the
+	 * drain can be requested through other captures. */
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||
 	       td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
 	       (!core->status.id[0] && td_core_failing_for(core, TD_REQUEST_STATUS, TRANSIENT_MS));

@@ -1,6 +1,6 @@
-/* Computes the phase, reason and message of a drain from the core, the drain's state machine. The
- * same text goes into the DrainRequest's status, the Events, the log and the preStop hook's output.
- * It does no I/O. */
+/* Computes the phase, reason and message of a drain from the drain's state machine (struct
+ * td_core). The same message goes into the DrainRequest's status, the Events, the log and the
+ * preStop hook's output. This module does no I/O. */
 #ifndef TD_API_DRAIN_STATUS_H
 #define TD_API_DRAIN_STATUS_H
 

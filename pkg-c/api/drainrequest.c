@@ -156,9 +156,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* A DrainRequest that shows a terminating pod's drain can go from finished back to running.
-	 * Its status changes first, and its "ended" annotation is removed by a later write. So if
-	 * it has a status, trust only status.completionTime. */
+	/* The drain of a terminating pod can resume after it has finished. Its "ended" annotation
+	 * is removed only later, so in this case trust status.completionTime alone. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -248,8 +247,7 @@ static bool comes_before(const struct td_drainrequest *a, const struct td_drainr
 		return b->dry_run;
 	if (a->created_wall_ms != b->created_wall_ms)
 		return a->created_wall_ms < b->created_wall_ms;
-	/* Both were created in the same second. Prefer the request whose drain has already
-	 * begun. */
+	/* The creation times are equal. Prefer the request whose drain has already begun. */
 	return a->taken_by[0] && !b->taken_by[0];
 }
 
@@ -407,8 +405,8 @@ static json_t *new_condition(const struct td_drainrequest_status_input *input, c
 		format_date(input, has_begun ? input->core->desired.since_ms : input->now_ms));
 }
 
-/* Builds the status condition Helped. It is False if ticdc-drain in another pod should take over
- * the drain, and True, with that pod's name, if it has. Otherwise returns NULL. */
+/* Builds the status condition Helped, or returns NULL if it does not apply. False asks another pod
+ * to take over the drain. True means that a pod has done so, and the message is its name. */
 static json_t *helped_condition(const struct td_drainrequest_status_input *input)
 {
 	if (input->status->wants_help)
@@ -427,8 +425,8 @@ static void add_capture_fields(json_t *fields, const struct td_drainrequest_stat
 
 	set_field(fields, "startTime", format_date(input, core->desired.since_ms));
 	set_field(fields, "deadline", format_date(input, core->desired.deadline_ms));
-	/* Write captureID only if it is known. Just after the sidecar restarts it is not, and the
-	 * stored ID must stay: it says which capture the stored progress belongs to. */
+	/* The capture ID is unknown just after the sidecar restarts. Keep the stored captureID
+	 * then, because it says which capture the stored progress belongs to. */
 	if (core->status.id[0])
 		set_field(fields, "captureID", json_string(core->status.id));
 	set_field(fields, "family", json_string(td_family_name(core->family)));

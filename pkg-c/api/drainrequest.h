@@ -20,8 +20,8 @@ extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64
 
-/* If a pod's own sidecar cannot drain it, ticdc-drain in another pod can. The status condition
- * Helped says whether that is not needed (absent), wanted (False), or happening (True). See
+/* Whether ticdc-drain in another pod must take over a drain that the pod's own sidecar cannot do.
+ * The status condition Helped stores this: absent is NONE, False is WANTED, and True is GIVEN. See
  * drain/write_policy.h. */
 enum td_remote_drain_state { TD_HELP_NONE, TD_HELP_WANTED, TD_HELP_GIVEN };
 
@@ -57,7 +57,7 @@ struct td_drainrequest {
 	/* True if the annotation drain.ticdc.dev/ended marks the object as finished. */
 	bool has_finished_annotation;
 	enum td_remote_drain_state help;
-	/* If ticdc-drain in another pod is draining this pod, the hash of that other pod's name. */
+	/* The hash of the name of the pod that has taken over this drain, if any. */
 	uint64_t helper;
 	/* status.captureID: the capture that the status describes. */
 	char process[TD_ID_MAX];
@@ -86,11 +86,11 @@ void td_drainrequest_from_json(const json_t *object, void *value);
 const struct td_drainrequest *td_drainrequest_of(const struct td_kube_object *object);
 
 /* Returns the unfinished DrainRequest that this pod should carry out now, or NULL. Real drains come
- * before dry runs, and older requests before newer ones. A request that an earlier pod of the same
- * name had begun is skipped.
+ * before dry runs, and older requests before newer ones. Requests that belong to an earlier pod of
+ * the same name are skipped.
  *
- * `capture` is the pod's capture ID, or "" if it is not known. *ret_other is set to another
- * unfinished request for the pod, or to NULL. */
+ * `capture` is the pod's capture ID, or "" if unknown. *ret_other receives one of the pod's other
+ * unfinished requests, or NULL. */
 const struct td_kube_object *
 td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod,
 			       const char *pod_uid, const char *capture,
@@ -102,30 +102,29 @@ void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into
 const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_informer *drains,
 							    const char *pod, const char *pod_uid);
 
-/* True if this DrainRequest shows the drain of a terminating pod, but TiCDC has been started again
- * in that pod since then. That happens when the kubelet stops and restarts all of a pod's
- * containers, for example to recreate its sandbox. */
+/* True if this DrainRequest describes the drain of an earlier TiCDC process in the same pod. The
+ * kubelet sometimes stops and restarts all containers of a pod, for example to recreate its
+ * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if ticdc-drain in another pod has drained this terminating pod and written a result that may
- * still change. The result becomes final only after the pod has stopped. */
+/* True if the result of this terminating pod's drain may still change. That is the case if the
+ * drain was done from another pod. Such a result becomes final when the drained pod has stopped. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
-/* True if ticdc-drain in the pod named `pod` is carrying out this drain for another pod, according
- * to the status condition Helped. */
+/* True if the pod named `pod` has taken over this drain, according to the status condition
+ * Helped. */
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod);
 
-/* If ticdc-drain in another pod is carrying out this DrainRequest, returns that pod's name.
- * Otherwise returns "". `object` may be NULL. */
+/* Returns the name of the pod that has taken over this drain from the drained pod's own sidecar, or
+ * "" if none has. `object` may be NULL. */
 const char *td_drainrequest_helper_name(const json_t *object);
 
-/* True if two copies of a DrainRequest agree on which pod writes the status, which capture it
- * describes, and how the drain has ended. */
+/* True if two copies of a DrainRequest agree in the main points of their status: its writer, its
+ * capture and its result. */
 bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 				     const struct td_drainrequest *b);
 
-/* True if an unfinished DrainRequest asks to drain this pod and has the phase Drained. The pod is
- * kept empty as long as that is so. */
+/* True if a DrainRequest has drained this pod and still keeps it empty. */
 bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod);
 
 /* Returns when the previous pod with this name began to terminate, according to the DrainRequest
@@ -158,8 +157,8 @@ struct td_drainrequest_status_input {
 	/* True if TiCDC has restarted. The patch then erases the old capture's ID and progress from
 	 * the status. */
 	bool is_new_process;
-	/* If ticdc-drain in another pod carries out the drain and writes the status, the name of
-	 * that pod. NULL if the pod's own sidecar does. */
+	/* The name of the pod that has taken over the drain, or NULL if the drained pod's own
+	 * sidecar is in charge. */
 	const char *helper;
 	/* The current time on the monotonic clock and on the wall clock. Together they convert the
 	 * drain's monotonic times into timestamps. */

@@ -35,8 +35,8 @@ void td_error_clear(struct td_error *err)
 enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format,
 				...)
 {
-	/* Format into a buffer one byte larger than err->text. td_strlcpy_utf8() then sees that an
-	 * overlong message does not fit, and cuts it between two UTF-8 characters. */
+	/* One byte larger than err->text, so that td_strlcpy_utf8() notices an overlong message and
+	 * cuts it between two UTF-8 characters. */
 	char text[TD_ERROR_TEXT_MAX + 1];
 	va_list args;
 

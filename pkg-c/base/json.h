@@ -20,15 +20,16 @@ json_t *td_json_string(const char *text);
 /* The node at a dotted path such as "metadata.deletionTimestamp". NULL if it is missing or null. */
 json_t *td_json_get_path(const json_t *root, const char *path);
 
-/* Return the string at path. If it is missing or has another type, the first function returns NULL,
- * and the second returns the fallback. */
+/* Both functions return the string at path. If there is no string, they return NULL and `fallback`,
+ * respectively. */
 const char *td_json_get_string(const json_t *root, const char *path);
 const char *td_json_get_string_or(const json_t *root, const char *path, const char *fallback);
 
 /* True if the string at path equals wanted. False if it is missing, or wanted is NULL. */
 bool td_json_string_equals(const json_t *root, const char *path, const char *wanted);
 
-/* The string under key in the map at path. The key may contain dots, as that of a label does. */
+/* Returns the string for `key` in the object at `path`. Unlike a path, the key may contain dots, as
+ * in "app.kubernetes.io/name". */
 const char *td_json_get_map_value(const json_t *root, const char *path, const char *key);
 
 /* The first item of list whose string at path equals wanted. NULL if there is none. */

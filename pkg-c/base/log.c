@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* The size that a line may reach before the "cut" marker and the newline are added. */
+/* The size limit of a log line's fields. It leaves room for ,"cut":true and the newline. */
 #define FIELDS_MAX (PIPE_BUF - sizeof(",\"cut\":true\n"))
 
 static const char *const level_names[] = {

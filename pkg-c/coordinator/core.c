@@ -17,11 +17,11 @@
 /* If the core runs this much later than its wake-up time, it assumes that the sidecar was
  * suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-/* When this sidecar drains another, terminating pod, it waits at most this long for already drained
- * pods to exit first. */
+/* A drain normally waits for already drained pods to exit. If a sidecar drains a terminating pod
+ * other than its own, the wait is limited to this time. */
 #define REMOTE_WAIT_MS 10000
-/* After this many errors in a row, or one timeout, the sidecar changes where it sends requests for
- * TiCDC's coordinator: from the local capture to another capture, or back. */
+/* Requests for TiCDC's coordinator can go through the local capture or through another capture. The
+ * sidecar switches between the two after this many errors in a row, or after one timeout. */
 #define STRIKES_MAX 3
 
 /* Sets the current time. If the sidecar was suspended, this discards the requests in flight,
@@ -39,8 +39,8 @@ static void set_clock(struct td_core *core, int64_t now_ms)
 	}
 }
 
-/* Forgets TiCDC's responses, so that a new drain starts from nothing. The capture's status is kept.
- * If TiCDC is already draining the capture, the amount of work that it began with is kept, too. */
+/* Forgets TiCDC's responses, in preparation for a new drain. Keeps the capture's status. If the
+ * capture is already draining, also keeps its initial amount of work. */
 static void forget_responses(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
@@ -58,8 +58,8 @@ static void forget_responses(struct td_core *core)
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	/* peer_loss.since_ms is not reset, because the start of a new drain does not change whether
-	 * the other captures are reachable. */
+	/* Keep peer_loss.since_ms. If the other captures were unreachable before this drain, they
+	 * still are. */
 	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
@@ -100,9 +100,8 @@ void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot,
 	core->initial_known = snapshot->is_marked;
 	if (snapshot->has_lost_peers)
 		core->peer_loss = snapshot->peer_loss;
-	/* The sidecar may have restarted in the middle of a round of table moves. The snapshot does
-	 * not say which tables were moved, so treat the round as complete rather than move them
-	 * twice. */
+	/* If the sidecar restarted during a round of table moves, treat the round as complete. The
+	 * snapshot does not list the moved tables, so resuming would move some twice. */
 	core->hand_off = snapshot->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
@@ -137,8 +136,7 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->peers_terminating == b->peers_terminating;
 }
 
-/* True if `desired` asks for a drain or a dry run that `old` did not ask for. If only since_ms
- * differs, a second DrainRequest has replaced the first. */
+/* True if `desired` asks for a drain or a dry run that `old` did not ask for. */
 static bool is_new_drain(const struct td_desired *old, const struct td_desired *desired)
 {
 	bool is_for_request = !desired->pod_terminating && (desired->requested || desired->dry_run);
@@ -151,6 +149,7 @@ static bool is_new_drain(const struct td_desired *old, const struct td_desired *
 		return true;
 	if (desired->dry_run && !old->dry_run)
 		return true;
+	/* A different start time means that a second DrainRequest has replaced the first. */
 	return is_for_request && desired->since_ms != old->since_ms;
 }
 
@@ -186,9 +185,11 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 
 /* ---- responses ---- */
 
-/* Keeps *since_ms at the time when a condition became true, or at INT64_MAX while it is false.
- * `holds` says whether the newest response shows the condition. If the previous response is stale,
- * the condition may have been false in between, so the time starts again. */
+/* Tracks since when a condition has been true. `holds` says whether the newest response shows the
+ * condition. *since_ms is INT64_MAX while the condition is false.
+ *
+ * After a long gap between responses the time starts again, because the condition may have been
+ * false during the gap. */
 static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
 			bool holds)
 {
@@ -199,7 +200,7 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 		*since_ms = core->now_ms;
 }
 
-/* Records that work has left the capture, and clears the suspicion that its work is unmovable. */
+/* Records that work has left the capture. The remaining work then no longer counts as unmovable. */
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->now_ms;
@@ -224,13 +225,13 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	core->initial_known = true;
 }
 
-/* True if this drain has time to wait for another, already drained pod to exit. Time is short when
- * this sidecar drains a terminating pod other than its own: that pod's preStop hook gives up after
- * a minute, whatever the grace period is. */
+/* True if this drain has time to wait for already drained pods to exit. */
 static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
 		return true;
+	/* The terminating pod is drained from another pod, because its own sidecar cannot do it.
+	 * Its preStop hook may then give up after a minute, whatever the grace period is. */
 	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
@@ -253,9 +254,9 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
 }
 
-/* Some TiCDC builds have a fake drain API that moves nothing: it returns 0, but 10 on every tenth
- * call. True if `remaining` fits that pattern and the kind of build is still unknown. The change
- * between 0 and 10 must then not be taken for progress. */
+/* True if `remaining` may come from a fake drain API. Some TiCDC versions have such an API: it
+ * moves nothing, and returns 10 on every tenth call and 0 otherwise. A drop from 10 to 0 must not
+ * count as progress. */
 static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
@@ -263,20 +264,20 @@ static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 }
 
 /* True if TiCDC seems to be busy with another capture's drain. TiCDC then responds "1 remaining" to
- * the drain request. In a real drain it responds with the capture's number of maintainers or of
- * dispatchers, whichever is larger. */
+ * the drain request, however much work the local capture holds. */
 static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
+	/* In a running drain, TiCDC would report the larger of these two counts. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
 }
 
-/* True if this response to the drain request shows progress: it is the first, or the remaining work
- * has fallen. A rise from 1 is progress too, because TiCDC reports 1 for a queued drain and the
- * real amount once the drain begins. */
+/* True if this response to the drain request is the first, or shows less remaining work. A rise
+ * from 1 also counts as progress: TiCDC reports 1 while a drain is queued, and the real amount once
+ * it begins. */
 static bool is_progress(const struct td_core *core, int64_t remaining)
 {
 	return core->remaining < 0 || remaining < core->remaining ||
@@ -303,7 +304,7 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
 	/* A response to the drain request shows that TiCDC has a coordinator. The exception is
-	 * TD_FAMILY_MANAGED, where the sidecar computes that response itself. */
+	 * TD_FAMILY_MANAGED, where the sidecar produces that response itself. */
 	if (core->family != TD_FAMILY_MANAGED)
 		core->no_coordinator_ms = INT64_MAX;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
@@ -322,8 +323,8 @@ static void store_moves(struct td_core *core, const struct td_response *response
 	}
 }
 
-/* Stores the result of the test of this sidecar's own network. If the network is down, the TiCDC
- * process in another pod is not to blame for failed requests, so its timeout starts again. */
+/* Stores the result of testing the sidecar's own network. If the network is down, failed requests
+ * do not show that TiCDC hangs, so the timeout for a hung TiCDC starts again. */
 static void store_network(struct td_core *core, bool connected)
 {
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
@@ -369,8 +370,8 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	}
 }
 
-/* True if a request of this kind may be slow even when all is well. Such a request gets no short
- * first timeout, and its failures do not make the sidecar send requests to another capture. */
+/* True if a request of this kind may be slow even when all is well. It then gets no short first
+ * timeout, and its failure is no reason to switch to another capture. */
 static bool may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
@@ -395,8 +396,8 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 	core->via_peer = !poll->via_peer;
 }
 
-/* Handles TiCDC's error "no leader" from the local capture. The error comes from etcd, so every
- * capture would return it, and the sidecar keeps sending its requests to the local capture. */
+/* Records that TiCDC has no coordinator (the error "no leader"). Asking another capture would not
+ * help, because all captures get this error from etcd. */
 static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
 	poll->strikes = 0;

@@ -25,11 +25,12 @@
 
 #include "coordinator/types.h"
 
+/* A finding that the capture is empty expires after this long. */
 #define TD_PROOF_VALID_MS 2000
-/* The time allowed for an election. TiCDC needs up to 15 s for a new coordinator. */
+/* How long to wait for TiCDC to elect a coordinator. An election takes up to 15 s. */
 #define TD_ELECTION_MS 20000
-/* The timeout for checking whether another capture is alive. A capture that takes longer counts as
- * unresponsive. The value is below the HTTP client's connect timeout. */
+/* Another capture counts as unresponsive if it does not respond within this time. Keep the value
+ * below the HTTP client's connect timeout. */
 #define TD_PROBE_MS 1800
 
 enum td_core_state {
@@ -55,9 +56,8 @@ enum td_core_state {
 	 * pod stops (a "hand-off"). */
 	TD_STATE_HANDING_OFF,
 
-	/* The states below end the drain. In all of them but DryRun, the preStop hook is released
-	 * although the capture was not verified to be empty. They send no more requests, except to
-	 * keep watching another pod that this sidecar was draining. */
+	/* The states below end the drain. In all of them but DryRun, the preStop hook lets the pod
+	 * stop although its capture may still hold work. */
 
 	/* The dry run has its result. */
 	TD_STATE_DRY_RUN,
@@ -91,8 +91,8 @@ struct td_desired {
 	bool is_down;
 	/* The TiCDC process has exited, and did so after the pod began to terminate. */
 	bool has_ended;
-	/* Another pod's sidecar is draining this capture, because the requests of the pod's own
-	 * sidecar to TiCDC fail. */
+	/* The pod's own sidecar cannot get its requests through to TiCDC, so ticdc-drain in another
+	 * pod has taken over the drain. */
 	bool drained_remotely;
 	/* True if this sidecar is draining the capture of another pod (a "remote drain").
 	 * drain/driver.c sets the value, and it never changes. */
@@ -141,9 +141,8 @@ struct td_request {
 	/* If true, send the request to another capture, because the local process hangs or cannot
 	 * reach TiCDC's coordinator. */
 	bool via_peer;
-	/* For TD_REQUEST_MOVE. If TiCDC cannot drain, the sidecar moves all tables itself, in
-	 * rounds that move each table at most once. This is the number of the current round, or 0
-	 * in a normal drain. */
+	/* For TD_REQUEST_MOVE: the number of the current round of table moves, or 0 in a normal
+	 * drain. Rounds are used if TiCDC cannot drain. A round moves each table at most once. */
 	unsigned round;
 };
 
@@ -154,9 +153,8 @@ struct td_peers {
 	bool registered;
 	/* The ID of TiCDC's coordinator. It is "" if there is none, or more than one. */
 	char coordinator[TD_ID_MAX];
-	/* The number of other captures that can take work: they are not draining, and their pod
-	 * will outlive the local pod. A capture that does not respond counts as long as TiCDC lists
-	 * it. */
+	/* The number of other captures that can take work. Such a capture is listed by TiCDC, is
+	 * not draining, and will not stop before the local capture. It need not be responding. */
 	unsigned available;
 	/* The number of other captures that may be able to take work once they have started or
 	 * restarted. */
@@ -168,15 +166,16 @@ struct td_peers {
 	bool has_terminating;
 	/* Another terminating pod has an earlier deadline, so it is drained first. */
 	bool has_earlier_deadline;
-	/* TiCDC is draining the capture of a terminating pod. */
+	/* TiCDC is draining another capture, whose pod is terminating. */
 	bool has_draining;
-	/* TiCDC has finished draining the capture of a terminating pod. */
+	/* TiCDC has finished draining another capture, whose pod is terminating. */
 	bool has_drained;
-	/* The name of another pod that is draining or drained, or "". TiCDC drains one capture at a
-	 * time, so that pod may block this drain. If the pod is unknown, this is its capture ID. */
+	/* The name of another pod that is draining or drained, or "". It may block the local drain,
+	 * because TiCDC drains one capture at a time. If a capture's pod is unknown, the capture ID
+	 * serves as the name. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if the pod that blocks other drains (slot_pod) is already drained and is not
-	 * terminating, so waiting for it to exit is useless. */
+	/* True if the pod named in slot_pod is drained but not terminating. Waiting for it to exit
+	 * is then useless. */
 	bool slot_pod_stays;
 };
 
@@ -240,8 +239,8 @@ struct td_peer_loss {
 	int64_t probed_ms;
 	/* The last probe found a pod that is starting. */
 	bool newcomer;
-	/* The lowest count of maintainers and tables that the local capture has had since the other
-	 * captures became unreachable. */
+	/* The least work (maintainers plus tables) that the local capture has held since the other
+	 * captures became unreachable. A new low shows that some capture still takes work. */
 	uint32_t least_work;
 	/* When work last left the local capture while the other captures were unreachable. */
 	int64_t work_left_ms;
@@ -250,19 +249,22 @@ struct td_peer_loss {
 /* The progress of a hand-off, in which the sidecar itself moves the tables of a capture that TiCDC
  * cannot drain. Each round requests one move for each table of the local process. */
 struct td_hand_off {
-	/* The start time (desired.since_ms) of the drain that this record belongs to. */
+	/* Identifies the drain that these table moves belong to, by its start time
+	 * (desired.since_ms). */
 	int64_t desired_since_ms;
 	/* How many rounds of table moves the sidecar has begun. */
 	unsigned begun;
 	/* How many rounds of table moves the sidecar has completed. */
 	unsigned rounds;
-	/* When the last completed round of table moves sent its final TD_REQUEST_MOVE. A round with
-	 * many tables needs several of these requests. */
+	/* When the sidecar sent the final TD_REQUEST_MOVE of the latest complete round of table
+	 * moves. */
 	int64_t began_ms;
-	/* When the sidecar finished requesting the last completed round of table moves. */
+	/* When the latest complete round of table moves ended. TiCDC may still be carrying out its
+	 * moves. */
 	int64_t ended_ms;
-	/* The number of tables that TiCDC has moved back to the local capture since the first move.
-	 * This is a lower bound: a table that comes back while another leaves is not seen. */
+	/* How many tables TiCDC has moved back to the local capture after the sidecar began to move
+	 * them away. The true number may be higher, because the metrics show only the net
+	 * change. */
 	uint32_t returned;
 	/* When the local capture's table count last rose, because TiCDC moved a table back. */
 	int64_t returned_ms;
@@ -275,11 +277,11 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN. */
 	int64_t sent_ms;
-	/* The value of the sequence counter td_core.events when the request was last sent. It is
-	 * reset to 0 to make the core ignore a response that is still on its way. */
+	/* The sequence number (td_core.events) of the last request that was sent. Setting it to 0
+	 * makes the core ignore that request's response. */
 	uint64_t sent_event;
-	/* When the last successful request was sent: in milliseconds, and as a value of the
-	 * sequence counter td_core.events. Both are 0 if no request has succeeded. */
+	/* The send time and the sequence number (td_core.events) of the last successful request.
+	 * Both are 0 if no request has succeeded. */
 	int64_t fresh_ms;
 	uint64_t fresh_event;
 	/* When the last successful response arrived. */
@@ -288,8 +290,8 @@ struct td_poll {
 	int64_t failing_ms;
 	/* When a request last failed. */
 	int64_t failed_ms;
-	/* The number of failures in a row. Too many make the sidecar switch between sending
-	 * requests to the local capture and sending them to another capture. */
+	/* The number of failures in a row. After too many, the sidecar tries sending its requests
+	 * through a different capture. */
 	unsigned strikes;
 	/* The last request was sent to another capture instead of the local capture. */
 	bool via_peer;
@@ -323,9 +325,11 @@ struct td_core {
 	/* The most work that the process has held in this drain. */
 	struct td_work_counts initial;
 	bool initial_known;
-	/* When the last request that the process responded to was sent, or INT64_MIN for never. */
+	/* The send time of the last request that the TiCDC process answered, or INT64_MIN for
+	 * never. */
 	int64_t responded_ms;
-	/* When the last request that got "connection refused" was sent, or INT64_MIN for never. */
+	/* The send time of the last request that got "connection refused", or INT64_MIN for
+	 * never. */
 	int64_t refused_ms;
 	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
 	 * the local process. It is assumed to be on until the setting has been read. */
@@ -335,19 +339,20 @@ struct td_core {
 
 	struct td_peers peers;
 	enum td_family family;
-	/* The ID of the capture that was TiCDC's coordinator when its kind of drain API (`family`)
-	 * was detected. A different coordinator needs a new detection. */
+	/* The ID of the coordinator whose kind of drain API is stored in `family`. A new
+	 * coordinator may run another TiCDC version, so the API is then detected again. */
 	char family_of[TD_ID_MAX];
 	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
 	int64_t remaining;
-	/* True if the current coordinator is known to have begun this capture's drain, because it
-	 * has reported more than 1 remaining. TiCDC reports exactly 1 for a drain that must wait
-	 * for another drain. */
+	/* True if the current coordinator is known to have begun this drain, because it has
+	 * reported more than "1 remaining". For a drain that is still queued, TiCDC always reports
+	 * 1. */
 	bool has_slot;
 
 	/* ---- history ---- */
 
-	/* When the drain last made progress: TiCDC's count or the local work counts fell. */
+	/* When the drain last made progress, according to TiCDC's coordinator or to the capture's
+	 * metrics. */
 	int64_t progress_ms;
 	/* When another terminating pod last disappeared, or INT64_MIN for never. */
 	int64_t peer_gone_ms;
@@ -362,8 +367,7 @@ struct td_core {
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
 
-	/* ---- the start times of conditions; each is INT64_MAX while its condition is false
-	 * ---- */
+	/* ---- since when each condition has been true, or INT64_MAX while it is false ---- */
 
 	/* Since when the local capture has been missing from TiCDC's list of captures. */
 	int64_t unregistered_ms;
@@ -384,19 +388,18 @@ struct td_core {
 	/* Since when the capture's metrics have shown no work, or INT64_MAX if they show work or
 	 * have yet to be read. */
 	int64_t empty_ms;
-	/* True if TiCDC's event broker metric has fallen since the capture became empty. TiCDC
-	 * refreshes that metric only every 5 s, and a fall shows that its value is current. */
+	/* True if the number of readers of the capture's event broker has fallen since the capture
+	 * became empty. TiCDC refreshes that metric only every 5 s, so a fall shows that it is
+	 * current. */
 	bool broker_fell;
-	/* The value of the sequence counter `events` when the capture's metrics had shown no work
-	 * for long enough, or 0 until then. Only a drain request that is sent after this point can
-	 * confirm that the capture is empty. */
+	/* The sequence number (`events`) at which the capture's metrics had been empty for long
+	 * enough, or 0 until then. Only a later drain request can confirm that the capture is
+	 * empty. */
 	uint64_t settled_event;
 	/* Since when the current coordinator has been responding "0 remaining" to every drain
 	 * request, or INT64_MAX. Unlike zero_ms, it starts again after an error or an election. */
 	int64_t first_zero_ms;
-	/* When the capture was last verified to be empty, or INT64_MIN for never. Both its metrics
-	 * and TiCDC's drain response must show no work, and this is the time of the older of the
-	 * two. */
+	/* When the capture was last verified to be empty, or INT64_MIN for never. */
 	int64_t proof_ms;
 };
 
@@ -419,11 +422,11 @@ struct td_core_snapshot {
 void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms);
 void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret);
 
-/* Sets the desired state. If it newly asks for a drain or a dry run, and none is in progress, the
- * core forgets all earlier responses and starts from the beginning.
+/* Sets the desired state. If it asks for a new drain or dry run, the state machine starts over,
+ * unless a drain is already in progress.
  *
- * When TiCDC restarts, the core clears desired.requested. The caller must set it again if the
- * DrainRequest also applies to the new process. */
+ * A restart of TiCDC clears desired.requested. Set it again if the DrainRequest also applies to the
+ * new process. */
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms);
 
 /* True if a and b are equal. Ignores is_remote, which never changes. */
@@ -456,7 +459,7 @@ bool td_core_waits_for_slot(const struct td_core *core);
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);
 
-/* True if the counts include any maintainer or dispatcher. Event broker entries are ignored. */
+/* True if the capture runs any maintainer or dispatcher. counts->brokers is ignored. */
 bool td_work_counts_nonzero(const struct td_work_counts *counts);
 
 bool td_state_is_terminal(enum td_core_state state);

@@ -22,9 +22,11 @@ bool td_core_has_stopped_listening(const struct td_core *core)
 	       core->responded_ms >= core->desired.since_ms;
 }
 
-/* True if TiCDC has reported for GIVE_UP_MS that no work remains, and the sidecar's own table moves
- * have had time to finish. False if some tables are known to be unmovable, so that such a drain
- * ends with the more helpful result Undrainable. */
+/* True if further waiting cannot move any work: TiCDC has reported "0 remaining" for GIVE_UP_MS,
+ * and the moves that the sidecar requested have had time to finish.
+ *
+ * Returns false if some tables are unmovable, so that the drain ends with the more precise result
+ * Undrainable. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
@@ -84,9 +86,8 @@ bool td_exits_check(struct td_core *core)
 	return false;
 }
 
-/* True if this sidecar was draining another pod and has given up, but that pod is still
- * terminating. Its preStop hook can keep it running for another minute. The sidecar keeps reading
- * its metrics, to report how much work it held when it stopped. */
+/* True if this sidecar has given up draining another pod, which is still terminating. The sidecar
+ * then keeps reading the pod's metrics, to report how much work was left when the pod stopped. */
 static bool outlives_remote_drain(const struct td_core *core)
 {
 	bool has_given_up = core->state == TD_STATE_UNDRAINABLE ||
@@ -97,9 +98,8 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* This sidecar may be draining another, terminating pod whose capture had not joined the TiCDC
- * cluster. That capture can still join and get work before its pod stops. This watches TiCDC's list
- * of captures, and starts the drain again if the capture appears. */
+/* Starts the drain again if the capture joins the TiCDC cluster late, because it can then still get
+ * work. This applies only when the sidecar drains a terminating pod other than its own. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

@@ -15,8 +15,9 @@ bool td_core_has_stopped_listening(const struct td_core *core);
  * passed, and then changes the state. Returns true if the current state goes on. */
 bool td_exits_check(struct td_core *core);
 
-/* If this sidecar was draining another, terminating pod and has given up, keeps polling TiCDC until
- * that pod stops. Starts the drain again if the pod's capture joins the cluster late. */
+/* Keeps polling TiCDC after the drain of a terminating pod has given up, until the pod stops.
+ * Applies only when the sidecar drains a pod other than its own. If the pod's capture joins the
+ * cluster late, the drain starts again. */
 void td_exits_watch_remote_pod(struct td_core *core);
 
 #endif

@@ -5,12 +5,11 @@
 #include "coordinator/polling.h"
 #include "coordinator/timing.h"
 
-/* True if the capture's table count is rising again after the sidecar's last round of table moves,
- * which means that TiCDC is moving tables back. If that round has moved no table away yet, a rise
- * in the first MOVE_POLL_MS after it is ignored. */
+/* True if TiCDC is moving tables back to the capture after the sidecar has moved them away. */
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
+	/* If no table has left yet, give the requested moves MOVE_POLL_MS to take effect. */
 	int64_t effect_ms =
 		hand_off->ended_ms + (core->progress_ms > hand_off->began_ms ? 0 : MOVE_POLL_MS);
 
@@ -25,8 +24,8 @@ void td_hand_off_move_tables(struct td_core *core)
 	int64_t quiet_ms =
 		core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
-	/* Poll quickly after a round of moves. The pod should stop when it holds the fewest tables,
-	 * and TiCDC soon moves tables back. */
+	/* Read the metrics often after a round of table moves. TiCDC soon moves tables back, and
+	 * the pod should stop before that happens. */
 	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (hand_off->rounds >= HAND_OFF_ROUNDS)

@@ -1,6 +1,5 @@
 /* Makes the drain give up when all other captures (the "peers") have been unreachable for too long.
- * That takes at most QUIET_MS + TD_PROBE_MS + LOST_MS after they became unreachable, plus the time
- * for two more probes. */
+ * The longest delay is QUIET_MS + TD_PROBE_MS + LOST_MS, plus the time for two more probes. */
 #include "coordinator/peer_loss.h"
 
 #include "coordinator/polling.h"
@@ -19,9 +18,8 @@
 /* If all other captures are unreachable but the local capture looks empty, the drain waits this
  * long before it gives up. That leaves time to verify that the capture is empty. */
 #define PROVING_MS 14000
-/* After work has left the capture, the drain goes on for at least this long even if all other
- * captures seem unreachable. One of them has taken that work, so perhaps only its HTTP server
- * hangs. */
+/* After work has left the local capture, the other captures do not count as lost for this long. One
+ * of them must have taken the work, even if its HTTP server hangs. */
 #define WORK_LEFT_MS 5000
 
 void td_peer_loss_reset(struct td_core *core)
@@ -30,9 +28,9 @@ void td_peer_loss_reset(struct td_core *core)
 	core->peer_loss.since_ms = INT64_MAX;
 }
 
-/* True if the local capture cannot be elected TiCDC's coordinator until it restarts, because TiCDC
- * has marked it as Draining or Stopping. With TD_FAMILY_MANAGED only the sidecars know of the
- * drain, so the capture can still be elected. */
+/* True if the local capture must restart before it can become TiCDC's coordinator. TiCDC never
+ * elects a capture that it knows to be Draining or Stopping. (With TD_FAMILY_MANAGED, TiCDC does
+ * not know of the drain.) */
 static bool needs_restart(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
@@ -46,8 +44,8 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* If another pod is starting, wait for it, as long as the local capture can become
-	 * coordinator and so keep replication running alone. */
+	/* Wait for a pod that is starting, but only if replication can go on meanwhile. For that,
+	 * the local capture must be able to become coordinator. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If the local process is unreachable too, this sidecar's network may be at fault. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
@@ -66,9 +64,9 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	core->via_peer = false;
 }
 
-/* Records the time if the capture has less work than ever since the other captures became
- * unreachable. A count that merely goes down and up, as when tables are dropped and created again,
- * does not show that another capture has taken work. */
+/* Notices when work leaves the local capture although all other captures seem unreachable. Only a
+ * new minimum counts, because the count also goes down and up when tables are dropped and
+ * recreated. */
 static void observe_counts(struct td_core *core, const struct td_work_counts *counts)
 {
 	if (total(counts) >= core->peer_loss.least_work)
@@ -77,13 +75,13 @@ static void observe_counts(struct td_core *core, const struct td_work_counts *co
 	core->peer_loss.work_left_ms = core->now_ms;
 }
 
-/* True if this response shows that another capture is alive, for example a drain response from a
- * coordinator in another pod. With TD_FAMILY_MANAGED the sidecar computes the drain response
- * itself, so that response shows nothing. */
+/* True if this response shows that another capture is alive. */
 static bool is_sign_of_life(const struct td_core *core, const struct td_response *response)
 {
 	const struct td_peers *peers = &response->peers;
 
+	/* TiCDC's coordinator answers drain requests, and is therefore alive. The exception is
+	 * TD_FAMILY_MANAGED, where the sidecar produces the answer itself. */
 	if (response->kind == TD_REQUEST_DRAIN)
 		return core->family != TD_FAMILY_MANAGED && !core->status.is_coordinator;
 	if (response->kind != TD_REQUEST_CAPTURES)
@@ -103,8 +101,8 @@ void td_peer_loss_observe(struct td_core *core, const struct td_response *respon
 		td_peer_loss_reset(core);
 }
 
-/* True if the last probe, which found no other capture, was sent at least span_ms after
- * since_ms. */
+/* True if the other captures were still unreachable span_ms after since_ms, according to the last
+ * probe. */
 static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
 {
 	return core->polls[TD_REQUEST_PEERS].fresh_ms - since_ms >= span_ms;

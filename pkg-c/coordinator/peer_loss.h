@@ -1,15 +1,12 @@
-/* Decides when all other captures (the peers) are gone, so that none can take the local capture's
+/* Detects that all other captures (the "peers") are gone, so that none can take the local capture's
  * work. Only coordinator/ includes this file.
  *
- * A draining capture never becomes TiCDC's coordinator. Without a peer, nothing replicates until
- * the draining pod restarts, so the preStop hook must not hold that pod. TiCDC cannot be relied on
- * to report the loss: requests to a dead coordinator hang until its lease ends, and dead captures
- * stay listed. So the core probes the peers directly, in every state, whenever none has shown a
- * sign of life.
+ * The drain must then give up quickly, and does so within 25 s. A draining capture cannot become
+ * TiCDC's coordinator, so nothing replicates until its pod restarts.
  *
- * The drain ends at most 25 s after the loss. A single peer that responds, or whose state is
- * unknown, keeps the drain going. No probe is sent while TiCDC's coordinator keeps responding to
- * the drain request. */
+ * TiCDC does not report the loss reliably: dead captures stay listed, and requests to a dead
+ * coordinator hang. So the sidecar probes the peers directly when no response has recently come
+ * from any of them. The drain goes on if even one peer may be alive. */
 #ifndef TD_COORDINATOR_PEER_LOSS_H
 #define TD_COORDINATOR_PEER_LOSS_H
 

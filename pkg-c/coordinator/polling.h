@@ -22,8 +22,8 @@ void td_core_become(struct td_core *core, enum td_core_state state);
 /* Schedules the request if it was last sent at least every_ms ago. */
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* Schedules the request, unless it was already sent after the moment `event`, which is a value of
- * the sequence counter core->events. */
+/* Schedules the request, unless it was already sent after `event`. `event` is a sequence number
+ * from core->events. */
 void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_t event);
 
 /* Schedules the request when the state begins, and then at intervals of every_ms. */
@@ -38,9 +38,10 @@ bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 /* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* True if a condition that began at since_ms is known to have lasted for span_ms. The clock alone
- * is not enough: a request of this kind, sent at least span_ms after since_ms, must have succeeded
- * recently. Time before the current state began is not counted. */
+/* True if TiCDC's responses show that a condition has lasted for span_ms. The condition began at
+ * since_ms, and requests of this `kind` observe it.
+ *
+ * Only time in the current state counts. The result is false if the last response is stale. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

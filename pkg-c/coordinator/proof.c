@@ -1,14 +1,12 @@
-/* Collects the evidence that a capture is empty, and decides when it is sufficient.
- *
- * With TiCDC's enable_data_sharing, a table that has moved away keeps reading change events from
- * the old capture's event broker for a while (TiCDC issue 6316). So the broker's metric must reach
- * 0, too. TiCDC refreshes that metric every 5 s, so a 0 is trusted only if the value was seen to
- * fall, or after 5 s. The metric can stay above 0 forever, so it is ignored after 15 s. */
+/* Collects the evidence that a capture is empty, and decides when it is sufficient. */
 #include "coordinator/proof.h"
 
 #include "coordinator/polling.h"
 
+/* TiCDC refreshes its count of event broker readers every 5 s. This adds a margin. */
 #define BROKER_REFRESH_MS 5200
+/* A capture whose metrics show no work for this long is empty, whatever else TiCDC reports. TiCDC's
+ * count of event broker readers, for example, can stay above 0 forever. */
 #define BY_DURATION_MS 15000
 /* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
@@ -35,17 +33,21 @@ bool td_proof_by_duration(const struct td_core *core)
 	return has_been_empty_for(core, BY_DURATION_MS);
 }
 
-/* True if the capture's metrics have shown no work for long enough, so that only TiCDC's
- * confirmation is missing. The classic architecture needs two such reads in a row. The new
- * architecture needs one, but with enable_data_sharing its event broker must be idle, too. */
+/* True if the capture's metrics have shown no work for long enough to be trusted. `is_first` is
+ * true for the first read that shows no work. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
+	/* TiCDC's classic architecture needs two reads in a row that show no work. */
 	if (core->family == TD_FAMILY_CLASSIC)
 		return !is_first;
 	if (!core->shares_data || td_proof_by_duration(core))
 		return true;
+	/* With TiCDC's enable_data_sharing, a moved table keeps reading from its old capture's
+	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. */
 	if (core->counts.brokers != 0)
 		return false;
+	/* The count of 0 readers may be up to 5 s old. Trust it only if it was seen to fall, or if
+	 * TiCDC has had time to refresh it. */
 	return core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS);
 }
 
@@ -68,17 +70,16 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* True if the capture's liveness is Stopping, which means that TiCDC has finished its drain. Always
- * true in the classic architecture, because there a capture that had no work never becomes
- * Stopping. */
+/* True if TiCDC reports the drain as finished, by the liveness Stopping. For TiCDC's classic
+ * architecture this check is skipped: there, a capture that had no work never becomes Stopping. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
 }
 
-/* True if the capture looks empty but may have just been given tables that its metrics do not show
- * yet. This happens after an election: the new coordinator responds "0 remaining" to the drain
- * request just before it assigns all tables. A capture that is Draining or Stopping gets none. */
+/* True if the capture may have just received tables that its metrics do not show yet. A newly
+ * elected coordinator first responds "0 remaining", and then assigns all tables to the captures
+ * that are not Draining or Stopping. */
 static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)
@@ -108,8 +109,8 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* The evidence has expired if either the read of the metrics or TiCDC's "0 remaining" is
-	 * too old. evidence_ms is the time of the older of the two. */
+	/* The capture counts as empty only if the evidence is recent. evidence_ms is the time of
+	 * its oldest part: the read of the metrics, or TiCDC's "0 remaining". */
 	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;

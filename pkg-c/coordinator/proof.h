@@ -1,9 +1,8 @@
 /* Decides when a capture is proven empty. Only coordinator/ includes this file.
  *
- * A proof has two parts, in this order: a fresh read of the process finds no work, and then TiCDC
- * responds to a new drain request that no work remains. Neither suffices alone. TiCDC does not
- * count some work (docs/ticdc.md), and an empty process can get new work until TiCDC treats it as
- * drained. */
+ * First the capture's metrics must show no work. Then TiCDC must respond to a new drain request
+ * that no work remains. Both are needed: TiCDC does not count all work (docs/ticdc.md), and an
+ * empty capture can get new work until TiCDC treats it as drained. */
 #ifndef TD_COORDINATOR_PROOF_H
 #define TD_COORDINATOR_PROOF_H
 
@@ -20,8 +19,8 @@ void td_proof_reset(struct td_core *core);
  * a retry and runs on no capture. */
 bool td_proof_by_duration(const struct td_core *core);
 
-/* True if the capture is proven empty, and then sets core->proof_ms. Otherwise schedules the
- * requests that the proof still needs. */
+/* True if the capture is verified to be empty. The time is then stored in core->proof_ms. Otherwise
+ * this schedules the requests that the verification still needs. */
 bool td_proof_is_complete(struct td_core *core);
 
 #endif

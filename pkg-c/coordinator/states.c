@@ -1,10 +1,10 @@
-/* The states of a drain, with one function for each state, in their normal order. A state's
- * function schedules the requests that it needs, and chooses the next state from the responses. It
- * relies only on requests that were sent after the state began. exits.c has the transitions
- * that the states share, such as the deadline.
+/* The states of a drain, in their normal order. Each state has one function, which schedules
+ * requests and chooses the next state from the responses. exits.c has the transitions that all
+ * states share, such as the deadline.
  *
- * A function that takes a non-const core may schedule a request or set the next wake-up time. A
- * predicate changes the state only if its comment says so. */
+ * A state relies only on requests that were sent after it began. Any function with a non-const
+ * `core` may schedule a request or a wake-up. A predicate changes the state only if its comment
+ * says so. */
 #include "coordinator/states.h"
 
 #include "coordinator/exits.h"
@@ -44,35 +44,35 @@ static bool is_coordinator(const struct td_core *core)
 	return core->status.is_coordinator;
 }
 
-/* True if the local capture is TiCDC's coordinator and must be told to resign before it is drained.
- * A capture that is already draining resigns by itself. If the sidecars schedule the moves
- * (TD_FAMILY_MANAGED), the coordinator resigns later, when it is empty. */
+/* True if the local capture is TiCDC's coordinator and must be told to resign before its drain. A
+ * capture that is already draining resigns by itself. For TD_FAMILY_MANAGED, see
+ * resign_before_stopping(). */
 static bool must_resign(const struct td_core *core)
 {
 	return is_coordinator(core) && !is_marked(core) && core->family != TD_FAMILY_MANAGED;
 }
 
-/* True if another capture can take the work. If none can, and the wait for a capture to start or
- * restart has timed out, this also ends the drain in the state NowhereToGo. */
+/* True if another capture can take the work. If the drain has waited too long for such a capture,
+ * this ends the drain in the state NowhereToGo. */
 static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
 	int64_t since_ms = core->no_destination_ms;
-	/* How long the drain waits for another capture to become available. Even with 0, it gives
-	 * up only after it has listed the captures a second time. */
+	/* How long to wait for a capture that can take the work. With 0, the drain gives up if the
+	 * next list of captures shows none either. */
 	int64_t span_ms = 0;
 
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
 	if (!peers->coordinator[0]) {
-		/* TiCDC has no coordinator. Wait for one election. If that fails, give up the
-		 * drain, because TiCDC may recover only when this pod restarts. */
+		/* TiCDC has no coordinator, so allow time for one election. Waiting longer could do
+		 * harm: TiCDC may be unable to recover until this pod restarts. */
 		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* A pod with an earlier deadline is drained first. Start the timeout only when that
-		 * pod's drain has ended. */
+		/* If a more urgent pod is being drained first, count the wait from the end of its
+		 * drain. */
 		if (peers->has_earlier_deadline && !is_marked(core) &&
 		    core->peer_draining_ms > since_ms)
 			since_ms = core->peer_draining_ms;
@@ -85,9 +85,9 @@ static bool check_destination(struct td_core *core)
 	return false;
 }
 
-/* Detects which kind of drain API TiCDC has (its "family"), and does so again after each change of
- * coordinator, because the new coordinator may be a different build. Returns true once the family
- * is known, or once detection has failed for so long that the drain goes on without it. */
+/* Detects which kind of drain API TiCDC has. Returns true once that is known, or once detection has
+ * failed for too long. Detection is repeated for each new coordinator, which may run another TiCDC
+ * version. */
 static bool ensure_family(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_UNKNOWN &&
@@ -97,9 +97,11 @@ static bool ensure_family(struct td_core *core)
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, OPTIONAL_RESPONSE_MS);
 }
 
-/* The state Idle: no drain is wanted. The sidecar polls TiCDC's status only at first, for two
- * reasons. It needs the capture ID, to be able to drain the capture even if the process hangs
- * later. And a drain that was requested just before the sidecar restarted may still begin. */
+/* The state Idle: no drain is wanted.
+ *
+ * The sidecar polls TiCDC's status during the first seconds, to learn the capture ID in case TiCDC
+ * hangs later. The polls also notice a drain that was requested just before the sidecar
+ * restarted. */
 static void idle(struct td_core *core)
 {
 	if (td_core_wants_drain(core) || core->desired.dry_run)
@@ -174,16 +176,16 @@ static void moving_ownership(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
-		/* The capture has resigned. The new coordinator may be a different TiCDC build, so
-		 * detect again how it drains. */
+		/* The capture has resigned. The new coordinator may run another TiCDC version, so
+		 * detect its drain API. */
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (check_destination(core) && td_turn_may_resign(core))
 		request_resignation(core, RETRY_MS);
 }
 
-/* Unblocks the drain of this terminating pod if another pod was drained and keeps running. TiCDC
- * begins no new drain until that pod's capture exits, which may be never. A new coordinator does
- * not know of the earlier drain, so this asks the current coordinator to resign. */
+/* Asks TiCDC's coordinator to resign if an earlier drain blocks this terminating pod. TiCDC starts
+ * no new drain while a drained capture keeps running, which may be forever. A newly elected
+ * coordinator knows nothing of the earlier drain. */
 static void free_the_slot(struct td_core *core)
 {
 	if (core->desired.pod_terminating && core->peers.slot_pod_stays &&
@@ -191,9 +193,8 @@ static void free_the_slot(struct td_core *core)
 		request_resignation(core, RESIGN_MS);
 }
 
-/* Handles a drain that was requested but that TiCDC has not begun in time. If the capture has been
- * empty for a while, the drain goes on to verify that. Otherwise this checks the two usual causes:
- * no capture can take the work, or an earlier drain of another pod blocks this drain. */
+/* Finds out why TiCDC has not begun the requested drain, and reacts. The capture may be empty
+ * already, there may be no capture to take its work, or an earlier drain may be in the way. */
 static void diagnose_wait(struct td_core *core)
 {
 	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
@@ -204,9 +205,9 @@ static void diagnose_wait(struct td_core *core)
 		free_the_slot(core);
 }
 
-/* True if TiCDC's response to the drain request shows that the drain has begun. In the classic
- * architecture any successful response does. In the new architecture the remaining work must be
- * above 1, because TiCDC also responds with 1 while it is busy draining another capture. */
+/* True if TiCDC's response to the drain request shows that the drain has begun. A classic TiCDC
+ * shows that by any successful response. A newer TiCDC must report more than "1 remaining", because
+ * 1 can also mean that the drain is queued. */
 static bool has_begun(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_DRAIN) &&
@@ -214,24 +215,21 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if this sidecar should not move tables itself, because another pod's sidecar is draining the
- * capture in its place. This sidecar has failed to detect TiCDC's drain API, but the other sidecar
- * may be able to use it. If no work leaves for STANDSTILL_MS, the other sidecar may have died, and
- * the result is false. */
+/* True if this sidecar should not move tables, because ticdc-drain in another pod has taken over
+ * the drain and may do better. After STANDSTILL_MS without progress, the takeover counts as
+ * failed. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
-/* True if TiCDC keeps responding "0 remaining" to the drain request although the capture has not
- * begun to drain and is not known to be empty. TiCDC does that while a capture of an older build is
- * in the cluster (docs/ticdc.md).
- *
- * If the older capture may be about to exit, this waits a little longer: TiCDC's own drain would
- * then work, and is better than moves by the sidecar, which TiCDC soon reverses. */
+/* True if TiCDC ignores the drain request: it keeps responding "0 remaining", but moves nothing.
+ * TiCDC does that while any capture in the cluster runs an older version (docs/ticdc.md). */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
+	/* Wait longer if the capture with the older version may exit soon, or if there is no hurry.
+	 * TiCDC's own drain is worth the wait, because TiCDC soon reverses moves by the sidecar. */
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
 			 !core->desired.hook_waits;
 	int64_t span_ms = is_read_with_work(core) && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
@@ -254,8 +252,8 @@ static void asking(struct td_core *core)
 	if (core->peers.has_terminating)
 		td_poll_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	if (is_marked(core) || has_begun(core)) {
-		/* The drain has begun. Forget that the capture looked empty earlier: it may have
-		 * had work since then, and its event broker may still be serving that work. */
+		/* The drain has begun. Earlier reads that showed the capture empty no longer count,
+		 * because it may have received work since. */
 		td_proof_reset(core);
 		td_core_become(core, TD_STATE_MOVING);
 	} else if (must_resign(core)) {
@@ -274,9 +272,9 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if the capture's metrics have shown maintainers but no tables for UNMOVABLE_MS, while TiCDC
- * reports that no work remains. Waiting longer is useless: the sidecar cannot move these
- * maintainers, and the metric may simply be too high. */
+/* True if only maintainers are left on the capture, and TiCDC has reported "0 remaining" for
+ * UNMOVABLE_MS. Waiting longer is useless: TiCDC does not count these maintainers, and the sidecar
+ * cannot move them. The metric that shows them may even be wrong. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -284,9 +282,8 @@ static bool has_only_uncounted_maintainers(const struct td_core *core)
 	       td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS);
 }
 
-/* Moves tables one by one if TiCDC's drain leaves them behind: TiCDC reports that no work remains,
- * or has made no progress for STANDSTILL_MS. Ends the drain as Undrainable if the remaining work
- * cannot be moved, for example tables whose changefeed has no maintainer. */
+/* Moves the tables that TiCDC's drain has left behind, one by one. If the remaining work cannot be
+ * moved, this ends the drain as Undrainable. */
 static void move_leftovers(struct td_core *core)
 {
 	if (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, BATCH_PAUSE_MS) ||
@@ -297,9 +294,8 @@ static void move_leftovers(struct td_core *core)
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
-/* True if TiCDC's coordinator is now an older build that cannot drain. This also repeats the
- * detection of TiCDC's drain API from time to time, because the build that was detected at the
- * start may have been the coordinator only briefly. */
+/* True if TiCDC's coordinator now runs an older version that cannot drain. The coordinator can
+ * change during a long drain, so this detects its drain API again from time to time. */
 static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
@@ -311,9 +307,8 @@ static bool has_become_undrainable(struct td_core *core)
 	       core->family == TD_FAMILY_UNDRAINABLE;
 }
 
-/* Polls TiCDC while work is moving. TiCDC notices that a drain is complete when it gets a drain
- * request, so that request is repeated faster when the drain may be about to finish. A drain with
- * more than BATCH_SIZE items left cannot finish in its first second, and is not polled then. */
+/* Polls TiCDC while work is moving. Polling is faster near the end of the drain, because TiCDC
+ * notices that a drain is complete only when it gets a drain request. */
 static void poll_progress(struct td_core *core)
 {
 	bool is_last_batch = core->remaining <= BATCH_SIZE &&
@@ -322,6 +317,8 @@ static void poll_progress(struct td_core *core)
 		is_last_batch || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
 	bool is_urgent = may_finish && !td_core_is_failing(core, TD_REQUEST_DRAIN);
 
+	/* A drain that needs several batches of moves cannot finish within BATCH_MS, so do not ask
+	 * before then. */
 	if (is_last_batch || td_elapsed(core, core->entered_ms, BATCH_MS))
 		td_poll_every(core, TD_REQUEST_DRAIN, is_urgent ? POLL_FAST_MS : POLL_MEDIUM_MS);
 	if (is_last_batch && core->remaining <= 1)
@@ -331,8 +328,8 @@ static void poll_progress(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_STATUS, STATUS_POLL_MS);
 }
 
-/* True if the drain seems stuck: the drain request fails, TiCDC is busy with another capture's
- * drain, or no work has left for SLOW_MS. */
+/* True if the drain seems stuck: the drain request fails, TiCDC is busy draining another capture,
+ * or there has been no progress for SLOW_MS. */
 static bool is_stalled(struct td_core *core)
 {
 	return td_core_is_failing(core, TD_REQUEST_DRAIN) ||
@@ -359,10 +356,9 @@ static void moving(struct td_core *core)
 	}
 }
 
-/* If the sidecars schedule the moves (TD_FAMILY_MANAGED), a capture that is TiCDC's coordinator
- * resigns only after it is empty, so that the election does not disturb other pods' drains. This
- * requests that resignation, and returns true while the drain must wait for it. The wait ends if no
- * other capture is available, or after GIVE_UP_MS. */
+/* Asks the emptied capture to resign as TiCDC's coordinator, and returns true while the drain must
+ * wait for that. This applies only if the sidecars move the work themselves (TD_FAMILY_MANAGED).
+ * Resigning earlier would disturb the drains of other pods. */
 static bool resign_before_stopping(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
@@ -411,10 +407,10 @@ static void drained(struct td_core *core)
 	}
 }
 
-/* The state HandingOff: TiCDC cannot drain the capture, so the sidecar moves the tables itself.
- * TiCDC moves them back within seconds, so the sidecar starts as late as possible: after the
- * preStop hook has called, and after the capture has resigned as coordinator. If the new
- * coordinator is a build that can drain, a normal drain begins instead. */
+/* The state HandingOff: TiCDC cannot drain the capture, so the sidecar moves the tables itself. It
+ * does so just before the pod stops, because TiCDC moves tables back within seconds.
+ *
+ * If a new coordinator is elected that can drain, a normal drain begins instead. */
 static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);

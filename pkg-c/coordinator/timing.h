@@ -35,7 +35,7 @@
 #define USUAL_DRAIN_MS (2 * SECOND)
 /* TiCDC begins a drain within this time, unless it is draining another capture. */
 #define BEGIN_MS 2500
-/* The longest pause between two batches of moves. */
+/* TiCDC's drain moves work in batches, and pauses at most this long between two of them. */
 #define BATCH_PAUSE_MS (5 * SECOND)
 /* TiCDC drains one capture at a time. After a drained capture exits, at least this much time passes
  * before TiCDC begins the next drain. */
@@ -54,8 +54,8 @@
 #define HEAD_START_MS (2 * SECOND)
 /* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* How long a capture that has just become empty may delay the drains of other pods while the
- * sidecar verifies that it is empty. This covers one refresh of TiCDC's event broker metric. */
+/* How long the sidecar may delay the drains of other pods while it verifies that its capture is
+ * empty. TiCDC refreshes all metrics that are needed within this time. */
 #define FIRST_PROOF_MS (8 * SECOND)
 /* How long an optional request, such as listing the captures, may keep failing before the drain
  * continues without its result. */
@@ -64,34 +64,35 @@
 #define SUCCESSOR_MS (10 * SECOND)
 /* After this long without progress, the sidecar lists TiCDC's captures to find the cause. */
 #define SLOW_MS (10 * SECOND)
-/* TiCDC drains nothing while a capture of an older build is in the cluster. After this long in that
- * situation, the sidecar moves the tables itself. */
+/* TiCDC drains nothing while any capture in the cluster runs an older version. After this long in
+ * that situation, the sidecar moves the tables itself. */
 #define OLDER_BUILD_MS (11 * SECOND)
-/* How long the sidecar waits before it gives up: for a hung TiCDC process to respond, for a
- * coordinator to resign, or for tables that the sidecar moves itself to leave. */
+/* How long the sidecar waits for something that should be quick, such as a response from TiCDC or a
+ * resignation, before it gives up. */
 #define GIVE_UP_MS (15 * SECOND)
-/* How long a table move that the sidecar has requested itself may take. */
+/* The time that the sidecar allows for a table move that it has requested. */
 #define OWN_MOVE_MS (20 * SECOND)
 /* How long work must seem unmovable before the drain gives up on it. */
 #define UNMOVABLE_MS (30 * SECOND)
 /* How long to wait for a capture that is starting or restarting. */
 #define NEWCOMER_MS (60 * SECOND)
-/* Without progress for this long, TiCDC counts as stuck. */
+/* A drain counts as stuck after this long without progress. */
 #define STANDSTILL_MS (60 * SECOND)
 /* If TiCDC cannot drain, the sidecar moves the tables itself, for at most this long. */
 #define HAND_OFF_MS (60 * SECOND)
-/* A terminating pod whose sidecar is down stops within this time, because its preStop hook gives up
- * calling the sidecar after a minute. */
+/* If a pod's sidecar is down, the pod stops within this time of its deletion. Its preStop hook
+ * tries to reach the sidecar for a minute, and then gives up. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-/* A drain may have to wait for other pods to stop before it begins. It extends that wait only if
- * this much time is then still left to move its own work. */
+/* The time that a drain reserves for moving its own work, when it decides whether to wait longer
+ * for other pods to stop. */
 #define OWN_DRAIN_MS (40 * SECOND)
 
 /* TiCDC moves this many maintainers, or tables of a changefeed, at a time. */
 #define BATCH_SIZE 10
 /* The backoff between two resignations doubles at most this many times. */
 #define BACKOFF_STEPS_MAX 6
-/* If TiCDC cannot drain, the sidecar moves the tables itself: each at most this many times. */
+/* If TiCDC cannot drain, the sidecar moves the tables itself. It moves each table at most this many
+ * times. */
 #define HAND_OFF_ROUNDS 2
 
 #endif

@@ -5,9 +5,9 @@
 #include "coordinator/polling.h"
 #include "coordinator/timing.h"
 
-/* True for the first seconds after the capture has become empty, until TiCDC confirms that no work
- * remains. That confirmation is the response to a drain request, so the sidecar must keep sending
- * drain requests even if other pods are waiting for their turn. */
+/* True if the capture has just become empty, and TiCDC has yet to confirm that. The confirmation
+ * comes as the response to a drain request. So drain requests must go on for now, even if they
+ * delay the drains of other pods. */
 static bool awaits_first_proof(const struct td_core *core)
 {
 	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
@@ -26,17 +26,16 @@ bool td_core_yields_slot(const struct td_core *core)
 	       (!core->desired.pod_terminating || is_empty);
 }
 
-/* True if this drain must stop waiting for other terminating pods to exit, because its own deadline
- * is near. It waits at all because it could otherwise move work to a pod that is about to stop.
- *
- * The wait lasts half of the time until the deadline. A wait shorter than HOOK_RETRIES_MS is
- * extended to that length, if OWN_DRAIN_MS are then still left for the drain itself. */
+/* True if this drain has waited as long as its deadline allows for other terminating pods to exit.
+ * The wait keeps work from moving to a pod that is about to stop. */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
 	int64_t total_ms = desired->deadline_ms - desired->since_ms;
 	int64_t wait_ms = total_ms / 2;
 
+	/* A pod whose sidecar is down takes up to HOOK_RETRIES_MS to exit. Wait that long if enough
+	 * time then remains for the local drain. */
 	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
@@ -58,9 +57,10 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 	return peers->has_draining || (peers->has_drained && !is_short_of_time(core));
 }
 
-/* TiCDC responds "1 remaining" to a drain request while it is busy with another capture's drain. A
- * real drain can also begin with "1 remaining". So this function returns true only after a later
- * status request has had the chance to show the local capture as Draining. */
+/* True if TiCDC has queued this drain behind another capture's drain.
+ *
+ * TiCDC then responds "1 remaining", but a running drain can also begin with that response. To tell
+ * them apart, this waits until the capture's status has been read again. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&

@@ -14,8 +14,8 @@
 #define TD_NAME_MAX 254
 #define TD_TEXT_MAX 320
 
-/* A "family" is a group of TiCDC builds that are drained in the same way. The sidecar detects the
- * family from TiCDC's behaviour, because the version does not show it. */
+/* The kinds of drain API that TiCDC can have ("families"). The sidecar detects the kind from
+ * TiCDC's behaviour, because the version number does not show it. */
 enum td_family {
 	TD_FAMILY_UNKNOWN,
 	/* TiCDC's new architecture, with a drain API that moves all work. */
@@ -39,23 +39,24 @@ struct td_capture_status {
 	/* The capture ID, or "" if the process has none yet. */
 	char id[TD_ID_MAX];
 	bool is_coordinator;
-	/* An enum td_liveness, as TiCDC reports it. Builds differ in when they report TD_DRAINING,
-	 * but it always means that the capture is being drained or is about to stop. */
+	/* An enum td_liveness, as TiCDC reports it. Depending on TiCDC's version, TD_DRAINING means
+	 * that the capture is being drained or that it is about to stop. */
 	int liveness;
 };
 
-/* A table's dispatcher. */
+/* Identifies a table's dispatcher, the task in TiCDC that replicates the table. */
 struct td_table {
 	int64_t id;
-	/* 0 for the ordinary dispatcher, 1 for the redo dispatcher of the new architecture. */
+	/* 0 for the dispatcher that writes to the sink, 1 for the dispatcher that writes the redo
+	 * log. */
 	int mode;
 };
 
 /* The work that a process really runs, according to its own metrics. */
 struct td_work_counts {
 	uint32_t maintainers;
-	/* The number of table dispatchers. In TiCDC's classic architecture, the number of
-	 * tables. */
+	/* The number of dispatchers, the tasks that replicate tables. In TiCDC's classic
+	 * architecture, the number of tables. */
 	uint32_t dispatchers;
 	/* The number of dispatchers for schema changes. They move with their maintainer. */
 	uint32_t triggers;
@@ -72,8 +73,9 @@ enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 struct td_capture_load {
 	struct td_capture_status status;
 	struct td_work_counts counts;
-	/* For each kind of work, the sorted "keyspace/name" of the changefeeds that have such work
-	 * in the process. Names beyond 4 MiB are left out. */
+	/* The changefeeds that have a maintainer in this process, and the changefeeds that have
+	 * tables in it. Both are sorted lists of "keyspace/name". Names beyond 4 MiB are left
+	 * out. */
 	const char *const *changefeeds[TD_WORK_COUNT];
 	size_t changefeed_counts[TD_WORK_COUNT];
 };

@@ -1,13 +1,15 @@
-/* Chooses the capture from which an empty capture takes its fair share of the work. This is used if
- * the sidecars schedule TiCDC's moves (TD_FAMILY_MANAGED). */
+/* Rebalancing: chooses the capture that gives some of its work to an empty capture. It is used only
+ * where the sidecars request each move themselves (TD_FAMILY_MANAGED). */
 #ifndef TD_MANAGED_BALANCE_H
 #define TD_MANAGED_BALANCE_H
 
 #include "moves/planner.h"
 
-/* Returns the busiest capture, from which work should move to `capture`, and sets ret_keep to the
- * amount of work that stays on the busiest capture. Returns NULL if the two loads differ by at most
- * 1 or at most 10%: each move briefly pauses a table, so a small gain is not worth it. */
+/* Returns the busiest capture, which should give work to `capture`. ret_keep receives the amount of
+ * work that the busiest capture keeps.
+ *
+ * Returns NULL if the two loads differ by at most 1 or at most 10%. Such a small gain is not worth
+ * the pause that a move causes. */
 const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count,
 					     const char *capture, uint32_t ret_keep[TD_WORK_COUNT]);
 

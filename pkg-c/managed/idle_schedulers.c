@@ -32,7 +32,8 @@ struct td_idle_schedulers {
 	bool is_share_due;
 	/* Since when no pod has been terminating. */
 	int64_t quiet_ms;
-	/* When the current repair or rebalancing began, not counting its wait for the Lease. */
+	/* When the current repair or rebalancing began. Time spent waiting for the Lease moves this
+	 * forward. */
 	int64_t begun_ms;
 	/* When the changefeeds and the captures were last requested from TiCDC. */
 	int64_t round_ms;
@@ -45,8 +46,8 @@ struct td_idle_schedulers {
 	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
-	/* The address of the capture that work is taken from for rebalancing, or "" while missing
-	 * maintainers are placed. */
+	/* When rebalancing, the address of the capture that gives up work. It is "" while missing
+	 * maintainers are being started. */
 	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
@@ -72,13 +73,13 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	struct td_idle_schedulers *idle = userdata;
 
 	if (!load || td_executor_is_done(idle->executor))
-		/* Stop moving. If work is still unbalanced, the next list of the captures will show
-		 * that, and the moves start again. */
+		/* Stop moving. The moves start again if the next check finds the load still
+		 * unbalanced. */
 		idle->executor = td_executor_free(idle->executor);
 }
 
-/* Starts moving work off the capture `from`. If `from` is NULL, this prepares to place maintainers
- * that run on no capture, which the caller then passes to td_executor_observe(). */
+/* Creates the executor that moves work off the capture `from`. With a NULL `from`, the executor
+ * starts missing maintainers instead. The caller names them with td_executor_observe(). */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -101,9 +102,9 @@ static bool contains(const struct td_strv *sorted, const char *name)
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
-/* Starts a maintainer on some capture for each changefeed that has had none in two checks in a row.
- * One check is not enough, because a maintainer is also missing briefly while it moves. Returns
- * true if any changefeed has no maintainer now. */
+/* Starts the maintainers that were missing in two checks in a row. One check is not enough, because
+ * a maintainer is also missing briefly while it moves. Returns true if any maintainer is missing
+ * now. */
 static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
 	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
@@ -207,9 +208,9 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True if the next check of the cluster must wait, because TiCDC is still listing the changefeeds
- * or work is being rebalanced. Placing missing maintainers does not delay the check, because only
- * the check shows whether they have started. */
+/* True if the next check of the cluster must wait for a listing of the changefeeds, or for
+ * rebalancing, to finish. Checks go on while missing maintainers are being started, to see when
+ * they run. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);

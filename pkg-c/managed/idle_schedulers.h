@@ -1,9 +1,12 @@
-/* Repairs and rebalances a TiCDC cluster that the sidecars drain move by move (TD_FAMILY_MANAGED),
- * while no pod is terminating. It starts the maintainers that an interrupted drain has left on no
- * capture, removes that drain from the Lease, and moves a fair share of work to an empty capture.
+/* Repairs and rebalances the TiCDC cluster while no pod is terminating. This is needed only where
+ * the sidecars request each move themselves (TD_FAMILY_MANAGED).
  *
- * It acts only if the Lease exists, and the first such drain creates the Lease. In any other
- * cluster it costs one read of the Lease after each rollout. */
+ * An interrupted drain can leave a changefeed without a maintainer. This module starts such
+ * maintainers, and removes the drain from the Lease. It also gives an empty capture its share of
+ * the work.
+ *
+ * Other clusters have no Lease. There the module only looks for the Lease once after each
+ * rollout. */
 #ifndef TD_MANAGED_IDLE_SCHEDULERS_H
 #define TD_MANAGED_IDLE_SCHEDULERS_H
 

@@ -101,7 +101,7 @@ static void update_view(struct td_lease *lease, const json_t *object)
 	view->exists = true;
 	if (!version || strcmp(version, lease->version) != 0) {
 		view->changed_ms = td_loop_now_ms(lease->context->loop);
-		/* The Lease has changed, so the API server accepts writes again. */
+		/* Some write to the Lease has succeeded, so the API server accepts writes again. */
 		lease->write_failed = false;
 	}
 	(void)td_strlcpy_utf8(lease->version, sizeof(lease->version), version);

@@ -1,11 +1,11 @@
-/* The Lease through which the sidecars take turns to move work, if TiCDC has no working drain API.
- * An annotation of the Lease stores which captures are draining or drained (managed/drain_state.h),
- * so one write changes both the holder and that state. The Lease only orders the drains: a pod may
- * move work without it.
+/* The Lease that lets one pod at a time move its work, if TiCDC has no working drain API. The Lease
+ * only puts the drains in order: a pod may move work without it.
  *
- * The holder, "<pod>_<uid>", renews the Lease while it moves work. Each sidecar uses its own clock
- * to notice a holder that has stopped renewing. While no work moves, the Lease is neither read nor
- * written. If the Lease is deleted, the sidecar remembers its last state. */
+ * An annotation of the Lease records which captures are draining or drained
+ * (managed/drain_state.h). If the Lease is deleted, each sidecar remembers that record.
+ *
+ * The holder, "<pod>_<uid>", renews the Lease while it moves work. The other sidecars time the
+ * renewals with their own clocks. While no work moves, the Lease is neither read nor written. */
 #ifndef TD_MANAGED_LEASE_H
 #define TD_MANAGED_LEASE_H
 

@@ -1,9 +1,8 @@
-/* Drains a capture by requesting each move, for a TiCDC that has no working drain API. A timer
- * advances the drain every 100 ms through four steps: IDLE, ACQUIRING the Lease that lets one pod
- * drain at a time, MOVING the work, and RELEASING the Lease.
+/* Drains a capture of a TiCDC that has no working drain API, by requesting each move.
  *
- * The write that acquires the Lease also records in it that the capture is Draining. The write that
- * releases the Lease records that the capture is Stopping. */
+ * A Lease lets only one pod drain at a time. A timer advances the drain through three steps:
+ * acquire the Lease and record the capture in it as Draining, move the work, and release the Lease
+ * and record the capture as Stopping. */
 #include "managed/managed.h"
 
 #include "base/log.h"
@@ -27,11 +26,11 @@
 #define API_OUTAGE_MS (10 * SECOND)
 /* A terminating pod waits for the Lease at most this long. */
 #define QUEUE_MS (60 * SECOND)
-/* If another pod holds the Lease only to repair or rebalance the cluster, a terminating pod waits
- * this long, and then moves its work without the Lease. */
+/* How long a terminating pod waits for the Lease if the holder is only repairing or rebalancing the
+ * cluster. After that, the drain goes on without the Lease. */
 #define IDLE_HOLDER_MS (2 * SECOND)
-/* If another pod holds the Lease and its drain makes no progress for this long, a terminating pod
- * moves its work without the Lease. */
+/* How long a terminating pod waits for the Lease if the holder's drain makes no progress. After
+ * that, the waiting pod drains without the Lease. */
 #define STUCK_HOLDER_MS (5 * SECOND)
 /* When the Lease becomes free, the pod of TiCDC's coordinator waits this long before it takes the
  * Lease, so that other terminating pods are drained first. */
@@ -66,13 +65,14 @@ struct td_managed {
 	/* Since when the Lease has been free, or INT64_MAX if it is not known to be free. */
 	int64_t free_ms;
 
-	/* When a list of the captures was last requested, and how many pods were terminating. */
+	/* When the list of captures was last requested, and how many other pods were terminating at
+	 * that time. */
 	int64_t probe_requested_ms;
 	unsigned peers_terminating;
 	/* When the last list of captures arrived. */
 	int64_t probed_ms;
-	/* How much work is left in the drain that the Lease records, and when that amount last
-	 * changed. They show whether another pod's drain is stuck. */
+	/* The work left on the capture that the Lease records as Draining, and when that amount
+	 * last changed. If it stops changing, that drain is stuck. */
 	uint32_t target_load;
 	int64_t progress_ms;
 	struct td_executor *executor;
@@ -135,8 +135,8 @@ static void probe_captures(struct td_managed *managed)
 	managed->options.request_probe(TD_LOADS_MS, managed->options.userdata);
 }
 
-/* Lets captures that were drained, but whose pods are not terminating, take work again. This is the
- * last resort for a terminating pod that has no other capture to move its work to. */
+/* Lets drained captures take work again, unless their pods are terminating. This is the last resort
+ * when no other capture can take the work. */
 static void recover_drained(const struct td_managed *managed, struct td_peers *peers)
 {
 	struct td_nodes *nodes = managed->options.nodes;
@@ -149,15 +149,14 @@ static void recover_drained(const struct td_managed *managed, struct td_peers *p
 	}
 }
 
-/* Sets peers->slot_pod, the pod that this drain must wait for, to the holder of the Lease. A pod
- * whose drain has finished has released the Lease, so it does not block this drain. */
+/* Reports the holder of the Lease, in peers->slot_pod, as the pod that this drain must wait for. */
 static void report_lease_holder(const struct td_managed *managed, struct td_peers *peers)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* No capture can take work. Leave slot_pod as it is: it names a drained pod, which
-		 * can take work again after a restart. */
+		/* No capture can take work. Keep slot_pod: it names the drained pod that the user
+		 * could restart to make room for the work. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
@@ -216,8 +215,8 @@ static void begin_moves(struct td_managed *managed)
 
 /* ---- the step ACQUIRING: wait for the Lease ---- */
 
-/* Acquires the Lease, and records in it that the local capture is Draining. If the Lease already
- * lists the capture as Stopping, from an earlier drain, that entry is kept. */
+/* Acquires the Lease, and records in it that the local capture is Draining. A capture that an
+ * earlier drain has recorded as Stopping stays Stopping. */
 static void acquire_lease(struct td_managed *managed, const struct td_lease_view *lease)
 {
 	struct td_drain_state state = lease->state;
@@ -289,8 +288,8 @@ static void wait_for_lease(struct td_managed *managed)
 		become_idle(managed);
 		return;
 	}
-	/* The Lease says which captures are draining, so list the captures only after the Lease has
-	 * been read, or reading it has failed. */
+	/* The list of captures takes each capture's liveness from the Lease. So request the list
+	 * only after reading the Lease has succeeded or failed. */
 	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))

@@ -49,8 +49,8 @@ int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpo
 /* Processes a new list of all captures. `maintained` names the changefeeds that have a maintainer,
  * or is NULL if some capture has not responded.
  *
- * This also updates `peers`: it names the pod that holds the Lease, and counts drained captures as
- * available if a terminating pod has no other capture to move its work to. */
+ * Also updates `peers` with the holder of the Lease, and with any drained captures that must take
+ * work as a last resort. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

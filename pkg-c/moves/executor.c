@@ -11,9 +11,8 @@
 
 /* The shortest pause between two reads of the source capture's metrics. */
 #define READ_MS 250
-/* If the executor does not wait for moves to finish (options.pass_finished is set), it stops after
- * TiCDC has accepted this many. This keeps it from flooding TiCDC, which does not report its
- * backlog of moves. */
+/* The most moves that TiCDC is given in one go, if the executor does not wait for them to finish
+ * (options.pass_finished is set). More could overload TiCDC, which does not report its backlog. */
 #define ACCEPTED_MAX 200
 
 struct td_executor {
@@ -155,9 +154,7 @@ void td_executor_observe(struct td_executor *executor, const struct td_capture_l
 	run_planner(executor);
 }
 
-/* Handles a read of the source capture's metrics, and schedules the next read. After a slow read it
- * pauses longer, to spare TiCDC. The pause is only a quarter of the read's duration, because
- * further moves wait for the next read. */
+/* Handles a read of the source capture's metrics, and schedules the next read. */
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_executor *executor = userdata;
@@ -165,6 +162,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 
 	(void)err;
 	executor->reading = NULL;
+	/* Pause longer after a slow read, to spare TiCDC. Keep the pause short all the same,
+	 * because further moves wait for the next read. */
 	td_timer_arm(executor->timer, took_ms / 4 > READ_MS ? took_ms / 4 : READ_MS);
 	if (load)
 		td_executor_observe(executor, load);

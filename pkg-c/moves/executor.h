@@ -29,10 +29,9 @@ struct td_executor_options {
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
-	/* If this callback is NULL, the executor waits for its moves and retries them until the
-	 * work has left. If it is set, the executor requests each move only once, does not wait for
-	 * the moves to finish, and then calls it with the result. The callback may free the
-	 * executor. */
+	/* Optional. If set, the executor requests each move once, without waiting for the work to
+	 * leave, and then calls this function with the result. The function may free the executor.
+	 * If NULL, the executor retries until the work has left. */
 	void (*pass_finished)(const struct td_response *response, void *userdata);
 	void *userdata;
 };

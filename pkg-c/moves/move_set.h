@@ -1,6 +1,6 @@
-/* A set of tables that the sidecar has already asked TiCDC to move. It is used when TiCDC cannot
- * drain, and the sidecar moves all tables itself in rounds (struct td_hand_off). The set keeps a
- * table that moves slowly, or has come back, from being moved twice in one round.
+/* The set of tables that the sidecar has already asked TiCDC to move. If TiCDC cannot drain, the
+ * sidecar moves all tables itself, in rounds. The set keeps it from moving a table twice in one
+ * round.
  *
  * The set stays small: it grows by at most 200 tables every 2 s, for at most a minute. */
 #ifndef TD_MOVES_MOVE_SET_H

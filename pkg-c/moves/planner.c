@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define MOVE_TIMEOUT_MS 5000
-/* After a move has failed, no other move takes its place for this long. This limits the rate of
- * failing requests. */
+/* A failed move counts as in progress for this much longer. That delays the next move, and so
+ * limits the rate of failing requests. */
 #define FAILURE_PAUSE_MS 1000
 /* The shortest time between the starts of two passes through all changefeeds. */
 #define PASS_MS 1000
@@ -142,9 +142,8 @@ static void expire_moves(struct td_planner *planner, int64_t now_ms)
 	}
 }
 
-/* Removes the finished moves from planner->moves. A move has finished if its changefeed no longer
- * has that kind of work on the source capture. For other table moves, the metrics show only how
- * many tables have left and not which, so the oldest moves are assumed to have finished. */
+/* Removes the finished moves from planner->moves. A move has certainly finished if its changefeed
+ * has no work of that kind left on the source capture. */
 static void end_finished_moves(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS];
@@ -161,6 +160,8 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 		if (work == TD_WORK_DISPATCHERS && finished)
 			finished--;
 	}
+	/* The metrics show how many other tables have left, but not which. Assume that the oldest
+	 * moves have finished. */
 	for (size_t i = 0; finished && i < planner->move_count;) {
 		if (planner->moves[i].work == TD_WORK_DISPATCHERS) {
 			end_move(planner, i);
@@ -231,11 +232,8 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
 	return true;
 }
 
-/* Plans the next table move, for a changefeed that has fewer than TD_BATCH_PART moves in progress.
- * If there is no such table, asks the caller to list the tables of the next changefeed.
- *
- * planner->lists always has a free entry for that. If all entries had tables waiting, TD_BATCH_MAX
- * moves would be in progress, and this function would not be called. */
+/* Plans the next table move. If no known table can move now, asks the caller to list the tables of
+ * the next changefeed. */
 static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	struct td_list *unused = planner->lists;
@@ -250,6 +248,8 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 		else
 			waits = true;
 	}
+	/* `unused` is always a free list here. If every list had tables waiting, the limit of
+	 * TD_BATCH_MAX moves would be reached, and this function would not have been called. */
 	if (!planner->listing && next_changefeed(planner))
 		return plan_list(planner, unused, ret);
 	planner->pass_is_over = !waits;

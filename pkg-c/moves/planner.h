@@ -1,11 +1,10 @@
 /* Plans the moves that take work off one capture (the "source") to the least loaded other captures.
- * It does no I/O. The caller sets the destinations, reports the source's work with
- * td_planner_observe(), carries out each action from td_planner_next(), and reports the results.
+ * It does no I/O: the caller reports the source's work with td_planner_observe(), and carries out
+ * each action from td_planner_next().
  *
- * The planner goes through the changefeeds by name (a "pass"), first for maintainers and then for
- * tables. As in TiCDC's own drain, 10 maintainers move at a time, and then 10 tables of each
- * changefeed, up to TD_BATCH_MAX in total. A move that hangs times out, and the next pass retries
- * it.
+ * In one "pass", the planner goes through the changefeeds by name. It moves their maintainers
+ * first, and then their tables, in batches like those of TiCDC's own drain. A move that hangs times
+ * out, and the next pass retries it.
  *
  * A drain moves all work off the source. Rebalancing leaves the source its fair share. To start
  * missing maintainers, the caller reports them as the work of a source that does not exist. */
@@ -55,9 +54,9 @@ struct td_move {
 };
 
 struct td_planner_action {
-	/* If true, the action is not a move: the caller must list the tables that move.changefeed
-	 * has on the source capture, and pass them to td_planner_listed(). Only one such action is
-	 * pending at a time. */
+	/* If true, the planner needs to know which tables move.changefeed has on the source
+	 * capture. The caller lists them and calls td_planner_listed(), instead of moving anything.
+	 * Only one such action is pending at a time. */
 	bool list;
 	struct td_move move;
 };
