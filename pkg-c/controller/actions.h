@@ -12,7 +12,7 @@
  * queue and observer, and zero the other members. */
 struct td_actions {
 	struct td_queue *queue;
-	/* Keeps what later reconciles must know about an action: which pod is being replaced, and
+	/* The observer records each action for later reconciles: which pod is being replaced, and
 	 * whether the request has failed. */
 	struct td_observer *observer;
 

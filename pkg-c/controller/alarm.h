@@ -19,9 +19,8 @@ struct td_alarm {
 	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* True if new pods are known to get no sidecar, and the cause that was reported for it.
-	 * Both are kept when the SidecarTemplate changes, so that the same problem is not reported
-	 * twice. */
+	/* is_lost is true if new pods would get no sidecar, and lost_cause says why. Both survive a
+	 * change of the SidecarTemplate, so that the same problem is not reported twice. */
 	bool is_lost;
 	enum td_cause lost_cause;
 
@@ -30,9 +29,9 @@ struct td_alarm {
 	 * deleted. */
 	enum td_rollout_mode last_mode;
 
-	/* The number of pods that would lose their sidecar, counted by a LIST of all pods in the
-	 * namespace. It is used only while the controller's pod selector matches no pod. That can
-	 * happen after a `helm upgrade` that resets the selector to its default. */
+	/* The number of pods that would lose their sidecar when recreated, counted from a LIST of
+	 * the whole namespace. This count is used only if the pod selector matches no pod, for
+	 * example after `helm upgrade` has reset the selector to its default. */
 	size_t stray_sidecars;
 	size_t strays_so_far;
 	struct td_queue_call call;

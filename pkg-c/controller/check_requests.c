@@ -38,8 +38,8 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-/* True if the pod needs no warning that it will lose its sidecar: it is terminating anyway, or a
- * SidecarTemplate selects it. */
+/* True if the pod is terminating, or if a SidecarTemplate selects it. Any other pod with a sidecar
+ * needs a warning, because its replacement would get no sidecar. */
 static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
 {
 	if (pod->pod.deletion_deadline_wall_ms ||
@@ -83,15 +83,16 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* The controller reads TiDB Operator's Cluster to see whether it is paused, and lists the
-	 * pods' owners to see their replica counts. If these reads are denied, the rollout goes on
-	 * without them. After a transient error it waits for a retry. */
+	/* If RBAC denies reading TiDB Operator's Cluster or listing the pods' owners, the rollout
+	 * continues without that data. A transient error is worth waiting for, because a retry may
+	 * succeed. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
-/* True if the error is final, so that the check need not be retried to see whether it persists. */
+/* True if the error is the check's final answer. False if the error may pass, so that the request
+ * is retried first. */
 static bool is_definite(const struct check *check, const struct td_error *err)
 {
 	bool needs_optional_right = lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER ||
@@ -118,13 +119,13 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.kind = TD_RESULT_ANSWERED;
 	check->result.key = check->sent_key;
 	td_query_answered(&check->result.time, check->sent_ms, now_ms);
-	/* Give the result a first expiry time. td_check_schedule() later computes the real one from
+	/* This expiry time is provisional. td_check_schedule() replaces it with one that depends on
 	 * the check's polling period. */
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
-	/* Assume that the pod watch lags behind this new LIST. The next reconcile compares the two,
-	 * and clears watch_lag if they agree. */
+	/* Mark the pod watch as lagging. The next reconcile clears the mark if the watch agrees
+	 * with this LIST. */
 	if (check->id == TD_CHECK_PODS)
 		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)
@@ -330,9 +331,9 @@ void td_check_start(struct check *check, struct td_clock *clock)
 	if (td_queue_is_busy(&check->call))
 		return;
 	if (!answers_locally) {
-		/* No request was sent, so the check is stored as skipped. stray_pods counts the
-		 * pods that have the sidecar but do not match the selector. Its last value is kept,
-		 * or skipping the LIST would clear the warning about those pods. */
+		/* No request was sent, so store the check as skipped. Keep the last count of pods
+		 * that have a sidecar but do not match the selector (stray_pods). Otherwise the
+		 * warning about those pods would disappear. */
 		check->incoming.stray_pods = check->answer.stray_pods;
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =

@@ -1,6 +1,6 @@
-/* Defines how often each precheck is repeated, which determines the controller's load on the API
- * server. When the rollout is Complete, the checks send at most 30 requests in 10 minutes. 16 of
- * those are dry runs of a pod and lists of the pods' owners. */
+/* Defines how often each check of prechecks.h is repeated. These periods determine the controller's
+ * load on the API server: after the rollout is Complete, the checks send at most 30 requests in 10
+ * minutes. */
 #include "controller/check_schedule.h"
 
 #include "controller/conditions.h"
@@ -10,8 +10,8 @@
 #define RARELY_S 900
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 10000
-/* The controller changes a pod only if the results of the prechecks are at most TD_FRESH_CHECK_MS
- * old. While it is about to change a pod, it repeats the checks at this slightly shorter period. */
+/* How often the checks are repeated while the controller is about to change a pod. It is shorter
+ * than TD_FRESH_CHECK_MS, the maximum age of the results for such a change. */
 #define ACTING_PERIOD_MS 4000
 /* When a check is due again, its old result stays valid for this long, to give the new request time
  * to finish. */

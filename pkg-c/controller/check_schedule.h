@@ -7,8 +7,8 @@
 #include "controller/clock.h"
 #include "controller/snapshot.h"
 
-/* The prechecks. Each sends one request to the API server. A check may use the results of the
- * checks above it in this list, but not of those below it. */
+/* The checks that run before a pod is changed. Each sends one request to the API server. A check
+ * may use only the results of the checks above it in this list. */
 enum td_check {
 	TD_CHECK_TEMPLATE,
 	TD_CHECK_PODS,
@@ -59,13 +59,12 @@ struct td_check_demand {
 	 * before the next change. */
 	int64_t action_ms;
 	/* How many kinds of workload (StatefulSet, Deployment, TiCDCGroup) may own the TiCDC pods.
-	 * It is set only for the checks that list one of those possible owners, and is 0 for all
-	 * other checks. */
+	 * 0 unless this check is the LIST of one of those possible owners. */
 	unsigned owner_kinds;
 };
 
-/* Returns when to retry a request that last failed at last_ms. The wait is as long as the failures
- * have lasted so far, but between 1 s and 10 s. */
+/* Returns when to retry a request that last failed at last_ms. The wait grows with the duration of
+ * the failures, from 1 s up to 10 s. */
 int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms);
 
 bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms);
@@ -74,14 +73,14 @@ bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64
  * pod. */
 bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
 
-/* Returns when the check must be sent next. Also sets result->expires_ms, so that the stored result
- * expires soon after the check's next regular run. */
+/* Returns when the check must be sent next. Also sets result->expires_ms, the time until which the
+ * stored result may be used. */
 int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand);
 
-/* Returns how long a check's request must keep failing with this error before the check is reported
- * as failed. 0 means at once. Even a 401 or 403 must persist, because a starting API server returns
- * them for every request. is_urgent is true if a drained pod waits for this check. */
+/* Returns how long this error must persist before the check is reported as failed, or 0 to report
+ * it at once. A 401 or an RBAC denial must persist, too, because a starting API server returns
+ * those for a while. Set is_urgent if a drained pod is waiting for the check. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

@@ -38,9 +38,9 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* A response that arrives after latest_ms is dated back to latest_ms, because its data may
-	 * be old. The previous request's latency is added to this limit. Otherwise every response
-	 * of a server that is always slow would look too old to use. */
+	/* A very late response may contain old data, so observed_ms is capped at latest_ms. The cap
+	 * includes the previous request's latency. Otherwise no response of a constantly slow
+	 * server would ever count as recent. */
 	int64_t latest_ms = sent_ms + USUAL_LATENCY_MS + time->latency_ms;
 
 	time->sent_ms = sent_ms;

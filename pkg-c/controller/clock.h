@@ -48,15 +48,15 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 /* The timing of a repeated request's last response. Starts zeroed. */
 struct td_query_time {
 	int64_t sent_ms;
-	/* The time at which the response's data is assumed to have been true. This is usually when
-	 * the response arrived. */
+	/* The time from which the response's age is measured. This is usually when the response
+	 * arrived. */
 	int64_t observed_ms;
 	int64_t latency_ms;
 };
 
-/* Records that the response to a request, sent at sent_ms, has arrived at now_ms. An unusually late
- * response is dated back. It may have waited unread in the socket while this process was frozen, so
- * its data may be old. */
+/* Records the arrival of a response, for computing the age of its data. A very late response is
+ * recorded as having arrived earlier. It may have waited in the socket while this process was
+ * frozen. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
 /* Mixes a value into the hash `key`, and returns the new hash. A new hash can start from any

@@ -12,15 +12,15 @@
 
 /* A pod is stable once its readiness has not changed for this long. */
 #define STABLE_MS 10000
-/* A pod is flapping once its readiness has changed this many times without the pod staying Ready
- * for STABLE_MS in between. */
+/* A pod counts as flapping after this many changes of its readiness. The count is reset when the
+ * pod stays Ready for STABLE_MS. */
 #define FLAPPING_CHANGES 6
 /* A pod is reported as stuck after it has not been Ready for this long. A healthy new pod can need
  * six minutes: its sidecar waits up to one minute for TiCDC to join the cluster, and up to five
  * minutes for replication to catch up. */
 #define STUCK_MS 420000
-/* The extra time that a terminating pod gets after its grace period, and a DrainRequest after its
- * timeout. After that, the pod is reported as stuck, or the drain as failed. */
+/* A pod is reported as stuck if it is still terminating this long after its grace period. Likewise,
+ * a DrainRequest counts as failed if it is still running this long after its timeout. */
 #define OVERTIME_MS 60000
 
 /* After changing a sidecar's image, the controller waits this long for the sidecar to restart. If
@@ -34,9 +34,8 @@
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
 
-/* A failing request to update, drain or evict a pod is reported in the status only after several
- * failures in a row. These are the numbers for rejections (about 3 s of retries) and for transient
- * errors (about 25 s). */
+/* How often in a row a request to update, drain or evict a pod must fail before the status reports
+ * the error. Three rejections take about 3 s, and six transient errors about 25 s. */
 #define REFUSALS_THAT_COUNT 3
 #define ERRORS_THAT_COUNT 6
 
@@ -103,7 +102,7 @@ void td_history_forget_attempts(struct td_history *history)
 	}
 }
 
-/* ---- the pod ---- */
+/* ---- the pod's readiness and the sidecar's image ---- */
 
 static void follow_readiness(struct td_pod_history *history, const struct td_pod_info *pod,
 			     int64_t now_ms)
@@ -191,9 +190,9 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	int64_t overdue_ms;
 
 	if (key != history->drain_key) {
-		/* drain_key is 0 when this controller sees the pod for the first time. A drain that
-		 * has already failed by then is retried without backoff, because the controller may
-		 * have been restarted with settings that fix the cause. */
+		/* Count the failure, which delays the retry. But do not count a failure from before
+		 * this controller first saw the pod (drain_key is then 0). The controller may have
+		 * been restarted with settings that fix the cause. */
 		if (ret->phase == TD_DRAIN_FAILED && history->drain_key)
 			history->drain_failures++;
 		history->drain_key = key;

@@ -78,9 +78,12 @@ void td_history_forget_attempts(struct td_history *history);
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
 			   int64_t min_ready_ms, struct td_clock *clock,
 			   struct td_pod_snapshot *ret);
-/* Records the phase of the pod's DrainRequest, which the caller has read into *ret. Then notes in
- * *ret whether TiCDC has restarted since the drain, and whether a retry is due. timeout_ms is the
- * request's timeout. restarts is the restart count of TiCDC's container. */
+/* Records the phase of the pod's DrainRequest, which is passed in ret->phase. Sets
+ * ret->process_changed if TiCDC has restarted since the drain, and ret->retry_due if a failed drain
+ * may be retried.
+ *
+ * timeout_ms is the DrainRequest's timeout. `restarts` is the restart count of TiCDC's
+ * container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
 /* Records the result of the pod's dry-run DrainRequest, and sets ret->dry_drain. request is NULL if

@@ -11,13 +11,13 @@
 /* A missing pod is reported as a problem after this time. A working StatefulSet or operator
  * recreates a pod sooner. */
 #define MISSING_MS 60000
-/* If no replacement exists this long after the old pod is gone, and the owner has all its replicas,
- * the owner was scaled in. The controller then stops waiting for a replacement. */
+/* If an old pod has had no replacement for this long, and the owner has all its replicas, the
+ * controller assumes a scale-in and stops waiting. */
 #define SCALED_IN_MS 30000
 #define FIRST_RETRY_MS 30000
-/* If a pod's replacements keep not matching the SidecarTemplate, the controller waits this long
- * before its last attempt. The wait is long so that one short outage, of the webhook for example,
- * cannot use up all attempts. */
+/* A new pod that does not match the SidecarTemplate is replaced again. This is the wait before the
+ * last such attempt. It is long so that one short outage of the webhook cannot use up all
+ * attempts. */
 #define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
@@ -87,9 +87,9 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 		target->evicted = true;
 }
 
-/* Returns the pod that has replaced the old pod (ledger->target), or NULL if it does not exist yet.
- * In a StatefulSet the new pod has the old pod's name. With other owners it is the newest pod, once
- * the owner has all its replicas. */
+/* Returns the new pod that has replaced the old pod (ledger->target), or NULL if there is none yet.
+ * A StatefulSet reuses the old pod's name. For other owners, the newest pod is taken once all
+ * replicas exist. */
 static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger,
 						      const struct td_snapshot *snapshot,
 						      bool all_are_there)
@@ -119,9 +119,9 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-/* Picks the pod to replace again after the controller has restarted. The stored status may say that
- * the last new pod did not match the SidecarTemplate, without naming that pod. This function
- * assumes that it is the newest pod. */
+/* Guesses which pod must be replaced again, and picks the newest. A restarted controller needs this
+ * when the stored status says that a new pod did not match the SidecarTemplate, but does not name
+ * the pod. */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -142,14 +142,13 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* A pod whose TiCDC is down is evicted without a DrainRequest, so it has no drain time. Use
-	 * the current time instead: the rollout needs a time from which to check that the
-	 * changefeeds still advance. */
+	/* The rollout checks that changefeeds keep advancing after each drain, so it needs the
+	 * drain's time. A pod whose TiCDC was down is evicted without a drain. For such a pod, use
+	 * the current time. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
-	/* TiCDC in the pod accepts work and no DrainRequest is open, so the drain that the
-	 * controller asked for is over. Forget that request, so that a later drain by a user is not
-	 * mistaken for the controller's. */
+	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.
+	 * Clear drain_asked, so that a user's later drain is not mistaken for the controller's. */
 	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
 		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
@@ -162,13 +161,13 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 		settle(ledger, snapshot, replacement, clock->now_ms);
 }
 
-/* Guesses how many pods there should be, when no owner's replica count is known. The guess is the
- * highest number of pods seen. If a pod stays missing for MISSING_MS, a scale-in is assumed and the
- * guess is lowered, unless the controller itself has evicted that pod. */
+/* Guesses how many pods there should be, for when the owner's replica count is unknown. The guess
+ * is the highest number of pods seen. */
 static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td_clock *clock)
 {
 	bool owes_pod = ledger->target.evicted && ledger->target.has_left;
 
+	/* If a pod stays missing, assume a scale-in, unless the controller has evicted the pod. */
 	if (!owes_pod && td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock))
 		ledger->most_pods = count;
 	return ledger->most_pods;

@@ -16,14 +16,13 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* Only a pod that was created after this time can be this pod's replacement. The time is by
-	 * the API server's clock. */
+	/* A pod can be the replacement only if its creationTimestamp is later than this. */
 	int64_t after_wall_ms;
 	/* When this pod's DrainRequest was created, or 0 if the pod has none. */
 	int64_t drain_wall_ms;
-	/* The values of td_ledger's counters `replaced` and `futile` before this pod's replacement
-	 * began. The new values are computed from these. So a replacement is counted only once,
-	 * even if two controllers see it during an upgrade. */
+	/* The values of td_ledger.replaced and td_ledger.futile when this replacement began. A
+	 * finished replacement adds 1 to these saved values, and not to the current ones. So it is
+	 * counted only once, even if two controllers run during an upgrade. */
 	int64_t replaced_before;
 	unsigned futile_before;
 	/* Whether the controller has requested this pod's drain, and its eviction. */
@@ -46,8 +45,8 @@ struct td_ledger {
 	/* When the drain of the most recently replaced pod began. 0 before the first replacement,
 	 * and again once the rollout has finished. */
 	int64_t drain_wall_ms;
-	/* The expected number of pods, for use when no owner's replica count is known. It is the
-	 * last known replica count, or the highest number of pods seen. */
+	/* The expected number of pods while the owner's replica count is unknown: the last known
+	 * replica count, or the highest number of pods seen. */
 	int64_t most_pods;
 	struct td_streak missing;
 };
@@ -66,9 +65,9 @@ struct td_ledger_record {
 	int64_t drain_wall_ms;
 };
 
-/* Loads the rollout's saved progress into the ledger, when the controller starts or the
- * SidecarTemplate's spec changes. If the controller was replacing a pod that still runs, it goes on
- * replacing that pod. */
+/* Restores the rollout's progress from `record`. Call it when the controller starts, and when the
+ * SidecarTemplate's spec changes. If a pod is being replaced and still runs, its replacement
+ * continues. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
 		    int64_t now_ms);
 
@@ -77,11 +76,11 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		      const struct td_pod_snapshot *pod, enum td_action action);
 
-/* Compares the current pods with the record of replacements, to see whether the old pod is gone and
- * its replacement exists. Writes the results into `snapshot` and `pods`.
+/* Checks whether the pod that is being replaced is gone, and whether its replacement exists. Writes
+ * the results into `snapshot` and `pods`.
  *
- * replicas is the replica count of the pods' owners, or -1 if it is unknown. replicas_are_current
- * is true if that count was read after the set of pods last changed. */
+ * `replicas` is the replica count of the pods' owners, or -1 if it is unknown. replicas_are_current
+ * is false if a pod has come or gone since that count was read. */
 void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 		      struct td_pod_snapshot *pods, int64_t replicas, bool replicas_are_current,
 		      struct td_clock *clock);

@@ -1,7 +1,8 @@
-/* Builds the snapshot, which is all that one reconcile knows about the cluster. There are three
- * steps: read the state of every pod, update the record of pod replacements (ledger.h), and add the
- * results of the prechecks. The prechecks run for one pod, usually the next to be updated, which
- * the code calls the "subject". */
+/* Builds the snapshot, which holds all that one reconcile knows about the cluster. Start reading at
+ * td_observe(), near the end of the file.
+ *
+ * In this file, the "subject" is the pod that the checks of prechecks.h examine. It is usually the
+ * next pod to be updated. */
 #include "controller/observe.h"
 
 #include "base/memory.h"
@@ -26,7 +27,7 @@
 
 #define REQUEST_PREFIX "rollout-"
 
-/* ---- which pods count ---- */
+/* ---- selecting the TiCDC pods ---- */
 
 static bool is_selected(const struct td_sidecartemplate *template, const struct td_pod_info *pod)
 {
@@ -44,9 +45,9 @@ static void reserve(struct td_observer *observer, size_t count)
 	observer->pods = td_realloc(observer->pods, count * sizeof(*observer->pods));
 }
 
-/* Selects the TiCDC pods, and returns their number. A pod without TiCDC's container is left out.
- * But if no pod has that container, the configured container name is wrong. Then all matching pods
- * are selected, so that a check can report the wrong name. */
+/* Fills observer->objects with the pods that match the selector and have TiCDC's container. Returns
+ * their number. If no matching pod has that container, all matching pods are taken, so that a check
+ * can report the wrong container name. */
 static size_t select_pods(struct td_observer *observer, const struct td_sidecartemplate *template)
 {
 	const struct td_informer *pods = observer->context->pods;
@@ -82,7 +83,7 @@ static uint64_t compute_pod_set_key(const struct td_observer *observer)
 	return key;
 }
 
-/* ---- one pod ---- */
+/* ---- reading the state of one pod ---- */
 
 /* Builds the name of the controller's DrainRequest for a pod. It contains the start of the pod's
  * uid, because a later pod may have the same name. */
@@ -91,11 +92,10 @@ static void name_request(char into[TD_NAME_MAX], const char *pod, const char *ui
 	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
 }
 
-/* True if the controller has created the DrainRequest, and not a user.
+/* True if the controller, and not a user, has created the DrainRequest.
  *
- * The pod uid in the request's name is ignored on purpose. If a pod is recreated just as its
- * request is created, the new pod of the same name is drained instead. The controller must
- * recognize that drain as its own, and finish it. */
+ * Only the name's prefix is compared, and not the pod uid in the name. A request can end up
+ * draining a recreated pod with a new uid, and the controller must finish that drain, too. */
 static bool is_own_request(const struct td_kube_object *request)
 {
 	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
@@ -108,9 +108,9 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 	return drain->is_finished ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
-/* Reads the pod's DrainRequest into *ret. A pod can have one request from the controller and one
- * from a user. The controller's is read, unless it is missing or has ended while the user's is
- * open. */
+/* Reads the pod's DrainRequest into *ret. If both the controller and a user have created one, the
+ * controller's request is preferred. A user's open request is read if the controller has no open
+ * request. */
 static void read_request(const struct td_informer *drains, const struct td_kube_object *pod,
 			 struct td_drain_snapshot *ret)
 {
@@ -154,8 +154,9 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
 	return NULL;
 }
 
-/* Returns a nonzero hash that identifies one successful drain of the pod. TiCDC's metrics are
- * stored with this hash, so that metrics from an earlier drain are not used for a later one. */
+/* Returns a nonzero hash that identifies the pod's current drain. TiCDC's metrics are cached under
+ * this hash, so that metrics from an earlier drain are never taken as proof that the pod is
+ * empty. */
 static uint64_t proof_key(const struct td_pod_history *history)
 {
 	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
@@ -280,9 +281,8 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
-/* During an upgrade, an old and a new controller can run at the same time. This function takes over
- * what the other controller has done: the drain that it has started, and its count of replaced
- * pods. */
+/* Takes over the work of a second controller, which can run during an upgrade. Records a drain that
+ * is already running, and copies status.replaced if that count is higher. */
 static void adopt_foreign_work(struct td_observer *observer, const struct td_stored_status *stored)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
@@ -297,16 +297,15 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 /* ---- the SidecarTemplates ---- */
 
-/* True if the SidecarTemplate describes the version of the sidecar that this controller was
- * installed with, as spec.madeWith shows.
- *
- * `helm upgrade` does not update a template that the kubectl plugin has created. For such a
- * template the pod labels are compared, too, because madeWith does not include them. */
+/* True if the SidecarTemplate and this controller were installed with the same version of the
+ * sidecar (spec.madeWith). */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
 	if (strcmp(template->made_with, observer->made_with) != 0)
 		return false;
+	/* `helm upgrade` does not update a template that the kubectl plugin has created. Such a
+	 * template may still have an old pod selector, which madeWith does not show. */
 	return template->is_from_release ||
 	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
 }
@@ -388,12 +387,8 @@ static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
 	return false;
 }
 
-/* True if a drain has nowhere to move the pod's work, because TiCDC has no other capture that
- * accepts it.
- *
- * `destination` is what TiCDC has reported. A report of "no other capture" is believed only while
- * all pods exist and are available, because a starting pod may still join. Without a reliable
- * report, the result is true only if there is a single pod. */
+/* True if TiCDC has no other capture that could take over a drained pod's work. `destination` says
+ * whether TiCDC has reported such a capture. */
 static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
 {
 	bool pods_are_settled =
@@ -401,6 +396,8 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 
 	if (destination == TD_DESTINATION_FOUND)
 		return false;
+	/* A pod that is missing or starting may still join. So "no other capture" is believed only
+	 * while all pods are available. */
 	return td_count_pods(snapshot) == 1 ||
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }

@@ -11,22 +11,21 @@
 enum priority {
 	PRIORITY_NONE,
 	PRIORITY_OUTDATED,
-	/* The controller has already tried to replace this pod, but the drain failed or the new pod
-	 * is still outdated. The rollout stays with this pod, because going on would repeat the
-	 * failure with every other pod. */
+	/* The controller has tried to replace this pod before, but the drain failed or the new pod
+	 * was outdated, too. This pod is retried first, so that the failure does not spread to the
+	 * other pods. */
 	PRIORITY_TARGET,
 	/* A user has asked to drain the pod. Replacing it first costs little, because its work
 	 * moves away anyway. */
 	PRIORITY_DRAINED_BY_USER,
-	/* The pod is outdated and stays not Ready. The rollout updates no healthy pod while a pod
-	 * is not Ready, so this pod goes first. The new spec may repair it. */
+	/* The pod is outdated and not Ready. It is updated before the healthy pods, because the
+	 * update may repair it, and healthy pods are updated only while all pods are Ready. */
 	PRIORITY_BROKEN,
 	/* The controller has begun to drain the pod. Such a drain is finished before another pod is
 	 * touched. */
 	PRIORITY_STARTED,
-	/* The controller has begun to drain the pod, and TiCDC already reports its capture as
-	 * draining or drained. TiCDC drains one capture at a time, so this pod goes before all
-	 * others. */
+	/* The controller's drain of this pod is already in effect in TiCDC. This pod has the
+	 * highest priority, because TiCDC drains only one capture at a time. */
 	PRIORITY_STARTED_FIRST,
 };
 
@@ -45,9 +44,7 @@ static enum priority priority_of(const struct td_snapshot *snapshot,
 	return pod->is_target ? PRIORITY_TARGET : PRIORITY_OUTDATED;
 }
 
-/* True if a is updated before b. At equal priority the highest ordinal goes first, as in a
- * StatefulSet's update. Among broken pods the lowest goes first, because a StatefulSet creates no
- * pod while a lower ordinal is not Ready. */
+/* True if pod `a` is updated before pod `b`. */
 static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a,
 			const struct td_pod_snapshot *b)
 {
@@ -56,6 +53,9 @@ static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_
 
 	if (priority != priority_of(snapshot, b))
 		return priority > priority_of(snapshot, b);
+	/* The highest ordinal goes first, as in a StatefulSet's rolling update. Among pods that are
+	 * not Ready the lowest goes first, because a StatefulSet creates no pod while a lower
+	 * ordinal is not Ready. */
 	return priority == PRIORITY_BROKEN ? order < 0 : order > 0;
 }
 
@@ -73,9 +73,9 @@ static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snaps
 	return next;
 }
 
-/* The controller tests whether new pods get a sidecar with a dry run that is modelled on an
- * existing pod. These values rank how suitable a pod is as that model, from worst to best. A pod
- * without a sidecar (UNPROTECTED) is best. */
+/* To test whether new pods get a sidecar, the controller creates a copy of an existing pod as a dry
+ * run. This enum ranks the pods that could be copied, from worst to best. UNPROTECTED means that
+ * the pod has no sidecar. */
 enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
 
 static enum evidence evidence_of(const struct td_pod_snapshot *pod)
@@ -136,9 +136,10 @@ static struct td_plan report_failed_check(const struct td_condition *check,
 	return plan;
 }
 
-/* Returns a plan that carries out the action. Every change to a pod is decided here. If the results
- * of the prechecks are too old, or evidence_is_fresh is false, the plan has no action yet. It then
- * makes the controller repeat the checks at once. */
+/* Returns a plan with the given action, such as an eviction. Every change to a pod is decided here.
+ *
+ * The action is left out until the controller has refreshed any data that is too old. The caller
+ * passes evidence_is_fresh = false if its own data, such as TiCDC's metrics, is too old. */
 static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
 			  const struct td_pod_snapshot *pod, enum td_action action,
 			  bool evidence_is_fresh)
@@ -199,7 +200,7 @@ static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
 	return plan;
 }
 
-/* ---- one pod ---- */
+/* ---- updating, draining and evicting the next pod ---- */
 
 static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
@@ -232,9 +233,9 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 				      const struct td_pod_snapshot *pod)
 {
 	if (td_pod_looks_empty(pod)) {
-		/* If the controller has not drained this pod, the eviction is its first change to
-		 * the pod. That is safe only while the other pods are available. So a LIST must
-		 * first confirm that the watch shows their current state. */
+		/* A replacement may begin only while all other pods are available, and a stale
+		 * watch could hide an unavailable pod. So if this eviction begins the replacement,
+		 * a LIST must first confirm that the watch is up to date. */
 		bool watch_suffices =
 			td_replacement_started(pod) || td_watch_is_confirmed(snapshot);
 
@@ -247,9 +248,8 @@ static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
 	return drain(snapshot, pod);
 }
 
-/* Decides the next step for a pod whose drain has already begun. TiCDC gives that pod no work until
- * it is replaced. So the controller does not wait for other pods to become Ready, and reports a
- * failed check as soon as it is known. */
+/* Decides the next step for a pod whose drain has already begun. Such a pod gets no work until it
+ * is replaced, so the controller finishes the replacement even if other pods are not Ready. */
 static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
 					 const struct td_pod_snapshot *pod)
 {
@@ -280,8 +280,8 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS
 							       : TD_SITUATION_AWAITING_PROGRESS,
 			      pod);
-	/* TiCDC in this pod does not respond, so a real drain would probably fail. Wait for the
-	 * pod's dry-run DrainRequest instead, which reports the cause and changes nothing. */
+	/* TiCDC in this pod does not respond, so a drain would probably fail. Wait for the result
+	 * of the pod's dry-run DrainRequest, which can tell the user why. */
 	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING &&
 	    !snapshot->dry_drain_overdue)
 		return report(TD_SITUATION_CHECKING, pod);
@@ -307,7 +307,7 @@ static struct td_plan update_pod(const struct td_snapshot *snapshot,
 		   td_watch_is_confirmed(snapshot));
 }
 
-/* ---- no pod is to be touched ---- */
+/* ---- the status when no pod needs an update ---- */
 
 static const struct td_pod_snapshot *find_pod(const struct td_snapshot *snapshot,
 					      bool (*matches)(const struct td_pod_snapshot *pod))
@@ -370,9 +370,8 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 	return report(TD_SITUATION_LOOKING, NULL);
 }
 
-/* Returns the condition PodAdmitted if it reports a problem with new pods, for example that they
- * would get no sidecar. Otherwise returns NULL. While sidecars are being removed, only an outdated
- * webhook or admission policy is a problem. */
+/* Returns the condition PodAdmitted if it is False, for example because new pods would get no
+ * sidecar. Otherwise returns NULL. */
 static const struct td_condition *find_injection_fault(const struct td_snapshot *snapshot)
 {
 	const struct td_condition *admitted =
@@ -380,13 +379,15 @@ static const struct td_condition *find_injection_fault(const struct td_snapshot 
 
 	if (!admitted || admitted->status != TD_STATUS_FALSE)
 		return NULL;
+	/* While sidecars are being removed, the only problem that matters is a webhook or admission
+	 * policy that is too old to know the mode Remove. */
 	if (snapshot->mode == TD_ROLLOUT_REMOVE && admitted->cause != TD_CAUSE_TOO_OLD)
 		return NULL;
 	return admitted;
 }
 
-/* Returns a pod that keeps the rollout from being Complete, or NULL. Once the rollout has finished,
- * a pod that is briefly not Ready does not count. */
+/* Returns a pod that the rollout must wait for before it reports Complete, or NULL. If the rollout
+ * has already finished once, only a stuck or terminating pod is returned. */
 static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *stuck = find_pod(snapshot, is_stuck);

@@ -18,8 +18,8 @@ enum td_action {
 /* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
  * situations can share a reason. */
 enum td_situation {
-	/* The SidecarTemplate and the controller are of different versions, or the template does
-	 * not select the right pods. */
+	/* Problems with the configuration: the SidecarTemplate and the controller have different
+	 * versions, or the template selects the wrong pods. */
 	TD_SITUATION_RELEASE_STARTS,
 	TD_SITUATION_TEMPLATE_OUTDATED,
 	TD_SITUATION_CONFLICT,
@@ -66,8 +66,8 @@ enum td_situation {
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_ACTION_REFUSED,
 
-	/* The rollout will change no pod: it is finished, or its settings leave the remaining pods
-	 * as they are. */
+	/* The rollout changes no more pods. Either all pods are up to date, or the settings do not
+	 * allow updating the rest. */
 	TD_SITUATION_LOOKING,
 	TD_SITUATION_NOT_REMOVED,
 	TD_SITUATION_IMAGE_CHANGED,
@@ -77,28 +77,27 @@ enum td_situation {
 	TD_SITUATION_COUNT
 };
 
-/* How a situation shows in the SidecarTemplate's conditions: Ready is True, Stalled is True, or
- * both are False (progressing). */
+/* Says which of the SidecarTemplate's conditions Ready and Stalled is True. PROGRESSING means that
+ * both are False. */
 enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
 
 /* The decision of one reconcile. Its pointers are borrowed from the snapshot. */
 struct td_plan {
 	enum td_situation situation;
-	/* The pod that the situation and the action are about. NULL: none. */
+	/* The pod that the status reports on and that the action applies to, or NULL. */
 	const struct td_pod_snapshot *pod;
-	/* The failed check that causes the situation. NULL: none. */
+	/* The condition of the failed check that blocks the rollout, or NULL. */
 	const struct td_condition *check;
 	/* The change to make to the pod now, or TD_ACTION_NONE. It has passed all safety checks. */
 	enum td_action action;
 	enum td_pace pace;
 };
 
-/* Returns the pod to run the prechecks for, or NULL if there are no pods. It is the next pod to
- * update. If no pod needs an update, it is the pod that is the best model for the dry run of a new
- * pod.
+/* Returns the pod that the checks before an update (prechecks.h) should examine, or NULL if there
+ * are no pods. That is the next pod to update, if any pod needs an update.
  *
- * The choice must not depend on the results of the prechecks. Choosing another pod discards those
- * results, so the choice could flip back and forth forever. */
+ * The choice must not depend on the checks' results. Switching to another pod discards the results,
+ * so the choice could flip back and forth forever. */
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);

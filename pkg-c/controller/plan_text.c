@@ -29,7 +29,7 @@ int64_t td_count_updated(const struct td_snapshot *snapshot)
 	return updated;
 }
 
-/* What a status message is written from. */
+/* The input of the functions that write status.message. */
 struct facts {
 	const struct td_snapshot *snapshot;
 	const struct td_plan *plan;

@@ -73,7 +73,7 @@ bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
 	return contains_all(pod->pull_secrets, secrets, TD_PULL_SECRETS_MAX);
 }
 
-/* ---- the owner ---- */
+/* ---- the pod's owner ---- */
 
 const json_t *td_pod_owner_reference(const json_t *object)
 {
@@ -149,9 +149,9 @@ const struct td_container_info *td_pod_info_container(const struct td_pod_info *
 	return NULL;
 }
 
-/* True if managedFields shows that a client other than the controller last wrote the sidecar's
- * image. Admission is not recorded in managedFields, so injecting the image or rewriting it to a
- * mirror does not count. */
+/* True if a client other than the controller has last set the sidecar's image, according to
+ * managedFields. Admission does not appear in managedFields, so a webhook that injects or rewrites
+ * the image is not such a client. */
 static bool has_foreign_image(const json_t *object, bool is_init)
 {
 	const char *containers =
@@ -230,7 +230,7 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 				 td_json_get_string_or(scheduled, "message", "no node takes it"));
 }
 
-/* ---- the whole pod ---- */
+/* ---- reading the whole pod ---- */
 
 bool td_pod_opts_out(const json_t *object)
 {

@@ -187,8 +187,8 @@ json_t *td_eviction_new(const char *name, const char *uid)
 	return eviction;
 }
 
-/* Returns the pod's made-with annotation as it must be after an image update. The value has the
- * form NAME/SPEC.IMAGE. NAME/SPEC is kept, and the hash IMAGE is taken from the SidecarTemplate. */
+/* Returns the new value of the pod's made-with annotation for an image update. The value has the
+ * form NAME/SPEC.IMAGE. Only the part IMAGE, a hash of the image, changes. */
 static json_t *made_with_new(const struct td_sidecartemplate *template,
 			     const struct td_pod_info *pod)
 {
@@ -200,9 +200,9 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 	return td_json_string(text);
 }
 
-/* Returns the sidecar's current restart count, as the value of the annotation TD_RENEWED. The
- * controller later compares the counts to see whether the sidecar has restarted with its new image.
- * Returns JSON null if the sidecar is not running, because then there is no restart to wait for. */
+/* Returns the sidecar's restart count, which an image update saves in an annotation. A higher count
+ * later shows that the sidecar has restarted with the new image. Returns JSON null if the sidecar
+ * is not running, because there is then no restart to wait for. */
 static json_t *renewed_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)

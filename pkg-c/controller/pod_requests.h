@@ -11,9 +11,11 @@
 #define TD_DEFAULT_LABEL_KEY "app.kubernetes.io/component"
 #define TD_DEFAULT_LABEL_VALUE "ticdc"
 
-/* Builds the pod that the owner would create to replace `pod`, as it is before admission. It is
- * built from the owner's pod template if that is known, and otherwise from `pod` itself. If `pod`
- * is NULL, builds a pod of the first TiCDC workload, or returns NULL if that is not possible. */
+/* Builds the pod that the owner would submit to the API server to replace `pod`. It is built from
+ * the owner's pod template if that is known, and otherwise from `pod` itself.
+ *
+ * If `pod` is NULL, builds a pod of the first TiCDC workload. Returns NULL if that is not
+ * possible. */
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter);
 
@@ -21,11 +23,11 @@ json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache
  * dry run that changes one thing in the pod. As in an experiment, this is called the "control". */
 enum td_control {
 	TD_CONTROL_NONE,
-	/* The second dry run's pod opts out of the sidecar. If the API server accepts that pod, the
-	 * sidecar has caused the rejection. */
+	/* Repeat the dry run with a pod that opts out of the sidecar. If the API server accepts
+	 * this pod, the sidecar was the cause of the rejection. */
 	TD_CONTROL_OPTED_OUT,
-	/* The second dry run's pod gets the label that the webhook selects by default. If that pod
-	 * gets a sidecar, the webhook's selector misses the real pods. */
+	/* Repeat the dry run with the label that the webhook selects by default. If the pod now
+	 * gets a sidecar, the webhook's selector does not match the real pods. */
 	TD_CONTROL_DEFAULT_LABEL,
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);

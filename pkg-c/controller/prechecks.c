@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Some failures of a new pod's dry run can be momentary, so they are reported only if a second dry
- * run fails, too. The second dry run is sent after this time. */
+/* The controller tests admission by creating a pod as a dry run. Some failures of that test can be
+ * momentary, so the test is repeated after this time before the failure is reported. */
 #define CONFIRMATION_PERIOD_MS 2000
 /* The pod watch is considered stale once it has disagreed with LISTs of the pods for this long. */
 #define WATCH_LAG_MS 10000
@@ -35,8 +35,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* If this check lists a kind of workload that may own the TiCDC pods, returns how many such kinds
- * there are (of StatefulSet, Deployment and TiCDCGroup). Otherwise returns 0. */
+/* Returns how many kinds of workload (StatefulSet, Deployment, TiCDCGroup) may own the TiCDC pods.
+ * Returns 0 unless the check `id` is the LIST of one of those possible owners. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;
@@ -48,9 +48,8 @@ static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check 
 	return count;
 }
 
-/* Returns when the pods must be listed ahead of their regular schedule, or INT64_MAX if there is no
- * need. An early LIST has two uses. It confirms that the pod watch is up to date. And while another
- * check keeps failing, it shows whether the API server works at all. */
+/* Returns when an extra LIST of the pods is due, or INT64_MAX if none is needed. An extra LIST
+ * confirms that the pod watch is up to date, or tests whether the API server works at all. */
 static int64_t pod_list_due_ms(const struct td_prechecks *prechecks, bool needs_pod_list,
 			       bool list_matches)
 {
@@ -80,8 +79,8 @@ static bool watch_matches(const struct td_prechecks *prechecks)
 	return check->result.kind == TD_RESULT_ANSWERED && versions == check->answer.versions;
 }
 
-/* True if the API server has rejected the dry run of a new pod, and a second dry run must confirm
- * that. The second is sent without backoff, so that the rejection is reported soon. */
+/* True if the dry run of a new pod has failed, and must be repeated before the failure is
+ * reported. */
 static bool awaits_confirmation(const struct check *check)
 {
 	return check->id == TD_CHECK_ADMISSION && check->prechecks->admission_is_unconfirmed &&
@@ -223,9 +222,8 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 			 int64_t now_ms, struct td_check_snapshot *ret)
 {
 	set_subject(prechecks, subject);
-	/* Recompute the conditions after a new response. Do so also when the checks' inputs have
-	 * changed: if they have changed back to earlier values, a stored response is valid
-	 * again. */
+	/* Recompute the conditions if a response has arrived, or if the checks' inputs have
+	 * changed. The inputs decide which of the stored responses are valid. */
 	if (!prechecks->is_evaluated ||
 	    prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
 		td_checks_evaluate(prechecks, now_ms);

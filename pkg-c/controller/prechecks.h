@@ -28,9 +28,9 @@ struct td_owners {
 	struct td_workloads summary;
 };
 
-/* Tells the prechecks the current SidecarTemplate, and returns what they know about the workloads
- * that own the pods. pod_set_key is a hash of the current pods. It must change whenever a pod
- * appears, begins to terminate or disappears. */
+/* Gives the current SidecarTemplate to the prechecks. Returns the latest data about the workloads
+ * that own the pods. pod_set_key is a hash that must change whenever a pod appears, begins to
+ * terminate or disappears. */
 struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
 					   uint64_t pod_set_key, int64_t now_ms);
@@ -38,13 +38,13 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 struct td_prechecks_subject {
 	/* The pod to check, which is usually the next to be updated. NULL if there are no pods. */
 	const struct td_pod_snapshot *pod;
-	/* True if there are fewer pods than the owner wants. The owner then creates a new pod
-	 * without an old pod being deleted, so no quota is freed first. */
+	/* True if there are fewer pods than the owner wants. The next new pod then replaces no old
+	 * pod, so it must fit into the ResourceQuotas as they are. */
 	bool pod_is_missing;
 	/* The number of Ready pods. A PodDisruptionBudget's decision depends on it. */
 	size_t ready_pods;
-	/* What the condition PodsFound is computed from. The caller leaves its members `cache`,
-	 * `filter` and `pod` unset, because the prechecks fill them in. */
+	/* The input for the condition PodsFound. Leave its members `cache`, `filter` and `pod`
+	 * unset: td_prechecks_report() fills them in. */
 	struct td_pods_found_input pods_found;
 };
 
@@ -57,9 +57,9 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
  * whose checks are being repeated. */
 const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
 
-/* Sends the requests of the checks that are due. `pace` says how often the checks are repeated. Set
- * needs_pod_list to get a recent LIST of the pods at any pace, which confirms that the pod watch is
- * up to date. */
+/* Sends the requests of the checks that are due. `pace` says how often the checks are repeated. If
+ * needs_pod_list is true, the pods are also listed, unless a recent LIST has confirmed the pod
+ * watch. */
 void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool needs_pod_list,
 		      struct td_clock *clock);
 

@@ -67,18 +67,17 @@ struct td_prechecks {
 	bool pod_is_missing;
 	size_t ready_pods;
 
-	/* The JSON of the pod being checked, from the last LIST that contained it. It is kept when
-	 * all pods are gone, as the model for the dry run of a new pod. */
+	/* The JSON of the pod being checked. The dry run of a new pod is built from it, so it is
+	 * kept even after the pod is gone. */
 	json_t *pod;
-	/* The body of the latest dry run that creates a pod, and the body of the latest such dry
-	 * run that has got a response. They differ while a dry run is in flight. */
+	/* The pods of the admission dry run. sent_pod is the body of the latest request.
+	 * answered_pod is the body of the latest request that has got a response. */
 	json_t *sent_pod;
 	json_t *answered_pod;
 	/* Since when the watched pods have differed from the pods that a LIST returns. */
 	struct td_streak watch_lag;
 
-	/* The members below are computed from the checks' responses. is_evaluated is false if a
-	 * response has arrived since the conditions were last computed. */
+	/* False if a response has arrived since the conditions were last computed. */
 	bool is_evaluated;
 	uint64_t evaluated_key;
 	/* The workloads that were listed. The JSON is borrowed from the checks' stored
@@ -133,9 +132,8 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 
 /* ---- check_findings.c ---- */
 
-/* Recomputes what is known about the workloads that own the pods. Call it after each new response
- * about a workload, because prechecks->cache points into the previous response, which has been
- * freed. */
+/* Rebuilds prechecks->cache and prechecks->workloads from the stored responses. Call it after each
+ * new response about a workload. Otherwise the cache would point into the freed old response. */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
 /* Recomputes the SidecarTemplate's conditions from the checks' responses. A condition keeps its

@@ -16,12 +16,12 @@
 struct td_progress_entry {
 	char *name;
 	int64_t checkpoint_wall_ms;
-	/* The checkpoint is known to have advanced after this time, which is the time of the poll
-	 * before the one that saw it advance. TD_NEVER_MS if it has not been seen to advance. */
+	/* The checkpoint last advanced between two polls. This is the time of the earlier poll, or
+	 * TD_NEVER_MS if the checkpoint has not been seen to advance. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
-	/* The changefeed was created after this time, which is the time of the last poll that did
-	 * not list it. TD_NEVER_MS if the very first poll listed it. */
+	/* The time of the last poll at which the changefeed did not exist yet. TD_NEVER_MS if the
+	 * changefeed already existed at the first poll. */
 	int64_t absent_wall_ms;
 };
 
@@ -74,9 +74,9 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
 }
 
-/* True if the changefeed was replicating at the time wall_ms. That is assumed if its checkpoint was
- * then at most RECENT_MS behind, or had advanced within RECENT_MS. A controller that has restarted
- * since knows only the checkpoint, and not when it advanced. */
+/* True if the changefeed was replicating at the time wall_ms. It counts as replicating if its
+ * checkpoint lagged by at most RECENT_MS, or had recently advanced. A restarted controller can test
+ * only the lag. */
 static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
 {
 	if (entry->absent_wall_ms > wall_ms)

@@ -1,6 +1,6 @@
-/* Decides whether new TiCDC pods are protected, which means that they would get a sidecar (rule 4
- * in docs/ARCHITECTURE.md). Protection is expected if running pods have sidecars, or if the mode is
- * NewPods or AllPods. This module does no I/O. */
+/* Decides whether new TiCDC pods would get a sidecar, which the condition NewPodsProtected reports
+ * (rule 4 in docs/ARCHITECTURE.md). New pods are expected to get one if running pods have sidecars,
+ * or if spec.rollout is NewPods or AllPods. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 
@@ -9,7 +9,7 @@
 struct td_protection_input {
 	/* The current snapshot, or NULL if the release's SidecarTemplate does not exist. */
 	const struct td_snapshot *snapshot;
-	/* How many pods have an injected sidecar that no other SidecarTemplate would add again. */
+	/* The number of pods that would lose their injected sidecar when they are recreated. */
 	size_t exposed_pods;
 };
 

@@ -9,9 +9,9 @@
 
 #define TOKEN_MS INT64_C(500)
 #define BUCKET_TOKENS 60
-/* After the rate limit's token bucket has run empty, reconciles pause until it has this many
- * tokens. An eviction needs recent results of all prechecks at the same time, so the tokens must
- * suffice to send all those checks together. */
+/* When the rate limit's token bucket is empty, reconciles pause until it has this many tokens
+ * again. The number must cover one request for each check, because an eviction needs recent results
+ * of all checks at once. */
 #define RESUME_TOKENS 20
 #define ITEM_MAX (4u << 20)
 

@@ -1,9 +1,9 @@
 /* The controller's work queue. It schedules reconciles, and sends all requests to the API server
  * except the watches.
  *
- * Requests are sent only during a reconcile, and each takes a token from one bucket. When the
- * bucket is empty, reconciles are postponed. So even a bug in the controller cannot send more than
- * two requests a second, after a burst of the bucket's size plus one reconcile. */
+ * A token bucket limits the requests to two a second, after an initial burst. Requests are sent
+ * only during a reconcile, so the queue enforces the limit by postponing reconciles. The limit
+ * therefore holds even if the controller has a bug. */
 #ifndef TD_CONTROLLER_QUEUE_H
 #define TD_CONTROLLER_QUEUE_H
 
@@ -37,8 +37,8 @@ struct td_queue_call {
 	struct td_framer framer;
 };
 
-/* Initializes the queue. The callback `reconcile` runs after td_queue_add(), after each response,
- * and at the time that its last run has stored in clock->wake_ms. */
+/* Initializes the queue. The queue calls `reconcile` after td_queue_add() and after each response.
+ * The callback can also ask for its next call by setting clock->wake_ms. */
 void td_queue_init(struct td_queue *queue, const struct td_context *context,
 		   void (*reconcile)(struct td_clock *clock, void *userdata), void *userdata);
 void td_queue_done(struct td_queue *queue);

@@ -1,6 +1,6 @@
-/* Repeats the API server's quota arithmetic. The error text is that of Kubernetes's
- * plugin/pkg/admission/resourcequota. A pod's usage and scopes follow its
- * pkg/quota/v1/evaluator/core/pods.go. */
+/* Computes a pod's use of a ResourceQuota in the same way as the API server. It follows the
+ * Kubernetes source: plugin/pkg/admission/resourcequota for the error text, and
+ * pkg/quota/v1/evaluator/core/pods.go for usage and scopes. */
 #include "controller/quota.h"
 
 #include "base/error.h"
@@ -131,7 +131,7 @@ static bool next_item(const char **list, char resource[RESOURCE_MAX], double *re
 	return true;
 }
 
-/* The text after the first occurrence of the heading. "": there is none. */
+/* Returns the text after the first occurrence of `heading`, or "" if `heading` does not occur. */
 static const char *after(const char *text, const char *heading)
 {
 	const char *found = strstr(text, heading);
@@ -166,15 +166,16 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 		double limit = find_amount(after(text, ", limited: "), resource);
 		double freed = pod_usage(old_pod, resource);
 
-		/* If the quota's usage is less than the old pod's, the quota does not count that
-		 * pod, and deleting it frees nothing. */
+		/* The new pod must fit after the old pod's usage (`freed`) is subtracted. If
+		 * `freed` exceeds the quota's total usage, the quota does not count the old pod,
+		 * and deleting the pod frees nothing. */
 		if (!is_within(freed, used) || !is_within(used - freed + requested, limit))
 			return false;
 	}
 	return has_prefix(list, " used: ");
 }
 
-/* ---- scopes ---- */
+/* ---- the scopes of a ResourceQuota ---- */
 
 static bool is_best_effort(const json_t *pod)
 {

@@ -1,19 +1,19 @@
-/* Whether ResourceQuotas have room for a replacement pod. A quota still counts the old pod during
- * the dry run, so the API server may reject a pod that it will accept after the eviction. This
- * module does no I/O. In both functions, old_pod is NULL if no pod is deleted first. */
+/* Decides whether the ResourceQuotas have room for a pod's replacement. A dry run cannot answer
+ * that, because the quotas still count the old pod. This module does no I/O. In both functions,
+ * old_pod is NULL if no pod is deleted first. */
 #ifndef TD_CONTROLLER_QUOTA_H
 #define TD_CONTROLLER_QUOTA_H
 
 #include <jansson.h>
 #include <stdbool.h>
 
-/* True if the error is an "exceeded quota", and every resource that it names has room once the old
- * pod is gone. False if the text is malformed or truncated. */
+/* True if error_text is the API server's "exceeded quota" error, and deleting old_pod would free
+ * enough of that quota for the new pod. False if the text is malformed or truncated. */
 bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod);
 
-/* Returns the first resource of the quota that has no room for the new pod once the old pod is
- * gone, or NULL if all have room. The API server's error names only one exceeded quota, so the
- * controller checks the other quotas with this function. */
+/* Returns the name of a resource whose quota the new pod would exceed even after the old pod is
+ * deleted, or NULL if the pod fits. This function is needed because the API server's error names
+ * only one of the exceeded quotas. */
 const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_pod,
 				       const json_t *new_pod);
 

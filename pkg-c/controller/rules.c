@@ -17,9 +17,9 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 		return TD_NEED_NEW_POD;
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
 		return TD_NEED_IMAGE;
-	/* The image cannot be updated in place, which leaves replacing the pod. That is pointless
-	 * if another client has overwritten the sidecar's image, because that client would
-	 * overwrite it in the new pod, too. */
+	/* The sidecar's image cannot be updated in place, so only a new pod would help. But if
+	 * another client has overwritten the image, leave the pod alone. That client would
+	 * overwrite the image in the new pod, too. */
 	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
 }
 
@@ -28,13 +28,13 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 	return !pod->ready && pod->stable && !pod->node_lost;
 }
 
-/* ---- rule 1: only a pod that is empty now is evicted ---- */
+/* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
 
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
-	/* A user may delete their DrainRequest at any time, even during the eviction, and the pod
-	 * may then get work again. A running sidecar would drain that work in its preStop hook.
-	 * Without one, a user's request does not make an eviction safe. */
+	/* A user can delete their own DrainRequest at any moment, and the pod may then get work
+	 * again. So the controller relies on a user's request only if the pod has a running
+	 * sidecar, whose preStop hook would drain that new work. */
 	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
@@ -57,10 +57,9 @@ static bool has_valid_proof(const struct td_pod_snapshot *pod)
 	return pod->drain.phase == TD_DRAIN_DONE && !td_proof_has_expired(pod);
 }
 
-/* True if the controller can rely on the pod's own sidecar, which reports the pod as drained. This
- * applies only if the controller cannot reach TiCDC itself, for example because of a NetworkPolicy.
- * It is safe because the preStop hook checks again that the pod is empty before TiCDC is
- * stopped. */
+/* True if the pod's sidecar reports the pod as drained, and the controller cannot reach TiCDC to
+ * verify that, as with a NetworkPolicy. An eviction is still safe, because the preStop hook checks
+ * again for work before TiCDC stops. */
 static bool sidecar_vouches(const struct td_pod_snapshot *pod)
 {
 	bool is_unreachable =
@@ -89,9 +88,9 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
-	/* TiCDC's metrics are not available. The pod looks empty only because its status says that
-	 * TiCDC is down, or that its sidecar is working. That status comes from the pod watch, so a
-	 * LIST must confirm that the watch is up to date. */
+	/* Without TiCDC's metrics, the decision depends on the pod's status, such as "TiCDC's
+	 * container is down". The status comes from the watch, so a LIST must confirm that the
+	 * watch is up to date. */
 	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
 }
 
@@ -113,16 +112,17 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 {
 	bool only_lacks_sidecar =
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
-	/* If TiCDC has no coordinator until this pod restarts, all replication has stopped.
-	 * Replacing the pod is then right even if the new pod gets no working sidecar. */
+	/* If TiCDC can get a coordinator only by restarting this pod, all replication has stopped.
+	 * In that emergency the pod is replaced even if the new pod will have no working
+	 * sidecar. */
 	bool is_emergency = td_only_restart_helps(snapshot, pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
 		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
-	/* The condition PodsFound says whether a drain can begin. It is irrelevant if the pod needs
-	 * no drain because its TiCDC is down, or if the drain has already begun. */
+	/* The condition PodsFound says whether a drain can begin. Ignore it if this pod's drain has
+	 * already begun, or if TiCDC is down and needs no drain. */
 	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	return true;
@@ -131,9 +131,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 					     const struct td_pod_snapshot *pod)
 {
-	/* The first failed condition in this list is reported to the user. EvictionAllowed comes
-	 * last, because the message for it suggests `kubectl delete pod`. That advice is safe only
-	 * if all other conditions hold. */
+	/* The user is told about the first False condition in this list. Keep EvictionAllowed last:
+	 * its message suggests `kubectl delete pod`, which is safe only if no other condition is
+	 * False. */
 	static const enum td_condition_type required[] = {
 		TD_CONDITION_POD_RECREATED,	  TD_CONDITION_POD_ADMITTED,
 		TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_PODS_FOUND,
@@ -158,9 +158,9 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* The controller's DrainRequest may have failed or been deleted. TiCDC does not undo a
-	 * drain in that case. If the capture is still marked as drained, the pod gets no work, and
-	 * its replacement must be finished. */
+	/* TiCDC does not undo a drain when the DrainRequest fails or is deleted. So the replacement
+	 * also counts as started if the controller once asked for a drain, and TiCDC still reports
+	 * the capture as draining or drained. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }
 

@@ -16,18 +16,18 @@ enum td_need { TD_NEED_NOTHING, TD_NEED_IMAGE, TD_NEED_NEW_POD };
  * would do. */
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod);
 
-/* True if the pod has not been Ready for 10 s or is flapping, although its node works. */
+/* True if the pod stays not Ready (for 10 s or more), or its readiness keeps flapping. False if the
+ * pod's node is lost. */
 bool td_pod_is_broken(const struct td_pod_snapshot *pod);
 
-/* ---- rule 1: only a pod that is empty now is evicted ---- */
+/* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
 
-/* True if the pod's DrainRequest says Drained, but the pod must be drained again before an
- * eviction. That is so if TiCDC has restarted or has work again. It is also so if a user has
- * created the request and the pod has no running sidecar. */
+/* True if the pod's DrainRequest says Drained, but an eviction cannot rely on that. For example,
+ * TiCDC has restarted since, or has work again. The pod must then be drained again. */
 bool td_proof_has_expired(const struct td_pod_snapshot *pod);
 
-/* True if the latest results show that the pod holds no TiCDC work, however old those results
- * are. */
+/* True if the pod had no TiCDC work when the controller last looked. That data may be too old for
+ * an eviction. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
 /* True if the pod holds no TiCDC work, according to results that are fresh enough for an
@@ -37,8 +37,8 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 /* True if the results of all prechecks are recent enough to update, drain or evict a pod. */
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
-/* True if the failed check means only that a new pod would lack the right sidecar. False if it
- * means that no new pod would be created at all. */
+/* True if, according to this failed check, a new pod would still be created but would lack the
+ * right sidecar. False for any other failure. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
 /* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
@@ -52,9 +52,9 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
  * is replaced. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if TiCDC has no coordinator, and can get one only if this drained or draining pod restarts.
- * A drained capture cannot be elected, and no other capture is left. This is the only case in which
- * a pod is evicted before it is empty. */
+/* True if TiCDC has no coordinator, and the only capture left is this pod's draining or drained
+ * one. Such a capture cannot be elected until it restarts. Only in this case is a pod evicted while
+ * it may still have work. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
@@ -68,9 +68,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
  * yet. */
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
-/* True if the pod stays not Ready, and can be updated without stopping a running TiCDC. Either its
- * TiCDC is down already, or only the sidecar's image changes. The rollout may update such a pod
- * even while another pod is missing. */
+/* True if the pod stays not Ready, and updating it stops no running TiCDC process. That is the case
+ * if TiCDC is already down, or if only the sidecar's image changes. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a recent LIST has confirmed that the pod watch is up to date. */

@@ -47,9 +47,9 @@ const char *td_rollout_mode_name(enum td_rollout_mode mode)
 	return mode_names[mode];
 }
 
-/* ---- reading ---- */
+/* ---- parsing a SidecarTemplate ---- */
 
-/* The enum value that has this name. A missing or unknown name gives the enum's first value. */
+/* Returns the index of `name` in `names`, or 0 if the name is NULL or unknown. */
 static size_t parse_enum(const char *const *names, size_t count, const char *name)
 {
 	for (size_t i = 0; name && i < count; i++)
@@ -145,8 +145,8 @@ bool td_sidecartemplate_selects(const struct td_sidecartemplate *template,
 	return template->labels[0] != 0 && td_pod_info_has_labels(pod, template->labels);
 }
 
-/* The template's labels are stored only as hashes. So the sum of those hashes is compared with the
- * sum for the selector's terms, which works in any order. */
+/* The template's labels are stored only as hashes. This function compares their sum with the sum of
+ * the hashes of the selector's terms, so the order of the terms does not matter. */
 bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 				     const char *selector)
 {
@@ -183,12 +183,10 @@ static bool has_other_spec(const struct td_sidecartemplate *template, const stru
 	return len != pod_len || memcmp(template->made_with, pod->made_with, len) != 0;
 }
 
-/* True if the pod's sidecar has a different image than the template.
+/* True if the pod's sidecar has a different image than the SidecarTemplate.
  *
- * Image names are not compared, because an admission webhook may rewrite them to a mirror or a
- * digest. The hashes of the original names in madeWith are compared instead. The exception is an
- * image that a client has set later, as with `kubectl set image`. That leaves the hash unchanged,
- * so then the name is compared, too. */
+ * Admission webhooks may rewrite image names, for example to a mirror. So the comparison uses the
+ * hash of the original name, which is stored in the pod's made-with annotation. */
 static bool has_other_image(const struct td_sidecartemplate *template,
 			    const struct td_pod_info *pod)
 {
@@ -196,6 +194,8 @@ static bool has_other_image(const struct td_sidecartemplate *template,
 
 	if (!image_hash[0])
 		return false;
+	/* A command such as `kubectl set image` changes the image but not the made-with annotation.
+	 * In that case, compare the image's name. */
 	if (pod->foreign_image && pod->foreign_image != td_hash_string(template->image))
 		return true;
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;
@@ -216,9 +216,9 @@ unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 		return has_sidecar ? TD_DRIFT_NONE : TD_DRIFT_SPEC;
 	if (has_other_spec(template, pod))
 		drift |= TD_DRIFT_SPEC;
-	/* The image is changed in place only if the pod already has the template's pull Secrets,
-	 * because a running pod cannot get more. The kubelet stops the old container before it
-	 * pulls the new image, so a failed pull would leave the pod with no sidecar. */
+	/* A running pod cannot get more image pull Secrets. So if the pod lacks one of the
+	 * template's, the new image needs a new pod. An update in place could fail to pull the
+	 * image, and leave the pod without a running sidecar. */
 	if (has_other_image(template, pod))
 		drift |= td_pod_info_has_pull_secrets(pod, template->pull_secrets) ? TD_DRIFT_IMAGE
 										   : TD_DRIFT_SPEC;

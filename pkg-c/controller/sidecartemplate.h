@@ -38,11 +38,11 @@ enum td_condition_type {
 /* A condition that is UNSET is left out of the status. */
 enum td_condition_status { TD_STATUS_UNSET, TD_STATUS_TRUE, TD_STATUS_FALSE, TD_STATUS_UNKNOWN };
 
-/* The causes of a condition's status that the controller's code needs to tell apart. All other
- * causes are TD_CAUSE_OTHER.
+/* Why a condition has its status. Only the causes that the code must tell apart are listed, and all
+ * others are TD_CAUSE_OTHER.
  *
- * Each reason for NewPodsProtected=False needs a cause of its own, because the Event
- * ProtectionLost is recorded again only when the cause changes. */
+ * Give each reason for NewPodsProtected=False a cause of its own. The Event ProtectionLost is
+ * recorded again only when the cause changes. */
 enum td_cause {
 	TD_CAUSE_OTHER,
 	/* TiDB Operator creates no pods, because the Cluster resource is paused or suspended. */
@@ -102,7 +102,7 @@ struct td_sidecartemplate {
 	char image[512];
 	/* The name of TiCDC's container. */
 	char container[64];
-	/* The Secret with the sidecars' token. "": none is mounted. */
+	/* The name of the Secret with the sidecars' token, or "" if no token is mounted. */
 	char token[TD_NAME_MAX];
 	uint64_t labels[TD_LABELS_MAX];
 	uint64_t pull_secrets[TD_PULL_SECRETS_MAX];
@@ -118,8 +118,8 @@ struct td_sidecartemplate {
 	char reason[24];
 	char pod[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
-	/* True if status.sidecarRefusedGeneration names this generation: the API server rejects the
-	 * sidecar, so new pods are created without it. */
+	/* True if the status says that the API server rejects the current generation's sidecar
+	 * (status.sidecarRefusedGeneration). New pods are then created without a sidecar. */
 	bool sidecar_refused;
 
 	/* The status and lastTransitionTime of each condition in the object's status. They are read
@@ -153,9 +153,9 @@ enum td_drift {
 	TD_DRIFT_SPEC = 2,
 };
 
-/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. A pod that opts
- * out needs no sidecar. A sidecar that is written into the owner's pod template is never a
- * difference, because a new pod would get that same sidecar again. */
+/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. Two kinds of
+ * pods need no injected sidecar: a pod that opts out, and a pod whose owner has the sidecar in its
+ * own pod template. */
 unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 				  const struct td_pod_info *pod);
 
@@ -179,7 +179,8 @@ struct td_sidecartemplate_status {
 	struct td_condition conditions[TD_CONDITION_COUNT];
 };
 
-/* A new merge patch for the status. Updates last_transition for each condition that changes. */
+/* Builds a merge patch that writes the status. For each condition whose status changes, also
+ * updates the entry in last_transition. */
 json_t *
 td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
 				struct td_last_transition last_transition[TD_CONDITION_COUNT],

@@ -14,7 +14,7 @@ enum td_drain_phase {
 	TD_DRAIN_FAILED,
 };
 
-/* What TiCDC's process in a pod said when the controller last asked it. */
+/* The state of a pod's TiCDC process, from the controller's last request to that process. */
 enum td_process_state {
 	TD_PROCESS_NOT_ASKED,
 	/* TiCDC's port refuses connections, or the pod has no address. */
@@ -54,11 +54,11 @@ struct td_drain_snapshot {
 	const char *capture;
 	/* True if a user has created the request, and not the controller. */
 	bool is_external;
-	/* True if the DrainRequest has not finished. A request that says Drained stays open while a
-	 * sidecar keeps the pod empty. */
+	/* True if the DrainRequest has not finished. It can be open even after the drain has
+	 * succeeded, because a sidecar then keeps new work off the pod. */
 	bool is_open;
-	/* True if the pod's own sidecar serves the DrainRequest. False if the pod is drained on its
-	 * behalf from another pod. */
+	/* True if the pod's own sidecar carries out the DrainRequest. False if the drain is run
+	 * from another pod. */
 	bool is_served_locally;
 	/* True if TiCDC has restarted in the pod since the drain succeeded. The new process may
 	 * have work. */
@@ -89,8 +89,8 @@ struct td_pod_snapshot {
 
 	bool terminating;
 	bool ready;
-	/* True if the pod's readiness has not changed for 10 s. It is also true for a pod whose
-	 * readiness keeps flapping: such a pod is treated as steadily not Ready. */
+	/* True if the pod's readiness has not changed for 10 s. A pod whose readiness keeps
+	 * flapping is recorded as stable and not Ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
 	bool min_ready;
@@ -106,8 +106,8 @@ struct td_pod_snapshot {
 	/* Why the sidecar's image cannot be changed in the running pod, or "" if no obstacle is
 	 * known. */
 	const char *image_refusal;
-	/* True if the pod got the template's sidecar, and another client has since changed that
-	 * sidecar's image. */
+	/* True if the pod got its sidecar from the current SidecarTemplate, but the sidecar's image
+	 * was then changed from outside, as by `kubectl set image`. */
 	bool image_was_changed;
 
 	struct td_drain_snapshot drain;
@@ -115,24 +115,24 @@ struct td_pod_snapshot {
 	/* True if the controller is replacing this pod. Also true for a new pod that still does not
 	 * match the SidecarTemplate, and so must be replaced again. */
 	bool is_target;
-	/* True if the controller has asked to drain the TiCDC process that runs in the pod now. */
+	/* True if the controller has requested this pod's drain. It is reset if the drain ends and
+	 * the capture accepts work again. */
 	bool drain_asked;
 	/* The error of the controller's last request to update, drain or evict this pod. It is ""
 	 * until several attempts in a row have failed. */
 	const char *action_error;
 };
 
-/* The results of the checks that run before a pod is changed (prechecks.h). A result is left out if
- * the SidecarTemplate's spec or the pods that it depends on have changed since. */
+/* The results of the checks that run before a pod is changed (prechecks.h). Results that are
+ * outdated by a change of the SidecarTemplate or of the pods are left out. */
 struct td_check_snapshot {
 	/* The conditions that the checks have computed, by type. An entry is NULL while its checks
 	 * have no valid result. */
 	const struct td_condition *conditions[TD_CONDITION_COUNT];
 	/* True if every check has a valid result. */
 	bool complete;
-	/* The age of the oldest result among the checks that must be recent before a pod is
-	 * changed. It is huge if such a check has not run since the controller last changed a
-	 * pod. */
+	/* The age of the oldest check result that an update, drain or eviction depends on. A result
+	 * from before the controller's last change to a pod counts as infinitely old. */
 	int64_t age_ms;
 	/* True if the last LIST of the pods has returned the same pods as the watch has. */
 	bool watch_matches;
@@ -140,26 +140,27 @@ struct td_check_snapshot {
 	bool watch_lags;
 	/* The age of the last LIST of the pods. */
 	int64_t watch_age_ms;
-	/* The number of pods that have this Helm release's sidecar but do not match its pod
-	 * selector. If the selector matches no pod at all, every pod with TiCDC's container is
-	 * counted, too, because the selector is then probably wrong. */
+	/* The number of pods that have this Helm release's sidecar, but do not match the release's
+	 * pod selector. If the selector matches no pod, it is probably wrong, and all TiCDC pods of
+	 * the namespace are counted. */
 	int64_t stray_pods;
 	bool strays_are_known;
-	/* The error of a check whose request is failing and being retried, or "". error_lasts is
-	 * true once the error has persisted for long enough to stall the rollout. */
+	/* The error of a check that is being retried, or "". */
 	const char *error;
+	/* True once a check has been failing for so long that the rollout is reported as
+	 * stalled. */
 	bool error_lasts;
 };
 
 /* What TiCDC has reported about its cluster in response to the controller's own requests
  * (ticdc_probe.h). */
 struct td_ticdc_snapshot {
-	/* True if the controller has queried TiCDC since the pods last changed. age_ms is the age
-	 * of TiCDC's last responses. */
+	/* True if the controller has queried TiCDC since the pods last changed. */
 	bool surveyed;
+	/* The age of TiCDC's last responses. */
 	int64_t age_ms;
-	/* For how long TiCDC has had no coordinator and no capture that could be elected. -1 if it
-	 * has either. */
+	/* How long TiCDC has been without a coordinator and without any capture that could become
+	 * one. -1 if there is a coordinator or a candidate. */
 	int64_t leaderless_ms;
 	/* The names of the changefeeds that were replicating before the last pod was replaced, and
 	 * whose checkpoints have not advanced since. "" if there are none. */
@@ -175,8 +176,8 @@ struct td_snapshot {
 	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	const char *only;
 	const char *selector;
-	/* True if the SidecarTemplate describes the version of the sidecar that this controller was
-	 * installed with. During an upgrade, one of the two can be newer. */
+	/* True if the SidecarTemplate and this controller were installed with the same version of
+	 * the sidecar. They can differ during an upgrade. */
 	bool is_current;
 	bool is_from_release;
 	/* The name of a second SidecarTemplate that injects a sidecar into some of the same pods,
@@ -222,18 +223,18 @@ enum td_pace {
 	/* The rollout has nothing to do. */
 	TD_PACE_IDLE,
 	TD_PACE_WAITING,
-	/* The controller is draining a pod. It polls often to finish soon, because TiCDC drains
-	 * only one capture at a time, and other drains have to wait. */
+	/* The controller is draining a pod. It polls often, because other drains are blocked until
+	 * this pod is replaced. */
 	TD_PACE_DRAINING,
 	/* The controller is about to update, drain or evict a pod, and waits only for recent
 	 * results of the prechecks. */
 	TD_PACE_ACTING,
 };
 
-/* The controller changes a pod only on the basis of recent data. A precheck's result may be at most
- * TD_FRESH_CHECK_MS old. For an eviction, the metrics that show the pod to be empty may be at most
- * TD_FRESH_LOAD_MS old. */
+/* The maximum age of a check's result when the controller updates, drains or evicts a pod. */
 #define TD_FRESH_CHECK_MS 5000
+/* The maximum age of the TiCDC metrics that show a pod to be empty, when the controller evicts the
+ * pod. */
 #define TD_FRESH_LOAD_MS 2000
 
 #endif

@@ -24,14 +24,15 @@
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 15000
 
-/* The reasons of the condition ReplacementMatches, indexed by how many new pods in a row did not
- * match the SidecarTemplate. A restarted controller reads the count back from the reason. The count
- * has no status field of its own, because the API server would prune that field if an older CRD is
- * installed. */
+/* The reasons of the condition ReplacementMatches. The index is the number of new pods in a row
+ * that did not match the SidecarTemplate.
+ *
+ * A restarted controller recovers that number from the reason. A separate status field would not
+ * work with an older CRD, because the API server prunes unknown fields. */
 static const char *const futile_reasons[TD_REPLACEMENTS_MAX + 1] = {"", "FailedOnce", "FailedTwice",
 								    "GaveUp"};
 
-/* ---- reading ---- */
+/* ---- reading the stored status ---- */
 
 static bool has_reason(const struct td_stored_status *stored, enum td_situation situation)
 {
@@ -100,7 +101,7 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 	return response_is_newer(writer, template) ? &writer->response : template->value;
 }
 
-/* ---- composing ---- */
+/* ---- building the new status ---- */
 
 /* True if the API server rejects new pods because of their sidecar. While the dry run of a new pod
  * has no result, returns what the stored status says. */
@@ -182,7 +183,7 @@ static struct td_status_summary summarize(const struct td_sidecartemplate_status
 	return summary;
 }
 
-/* ---- writing ---- */
+/* ---- writing the status ---- */
 
 static void announce(struct td_status_writer *writer)
 {
@@ -252,16 +253,16 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);
 }
 
-/* True if this controller must wait before it overwrites a status that another controller has
- * written, as happens during an upgrade. In that case, also schedules a reconcile for the end of
- * the wait. */
+/* True if the controller must wait before it overwrites the status, because a second controller
+ * wrote that status. Two controllers can run during an upgrade. Schedules a reconcile for the end
+ * of the wait. */
 static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
 			   const struct td_snapshot *snapshot, bool has_changed,
 			   struct td_clock *clock)
 {
 	bool is_foreign = stored->template.reason[0] && stored->key != writer->response.key;
-	/* During an upgrade, this controller may be of another version than the SidecarTemplate. It
-	 * then leaves the status to the controller of the matching version. */
+	/* True if Helm has installed a SidecarTemplate of another version than this controller. The
+	 * controller of that version should then write the status. */
 	bool is_superseded = !snapshot->is_current && snapshot->is_from_release;
 
 	if (is_foreign && stored->key != writer->foreign_key)
@@ -279,17 +280,17 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 		td_backoff_ms(writer->foreign_writes + 1, FOREIGN_FIRST_MS, FOREIGN_MAX_MS), clock);
 }
 
-/* True if a LIST must confirm that the pod watch is up to date before this status is written. After
- * an outage the watch can be stale, and the status would then describe pods as they no longer are.
- * A status about a failed check or a running drain needs no LIST, because it is based on recent
- * direct requests. */
+/* True if the pods must be listed before this status is written. The LIST confirms that the pod
+ * watch is up to date. With a stale watch, the status could wrongly say Ready or Stalled. */
 static bool needs_pod_list(const struct td_status_writer *writer, const struct td_plan *plan,
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
+	/* A failed check or a running drain is known from recent requests, and not only from the
+	 * watch. */
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* If another controller has overwritten the status, treat this write as a change, too. The
-	 * other controller may have seen newer pods than this one. */
+	/* The status also counts as new if a second controller has overwritten it, because that
+	 * controller may have seen newer pods. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

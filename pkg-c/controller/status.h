@@ -10,7 +10,7 @@
 #include "controller/events.h"
 #include "controller/plan.h"
 
-/* What the informer keeps of a SidecarTemplate. */
+/* The informer's cache entry for a SidecarTemplate: its spec and its stored status. */
 struct td_stored_status {
 	/* This must stay the first member, because td_sidecartemplate_of() casts this struct to a
 	 * struct td_sidecartemplate. */
@@ -22,8 +22,8 @@ struct td_stored_status {
 	bool is_ready;
 	bool is_complete;
 	bool is_draining;
-	/* True if status.pod names a pod that is being replaced. status.pod can also name a pod
-	 * that the rollout only waits for, and status.reason tells which it is. */
+	/* True if status.pod names a pod that is being replaced. False if it names no pod, or a pod
+	 * that the rollout only waits for. */
 	bool names_target;
 	unsigned futile_replacements;
 };
@@ -76,11 +76,13 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* During an upgrade, another controller may write the status, too. These members say since
-	 * when its status has been stored, that status's hash, and how often in a row this
-	 * controller has overwritten it. */
+	/* During an upgrade, a second controller may overwrite the status. This records when that
+	 * was noticed. */
 	struct td_streak foreign;
+	/* The hash of the stored status when it was last seen. */
 	uint64_t foreign_key;
+	/* How often in a row this controller has written its unchanged status again, because a
+	 * second controller had overwritten it. */
 	unsigned foreign_writes;
 
 	/* True if a write has got no definite response, and so may have been stored. */
@@ -99,8 +101,7 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 						const struct td_kube_object *template);
 
 enum td_status_sync {
-	/* The reported status has been stored, so the controller may now carry out the plan's
-	 * action. */
+	/* The status is up to date. The controller may now update, drain or evict a pod. */
 	TD_STATUS_WRITTEN,
 	TD_STATUS_PENDING,
 	/* The status cannot be written yet. First a LIST of the pods must confirm that the pod

@@ -4,8 +4,8 @@
 
 #include "controller/sidecartemplate.h"
 
-/* True if the value of a pod's made-with annotation (NAME/SPEC.IMAGE) has template_name as its
- * NAME. */
+/* True if a pod's made-with annotation says that its sidecar came from the SidecarTemplate named
+ * template_name. */
 bool td_made_with_names(const char *made_with, const char *template_name);
 
 /* Returns the SidecarTemplate from which the pod got its sidecar. Returns NULL if the pod has no

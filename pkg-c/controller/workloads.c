@@ -1,6 +1,7 @@
-/* Finds the workloads whose pods would match the selector. The labels that TiDB Operator v2 gives
- * its pods are those of PodLabels in its pkg/apiutil/core/v1alpha1/instance.go, and of newPod in
- * pkg/controllers/ticdc/tasks/pod.go. */
+/* Finds the workloads whose pods would match the selector.
+ *
+ * For TiDB Operator v2, the pods' labels follow the operator's source: PodLabels in
+ * pkg/apiutil/core/v1alpha1/instance.go, and newPod in pkg/controllers/ticdc/tasks/pod.go. */
 #include "controller/workloads.h"
 
 #include "base/json.h"
@@ -19,9 +20,10 @@ const struct td_kube_resource td_workload_resources[TD_WORKLOAD_KIND_COUNT] = {
 
 const struct td_kube_resource td_operator_clusters = {"core.pingcap.com", "v1alpha1", "clusters"};
 
-/* ---- whether a workload is TiCDC's ---- */
+/* ---- deciding whether a workload runs TiCDC ---- */
 
-/* Whether a workload's pods match the selector, in ascending order of certainty. */
+/* Whether a workload's pods match the selector. The values are compared with <, so their order
+ * matters. */
 enum match {
 	MATCH_NO,
 	/* The selector needs a label that the controller cannot predict, but that TiDB Operator may
@@ -30,9 +32,9 @@ enum match {
 	MATCH_YES,
 };
 
-/* Returns the labels that TiDB Operator is known to give the pods of a TiCDCGroup. The operator
- * does not copy the labels of the group's template to the pods. The labels of the group's pod
- * overlay override all others. */
+/* Returns the labels that TiDB Operator gives the pods of a TiCDCGroup, as far as they can be
+ * predicted. They are the operator's fixed labels, overridden by the labels in the group's
+ * overlay.pod. The operator does not copy the labels of spec.template to the pods. */
 static json_t *group_pod_labels_new(const json_t *group)
 {
 	const char *cluster = td_json_get_string(group, "spec.cluster.name");
@@ -57,8 +59,8 @@ static json_t *group_pod_labels_new(const json_t *group)
 	return labels;
 }
 
-/* Matches the labels against the first "key=value" of the selector text `term`. Returns if_absent
- * if the labels lack that key. */
+/* Tests the labels against one "key=value" term of a selector. `term` points to the start of that
+ * term. Returns if_absent if the labels lack the key. */
 static enum match match_term(const json_t *labels, const char *term, enum match if_absent)
 {
 	char key[318];
@@ -118,7 +120,7 @@ static enum match match(const json_t *workload, enum td_workload_kind kind,
 			      filter->selector, MATCH_NO);
 }
 
-/* ---- the cache ---- */
+/* ---- caching the listed workloads ---- */
 
 /* Returns spec.replicas, which defaults to 1, or -1 if it is invalid. */
 static int64_t read_replicas(const json_t *workload)
@@ -180,7 +182,7 @@ json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const
 	return td_json_get_path(workload, "spec.selector.matchLabels");
 }
 
-/* ---- the summary ---- */
+/* ---- summing up the workloads' replica counts and settings ---- */
 
 static void add_workload(struct td_workloads *summary, const json_t *workload,
 			 enum td_workload_kind kind)
@@ -205,8 +207,8 @@ static void add_workload(struct td_workloads *summary, const json_t *workload,
 	}
 }
 
-/* Adds to the summary each workload that matches the filter with exactly this certainty (`degree`).
- * Returns false if there is no such workload. */
+/* Adds to the summary each workload for which match() returns `degree`. Returns false if there is
+ * no such workload. */
 static bool add_matching(struct td_workloads *summary, const struct td_workload_cache *cache,
 			 const struct td_workload_filter *filter, enum match degree)
 {
@@ -248,8 +250,8 @@ const char *td_workloads_cluster_name(const struct td_workload_cache *cache,
 
 /* ---- the pods of a TiCDCGroup ---- */
 
-/* Builds the TiCDC container of a TiCDCGroup's pod. It sets only limits, because the operator uses
- * the group's resources as both requests and limits. */
+/* Builds the TiCDC container of a TiCDCGroup's pod. The operator uses the group's resources as both
+ * requests and limits. Setting the limits is enough here, because requests default to limits. */
 static json_t *group_container_new(const json_t *group)
 {
 	const char *image =

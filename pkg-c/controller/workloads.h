@@ -20,9 +20,10 @@ extern const struct td_kube_resource td_workload_resources[TD_WORKLOAD_KIND_COUN
  * list. */
 extern const struct td_kube_resource td_operator_clusters;
 
-/* A workload is TiCDC's if its pods match the selector and have the container. */
+/* Identifies TiCDC's workloads: their pods match `selector` and have a container named
+ * `container`. */
 struct td_workload_filter {
-	/* A label selector, "key=value,key=value". Terms of other forms match every pod. */
+	/* A label selector such as "a=b,c=d". Terms of any other form are ignored. */
 	const char *selector;
 	const char *container;
 };
@@ -30,8 +31,8 @@ struct td_workload_filter {
 /* The workloads that were read from the API server. The struct starts zeroed, and
  * td_workload_cache_done() releases its members. */
 struct td_workload_cache {
-	/* For each kind of workload, the array that td_workloads_keep() has filled, or NULL if the
-	 * kind could not be listed. */
+	/* The listed workloads, as one JSON array for each kind. An entry is NULL if that kind
+	 * could not be listed. */
 	json_t *lists[TD_WORKLOAD_KIND_COUNT];
 	/* The Cluster (TiDB Operator v2) that the TiCDC pods belong to, or NULL if none was
 	 * read. */
@@ -39,14 +40,14 @@ struct td_workload_cache {
 };
 void td_workload_cache_done(struct td_workload_cache *cache);
 
-/* Appends the workloads that match the filter, from one page of a LIST response, to the array
- * `kept`. It also keeps the first workload that has TiCDC's container, whatever its labels are. If
- * the user's selector matches nothing, the status can then suggest that workload's labels. */
+/* Appends to the array `kept` the workloads in one page of a LIST response that match the filter.
+ * The first workload with TiCDC's container is kept even if its labels do not match. The status
+ * suggests those labels to a user whose selector matches nothing. */
 void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page,
 		       const struct td_workload_filter *filter);
 
-/* Returns the name of the Cluster (TiDB Operator v2) that the pod belongs to. If pod is NULL,
- * returns the name of the TiCDCGroup's Cluster. Returns NULL if there is no Cluster. */
+/* Returns the name of the pod's Cluster resource (TiDB Operator v2), or NULL if it has none. If
+ * `pod` is NULL, the name is read from the TiCDCGroup. */
 const char *td_workloads_cluster_name(const struct td_workload_cache *cache,
 				      const struct td_workload_filter *filter, const json_t *pod);
 
@@ -70,15 +71,15 @@ void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_c
  * that runs TiCDC's container. Returns NULL if there is no such workload. */
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container);
 
-/* Builds an approximate pod template for a TiCDCGroup, from TiCDC's container and the group's pod
- * overlay. Returns NULL if the template's labels do not match the selector. That includes a
- * selector that needs a label whose value only TiDB Operator knows. */
+/* Builds an approximation of the pod template that TiDB Operator uses for a TiCDCGroup. Returns
+ * NULL unless the pods' labels are certain to match the selector. */
 json_t *td_workloads_group_template_new(const json_t *group, const char *selector);
 
-/* Returns the workload that owns the pod, borrowed from the cache, if the pod's replacement would
- * be created from that workload's current pod template. Returns NULL if the owner is unknown, is a
- * paused Deployment, or is a StatefulSet whose partition keeps the pod at the old revision. The
- * caller then predicts the replacement from the pod itself. */
+/* Returns the workload whose current pod template would be used to recreate the pod. The result is
+ * borrowed from the cache.
+ *
+ * Returns NULL if the owner is unknown, or might use an older template. A paused Deployment does
+ * that, and so does a StatefulSet for the pods below its partition. */
 const json_t *td_workloads_owner(const struct td_workload_cache *cache, const json_t *pod);
 
 #endif

@@ -29,8 +29,9 @@
 #define DEFAULT_GRACE_S 30
 /* The API server refuses a probe with a grace period of 0. */
 #define PROBE_GRACE_MIN_S 1
-/* Injection saves the pod's original grace period in an annotation. A value with more digits than
- * this is ignored, because it may not fit an int64. The admission policies have the same limit. */
+/* Injection saves the pod's original grace period in an annotation. This is the most digits that
+ * the saved value may have, so that it fits an int64. The admission policies have the same
+ * limit. */
 #define GRACE_DIGITS_MAX 18
 
 /* The non-root user that the sidecar's image declares. */
@@ -245,8 +246,8 @@ static void merge_list(json_t *pod, const json_t *template, const char *list)
 static void inject(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
 	annotate(pod, ANNOTATION_MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
-	/* Older webhooks ignore spec.rollout. The controller looks for this annotation in the
-	 * response to its dry run, to see that this webhook is new enough. */
+	/* This annotation tells the controller that the webhook knows spec.rollout, which older
+	 * webhooks ignore. The controller reads it from the response to its dry run. */
 	if (request->is_dry_run)
 		annotate(pod, ANNOTATION_ROLLOUT, rollout_mode(template));
 	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), ANNOTATION_LEFT_OUT);
@@ -257,9 +258,7 @@ static void inject(json_t *pod, const json_t *template, const struct td_mutate_r
 	merge_list(pod, template, "imagePullSecrets");
 }
 
-/* Injects the sidecar of the first template that selects the pod. A template is skipped if its
- * status says that the API server rejects its sidecar. Dry runs get that sidecar anyway, so that
- * the controller can see when the API server accepts it again. */
+/* Injects the sidecar of the first SidecarTemplate that selects the pod. */
 static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 					const struct td_mutate_request *request)
 {
@@ -271,6 +270,8 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 		if (!template_selects(template, pod) ||
 		    !mode_injects(template, request->is_dry_run))
 			continue;
+		/* A real pod gets no sidecar that the API server is known to reject. A dry run does
+		 * get it, so that the controller notices when the rejections end. */
 		if (request->is_dry_run || !is_refused(template)) {
 			inject(pod, template, request);
 			return TD_MUTATION_INJECTED;
@@ -324,12 +325,11 @@ static bool read_former_grace(const json_t *pod, int64_t *ret_s)
 	return td_parse_int64(text, 0, INT64_MAX, ret_s);
 }
 
-/* Gives the liveness and startup probes the grace period that the pod had before injection raised
- * it. Returns true if a probe has changed.
+/* Sets the grace period of the liveness and startup probes to the pod's original grace period.
+ * Returns true if a probe has changed.
  *
- * When a probe fails, the kubelet stops the container with the pod's long grace period, unless the
- * probe has its own. The former period is read from an annotation, because the API server may call
- * the webhook again after other injectors have added containers. */
+ * Injection raises the pod's grace period to leave time for a drain. Without this function, the
+ * kubelet would also wait that long to restart a container whose probe has failed. */
 static bool give_probes_former_grace(json_t *pod)
 {
 	bool changed = false;
@@ -337,6 +337,8 @@ static bool give_probes_former_grace(json_t *pod)
 	json_t *container;
 	size_t i;
 
+	/* The original grace period is saved in an annotation. It is needed again if the API server
+	 * calls the webhook a second time, after another webhook has added containers. */
 	if (!read_former_grace(pod, &grace_s))
 		return false;
 	if (grace_s < PROBE_GRACE_MIN_S)

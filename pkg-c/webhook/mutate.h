@@ -13,8 +13,8 @@
 
 enum td_mutation {
 	TD_MUTATION_NONE,
-	/* The pod already had the sidecar. The webhook has only completed or restored the fields
-	 * that go with it: the preStop hook and the grace periods. */
+	/* The pod already had the sidecar. The webhook has changed only the preStop hook or the
+	 * grace periods. */
 	TD_MUTATION_KEPT,
 	/* The API server is known to reject pods with this sidecar. So the pod got no sidecar, but
 	 * only the annotation drain.ticdc.dev/left-out. */
@@ -38,9 +38,9 @@ bool td_mutate_needs_templates(const json_t *pod);
 enum td_mutation td_mutate_create(json_t *pod, const json_t *templates,
 				  const struct td_mutate_request *request);
 
-/* Mutates an update of a pod, so that the pod keeps its injected preStop hook and grace periods.
- * Some operators apply their whole pod again without those fields. The fields are immutable, so the
- * API server would reject such an update. */
+/* Puts the injected preStop hook and grace periods back into an update of a pod. Some operators
+ * update a pod from their own spec, which lacks those fields. The API server would reject that
+ * update, because the fields are immutable. */
 enum td_mutation td_mutate_update(json_t *pod, const json_t *old);
 
 #endif

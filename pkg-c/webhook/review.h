@@ -22,8 +22,8 @@ struct td_review {
 	bool is_create;
 };
 
-/* Parses a request's body. If that is not a review within the limits, sets *err and returns false,
- * and the caller has nothing to release. */
+/* Parses the body of an AdmissionReview. If the body is invalid or exceeds a limit, sets *err and
+ * returns false. The caller then need not call td_review_done(). */
 bool td_review_init(struct td_review *review, const char *body, size_t len, struct td_error *err);
 void td_review_done(struct td_review *review);
 

@@ -33,8 +33,9 @@
 static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1alpha1",
 							 "sidecartemplates"};
 
-/* While its watch cache is empty, after a restart or a changed CRD, an API server refuses an
- * unlimited list with 429. It serves a list with a limit from etcd. */
+/* The LIST of SidecarTemplates has a limit, so that the API server can serve it from etcd. A LIST
+ * without a limit gets a 429 while the watch cache is initializing, as after a restart or a change
+ * of the CRD. */
 static const char *const list_query[] = {"limit", "500", NULL};
 
 /* An AdmissionReview that has no response yet. It waits either in the queue, or for the LIST of
@@ -203,8 +204,8 @@ static void on_review(struct td_http_exchange *exchange, void *userdata)
 	pending->webhook = userdata;
 	pending->exchange = exchange;
 	pending->body = td_http_body(exchange, &pending->len);
-	/* Closing makes the API server connect again for its next review, so that it can reach
-	 * another replica, or see a renewed certificate. */
+	/* Close the connection after each review. The API server's next connection can then reach
+	 * another replica of the webhook, or get a renewed certificate. */
 	td_http_add_header(exchange, "Connection", "close");
 	td_http_defer(exchange, on_client_gone, pending);
 	enqueue(pending);

@@ -7,9 +7,9 @@
 
 #include "settings/config.h"
 
-/* Serves until SIGTERM or SIGINT, and for some seconds more, because API servers still send to a
- * terminating pod. Increments *heartbeats for the watchdog while the event loop runs. Returns the
- * exit status. */
+/* Runs the webhook's server, and returns the process's exit status. After SIGTERM or SIGINT it
+ * serves for a few more seconds, until API servers stop sending requests. The event loop regularly
+ * increments *heartbeats, which the watchdog reads. */
 int td_webhook_run(const struct td_config *config, uint64_t *heartbeats);
 
 #endif
