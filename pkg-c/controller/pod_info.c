@@ -230,7 +230,7 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 				 td_json_get_string_or(scheduled, "message", "no node takes it"));
 }
 
-/* ---- reading the whole pod ---- */
+/* ---- the whole pod ---- */
 
 bool td_pod_opts_out(const json_t *object)
 {
