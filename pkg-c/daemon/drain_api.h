@@ -1,6 +1,7 @@
-/* The drain API, for clients that speak TiCDC's API and not that of Kubernetes. PUT and GET on
- * /api/v2/captures/{capture_id}/drain create and read a DrainRequest with the caller's own bearer
- * token. So the API server authorizes the caller, and the daemon needs no permission for it. */
+/* The drain API, for clients that speak TiCDC's API and not that of Kubernetes. A PUT on
+ * /api/v2/captures/{capture_id}/drain creates a DrainRequest, and a GET reads it. Both use the
+ * caller's own bearer token. So the API server authorizes the caller, and ticdc-drain needs no
+ * permission of its own. */
 #ifndef TD_DAEMON_DRAIN_API_H
 #define TD_DAEMON_DRAIN_API_H
 

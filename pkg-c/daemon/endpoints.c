@@ -161,8 +161,8 @@ static bool is_recent_stop(const struct td_drainrequest *drain, int64_t wall_ms)
 	return drain->phase[0] && drain->finished_wall_ms >= wall_ms - STOPPING_SHOWN_MS;
 }
 
-/* Appends a series for each pod that is stopping or has just stopped. Stopped pods are included
- * because a whole drain can fall between two scrapes. */
+/* Appends a metric series for each pod that is stopping or has just stopped. Stopped pods are
+ * included because a drain can start and end between two Prometheus scrapes. */
 static bool append_stopping(struct td_buf *out, const struct td_informer *drains, int64_t wall_ms)
 {
 	const struct td_kube_object *object;

@@ -1,4 +1,5 @@
-/* The daemon's HTTP endpoints on port 8320: /healthz, /readyz and /metrics. */
+/* The HTTP endpoints of the sidecar and the controller, on port 8320: /healthz, /readyz and
+ * /metrics. */
 #ifndef TD_DAEMON_ENDPOINTS_H
 #define TD_DAEMON_ENDPOINTS_H
 

@@ -1,6 +1,7 @@
-/* The rules for when a pod must be drained from another pod, because its own sidecar cannot do it.
- * A sidecar that runs but is rejected by TiCDC says so in the DrainRequest's status. A sidecar that
- * has written no status at all is taken to be hung, or cut off from the API server. */
+/* The rules that decide whether a pod's sidecar has failed, so that another pod must take over the
+ * drain. If TiCDC rejects a sidecar, the sidecar reports that in the DrainRequest's status. If a
+ * sidecar has written no status at all, it is assumed to be hung, or cut off from the API
+ * server. */
 #include "daemon/help_policy.h"
 
 static const struct {
@@ -12,17 +13,17 @@ static const struct {
 	[TD_HELP_CAUSE_HELPER_LOST] = {"helper_lost", 0},
 	[TD_HELP_CAUSE_NO_SIDECAR] = {"no_sidecar", 0},
 	[TD_HELP_CAUSE_HELP_WANTED] = {"help_wanted", 0},
-	/* A node that Kubernetes reports as lost may still be running. The sidecar on it would then
-	 * update the DrainRequest every second, so wait 3 s for such an update. */
+	/* Kubernetes reports the pod's node as lost, but the node may still be running. A live
+	 * sidecar updates the DrainRequest every second, so wait 3 s for an update. */
 	[TD_HELP_CAUSE_NODE_LOST] = {"node_lost", 3000},
 	/* The sidecar's container is down. Wait 5 s, because the kubelet may restart it. */
 	[TD_HELP_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
 	[TD_HELP_CAUSE_NO_STATUS] = {"no_status", 10000},
-	/* The sidecar's port has closed. Wait 5 s, because a sidecar process that has crashed is
-	 * restarted inside its container. */
+	/* The sidecar's port has closed. Wait 5 s, because the sidecar restarts its own process
+	 * after a crash. */
 	[TD_HELP_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
-	/* The sidecar's port has never accepted a connection. Wait 20 s, because the sidecar may be
-	 * healthy, and only listen on another port or lack the certificate for this port. */
+	/* The sidecar's port has never accepted a connection. Wait 20 s, because the sidecar may
+	 * still be healthy: it may listen on another port, or lack a certificate. */
 	[TD_HELP_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
 };
 
@@ -52,7 +53,7 @@ static bool is_drainable(const struct td_pod *pod)
 	       (pod->sidecar != TD_SIDECAR_NONE && !pod->is_down);
 }
 
-/* True if the DrainRequest has its final status, so that no daemon needs to write it any more. */
+/* True if the DrainRequest has its final status, and needs no further write. */
 static bool is_closed(const struct td_drainrequest *object)
 {
 	return object->is_finished && !td_drainrequest_is_provisional(object);
@@ -66,9 +67,8 @@ static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 								    : TD_HELP_CAUSE_HELPER_LOST;
 }
 
-/* Returns why the pod's own sidecar cannot drain the pod, or TD_HELP_CAUSE_NONE if it can. status
- * is the pod's DrainRequest. It is NULL if there is none, or if it describes an earlier TiCDC
- * process. */
+/* Returns why the pod's sidecar cannot drain the pod, or TD_HELP_CAUSE_NONE if it can. `status` is
+ * the pod's DrainRequest, or NULL if the current TiCDC process has none. */
 static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 					   const struct td_drainrequest *status)
 {

@@ -13,8 +13,8 @@
 
 enum td_help_cause {
 	TD_HELP_CAUSE_NONE,
-	/* The DrainRequest says that this daemon was already draining the pod, for example before
-	 * the daemon restarted. */
+	/* Resume an interrupted drain, for example after a restart. The DrainRequest shows that the
+	 * local pod had already taken the drain over. */
 	TD_HELP_CAUSE_RESUME,
 	TD_HELP_CAUSE_HELPER_LOST,
 	TD_HELP_CAUSE_NO_SIDECAR,
@@ -29,30 +29,30 @@ enum td_help_cause {
 
 struct td_help_input {
 	const struct td_pod *pod;
-	/* The DrainRequest that shows the pod's drain, or NULL. For a terminating pod it is the
-	 * record of the termination. For any other pod it is an unfinished request to drain it. */
+	/* The pod's DrainRequest, or NULL. A terminating pod has a DrainRequest that records its
+	 * termination. For a running pod, this is an unfinished request to drain it. */
 	const struct td_drainrequest *object;
-	/* The name of this daemon's pod. */
+	/* The name of the pod in which this code runs. */
 	const char *self;
-	/* The other pod whose daemon, according to the DrainRequest, is already draining `pod`.
-	 * NULL if the DrainRequest names no such pod, or if that pod was not found. */
+	/* The pod that has already taken over the drain, according to the DrainRequest. NULL if the
+	 * DrainRequest names no such pod, or if the named pod was not found. */
 	const struct td_pod *helper;
 	enum td_sidecar_port port;
-	/* True if this daemon was draining the pod, and the pod's own sidecar then took the drain
-	 * back. That proves the sidecar alive, even if its node looks lost or its port seems
-	 * closed. */
+	/* True if the pod's sidecar seemed to have failed, but has since taken its drain back. The
+	 * sidecar is then known to be alive, even if its node looks lost or its port has never been
+	 * reached. */
 	bool has_taken_back;
 };
 
 enum td_help_cause td_help_cause(const struct td_help_input *input);
 
-/* Returns how long a problem with a pod's own sidecar must last before another pod's daemon takes
- * over the drain. Any write to the DrainRequest restarts the wait. */
+/* Returns how long a problem with a pod's sidecar must last before another pod takes over the
+ * drain. Any write to the DrainRequest restarts the wait. */
 int64_t td_help_patience_ms(enum td_help_cause cause);
 
 const char *td_help_cause_name(enum td_help_cause cause);
 
-/* True if this pod is healthy enough for its daemon to drain other pods. */
+/* True if `pod` is healthy enough to take over the drain of another pod. */
 bool td_help_is_available(const struct td_pod *pod);
 
 #endif

@@ -1,5 +1,5 @@
 /* Reads a pod and its DrainRequest from the API server, one GET after the other. The pod is read
- * last, so that its IP is as fresh as possible when this daemon connects to its TiCDC. */
+ * last, so that its IP is as fresh as possible when the drain connects to it. */
 #include "daemon/live_read.h"
 
 #include "api/drainrequest.h"

@@ -1,7 +1,7 @@
-/* Before a daemon takes over the drain of another pod, it reads the facts directly from the API
- * server. The informer caches are not enough, because a watch can be minutes behind without any
- * sign of it. This module reads the pod, its DrainRequest, and the pod of any daemon that is
- * already draining it. */
+/* Reads a pod and its DrainRequest directly from the API server, before the pod's drain is taken
+ * over. The informer caches are not enough, because a watch can be minutes behind without any sign
+ * of it. If the DrainRequest says that a second pod is already doing the drain, the second pod is
+ * read too. */
 #ifndef TD_DAEMON_LIVE_READ_H
 #define TD_DAEMON_LIVE_READ_H
 
@@ -9,15 +9,16 @@
 
 struct td_live_read;
 
-/* The objects that were read: the pod to drain, its DrainRequest, and the pod of the daemon that is
- * already draining it (helper). A member is NULL if its object does not exist. Access them with
- * td_pod_of() and td_drainrequest_of(). */
+/* The objects that were read. `pod` is the pod to drain, and `request` is its DrainRequest.
+ * `helper` is a second pod that has already taken over the drain. A member is NULL if its object
+ * does not exist. Access them with td_pod_of() and td_drainrequest_of(). */
 struct td_live_objects {
 	struct td_kube_object *pod, *request, *helper;
 };
 
-/* The callback of a live read. objects is valid only during the call, and is NULL if a GET has
- * failed. The struct td_live_read frees itself afterwards, so the callback must not cancel it. */
+/* Receives the objects that were read from the API server. `objects` is valid only during the call,
+ * and is NULL if a GET has failed. Do not call td_live_read_cancel() here: the read frees
+ * itself. */
 typedef void (*td_live_read_fn)(const struct td_live_objects *objects, void *userdata);
 
 struct td_live_read *td_live_read_start(const struct td_context *context, const char *pod,

@@ -57,8 +57,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	return true;
 }
 
-/* TiCDC's own shutdown gets at most a quarter of the grace period. To give it reserve_seconds, the
- * grace period must therefore be four times as long. */
+/* The drain reserves at most a quarter of the grace period for TiCDC's own shutdown. The grace
+ * period must therefore be at least 4 * reserve_seconds. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
 {
 	int64_t grace_seconds = 0;
@@ -85,8 +85,9 @@ static bool names_another_pod(const char *argument, const char *namespace_, cons
 		(argument[6 + len] && strcmp(argument + 6 + len, name) != 0));
 }
 
-/* This check applies only on the host network. There a hook may reach the sidecar of another pod on
- * the node, so the sidecar rejects a hook whose header "Pod" names a different pod. */
+/* Pods on the host network share their node's ports, so a preStop hook can reach the wrong pod's
+ * sidecar. The hook therefore sends its pod's name in the header "Pod". This function finds a hook
+ * that sends the wrong name. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 {
 	const char *name = td_json_get_string(pod, "metadata.name"),

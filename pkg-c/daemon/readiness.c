@@ -20,28 +20,27 @@
 
 #define RETRY_MS 2000
 /* How often the sidecar of a ready pod checks that TiCDC still accepts its credentials. The alert
- * on ticdc_drain_ready fires after twice this time. */
+ * on the metric ticdc_drain_ready fires only after two such intervals. */
 #define RECHECK_MS 300000
 #define RECHECK_RETRY_MS 30000
 /* How often the changefeeds are listed while a new pod waits for them to catch up. Polling faster
  * would be costly: parsing 10,000 changefeeds takes most of a second at 100m CPU. */
 #define LAG_POLL_MS 3000
-/* Up to this many changefeeds are cheap to list. While the pod starts, such a short list is polled
- * every STARTUP_RETRY_MS instead of every LAG_POLL_MS. */
+/* A list of up to this many changefeeds is cheap to fetch, so it is polled faster while the pod
+ * starts (every STARTUP_RETRY_MS). */
 #define FEW_CHANGEFEEDS 500
 #define SIDECAR_HOOK "ticdc-drain-sidecar"
-/* How long the checks wait for TiCDC to join its cluster and to say whether it can be drained.
- * After this time the pod becomes ready anyway. In an upgrade to TiCDC's new architecture, a new
- * process joins only after all old processes have left, so waiting longer would block the
- * rollout. */
+/* How long the readiness checks wait for TiCDC to join its cluster and to say whether it can be
+ * drained. After this time the pod becomes ready anyway. Otherwise some TiCDC upgrades would hang:
+ * a process of TiCDC's new architecture joins only after all classic processes have left. */
 #define TICDC_TIMEOUT_MS 60000
 /* The length of the startup period. Failed checks are normal in this time, because all containers
  * start together. They are retried quickly, and no Event is recorded. */
 #define STARTUP_MS 10000
 #define STARTUP_RETRY_MS 300
 #define PROBE_NAME "ticdc-drain-probe"
-/* The maximum age of a "predecessor", the earlier pod of the same name that this pod replaces. A
- * pod that terminated longer ago is ignored. */
+/* The readiness checks look up when the previous pod of the same name terminated. They ignore that
+ * pod if it terminated longer ago than this. */
 #define PREDECESSOR_MS (60 * 60 * 1000)
 
 enum step {
@@ -171,7 +170,7 @@ static void skip_remaining_checks(struct td_readiness *readiness)
 	advance(readiness);
 }
 
-/* ---- the pod, and the daemon's permissions ---- */
+/* ---- the pod, and the sidecar's permissions ---- */
 
 static void retry_listing(struct td_readiness *readiness, const struct td_error *err)
 {
@@ -251,9 +250,9 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	}
 }
 
-/* Handles the response to a dry-run create of a DrainRequest, which tests the sidecar's permission.
- * Any rejection fails the check, with two exceptions: the object exists already (409), or an
- * admission webhook does not support dry runs. Only the error's text identifies the second case. */
+/* Handles the response to a dry run that tests whether the sidecar may create a DrainRequest. Two
+ * errors still pass the test: the object exists already (409), or an admission webhook does not
+ * support dry runs. */
 static void on_report_dry_run(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_readiness *readiness = userdata;
@@ -308,8 +307,8 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 	struct td_readiness *readiness = userdata;
 	char text[TD_TEXT_MAX];
 
-	/* If the pod could not be read, object is NULL, and the message "has not started" is
-	 * used. */
+	/* An error needs no handling. `object` is then NULL, which selects the message "has not
+	 * started" below. */
 	(void)err;
 	readiness->kube_call = NULL;
 	retry(readiness, "%s",
@@ -366,7 +365,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		       "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
 		       "ones may have to leave "
 		       "first");
-		/* The remaining checks ask the local TiCDC about its cluster, which it cannot
+		/* Skip the remaining checks. They ask TiCDC about its cluster, and TiCDC cannot
 		 * answer before it has joined. */
 		skip_remaining_checks(readiness);
 	}
@@ -374,9 +373,10 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 /* ---- the TiCDC cluster ---- */
 
-/* If TiCDC has rejected the credentials (401), schedules a retry and returns true. The credentials
- * are tested with both the drain API and the move-table API: all TiCDC versions require a user for
- * a move, but only some do for a drain. */
+/* If TiCDC has rejected the credentials (401), schedules a retry and returns true.
+ *
+ * Both the drain API and the move-table API are checked this way, because some TiCDC versions
+ * require credentials only for a move. */
 static bool retry_if_unauthorized(struct td_readiness *readiness, const struct td_error *err)
 {
 	const struct td_config *config = readiness->context->config;

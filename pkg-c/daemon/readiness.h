@@ -19,8 +19,9 @@ enum td_readiness_scope {
 	TD_READY_WHEN_PODS_LISTED,
 };
 
-/* Starts the readiness checks. They store in *was_ready that they have passed, and in *family which
- * kind of TiCDC build they found. Both must lie in memory that survives a restart of the daemon. */
+/* Starts the readiness checks. They set *was_ready when they have passed, and set *family to the
+ * way in which this TiCDC can be drained. Both variables must be in shared memory, so that they
+ * survive a restart of the process. */
 struct td_readiness *td_readiness_new(const struct td_context *context,
 				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family);

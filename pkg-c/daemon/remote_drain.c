@@ -1,12 +1,11 @@
-/* Drains other pods whose own sidecar cannot do it. Each pod that is terminating or has an
- * unfinished DrainRequest gets an entry with these states:
+/* Lets a sidecar or the controller drain another pod, whose own sidecar has failed. Each pod that
+ * is terminating or has an unfinished DrainRequest gets an entry with these states:
  *
  *	WATCHING -> HELPING -> STOPPING -> WATCHING	while the pod runs
  *	any state -> CLOSING -> CLOSED			when all of its containers have ended
  *
- * In HELPING this daemon drains the pod. The drain stops if the pod's DrainRequest, IP or TiCDC
- * process changes. It begins again only after the pod has been read from the API server once
- * more. */
+ * The drain runs in the state HELPING. It stops if the pod's DrainRequest, IP or TiCDC process
+ * changes. Before the drain begins again, the pod is read from the API server once more. */
 #include "daemon/remote_drain.h"
 
 #include "base/log.h"
@@ -21,28 +20,28 @@
 #include <string.h>
 #include <sys/queue.h>
 
-/* Several daemons may notice that a pod's sidecar has failed. So that they do not all take over its
- * drain, they take turns this far apart, in the order of their pod names. */
+/* When a pod's sidecar fails, the other sidecars and the controller can all take over the drain.
+ * They try one after the other, this far apart, in the order of their pod names. */
 #define RANK_DELAY_MS 10000
-/* How long an observation about another pod is trusted. This applies to its IP as read from the API
- * server, and to a failure of its drain that is not yet written to the DrainRequest. */
+/* How long information about another pod is trusted. A pod IP that was read from the API server
+ * expires after this time. So does a drain failure that is not yet written to the DrainRequest. */
 #define FRESH_MS 10000
-/* The drain of another pod stops when that pod's DrainRequest, IP or TiCDC process changes. This is
- * the pause before the drain may begin again. */
+/* The pause before an interrupted drain starts again. A drain is interrupted if, for example, the
+ * pod's IP changes or TiCDC restarts. */
 #define RESTART_MS 1000
 /* The pause before a failed GET of a pod or its DrainRequest is retried. */
 #define RETRY_MS 3000
-/* The pause before a pod is checked again, after it turned out that this daemon need not drain
- * it. */
+/* The pause before a pod is checked again, when the last check found no need to take over its
+ * drain. */
 #define BACKOFF_MS 10000
-/* How long this daemon keeps trying to write the final status for a pod that has stopped. */
+/* How long to keep trying to write the final status for a pod that has stopped. */
 #define CLOSING_MS 300000
 
 enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
 
-/* A sign that a pod's own sidecar cannot drain the pod. The sign must persist for a while before
- * this daemon takes over. The struct includes the DrainRequest's resourceVersion, so any write to
- * the DrainRequest restarts the wait: it shows that the writer is alive. */
+/* A sign that a pod's sidecar has failed. The drain is taken over only if the sign lasts for a
+ * while. A new resourceVersion of the DrainRequest restarts that wait, because it shows that the
+ * status is still being written. */
 struct suspicion {
 	enum td_help_cause cause;
 	/* The hash of the DrainRequest's name. */
@@ -50,7 +49,7 @@ struct suspicion {
 	char version[TD_REFLECTOR_VERSION_MAX];
 };
 
-/* The state of this daemon's drain of one other pod. */
+/* The state of a drain that was taken over from another pod's sidecar. */
 struct help {
 	struct td_target *target;
 	struct td_context context;
@@ -71,11 +70,11 @@ struct entry {
 	struct td_pod pod;
 	enum state state;
 
-	/* Why the pod's own sidecar seems unable to drain it. `cached` is derived from the informer
-	 * caches, and `live` from the last GET to the API server. */
+	/* Why the pod's sidecar seems to have failed. `cached` is the reason according to the
+	 * informer caches. `live` is the reason according to the last GET from the API server. */
 	struct suspicion cached, live;
-	/* When the current wait began: the time at which `cached` last changed, or at which the
-	 * entry entered the state CLOSING. */
+	/* The time from which delays are counted. It is reset when a new problem with the pod's
+	 * sidecar appears, and when the pod stops. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -83,20 +82,19 @@ struct entry {
 
 	struct help help;
 	struct td_termination termination;
-	/* The pod's previous capture ID, if the ID has changed during a drain. The DrainRequest may
-	 * still show this ID, but the next drain must not use it. */
+	/* The pod's old capture ID, if TiCDC got a new ID during a drain. The DrainRequest may
+	 * still show the old ID. It is remembered so that the next drain does not use it. */
 	char ended_capture[TD_ID_MAX];
 	/* A direct read from the API server has found the pod gone, although the cache may still
 	 * have it. */
 	bool is_gone;
-	/* True if TiCDC still ran when the pod was terminating. A DrainRequest must then record how
-	 * the pod's drain went. */
+	/* True if the result of the pod's drain must be recorded in a DrainRequest. That is
+	 * required if TiCDC was still running when the pod began to terminate. */
 	bool needs_report;
 	bool has_report;
-	/* True if this daemon was draining the pod, and the pod's own sidecar took the drain
-	 * back. */
+	/* True if the pod's sidecar seemed to have failed, but has since taken its drain back. */
 	bool has_taken_back;
-	/* When this daemon first saw the pod terminating, or 0. */
+	/* When the pod was first seen terminating, or 0. */
 	int64_t terminating_ms;
 };
 
@@ -129,7 +127,7 @@ static bool elapsed_or_requeue(const struct entry *entry, int64_t due_ms)
 	return false;
 }
 
-/* ---- whether and when this daemon may drain other pods ---- */
+/* ---- whether and when to take over another pod's drain ---- */
 
 static bool can_help(const struct td_remote_drain *remote)
 {
@@ -142,8 +140,8 @@ static bool can_help(const struct td_remote_drain *remote)
 	return self && td_help_is_available(td_pod_of(self));
 }
 
-/* Returns how long this daemon waits before it takes over another pod's drain. The daemons take
- * turns in the order of their pod names, so that they do not all start at once. */
+/* Returns how long to wait before taking over another pod's drain. Each sidecar waits a different
+ * time, according to its pod's name, so that they do not all start at once. */
 static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 {
 	unsigned rank = td_pod_rank(remote->context->pods, remote->context->pod_name);
@@ -155,8 +153,8 @@ static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 
 /* ---- detecting a failed sidecar in the informer caches ---- */
 
-/* Returns the cached DrainRequest that shows the pod's drain, or NULL. For a terminating pod it is
- * the record of the termination. For any other pod it is an unfinished request to drain it. */
+/* Returns the pod's DrainRequest from the cache, or NULL. A terminating pod has a DrainRequest that
+ * records its termination. For a running pod, the result is an unfinished request to drain it. */
 static const struct td_kube_object *cached_object(const struct entry *entry)
 {
 	const struct td_informer *drains = entry->remote->context->drains;
@@ -167,8 +165,8 @@ static const struct td_kube_object *cached_object(const struct entry *entry)
 	return td_drainrequest_active_for_pod(drains, entry->name, entry->uid, "", &other);
 }
 
-/* Copies the name of the pod's DrainRequest to `into`, or "" if there is none. For a terminating
- * pod the name is derived from the pod's name and uid, so it is known before the object exists. */
+/* Copies the name of the pod's DrainRequest to `into`, or "" if there is none. A terminating pod
+ * always gets a name, even if its DrainRequest has not been created yet. */
 static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -213,9 +211,9 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 
 static bool is_same_suspicion(const struct suspicion *a, const struct suspicion *b)
 {
-	/* A crash-looping sidecar shows changing symptoms, such as "container down" and "port
-	 * closed". They count as one problem, or the wait before taking over its drain would
-	 * restart forever. */
+	/* A crash-looping sidecar alternates between symptoms, such as "container down" and "port
+	 * closed". Treat them as the same problem. Otherwise no problem would last long enough for
+	 * the drain to be taken over. */
 	bool is_still_absent =
 		td_help_patience_ms(a->cause) > 0 && td_help_patience_ms(b->cause) > 0;
 
@@ -224,9 +222,8 @@ static bool is_same_suspicion(const struct suspicion *a, const struct suspicion 
 	return a->object == b->object && strcmp(a->version, b->version) == 0;
 }
 
-/* Starts to probe whether a terminating pod's sidecar still listens on its port. The daemons of the
- * other pods start their probes 10 s apart, so a pod that stops quickly is probed by a single
- * daemon. */
+/* Starts to probe the port of a terminating pod's sidecar, to notice if that sidecar dies. The
+ * other pods start probing 10 s apart, so that they do not all probe a pod that stops quickly. */
 static void start_probe_if_due(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
@@ -266,9 +263,9 @@ static void observe_caches(struct entry *entry)
 
 /* ---- starting to drain another pod ---- */
 
-/* Returns the state from which this daemon resumes another pod's drain: the capture ID and the
- * initial amount of work, as stored in the DrainRequest. The stored ID allows draining even a TiCDC
- * that hangs and cannot tell its ID. */
+/* Reads from the DrainRequest what is needed to resume a drain: the capture ID and the initial
+ * amount of work. With the stored ID, the capture can be drained even if TiCDC hangs and cannot
+ * report its ID. */
 static struct td_core_snapshot recall(const struct entry *entry,
 				      const struct td_kube_object *object)
 {
@@ -284,8 +281,8 @@ static struct td_core_snapshot recall(const struct entry *entry,
 	return memory;
 }
 
-/* Creates the struct td_target that runs the drain of the entry's pod. object is the DrainRequest
- * whose status this daemon may write from now on, or NULL. */
+/* Sets up the drain of the entry's pod in help->target. `object` is the DrainRequest whose status
+ * is taken over, or NULL. */
 static void create_target(struct entry *entry, const struct td_kube_object *object)
 {
 	struct help *help = &entry->help;
@@ -320,8 +317,8 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	       td_help_cause_name(entry->live.cause), NULL);
 }
 
-/* True if the objects just read from the API server agree with the informer caches on the pod's IP
- * and on which DrainRequest is the pod's. */
+/* True if the informer caches agree with a fresh read from the API server. Both must show the same
+ * pod IP and the same DrainRequest. */
 static bool matches_caches(const struct entry *entry, const struct td_live_objects *live)
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -330,7 +327,7 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 
 	if (drain && drain->taken_by[0] && !drain->report_of[0] &&
 	    strcmp(drain->taken_by, entry->uid) != 0)
-		/* The request belongs to an earlier pod of the same name. */
+		/* The DrainRequest belongs to an earlier pod of the same name. */
 		return false;
 	if (strcmp(td_pod_of(live->pod)->ip, entry->pod.ip) != 0)
 		return false;
@@ -340,10 +337,11 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 	       strcmp(object->uid, live->request->uid) == 0;
 }
 
-/* True if the objects just read from the API server confirm that this daemon must take over the
- * pod's drain. Some causes, such as a missing sidecar, suffice at once. The others must have
- * persisted: the caches or the previous read must show them too. Stores the cause in
- * entry->live. */
+/* True if a fresh read from the API server confirms that the pod's sidecar has failed. Stores the
+ * problem in entry->live.
+ *
+ * A definite problem, such as a missing sidecar, counts at once. A problem that may be temporary
+ * counts only if the caches or the previous read show it too. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
 	struct suspicion suspicion =
@@ -396,8 +394,8 @@ static void free_target(struct entry *entry)
 	entry->help = (struct help){0};
 }
 
-/* Stops draining the entry's pod, and logs why. The drain does not begin again for pause_ms, unless
- * the caches show a new problem with that pod's sidecar. */
+/* Stops draining the entry's pod, and logs why. The drain may be taken over again after pause_ms,
+ * or sooner if the pod's sidecar shows a new problem. */
 static void stop_help(struct entry *entry, const char *why, int64_t pause_ms)
 {
 	entry->state = STOPPING;
@@ -410,9 +408,9 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if the drain failed more than FRESH_MS ago, and the failure is still not in the
- * DrainRequest. It is then too late to write it: this daemon may have been cut off from the
- * network, while TiCDC completed the drain. */
+/* True if the drain failed more than FRESH_MS ago, and the failure could not be written to the
+ * DrainRequest. Such a failure must be discarded. It may come from a local network outage, during
+ * which TiCDC completed the drain. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -421,7 +419,7 @@ static bool has_old_failure(const struct entry *entry)
 	       now(entry) - core->entered_ms > FRESH_MS;
 }
 
-/* True if the pod's current DrainRequest is the same as when this daemon began to drain the pod. */
+/* True if the pod still has the same DrainRequest as when its drain was taken over. */
 static bool has_same_object(const struct entry *entry)
 {
 	const struct td_kube_object *object = cached_object(entry);
@@ -434,9 +432,11 @@ static bool has_same_object(const struct entry *entry)
 	       (object && strcmp(object->uid, entry->help.object_uid) == 0);
 }
 
-/* Guards against draining the wrong TiCDC, because a new pod can reuse the IP of a deleted pod.
- * Remembers the first capture ID that is seen at the IP. Returns false if the ID changes later, or
- * if the first ID arrives more than FRESH_MS after the IP was read from the API server. */
+/* True if the TiCDC at the pod's IP is still the one that is to be drained. The check is needed
+ * because a new pod can reuse the IP of a deleted pod.
+ *
+ * The first capture ID that is seen at the IP is stored, and must never change. It must also be
+ * seen within FRESH_MS of reading the IP from the API server. */
 static bool pin_process(struct entry *entry)
 {
 	struct help *help = &entry->help;
@@ -452,7 +452,7 @@ static bool pin_process(struct entry *entry)
 	return now(entry) - help->began_ms < FRESH_MS;
 }
 
-/* Returns why this daemon must stop draining the entry's pod, or NULL if it may go on. */
+/* Returns why the drain of the entry's pod must stop, or NULL if it may go on. */
 static const char *find_change(struct entry *entry)
 {
 	if (!can_help(entry->remote))
@@ -514,18 +514,18 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* Decides whether this daemon writes the final status for a stopped pod that it was not draining.
- * If so, creates the struct td_target for that write and returns true.
+/* Handles a pod that has stopped and may still need a final status in its DrainRequest. Returns
+ * true when it is time to write that status, and sets up entry->help.target for the write.
  *
- * The write is needed if no daemon has recorded the pod's termination in a DrainRequest. It is also
- * needed if the pod's node was lost, so that the status names the node. */
+ * The write is needed if the pod's termination has no status at all. It is also needed if the pod's
+ * node was lost, so that the status names the node. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);
 	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
 	bool is_lost = entry->pod.is_node_lost && !has_helper;
-	/* After a forced deletion the pod's own sidecar runs on for a moment, so give it time to
-	 * write the final status itself. On a lost node there is no sidecar to wait for. */
+	/* After a forced deletion, the pod's sidecar keeps running for a moment. Give it time to
+	 * write the final status itself, unless its node is lost. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {

@@ -1,16 +1,18 @@
-/* Drains another pod when that pod's own sidecar cannot: the sidecar is missing, is down, has never
- * written a status, or is rejected by TiCDC. The code calls this a "remote drain", and the daemon
- * that does it the "helper".
+/* Drains a pod from outside, when the pod's own sidecar cannot do it. For example, the sidecar of
+ * pod A is missing, is down, has never written a status, or is rejected by TiCDC. The sidecar of
+ * pod B, or the controller, then drains pod A. The code calls this a "remote drain", and calls the
+ * process that does it the "helper".
  *
- * The helper runs the same code as the pod's own sidecar would (drain/target.h). It handles the
- * pod's DrainRequests. If the pod terminates, the helper drains it and keeps it empty until it is
- * gone. Meanwhile the pod's preStop hook keeps retrying its own sidecar: a helper never releases
- * it.
+ * The helper runs the same drain code as any sidecar (drain/target.h), and handles pod A's
+ * DrainRequests. If pod A terminates, the helper keeps it empty until it is gone. The helper cannot
+ * release pod A's preStop hook, which keeps retrying pod A's sidecar.
  *
- * The sidecars of Ready pods take turns to become the helper, 10 s apart, in the order of their pod
- * names. The controller waits at most 20 s for its turn. The caches may be stale, so the helper
- * first confirms the need with a GET. From then on the drain works without the API server. It ends
- * when another daemon takes over the DrainRequest's status (drain/write_policy.h). */
+ * The sidecars of Ready pods try to become the helper one after the other, 10 s apart, in the order
+ * of their pod names. The controller tries after at most 20 s.
+ *
+ * The caches may be stale, so the helper first confirms the failure with a GET. From then on the
+ * drain works without the API server. The helper stops when another sidecar or the controller takes
+ * over the DrainRequest's status (drain/write_policy.h). */
 #ifndef TD_DAEMON_REMOTE_DRAIN_H
 #define TD_DAEMON_REMOTE_DRAIN_H
 
@@ -19,11 +21,10 @@
 struct td_remote_drain;
 
 struct td_remote_drain_options {
-	/* If true, this daemon drains other pods only while its own pod is Ready and not
-	 * terminating. */
+	/* If true, other pods are drained only while the local pod is Ready and not terminating. */
 	bool needs_ready_pod;
-	/* The daemons take turns, 10 s apart, to take over the drain from a failed sidecar. This
-	 * daemon waits for at most this many turns. */
+	/* The longest wait before taking over another pod's drain, in units of 10 s. The pods wait
+	 * for different times, so that they do not all take over at once. */
 	unsigned rank_max;
 };
 

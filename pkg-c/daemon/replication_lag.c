@@ -8,8 +8,8 @@
 /* The changefeeds that are behind. */
 struct laggards {
 	size_t count;
-	/* The changefeed with the oldest checkpoint, or NULL. Changefeeds that were lagging even
-	 * before this pod's predecessor terminated are ignored. */
+	/* The changefeed with the oldest checkpoint, or NULL. Changefeeds that were already lagging
+	 * before the pod was replaced are ignored. */
 	const struct td_changefeed *slowest;
 };
 
@@ -32,10 +32,11 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	return found;
 }
 
-/* Called when the slowest changefeed has replicated everything up to the start of the current
- * measurement (a "lap"). Starts the next lap. Returns true if the changefeed has stopped catching
- * up, that is, if this lap was not at least 25 % shorter than the last. A smaller gain may be
- * noise. */
+/* True if the slowest changefeed has stopped catching up. Ends the current lap and starts the next.
+ *
+ * A "lap" is the time that the changefeed needs to replicate the backlog that it had at the lap's
+ * start. The changefeed is still catching up if each lap is at least 25 % shorter than the last. A
+ * smaller gain may be noise. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;

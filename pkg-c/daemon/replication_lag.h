@@ -23,17 +23,17 @@ struct td_replication_lag {
 	int64_t started_ms;
 	/* When the pod stops waiting for the changefeeds, even if they have not caught up. */
 	int64_t until_ms;
-	/* When the current "lap" began. The lap ends when the checkpoint of the slowest changefeed
-	 * reaches this time. The first lap begins when this pod starts. */
+	/* When the current "lap" began. A lap measures how long the slowest changefeed needs to
+	 * replicate its backlog: it ends when the checkpoint reaches lap_ms. */
 	int64_t lap_ms;
-	/* How long the previous lap took, or INT64_MAX if there was none. A lap is the time that
-	 * the slowest changefeed needs to replicate everything up to the lap's start. */
+	/* How long the slowest changefeed took to replicate its backlog in the previous measurement
+	 * ("lap"), or INT64_MAX if there was none. */
 	int64_t last_lap_ms;
 };
 
-/* True if the pod can stop waiting for the changefeeds to catch up. changefeeds and err are the
- * result of listing the running changefeeds. text receives a message about the lagging changefeeds
- * or the error, or "". now_ms and wall_ms are the current monotonic and wall-clock time. */
+/* True if the pod can stop waiting for the changefeeds to catch up. `changefeeds` and `err` are the
+ * result of listing the running changefeeds. `text` receives a message about the lag or the error,
+ * or "". */
 bool td_replication_lag_wait_is_over(struct td_replication_lag *lag,
 				     const struct td_changefeed *changefeeds, size_t count,
 				     const struct td_error *err, int64_t now_ms, int64_t wall_ms,

@@ -23,16 +23,17 @@
 #include <string.h>
 
 #define RANK_DELAY_MS 10000LL
-/* A new DrainRequest normally gets a status from a sidecar within this time. The garbage collector
- * leaves it alone for that long, before it concludes that no sidecar will handle it. */
+/* The garbage collector ignores a new DrainRequest for this long, so that a sidecar has time to
+ * write the first status. */
 #define FIRST_STATUS_MS 10000
-/* A DrainRequest may name a pod that has no sidecar and belongs to another TiCDC cluster in the
- * namespace. That cluster's sidecars get this long to handle it, before it is failed as
- * NotFound. */
+/* If a DrainRequest names an unrecognized pod, it fails with NotFound only after this time. The pod
+ * may belong to a second TiCDC cluster in the namespace, whose sidecars need time to handle the
+ * DrainRequest. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* When another pod's daemon drains a pod, the status Drained stays provisional until the pod has
- * stopped. The garbage collector makes such a status final only if it is younger than this. */
+/* The garbage collector leaves a provisional Drained status unchanged if it is older than this.
+ * "Provisional" means that the pod was drained from another pod, and was still running at the
+ * time. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -40,30 +41,31 @@ struct td_request_gc {
 	const struct td_context *context;
 	struct td_timer *timer;
 	struct td_kube_call *call;
-	/* The name of the DrainRequest that was last written or skipped. The next reconcile
-	 * continues with the following name. With "" it starts at the first name. */
+	/* The name of the DrainRequest that was last written or skipped. DrainRequests are handled
+	 * in order of name, so the next reconcile continues after this name. "" starts a new
+	 * pass. */
 	char last_tried[TD_NAME_MAX];
-	/* The name of the DrainRequest for which the collector has just sent a GET of the pod, or
-	 * "". */
+	/* The name of the DrainRequest whose pod was last requested from the API server, or "". */
 	char pod_read_for[TD_NAME_MAX];
 	/* The name of the DrainRequest whose pod the API server has confirmed to be gone, or "". */
 	char pod_missing_for[TD_NAME_MAX];
-	/* The name of the DrainRequest that is to be cleaned up next. This daemon waits before it
-	 * does so, because the daemons of other pods may have their turn first. */
+	/* The name of the DrainRequest that is to be cleaned up next. The cleanup is delayed, so
+	 * that the garbage collector in another pod can do it first. */
 	char waiting_for[TD_NAME_MAX];
 	int64_t waiting_since_ms;
 	/* True if a pod or a DrainRequest has changed since the collector sent its last write. */
 	bool changed;
-	/* An estimate of how far the local clock is ahead of the API server's. It is the smallest
-	 * age (local time minus creationTimestamp) that any DrainRequest has been seen with. */
+	/* An estimate of how far the local clock is ahead of the API server's. The estimate is the
+	 * smallest difference seen between the local time and a DrainRequest's
+	 * creationTimestamp. */
 	int64_t clock_ahead_ms;
 };
 
 struct action {
 	/* When the action is due, or NEVER. */
 	int64_t due_wall_ms;
-	/* True if a GET must first confirm that the DrainRequest's pod is gone. The cache cannot
-	 * show that, because it lacks the pods of other TiCDC clusters. */
+	/* True if a GET must first confirm that the DrainRequest's pod is gone. A pod that is
+	 * missing from the cache may still exist, in another TiCDC cluster. */
 	bool must_read_pod;
 	bool deletes;
 	/* The final status to write, unless the object is deleted. */
@@ -92,9 +94,9 @@ static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_d
 
 /* True if the DrainRequest still needs its final status.
  *
- * When a pod is drained from another pod, its status Drained is only provisional until the pod has
- * stopped. A recent provisional status counts as unfinished, because its writer may have died. An
- * old status does not, because earlier releases of ticdc-drain never made it final. */
+ * If pod B drains pod A, it first writes a provisional status Drained. Pod B may die before it
+ * writes the final status, so a provisional status counts as unfinished. An old provisional status
+ * does not count, because earlier releases of ticdc-drain never made it final. */
 static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
@@ -192,9 +194,8 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		set_message(ret, "spec.podName \"%s\": no TiCDC pod has this name", drain->pod);
 		return;
 	}
-	/* The DrainRequest names a capture ID instead of a pod. Only the sidecar next to that
-	 * capture knows the ID. That sidecar may be hung, so wait until its watchdog would have
-	 * restarted it. */
+	/* The DrainRequest names a capture ID, which only the sidecar in the capture's pod can
+	 * recognize. That sidecar may be hung, so give its watchdog time to restart it. */
 	ret->due_wall_ms += TD_WATCHDOG_TIMEOUT_MS;
 	set_message(ret, "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture",
 		    drain->capture);
@@ -223,11 +224,12 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* ---- pods of other TiCDC clusters ---- */
 
-/* True if the DrainRequest must be left alone because of `object`, the pod that it names.
+/* True if the DrainRequest must not be cleaned up, because its pod still exists. `object` is the
+ * pod that the API server has returned for the name in the DrainRequest.
  *
- * If the DrainRequest has a pod uid, the pod must have that uid and must not have ended. Without a
- * uid, no sidecar has accepted the DrainRequest yet. A sidecar may still do so if the pod has a
- * sidecar, or if the DrainRequest is younger than OTHER_CLUSTER_MS. */
+ * If the DrainRequest has a pod uid, the pod must have that uid and must not have ended. If it has
+ * none, no sidecar has accepted the DrainRequest yet. It is then kept if the pod has a sidecar, and
+ * otherwise for OTHER_CLUSTER_MS. */
 static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 const json_t *object)
 {
@@ -305,7 +307,8 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 			json_pack("{s:{s:s}}", "preconditions", "resourceVersion", object->version);
 	} else {
 		request.body = td_drainrequest_status_patch(&input);
-		/* Several daemons may try to write this final status. Only the first succeeds. */
+		/* The garbage collectors of several pods may send this write. Only the first
+		 * succeeds. */
 		td_drainrequest_require_version(request.body, object->version);
 		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason",
 		       action->status.reason, "message", action->status.message, NULL);
@@ -316,11 +319,11 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 	gc->call = td_kube_start(gc->context->kube, &request, on_written, gc);
 }
 
-/* True if it is this daemon's turn to clean up the DrainRequest. Otherwise arms the timer for its
- * turn. The daemons take turns RANK_DELAY_MS apart, in the order of their pod names.
+/* True if it is this pod's turn to clean up the DrainRequest. Otherwise arms the timer. Every pod
+ * runs a garbage collector, and the pods take turns RANK_DELAY_MS apart, in order of name.
  *
- * If the DrainRequest's pod is being drained from another pod, all turns start one delay later.
- * This lets the daemon that did the drain write the result first. */
+ * If another pod has taken over the drain, every collector waits one extra RANK_DELAY_MS. That
+ * leaves the other pod time to write the drain's result. */
 static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *name,
 					  const struct td_drainrequest *drain)
 {
@@ -383,8 +386,8 @@ static void reconcile(void *userdata)
 		if (action.due_wall_ms < next_ms)
 			next_ms = action.due_wall_ms;
 	}
-	/* Schedule the next pass over the DrainRequests. If this pass has skipped one because its
-	 * pod may still exist, pause first. Otherwise that pod would be read in a tight loop. */
+	/* Schedule the next pass over the DrainRequests. If a cleanup was skipped because the pod
+	 * may still exist, pause first, so that the pod is not read in a tight loop. */
 	if (next_ms <= wall_ms)
 		td_timer_arm(gc->timer, gc->pod_read_for[0] ? RETRY_MS : 0);
 	else if (next_ms != NEVER)

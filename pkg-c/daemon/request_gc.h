@@ -1,9 +1,9 @@
 /* The garbage collector for DrainRequests. It deletes those that have expired. It also writes a
  * final status into those that no sidecar will finish, for example because their pod is gone.
  *
- * Every daemon (each sidecar, and the controller) runs this collector. They take turns 10 s apart,
- * in the order of td_pod_rank(). Normally the first does the work and the others find nothing left
- * to do, so no leader election is needed. */
+ * Every sidecar runs this collector, and so does the controller. They take turns 10 s apart, in the
+ * order of their pod names (td_pod_rank()). Normally the first does the work and the others find
+ * nothing left to do, so no leader election is needed. */
 #ifndef TD_DAEMON_REQUEST_GC_H
 #define TD_DAEMON_REQUEST_GC_H
 

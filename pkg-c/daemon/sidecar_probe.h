@@ -1,5 +1,5 @@
-/* Probes whether the sidecar of a terminating pod still runs. The kubelet reports nothing new about
- * such a pod's containers, but the port of a sidecar that has ended refuses connections. */
+/* Probes whether the sidecar of a terminating pod still runs, by connecting to its port. The pod's
+ * status cannot tell, because the kubelet stops updating it while the pod terminates. */
 #ifndef TD_DAEMON_SIDECAR_PROBE_H
 #define TD_DAEMON_SIDECAR_PROBE_H
 
@@ -16,7 +16,8 @@ enum td_sidecar_port {
 	TD_PORT_NEVER_OPEN,
 };
 
-/* Starts to probe the pod's sidecar. changed is called when the state of the port has changed. */
+/* Starts to probe the pod's sidecar. The callback `changed` runs when the state of the port has
+ * changed. */
 struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 					      const struct td_pod *pod,
 					      void (*changed)(void *userdata), void *userdata);

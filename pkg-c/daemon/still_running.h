@@ -1,10 +1,11 @@
-/* Records the Event TiCDCStillRunning for a pod that keeps running after its drain, for longer than
- * the grace period that it had before the sidecar was injected.
+/* Records the Event TiCDCStillRunning for a pod that keeps running for too long after its drain.
+ * The limit is the pod's original grace period.
  *
- * Injection raises the grace period to leave time for the drain. But a TiCDC that ignores SIGTERM
- * then also runs for all of that time. The pod's own sidecar cannot report this, because it has
- * already exited; keeping it alive would slow down every ordinary stop. So all other daemons watch
- * for such pods. They give the Event the same name, so only the first is stored. */
+ * ticdc-drain raises a pod's grace period to leave time for the drain. If TiCDC ignores SIGTERM,
+ * the pod runs until the longer period is over. The pod's own sidecar cannot report this: it exits
+ * right after the drain, so as not to slow down an ordinary stop. The other sidecars and the
+ * controller report it instead. They all give the Event the same name, so it is stored only
+ * once. */
 #ifndef TD_DAEMON_STILL_RUNNING_H
 #define TD_DAEMON_STILL_RUNNING_H
 

@@ -32,21 +32,20 @@ struct td_driver {
 
 	/* The TiCDC call in flight for each kind of request, or NULL. */
 	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
-	/* The request in flight that lists TiCDC's captures, or NULL. Both the drain's state
-	 * machine and `managed` use its result. */
+	/* The request in flight that lists TiCDC's captures, or NULL. */
 	struct td_captures_probe *listing;
 	bool lists_via_peer;
-	/* The executor moves tables off the capture one by one, and is NULL while it is not
-	 * running. It sends its move requests to move_endpoint. */
+	/* Moves tables off the capture one by one, by sending requests to move_endpoint. NULL while
+	 * no tables are being moved that way. */
 	struct td_executor *executor;
 	struct td_ticdc_endpoint move_endpoint;
-	/* The scheduler for TiCDC builds that cannot drain a capture themselves, so that the
-	 * sidecars must move the work. NULL for other builds. */
+	/* Drains a TiCDC that has no working drain API, by requesting each move separately. NULL
+	 * for any other TiCDC. */
 	struct td_managed *managed;
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
-	/* When the sidecar moves tables one by one, it does so in numbered rounds. `moved` holds
-	 * the tables that were already moved in round number `round`. */
+	/* The tables whose move has already been requested. The set is cleared when `round`
+	 * changes, that is, when the drain starts a new pass over all tables. */
 	struct td_move_set moved;
 	unsigned round;
 
@@ -54,8 +53,8 @@ struct td_driver {
 	struct td_nodes nodes;
 	/* The sorted uids of the pods whose capture has ever responded. */
 	struct td_strv started;
-	/* Round-robin positions for choosing another capture to send a request through. node_cursor
-	 * indexes `nodes`, and pod_cursor indexes the pod cache. */
+	/* Some requests are sent through another capture, which is chosen in round robin. These are
+	 * the current positions in `nodes` and in the pod cache. */
 	size_t node_cursor;
 	unsigned pod_cursor;
 	/* The address of the capture that pick_peer() chose last. Its result points here. */
@@ -83,9 +82,9 @@ static void deliver(struct td_driver *driver, const struct td_response *response
 	schedule_tick(driver, 0);
 }
 
-/* Corrects status->liveness (alive, draining, stopping) for TiCDC builds in which the sidecars move
- * the work. Such a TiCDC does not know that it is being drained. The sidecars record that fact in a
- * Lease, so the Lease's value is used if it is further along. */
+/* Corrects a capture's liveness (alive, draining, stopping) if TiCDC has no working drain API. Such
+ * a TiCDC does not know that it is being drained, so the sidecars record the drain in a Lease. This
+ * function advances status->liveness to the value in the Lease. */
 static void apply_managed_liveness(const struct td_driver *driver, const char *capture,
 				   struct td_capture_status *status)
 {
@@ -103,8 +102,8 @@ static void on_response(const struct td_response *response, const struct td_erro
 
 	adjusted.no_leader = td_ticdc_is_no_leader(err);
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
-	/* If the drain request was sent through another capture, do not believe the response
-	 * "unknown capture". That capture may belong to a different TiCDC cluster. */
+	/* Ignore the error "unknown capture" if the drain request was forwarded by another pod's
+	 * TiCDC, which may belong to a different TiCDC cluster. */
 	adjusted.unknown_capture =
 		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (adjusted.family == TD_FAMILY_MANAGED)
@@ -129,8 +128,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 }
 
 /* If a capture did not respond, reuses the liveness (alive, draining, stopping) that it last
- * reported. That is safe, because TiCDC never undoes a drain. It is not needed where the sidecars
- * move the work themselves, because they keep the liveness in a Lease. */
+ * reported. That is safe, because TiCDC never undoes a drain. A TiCDC without a working drain API
+ * is skipped: the sidecars keep its liveness in a Lease. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =
@@ -215,7 +214,8 @@ static const struct td_node *next_available_node(struct td_driver *driver)
 	return NULL;
 }
 
-/* True if `pod` is not the drained pod, and may run a TiCDC server that can forward requests. */
+/* True if a request to TiCDC can be sent through `pod`. The pod that is being drained is
+ * excluded. */
 static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
 {
 	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end &&
@@ -326,8 +326,8 @@ static void check_network(struct td_driver *driver)
 		td_kube_start(driver->context->kube, &get, on_network_checked, driver);
 }
 
-/* Called when the scheduler in driver->managed needs a fresh list of TiCDC's captures. Requests the
- * list, unless such a request is already in flight. */
+/* Requests a fresh list of TiCDC's captures for driver->managed, unless such a request is already
+ * in flight. */
 static void on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;
@@ -338,9 +338,9 @@ static void on_probe_requested(int64_t timeout_ms, void *userdata)
 		list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
-/* Starts the drain for a TiCDC build that cannot drain a capture itself. This daemon's own
- * scheduler moves the work instead. No HTTP request is needed, so the state machine gets its
- * response at once. */
+/* Drains a TiCDC that has no working drain API. driver->managed stands in for that API, and
+ * requests each move separately. The drain's state machine gets its response at once, without an
+ * HTTP request. */
 static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
 	struct td_response response = {.kind = TD_REQUEST_DRAIN};

@@ -1,5 +1,5 @@
-/* The driver does the I/O for the core, which is the state machine of a drain. The driver sends the
- * requests that the core wants, and gives the core the responses and the time. */
+/* Does the I/O for a drain. The drain's state machine (the "core") only decides which requests to
+ * send. The driver sends them, and passes the responses and the current time back to the core. */
 #ifndef TD_DRAIN_DRIVER_H
 #define TD_DRAIN_DRIVER_H
 
@@ -8,9 +8,9 @@
 
 struct td_driver;
 
-/* Creates a driver. snapshot is the saved state of an earlier drain to resume, or NULL. changed is
- * called whenever the drain's state may have changed. It is always called from the event loop,
- * never from inside a function of this header. */
+/* Creates a driver. `snapshot` is the saved state of an earlier drain to resume, or NULL. The
+ * callback `changed` runs whenever the drain's state may have changed. It always runs from the
+ * event loop, never from inside a td_driver function. */
 struct td_driver *td_driver_new(const struct td_context *context,
 				const struct td_core_snapshot *snapshot,
 				void (*changed)(void *userdata), void *userdata);
@@ -21,16 +21,15 @@ void td_driver_set_desired(struct td_driver *driver, const struct td_desired *de
 /* Tells the drain's state machine that TiCDC's container has restarted. */
 void td_driver_capture_restarted(struct td_driver *driver);
 
-/* Starts the scheduler for TiCDC builds in which the sidecars must move the work
- * (TD_FAMILY_MANAGED). The scheduler also has work between drains, but without this call it would
- * start only with the first drain. A second call does nothing. */
+/* Starts the module that drains a TiCDC without a working drain API (managed/managed.h). The first
+ * drain would start it anyway. Call this function earlier, because the module also rebalances the
+ * cluster between drains. A second call does nothing. */
 void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);
 
-/* Returns the "keyspace/name" of each changefeed that had tables in the TiCDC process when the
- * process was last read. The list ends with NULL, and is valid until the next iteration of the
- * event loop. */
+/* Returns the changefeeds that had tables in this TiCDC at the last poll, each as "keyspace/name".
+ * The list ends with NULL, and is valid until the next iteration of the event loop. */
 const char *const *td_driver_changefeeds(const struct td_driver *driver);
 
 #endif

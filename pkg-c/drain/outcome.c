@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-/* A drained capture is polled every 3 s to verify that it stays empty. If the last successful poll
- * is older than this when the pod is gone, it does not show that the capture was empty to the
- * end. */
+/* A drained capture is polled every 3 s to verify that it stays empty. When its pod has stopped,
+ * the last successful poll must be at most this old. Otherwise the capture may have received work
+ * unnoticed. */
 #define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
@@ -29,9 +29,9 @@ static bool is_terminating(const struct td_outcome_input *input)
 	return input->core->desired.pod_terminating || input->is_gone;
 }
 
-/* Raises the drain's initial work counts to the totals that the DrainRequest already shows. A
- * daemon that resumes a drain, for example after a restart, sees only the work that is left.
- * Without this the totals in "moved/total" would shrink. */
+/* Keeps the progress of a drain correct when the drain is resumed, for example after a sidecar
+ * restart. The resumed drain sees only the work that is left. This function restores the original
+ * amount of work from the DrainRequest's status. */
 static void add_previous_totals(const struct td_drainrequest *previous, struct td_core *core)
 {
 	struct td_work_counts *initial = &core->initial;
@@ -53,8 +53,8 @@ static bool reports_work(const struct td_drainrequest *previous)
 	       td_work_counts_nonzero(&previous->initial);
 }
 
-/* True if the kubelet has restarted TiCDC's container in the middle of this drain, which shows as a
- * new capture ID. Always false for TiCDC's classic architecture, where a capture can get a new ID
+/* True if the kubelet has restarted TiCDC's container in the middle of this drain. A restart is
+ * recognized by a new capture ID. Always false for classic TiCDC, which can change its capture ID
  * without a restart. */
 static bool was_replaced(const struct td_outcome_input *input)
 {
@@ -64,9 +64,9 @@ static bool was_replaced(const struct td_outcome_input *input)
 	return strcmp(input->previous->process, input->core->status.id) != 0;
 }
 
-/* True if the capture has probably left the TiCDC cluster with work on it. That is assumed if it
- * left before this daemon could count its work, and either its node is lost or an earlier status
- * shows work. */
+/* True if the capture has probably left the TiCDC cluster while it still had work. The capture left
+ * before its work could be counted, so this is a guess. The guess is "yes" if the node is lost, or
+ * if an earlier status shows work. */
 static bool has_vanished(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->state != TD_STATE_GONE ||
@@ -86,9 +86,8 @@ static bool has_old_proof(const struct td_outcome_input *input)
 	return core->now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
 }
 
-/* True if the best available result is "the pod was empty when it was last checked". That is the
- * case if the pod was drained earlier, and this daemon has no recent count of its work and cannot
- * get it. */
+/* True if the status can only say "the pod was empty when it was last checked". That applies if the
+ * pod was drained earlier, but can no longer be checked, for example because it has stopped. */
 static bool keeps_previous_proof(const struct td_outcome_input *input)
 {
 	if (has_old_proof(input))
@@ -146,9 +145,9 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	}
 }
 
-/* Handles a restart of TiCDC in the middle of the drain. The new process may be empty, but the old
- * process's work was interrupted, so the status must not say Drained. It keeps describing the old
- * process, unless the new process also stops undrained. */
+/* Corrects the status after TiCDC has restarted in the middle of the drain. The restart interrupted
+ * the old process's work, so the status must not say Drained, even if the new process is empty. The
+ * status keeps the old capture ID, unless the new process also stops undrained. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
@@ -181,9 +180,9 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
-/* TiCDC drains one capture at a time, so a drained pod that keeps running can block this drain.
- * This function advises deleting that pod, but only if a DrainRequest is keeping it empty.
- * Otherwise the pod may have received work again. */
+/* Advises the user to delete a pod that blocks this drain. TiCDC drains one capture at a time, so a
+ * drained pod that keeps running is in the way. The advice is given only if a DrainRequest keeps
+ * the blocking pod empty, which makes the deletion safe. */
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_was_requested)

@@ -13,21 +13,21 @@ struct td_outcome_input {
 	const char *pod_name;
 	/* The pod as it was last seen. It is zeroed if it was never seen. */
 	const struct td_pod *pod;
-	/* What the DrainRequest says about this drain so far, or NULL. */
+	/* The DrainRequest with the last written status of this drain, or NULL. */
 	const struct td_drainrequest *previous;
 	/* The changefeeds that have tables in the pod, NULL-terminated. */
 	const char *const *changefeeds;
 	/* All containers of the pod have ended. */
 	bool is_gone;
-	/* True if this drain may be blocked by another pod that a DrainRequest has drained and
-	 * still keeps empty. (TiCDC drains only one capture at a time.) */
+	/* TiCDC drains one capture at a time, so another pod may block this drain. True if a
+	 * DrainRequest has drained the blocking pod, and still keeps it empty. */
 	bool slot_pod_was_requested;
 	int64_t now_ms;
 };
 
 struct td_outcome {
-	/* A copy of the drain's state machine. Its initial work counts are raised to the totals
-	 * that the DrainRequest already shows. */
+	/* A copy of the drain's state machine, corrected for the status. For example, a resumed
+	 * drain gets its original amount of work from the DrainRequest. */
 	struct td_core core;
 	struct td_drain_status status;
 };

@@ -52,8 +52,9 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* A drained peer can take work again once a user restarts it, so report it as "starting",
-	 * which is worth waiting for. Do not do so if another peer is lost or has not responded. */
+	/* If all other captures are drained, tell the drain to wait ("starting"). A drained capture
+	 * can take work again once a user restarts it. Do not wait if any capture is lost or has
+	 * not responded. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);
@@ -72,8 +73,8 @@ static void on_status(const struct td_response *response, const struct td_error 
 	struct peer *peer = userdata;
 	struct td_prober *prober = peer->prober;
 	struct td_peer_probe *result = &prober->result;
-	/* The response may come from the local capture, because pods on the host network can share
-	 * an address. */
+	/* The request may have reached the local capture instead of the peer, because pods on the
+	 * host network can share an address. */
 	bool is_local = err->code == TD_OK && strcmp(response->status.id, prober->capture) == 0;
 	bool is_absent = is_local || err->sys_errno == ECONNREFUSED;
 	bool is_drained = !is_local && err->code == TD_OK && response->status.liveness > TD_ALIVE;
@@ -109,8 +110,9 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_endpoin
 	prober->pending++;
 }
 
-/* True if the pod's TiCDC is starting for the first time, and so is worth waiting for. False if it
- * has run before and crashed, because the kubelet's restart backoff can take five minutes. */
+/* True if the pod's TiCDC is starting for the first time, so that a drain should wait for it. A
+ * TiCDC that has crashed is not worth waiting for: the kubelet's restart backoff can take five
+ * minutes. */
 static bool is_in_first_start(const struct td_prober_options *options,
 			      const struct td_kube_object *object)
 {
@@ -189,8 +191,8 @@ struct td_prober *td_prober_start(const struct td_prober_options *options,
 				     (struct peer){.is_orphan = is_same_service(node->address,
 										local_address)});
 	}
-	/* If there was no peer to ask, report "alive", because nothing shows that the peers are
-	 * lost. The drain then relies on TiCDC's list of captures instead. */
+	/* If there was no other TiCDC to probe, report "alive", so that the drain does not give up.
+	 * The drain then relies on TiCDC's list of captures instead. */
 	if (!prober->count && !prober->result.starting)
 		prober->result.alive = true;
 	prober->timer = td_timer_new(context->loop, finish, prober);

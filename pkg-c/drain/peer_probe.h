@@ -14,8 +14,7 @@
 
 struct td_prober;
 
-/* The inputs of td_prober_start(). Only context must stay valid after that function has
- * returned. */
+/* The inputs of td_prober_start(). Only `context` must stay valid after the call. */
 struct td_prober_options {
 	const struct td_context *context;
 	/* The local capture's ID. */
@@ -26,8 +25,8 @@ struct td_prober_options {
 	const struct td_strv *started;
 };
 
-/* Starts the probe. done is called once, from the event loop, within TD_PROBE_MS. The prober frees
- * itself after done has returned. */
+/* Starts the probe. The callback `done` runs once, from the event loop, within TD_PROBE_MS. The
+ * prober then frees itself. */
 struct td_prober *td_prober_start(const struct td_prober_options *options,
 				  void (*done)(const struct td_peer_probe *probe, void *userdata),
 				  void *userdata);

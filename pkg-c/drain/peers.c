@@ -49,9 +49,9 @@ static unsigned count_starting(const struct view *view)
 	return count;
 }
 
-/* Counts another capture in *peers, as either "available" or "starting". A capture cannot take work
- * now if it is down, is drained, or will stop before the local pod. It counts as "starting" because
- * it will be restarted or replaced, so the drain can wait for it. TiCDC lists it until then. */
+/* Counts another capture in *peers. The capture is "available" if it can take work now. It is
+ * "starting" if it is down, is drained, or will stop before the local pod. Such a capture will be
+ * restarted or replaced, so the drain can wait for it. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
 		       struct td_peers *peers)
@@ -67,8 +67,8 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	if (node->liveness > TD_ALIVE) {
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
-		/* TiCDC drains one capture at a time, so this draining or drained capture may block
-		 * the local drain. Remember its pod for the status message. Among several, prefer a
+		/* TiCDC drains one capture at a time, so this capture may block the local drain.
+		 * Remember its pod for the status message. If several captures qualify, name a
 		 * drained pod that is not terminating. */
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),

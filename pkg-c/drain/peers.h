@@ -1,6 +1,6 @@
-/* Combines TiCDC's list of captures with the pod cache. The result says which peers can take the
- * local capture's work, and which peers are drained before the local capture. (TiCDC drains one
- * capture at a time.) */
+/* Combines TiCDC's list of captures with the pod cache. The result says which other captures can
+ * take over the local capture's work. It also says which captures must be drained first, because
+ * TiCDC drains one capture at a time. */
 #ifndef TD_DRAIN_PEERS_H
 #define TD_DRAIN_PEERS_H
 
@@ -9,21 +9,21 @@
 #include "api/context.h"
 #include "ticdc/captures.h"
 
-/* Summarizes `probed`, TiCDC's list of captures, into *ret. capture is the local capture's ID, or
- * "" if that is not known.
+/* Summarizes TiCDC's list of captures (`probed`) into *ret. `capture` is the local capture's ID, or
+ * "" if the ID is not known.
  *
- * ret_nodes receives the captures that are not down, and must have room for `count`. Only those
- * that may be given work have the liveness TD_ALIVE.
+ * ret_nodes receives the captures that are not down, and must have room for `count` entries. A
+ * capture in ret_nodes may be given work only if its liveness is TD_ALIVE.
  *
- * Returns false if err says that the list could not be fetched. The error "TiCDC has no
+ * Returns false if `err` says that the list could not be fetched. The error "TiCDC has no
  * coordinator" does not count as a failure. */
 bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_probed_capture *probed, size_t count,
 			const struct td_error *err, struct td_nodes *ret_nodes,
 			struct td_peers *ret);
 
-/* Updates *started, the sorted uids of the pods whose capture has ever responded. Adds the pods
- * that respond in `probed`, and drops those that no longer exist. */
+/* Updates *started, the sorted uids of the pods whose TiCDC has ever responded. Adds the pods that
+ * have responded according to `probed`, and drops the pods that no longer exist. */
 void td_peers_note_started(const struct td_context *context, const struct td_probed_capture *probed,
 			   size_t count, struct td_strv *started);
 

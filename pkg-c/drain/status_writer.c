@@ -1,7 +1,6 @@
-/* Writes a DrainRequest's status, one API request at a time. As needed, it reads the object again,
- * creates it for a terminating pod, and patches the status. After a final status it also sets an
- * annotation that marks the object as finished, because a backup and restore may drop the
- * status. */
+/* Writes a DrainRequest's status, one API request at a time. If necessary, the writer first reads
+ * or creates the DrainRequest. After the final status it also marks the DrainRequest as finished
+ * with an annotation, because a backup and restore may drop the status. */
 #include "drain/status_writer.h"
 
 #include "base/json.h"
@@ -53,8 +52,7 @@ struct selection {
 	bool has_written;
 	bool owes_mark;
 
-	/* Whether the status that the caller last asked to write is in progress, provisional or
-	 * final. */
+	/* Whether the status that is to be written is in progress, provisional or final. */
 	enum td_finality finality;
 	/* The API request that is in flight, or is to be sent next. */
 	enum step step;
@@ -76,8 +74,9 @@ struct td_status_writer {
 
 /* ---- the writer's copy of the DrainRequest ---- */
 
-/* True if version is newer than `than`. Kubernetes calls a resourceVersion opaque, but this
- * function compares it as a decimal number. A wrong result only causes a write conflict. */
+/* True if the resourceVersion `version` is newer than `than`. Kubernetes calls resourceVersions
+ * opaque, but this function compares them as decimal numbers. A wrong result only causes a write
+ * conflict. */
 static bool is_newer(const char *version, const char *than)
 {
 	if (strlen(version) != strlen(than))
@@ -100,8 +99,9 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 }
 
 /* Updates the writer's copy of the DrainRequest from the informer's cache, if the cache is newer.
- * Each cached version is considered only once. After a restore of etcd a stale version can have a
- * higher number, and would otherwise keep replacing the correct copy. */
+ *
+ * Each cached resourceVersion is tried only once. A restore of etcd can make resourceVersions go
+ * backwards, and the stale cached object would then keep replacing the correct copy. */
 static void observe_cache(struct td_status_writer *writer)
 {
 	struct selection *selected = &writer->selected;
@@ -220,8 +220,8 @@ static bool is_same_work(const struct td_work_counts *a, const struct td_work_co
 	return a->maintainers == b->maintainers && a->dispatchers == b->dispatchers;
 }
 
-/* True if no write is needed: this writer has already stored the same status, and no other daemon
- * has overwritten it since. */
+/* True if no write is needed: this writer has already stored the same status, and no other pod has
+ * overwritten it since. */
 static bool is_written(const struct selection *selected, const struct content *content)
 {
 	const struct content *sent = &selected->sent;

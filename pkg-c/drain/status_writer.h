@@ -22,7 +22,8 @@ struct td_status_update {
 	bool is_new_process;
 };
 
-/* The state of a writer's pending writes. The values are ordered from worst to best. */
+/* Whether a status still has to be written to the API server. The values are ordered from worst to
+ * best. */
 enum td_flush {
 	TD_FLUSH_PENDING,
 	/* The write has failed so often that a stopping pod should not wait for it. */
@@ -30,8 +31,8 @@ enum td_flush {
 	TD_FLUSH_DONE,
 };
 
-/* Creates a writer. changed is called from the event loop when a response has arrived or a write is
- * due. The caller must then call td_status_writer_sync() again. */
+/* Creates a writer. The callback `changed` runs from the event loop when a response has arrived or
+ * a write is due. The caller must then call td_status_writer_sync() again. */
 struct td_status_writer *td_status_writer_new(const struct td_context *context,
 					      void (*changed)(void *userdata), void *userdata);
 
@@ -39,11 +40,11 @@ struct td_status_writer *td_status_writer_new(const struct td_context *context,
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
 /* Selects the DrainRequest that the writer works on, and refreshes the writer's copy from the
- * informer's cache. A name of "" selects nothing. A uid of NULL selects the DrainRequest that
- * records the pod's termination, which the writer creates if it is missing.
+ * informer's cache. If `name` is "", nothing is selected. Pass NULL as `uid` for the DrainRequest
+ * that records the pod's termination: the writer creates that object if it is missing.
  *
- * Returns false, and changes nothing, if the writer has yet to annotate the previous DrainRequest
- * as finished. */
+ * Returns false, and changes nothing, if the previous DrainRequest still needs its "finished"
+ * annotation. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
 /* Gives the writer a copy of the selected DrainRequest that was read elsewhere. The writer keeps
@@ -55,9 +56,9 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 const struct td_drainrequest *td_status_writer_object(const struct td_status_writer *writer);
 const char *td_status_writer_version(const struct td_status_writer *writer);
 
-/* Sends the next API request that is needed to store this update in the DrainRequest. A new phase
- * is written immediately, and mere progress at most once a second. If update is NULL, the function
- * only sets the "finished" annotation after a final status. */
+/* Sends the next API request that is needed to store `update` in the DrainRequest's status. A new
+ * phase is written immediately. Other changes are written at most once a second. If `update` is
+ * NULL, the function only adds a "finished" annotation that is still due. */
 void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
 
 /* Returns whether writes are still pending, as of the last td_status_writer_sync(). */

@@ -1,10 +1,11 @@
 /* Runs the drain of one pod and publishes its status. driver.c talks to TiCDC, outcome.c computes
- * the status, write_policy.c decides whether this daemon may write it, and status_writer.c sends
- * it.
+ * the status, write_policy.c decides whether it may be written, and status_writer.c sends it.
  *
- * A pod can have several DrainRequests: requests to drain it, and a "report" that records its
- * termination. A single daemon writes them all. For a terminating pod that is the daemon that
- * writes the report. Otherwise it is the daemon that writes the request being carried out. */
+ * A pod can have several DrainRequests. Users create them to ask for a drain. When the pod
+ * terminates, ticdc-drain adds a DrainRequest that records the termination (the "report").
+ *
+ * All of them have the same writer. For a terminating pod, that is the writer of the report.
+ * Otherwise it is the writer of the user's current DrainRequest. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -18,15 +19,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* If a DrainRequest has already timed out when this daemon picks it up, it gets this much extra
- * time. The pod may be empty by now, and this is enough to verify that. */
+/* The extra time for a DrainRequest that has already timed out when work on it starts or resumes.
+ * The pod may be empty by now, and this time is enough to verify that. */
 #define LATE_PROOF_MS 10000
 
 /* The DrainRequest that is currently being carried out for the pod. */
 struct active_request {
 	/* The request's name and uid are "" if there is no request. */
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
-	/* When the drain for this DrainRequest began, which may have been in another daemon. */
+	/* When the drain for this DrainRequest first began. Resuming the drain, even from another
+	 * pod, does not reset this time. */
 	int64_t since_ms;
 	/* When the request times out, or 0 if it has no timeout. */
 	int64_t deadline_ms;
@@ -55,8 +57,8 @@ struct td_target {
 
 	/* The drain's status, as computed in the last reconcile. */
 	struct td_outcome outcome;
-	/* The status to write to the DrainRequests. It follows `outcome` until the drain's result
-	 * is final, and then stays frozen. */
+	/* The status to write to the DrainRequests. It is a copy of `outcome`, but is no longer
+	 * updated once the drain's result is final. */
 	struct td_outcome shown;
 	/* Whether the status in `shown` is in progress, provisional or final. */
 	enum td_finality finality;
@@ -134,7 +136,8 @@ static void select_request(struct td_target *target)
 		memcpy(target->active.drained_capture, request->process, sizeof(request->process));
 }
 
-/* True if TiCDC has restarted since the DrainRequest chose its capture, so that capture is gone. */
+/* True if the DrainRequest refers to a capture that no longer exists, because TiCDC has restarted
+ * with a new capture ID. */
 static bool has_outlived_its_process(const struct td_target *target,
 				     const struct td_drainrequest *request)
 {
@@ -145,8 +148,8 @@ static bool has_outlived_its_process(const struct td_target *target,
 	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
 }
 
-/* True if the DrainRequest that records the pod's termination is left over from an earlier TiCDC
- * process in the same pod. It stops being outdated once this daemon has written to it. */
+/* True if the DrainRequest that records the pod's termination still describes an earlier TiCDC
+ * process in the same pod. Always false once this drain has written its own status there. */
 static bool is_report_outdated(const struct td_target *target)
 {
 	const struct td_drainrequest *report = td_status_writer_object(target->report);
@@ -159,9 +162,9 @@ static bool is_report_outdated(const struct td_target *target)
 	return td_drainrequest_is_outdated(report, &target->pod);
 }
 
-/* Returns the DrainRequest that shows this drain's status so far, or NULL. For a terminating pod it
- * is the record of the termination, unless that describes an earlier TiCDC process. For any other
- * pod it is the request being carried out. */
+/* Returns the DrainRequest that holds the last written status of this drain, or NULL. For a running
+ * pod, that is the user's DrainRequest. For a terminating pod, it is the DrainRequest that records
+ * the termination, unless TiCDC has restarted since it was written. */
 static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
 	if (!target->termination.is_terminating)
@@ -184,18 +187,18 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	/* The DrainRequest's timeout applies only until the pod is first drained. If TiCDC later
 	 * puts work on the pod again, that work is moved off without a deadline. */
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
-	/* A dry run starts no drain. Neither does a DrainRequest that has already drained the pod,
-	 * until the current capture ID is known: TiCDC may have restarted since, and the
-	 * DrainRequest does not apply to the new process. */
+	/* Start no drain for a dry run. Also wait if the pod was drained earlier and its current
+	 * capture ID is not known yet. TiCDC may have restarted, and the old DrainRequest must not
+	 * drain the new process. */
 	if (request->dry_run || (was_drained && !is_identified))
 		return;
 	desired->requested = !has_outlived_its_process(target, request);
 }
 
-/* True if the pod is terminating, and its status credibly says that TiCDC's container is not
- * running. The status may be stale, so it is not believed if TiCDC has responded since the
- * container's exit. If the status has no exit time, the start of the pod's termination is used
- * instead. */
+/* True if the pod is terminating, and its status says that TiCDC's container has exited.
+ *
+ * The pod's status may be stale, so it is ignored if TiCDC has responded after the reported exit.
+ * If no exit time is reported, the start of the pod's termination is used instead. */
 static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -214,8 +217,8 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 /* Works out whether TiCDC is down in a terminating pod, and sets is_down and has_ended in *desired.
  *
  * The pod's status is not enough, because the kubelet stops updating it until all containers have
- * ended. The preStop hooks give a second sign. A hook dies with its container, so TiCDC is down if
- * the sidecar's hook keeps waiting while TiCDC's hook is absent. */
+ * ended. So the preStop hooks are used too. A hook dies with its container: if only the sidecar's
+ * hook keeps waiting, TiCDC's container must be down. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {
@@ -226,8 +229,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* has_ended means that TiCDC exited during the pod's termination. If it exited
-		 * before the pod was deleted, other captures have already taken over its work. */
+		/* Set has_ended only if TiCDC exited after the pod was deleted. If TiCDC exited
+		 * earlier, other captures have already taken over its work. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
@@ -345,16 +348,16 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
-	/* Normally a daemon that drains another pod writes no status until TiCDC has had time to
-	 * respond. If the pod's node is lost, let it report that at once. */
+	/* A drain that was taken over from another pod normally writes no status until TiCDC has
+	 * had time to respond. If the pod's node is lost, report that at once. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
 	return access;
 }
 
-/* Asks write_policy.c whether this daemon may write the DrainRequest, and writes the update if so.
- * Fills in the remaining fields of input first. Returns the policy's decision. */
+/* Writes `update` to the writer's DrainRequest, if write_policy.c allows it. Returns the policy's
+ * decision. The caller fills in only part of `input`, and this function adds the rest. */
 static enum td_write sync_object(struct td_target *target, struct td_status_writer *writer,
 				 struct td_write_input input, struct td_status_update update)
 {
@@ -386,14 +389,14 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* Include details about the capture only if this daemon has drained the terminating pod. It
-	 * has none if it only writes the final status for a pod that has already stopped. */
+	/* Include details about the capture only if a drain has run. There are no details if the
+	 * pod had already stopped, and only its final status is being written. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
 }
 
-/* True if the drain has a status that should be written to the DrainRequest being carried out. */
+/* True if the drain has a status that should be written to the user's DrainRequest. */
 static bool has_news_for_request(const struct td_target *target)
 {
 	if (target->finality != TD_IN_PROGRESS)
@@ -402,14 +405,14 @@ static bool has_news_for_request(const struct td_target *target)
 		/* The drain has not started, for example because the capture's ID is not known
 		 * yet. */
 		return false;
-	/* If a DrainRequest has drained the pod and the pod then terminates, the capture is checked
-	 * once more. The DrainRequest keeps showing Drained during that check. */
+	/* A pod that is already drained is checked once more when it terminates. Write nothing
+	 * during that check, so that the user's DrainRequest keeps showing Drained. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* True if the DrainRequest being carried out gets its final status now. While another pod's daemon
- * drains a terminating pod, reaching Drained is not enough: TiCDC may still give the pod new
- * work. */
+/* True if the user's DrainRequest gets its final status now. If a terminating pod is drained from
+ * another pod, the phase Drained is not final yet: TiCDC may assign new work until the pod has
+ * stopped. */
 static bool closes_request(const struct td_target *target)
 {
 	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
@@ -420,8 +423,8 @@ static bool closes_request(const struct td_target *target)
 	       (target->finality == TD_PROVISIONAL && has_core_ended);
 }
 
-/* Writes the status of the DrainRequest being carried out. If may_take_over is true, this daemon
- * writes it even if another daemon has done so until now. */
+/* Writes the status of the user's DrainRequest. If may_take_over is true, even a status that
+ * another pod has written is overwritten. */
 static enum td_write sync_request(struct td_target *target, bool may_take_over)
 {
 	const struct td_drainrequest *request = open_request(target);
@@ -458,8 +461,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
-	/* If TiCDC may be restarting, the second DrainRequest may be meant for the new process. Do
-	 * not treat it as a duplicate. */
+	/* Report no duplicate while TiCDC may be restarting. The second DrainRequest may be meant
+	 * for the new TiCDC process. */
 	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
 	    target->pod.is_down)
 		return NULL;
@@ -484,9 +487,10 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 			  (struct td_status_update){.status = &status, .finality = TD_FINAL});
 }
 
-/* Records an Event with the result of a terminating pod's drain. Several daemons may compete to
- * drain another pod. To avoid duplicate Events, such a daemon records the Event only after its
- * write to the DrainRequest has succeeded. */
+/* Records an Event with the result of a terminating pod's drain.
+ *
+ * If the pod's sidecar has failed, several other pods may try to take over the drain. To avoid
+ * duplicate Events, only a pod that has succeeded in writing the DrainRequest records the Event. */
 static void record_end(struct td_target *target)
 {
 	const struct td_drain_status *status = &target->shown.status;
@@ -504,9 +508,11 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* A terminating pod's status is written first to the DrainRequest that records the termination.
- * True if it may now also be written to a user's DrainRequest for that pod. A daemon in another pod
- * must wait for the first write, because it may lose that write to a competing daemon. */
+/* True if a terminating pod's status may now be copied to a user's DrainRequest. The pod's own
+ * sidecar may always do so.
+ *
+ * If pod B takes over the drain, it first claims the drain by writing the DrainRequest that records
+ * the termination. Pod B must wait for that write, because a third pod may win. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||

@@ -1,6 +1,6 @@
-/* A "target" is the drain of one pod's capture. It holds the desired state, the core (the state
- * machine of the drain), and the DrainRequests that show the drain's status. A sidecar has a target
- * for its own pod. A daemon also has a target for each other pod that it drains remotely
+/* A "target" is the drain of one pod. It holds the drain's state machine (the "core"), and the
+ * DrainRequests that show the drain's status. A sidecar has a target for its own pod. A sidecar or
+ * the controller creates a further target when it takes over the drain of another pod
  * (daemon/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
@@ -12,8 +12,9 @@
 
 struct td_target;
 
-/* Creates the drain of one pod. memory is the saved state of an earlier drain to resume, or NULL.
- * changed is called from the event loop when td_target_reconcile() should be called again. */
+/* Creates the drain of one pod. `memory` is the saved state of an earlier drain to resume, or NULL.
+ * The callback `changed` runs from the event loop when td_target_reconcile() should be called
+ * again. */
 struct td_target *td_target_new(const struct td_context *context,
 				const struct td_core_snapshot *memory,
 				void (*changed)(void *userdata), void *userdata);
@@ -27,7 +28,7 @@ struct td_target *td_target_free(struct td_target *target);
 void td_target_reconcile(struct td_target *target, const struct td_termination *termination,
 			 bool hook_waits);
 
-/* Writes the status from the last reconcile to the pod's DrainRequests. finality says whether the
+/* Writes the status from the last reconcile to the pod's DrainRequests. `finality` says whether the
  * drain is over. After TD_FINAL the status is frozen, so that TiCDC's shutdown after the drain does
  * not change the result. */
 void td_target_sync_status(struct td_target *target, enum td_finality finality);
@@ -36,7 +37,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality);
  * td_target_stop(). */
 enum td_flush td_target_flush(const struct td_target *target);
 
-/* Starts the scheduler for TiCDC builds in which the sidecars must move the work. See
+/* Starts the module that drains a TiCDC without a working drain API. See
  * td_driver_enable_managed(). */
 void td_target_enable_managed(struct td_target *target);
 
@@ -45,25 +46,28 @@ const struct td_core *td_target_core(const struct td_target *target);
 /* Returns the drain's status as of the last reconcile. */
 const struct td_drain_status *td_target_status(const struct td_target *target);
 
-/* ---- only for a daemon that drains another pod ---- */
+/* ---- only for a drain that is taken over from another pod's sidecar ---- */
 
-/* Allows this daemon to overwrite the status that another daemon has written to this DrainRequest.
- * The permission ends if the DrainRequest changes first, because the other daemon is then alive. */
+/* Takes over the DrainRequest `object` from a writer that seems dead, so that its status may be
+ * overwritten. If the DrainRequest changes before the first write, the old writer is alive after
+ * all, and the takeover is abandoned. */
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object);
 
-/* True if this daemon must stop draining the other pod, because a different daemon now writes the
+/* True if the caller must give up a drain that it has taken over. Either another pod now writes the
  * DrainRequest's status, or the DrainRequest is finished. */
 bool td_target_must_step_back(const struct td_target *target);
 
 /* True if the DrainRequest's current status was written by the drained pod's own sidecar. */
 bool td_target_is_written_by_sidecar(const struct td_target *target);
 
-/* Stops the drain: no more requests are sent to TiCDC, and td_target_reconcile() must not be called
- * again. A final status that is being written is still completed. For that, call this function
- * again after each `changed` callback while td_target_flush() returns TD_FLUSH_PENDING. */
+/* Stops the drain, so that no more requests are sent to TiCDC. Do not call td_target_reconcile()
+ * afterwards.
+ *
+ * A status write may still be in progress. To complete it, call this function after each `changed`
+ * callback, while td_target_flush() returns TD_FLUSH_PENDING. */
 void td_target_stop(struct td_target *target);
 
-/* Ends the drain of a pod whose containers have all stopped, and writes the final status. pod is
+/* Ends the drain of a pod whose containers have all stopped, and writes the final status. `pod` is
  * the pod as it was last seen. Call this function again after each `changed` callback until
  * td_target_flush() returns TD_FLUSH_DONE. */
 void td_target_close(struct td_target *target, const struct td_pod *pod);

@@ -2,8 +2,8 @@
  * the clocks of other machines may be wrong. */
 #include "drain/termination.h"
 
-/* The time that is granted to verify that the capture is empty, if TiCDC's preStop hook arrives
- * near or after the deadline. */
+/* If TiCDC's preStop hook arrives near or after the drain's deadline, the drain gets up to this
+ * much time to verify that the capture is empty. */
 #define LATE_PROOF_MS 10000
 
 /* The arguments of one call of td_termination_update(). */
@@ -30,8 +30,9 @@ static bool is_deleted(const struct observed *observed)
 	return observed->pod && td_pod_is_terminating(observed->pod);
 }
 
-/* True if the whole pod is terminating. If the cache does not have the pod, its deletionTimestamp
- * cannot be seen. Then it is enough that TiCDC's preStop hook has waited for TD_HOOK_ALONE_MS. */
+/* True if the whole pod is terminating: it has a deletionTimestamp, or both of its preStop hooks
+ * are waiting. If the pod is missing from the cache, TiCDC's hook alone is enough, once it has
+ * waited for TD_HOOK_ALONE_MS. */
 static bool is_terminating(const struct observed *observed)
 {
 	if (is_deleted(observed))
@@ -62,8 +63,8 @@ static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int
 	return since_ms + grace_ms - min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
 }
 
-/* Fills in *termination if the pod is terminating, and otherwise resets it. If the termination had
- * already been inferred from TiCDC's preStop hook (is_assumed), its start time is kept. */
+/* Fills in *termination if the pod is terminating, and otherwise resets it. If the termination was
+ * only a guess until now (is_assumed), it keeps its original start time. */
 static void detect(struct td_termination *termination, const struct observed *observed)
 {
 	int64_t grace_ms = known_grace_ms(termination, observed);
@@ -99,9 +100,9 @@ static void follow_grace_period(struct td_termination *termination, const struct
 	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
 }
 
-/* Extends the deadline if TiCDC's preStop hook arrives near or after it, so that there is time to
- * verify that the capture is empty. That can happen if the kubelet was down. The kubelet then runs
- * the hook with a new grace period, so the extra time is available. */
+/* Extends the drain's deadline if TiCDC's preStop hook arrives late, for example because the
+ * kubelet was down. The drain needs a moment to verify that the capture is empty. The extension is
+ * safe, because the kubelet starts a new grace period for a late hook. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
 	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);

@@ -27,11 +27,11 @@ struct td_termination {
 	/* True if TiCDC's preStop hook is not released at the deadline, because of
 	 * --on-timeout=Hold. It becomes false if the grace period is shortened. */
 	bool holds_gate;
-	/* True if the termination is only inferred from TiCDC's preStop hook, because the API
-	 * server has never shown the pod. */
+	/* True if the termination is a guess: TiCDC's preStop hook is waiting, but the pod could
+	 * not be read from the API server. */
 	bool is_assumed;
-	/* When the sidecar's preStop hook began to wait without TiCDC's hook, or 0 if it is not
-	 * waiting alone. */
+	/* Since when the sidecar's preStop hook has been the only waiting hook. 0 if it is not
+	 * waiting, or if TiCDC's hook is waiting too. */
 	int64_t sidecar_hook_alone_ms;
 	/* When the termination was first noticed. */
 	int64_t since_ms;
@@ -45,9 +45,9 @@ struct td_termination {
 	int64_t until_ms;
 };
 
-/* Updates *termination. pod is NULL if the cache does not have the pod. ticdc_hook_ms and
- * sidecar_hook_ms say when each preStop hook began to wait, and are INT64_MAX for a hook that is
- * not waiting. config supplies the grace period of a pod that was never seen. */
+/* Updates *termination from the pod and its preStop hooks. `pod` is NULL if the cache does not have
+ * the pod. ticdc_hook_ms and sidecar_hook_ms say when each hook began to wait, or are INT64_MAX if
+ * it is not waiting. `config` supplies the default grace period. */
 void td_termination_update(struct td_termination *termination, const struct td_kube_object *pod,
 			   int64_t ticdc_hook_ms, int64_t sidecar_hook_ms,
 			   const struct td_config *config, int64_t now_ms);

@@ -1,11 +1,12 @@
-/* Decides which daemon writes a DrainRequest's status: the pod's own sidecar, or a daemon in
- * another pod that drains the pod in its place (a "helper"). The pod's own sidecar has priority
- * whenever TiCDC accepts its requests. A helper takes over only if the current writer is gone, or
- * if that writer has stated in the status that TiCDC rejects it. */
+/* Decides who writes a DrainRequest's status. Normally the drained pod's own sidecar does. If that
+ * sidecar fails, a "helper" takes over: the sidecar of another pod, or the controller.
+ *
+ * The pod's own sidecar has priority whenever TiCDC accepts its requests. A helper takes over only
+ * if the current writer is gone, or has reported that TiCDC rejects it. */
 #include "drain/write_policy.h"
 
-/* How long a daemon waits for TiCDC's first response, before it considers the lack of a response
- * worth reporting. */
+/* How long a drain waits for TiCDC's first response, before it reports the silence in the
+ * DrainRequest's status. */
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
@@ -32,7 +33,7 @@ static enum writer named_writer(const struct td_write_input *input)
 	return object->help == TD_HELP_WANTED ? WRITER_WANTED : WRITER_SIDECAR;
 }
 
-/* True if this daemon must not write the DrainRequest any more, because it is finished. */
+/* True if the DrainRequest is finished, and the caller must not write its status any more. */
 static bool is_closed(const struct td_write_input *input)
 {
 	const struct td_drainrequest *object = input->object;
@@ -40,17 +41,17 @@ static bool is_closed(const struct td_write_input *input)
 	if (!object || !object->is_finished || input->is_outdated)
 		return false;
 	if (!object->report_of[0])
-		/* A DrainRequest without spec.podUID asks for a single drain, and stays
-		 * finished. */
+		/* The DrainRequest asks for a single drain, and does not record a pod's
+		 * termination. Once finished, it stays finished. */
 		return true;
 	if (object->help == TD_HELP_GIVEN)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The DrainRequest is finished, and this sidecar has written its status. The sidecar may
-	 * still write, to correct other daemons, or to resume the drain after a restart of TiCDC.
-	 * But once the pod object is gone it writes only a final status, because the garbage
-	 * collector would overwrite any other. */
+	/* A sidecar may reopen a DrainRequest that it has finished itself. It does so to resume the
+	 * drain after TiCDC restarts, or to correct what another pod wrote. Once the pod object is
+	 * deleted, only a final status is allowed: the garbage collector would overwrite any
+	 * other. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -61,8 +62,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* Decides whether to overwrite a status that says "TiCDC rejects me, another daemon should take
- * over". This daemon does so only if TiCDC accepts its requests, or if the drain has ended. */
+/* Decides whether to take over a DrainRequest whose last writer has reported that TiCDC rejects it.
+ * The caller takes over only if TiCDC accepts its own requests, or if the drain has ended. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
@@ -84,8 +85,8 @@ static enum td_write decide_for_sidecar(const struct td_write_input *input, enum
 		return write_as_writer(input);
 	if (input->access != TD_ACCESS_WORKS)
 		return TD_WRITE_NOTHING;
-	/* A daemon in another pod has already drained this pod. Leave the status at Drained while
-	 * this sidecar verifies that the pod is still empty. */
+	/* Another pod has already drained this pod. Leave the status at Drained while the sidecar
+	 * verifies that the capture is still empty. */
 	if (reports_empty_pod(input) && input->finality != TD_FINAL)
 		return TD_WRITE_NOTHING;
 	return TD_WRITE_STATUS;
@@ -99,8 +100,7 @@ static enum td_write decide_for_helper(const struct td_write_input *input, enum 
 		return answer_call_for_help(input);
 	if (is_taken && !input->is_unchanged)
 		return TD_WRITE_STEP_BACK;
-	/* This daemon has no response from TiCDC yet, so it has nothing to add to the
-	 * DrainRequest's status. */
+	/* TiCDC has not responded yet, so there is nothing to add to the DrainRequest's status. */
 	if (input->access == TD_ACCESS_UNKNOWN && (is_taken || input->finality == TD_IN_PROGRESS))
 		return TD_WRITE_NOTHING;
 	return write_as_writer(input);

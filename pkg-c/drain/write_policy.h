@@ -1,16 +1,15 @@
-/* Decides which daemon writes the status of a DrainRequest. Normally that is the pod's own sidecar,
- * but a daemon in another pod can take over. It does no I/O.
+/* Decides who writes the status of a DrainRequest. Normally the drained pod's own sidecar does, but
+ * another sidecar or the controller can take over. This module does no I/O.
  *
- * The condition Helped in the status names the current writer. A condition is used because every
- * released version of the CRD stores conditions:
+ * The status condition "Helped" names the current writer:
  *
- *	no condition	the pod's own sidecar
- *	True		the daemon of the pod that the condition's message names
- *	False		help is wanted: TiCDC refuses the last writer
+ *	absent	the pod's own sidecar
+ *	True	the pod that is named in the condition's message
+ *	False	a new writer is wanted, because TiCDC rejects the last writer
  *
- * Every write sets or removes this condition, and requires the resourceVersion that the decision
- * was based on. A daemon therefore takes over with an ordinary write. If two daemons try at once,
- * the API server accepts only the first. */
+ * A condition is used because every released version of the CRD stores conditions. Every write sets
+ * or removes it, so an ordinary write is enough to take over. Each write has a resourceVersion
+ * precondition. If two pods try to take over at once, the API server accepts only the first. */
 #ifndef TD_DRAIN_WRITE_POLICY_H
 #define TD_DRAIN_WRITE_POLICY_H
 
@@ -18,38 +17,39 @@
 
 enum td_finality {
 	TD_IN_PROGRESS,
-	/* A daemon in another pod has finished the drain. The result may still change, because the
-	 * drained pod still runs and may get work again. */
+	/* The drain was done from another pod, and has ended. The result may still change, because
+	 * the drained pod is still running and may get work again. */
 	TD_PROVISIONAL,
 	/* The status will not change again for this TiCDC process. */
 	TD_FINAL,
 };
 
-/* Whether TiCDC accepts this daemon's requests. */
+/* Whether TiCDC accepts the requests of this sidecar or controller. */
 enum td_access {
-	/* The daemon has only just sent its first requests to TiCDC, and has nothing to report
+	/* The first requests to TiCDC have only just been sent, so there is nothing to report
 	 * yet. */
 	TD_ACCESS_UNKNOWN,
-	/* The daemon has a status to write, but TiCDC has not been seen to accept its requests. */
+	/* There is a status to report, but TiCDC has not been seen to accept the drain's
+	 * requests. */
 	TD_ACCESS_UNPROVEN,
 	TD_ACCESS_WORKS,
-	/* TiCDC keeps refusing this daemon. Another daemon may have the right port or password. */
+	/* TiCDC keeps refusing the requests. Another pod may have the right port or password. */
 	TD_ACCESS_REFUSED,
 };
 
 struct td_write_input {
 	/* The newest known copy of the DrainRequest, or NULL if it does not exist. */
 	const struct td_drainrequest *object;
-	/* The name of this daemon's pod, if it is draining another pod. NULL if this daemon is the
-	 * drained pod's own sidecar. */
+	/* The name of the pod that has taken over the drain and wants to write. NULL if the drained
+	 * pod's own sidecar wants to write. */
 	const char *helper;
 	enum td_access access;
 	enum td_finality finality;
 	/* The DrainRequest's status describes an earlier TiCDC process in the same pod. */
 	bool is_outdated;
-	/* This daemon has written the DrainRequest's status before. */
+	/* The caller has written the DrainRequest's status before. */
 	bool has_written;
-	/* The DrainRequest has not changed since this daemon decided to take over the drain. */
+	/* The DrainRequest has not changed since the caller decided to take over the drain. */
 	bool is_unchanged;
 	/* The pod object has been removed from the API server. After a forced deletion, the pod's
 	 * sidecar still runs for a moment in this state. */
@@ -58,19 +58,19 @@ struct td_write_input {
 
 enum td_write {
 	TD_WRITE_NOTHING,
-	/* Write the status, and name this daemon in it as the writer. */
+	/* Write the status, and name the caller in it as the current writer. */
 	TD_WRITE_STATUS,
-	/* Write the status, and state in it that TiCDC rejects this daemon, so that another daemon
-	 * takes over. */
+	/* Write the status, and report in it that TiCDC rejects the caller. This asks another pod
+	 * to take over the drain. */
 	TD_WRITE_HELP_WANTED,
-	/* Write nothing, and stop draining the other pod. */
+	/* Write nothing, and give up the drain that was taken over from another pod. */
 	TD_WRITE_STEP_BACK,
 };
 
 enum td_write td_write_decide(const struct td_write_input *input);
 
-/* Returns whether TiCDC accepts this daemon's requests, judging by the drain's state machine
- * (core). status must have been computed from the same core. */
+/* Returns whether TiCDC accepts the drain's requests. `core` is the drain's state machine, and
+ * `status` must have been computed from it. */
 enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *status,
 			    int64_t now_ms);
 

@@ -21,9 +21,9 @@ struct td_kube_resource {
 struct td_kube_client;
 struct td_kube_call;
 
-/* Receives the result of a call. object is the parsed response, and is borrowed: use json_incref()
- * to keep it. It is NULL after an error, and for a request with on_data. The callback may start and
- * cancel other calls, and may free the client. */
+/* Receives the result of a call. `object` is the parsed response, and is borrowed: use
+ * json_incref() to keep it. It is NULL after an error, and if the response was streamed. The
+ * callback may start and cancel other calls, and may free the client. */
 typedef void (*td_kube_done_fn)(json_t *object, const struct td_error *err, void *userdata);
 
 /* The arguments must outlive the client. user_agent is a complete header: "User-Agent: ...". */
@@ -59,23 +59,24 @@ struct td_kube_request {
 	const char *subresource;
 	/* The query parameters as {name, value, ..., NULL}. May be NULL. */
 	const char *const *query;
-	/* td_kube_start() takes over this reference. May be NULL. */
+	/* The request's body, or NULL. td_kube_start() takes ownership of it. */
 	json_t *body;
 	/* The timeout of the whole call. 0 means 60 s for a list, and 10 s for a single object. */
 	int64_t timeout_ms;
 	/* A bearer token to send instead of the token of this pod's ServiceAccount. May be NULL. */
 	const char *token;
-	/* If set, it receives the body of a 2xx response in chunks, with the call's userdata. If it
-	 * returns false, the call ends with TD_ERR_CANCELLED. If NULL, the body is buffered, up to
-	 * 4 MiB. */
+	/* A callback that receives the body of a 2xx response in chunks. It can return false to end
+	 * the call with TD_ERR_CANCELLED. Without this callback, the body is buffered, up to 4
+	 * MiB. */
 	td_http_data_fn on_data;
 };
 
 /* The query for a server-side dry run. */
 extern const char *const td_kube_dry_run[];
 
-/* Starts a call. Unless it is cancelled, done runs exactly once, and never before this function has
- * returned. An invalid name or a missing token is reported through done, too. */
+/* Starts a request to the API server. The callback `done` runs exactly once, unless the call is
+ * cancelled, and never before this function has returned. Even an invalid name or a missing token
+ * is reported through the callback. */
 struct td_kube_call *td_kube_start(struct td_kube_client *client,
 				   const struct td_kube_request *request, td_kube_done_fn done,
 				   void *userdata);

@@ -18,9 +18,11 @@ struct td_kube_config {
 	char *namespace_file;
 };
 
-/* Builds the configuration from KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT. folder is
- * where the kubelet mounts the ServiceAccount's files, which need not exist yet. namespace_ holds
- * "" or the known namespace, and must outlive *ret. Always call td_kube_config_done(). */
+/* Builds the configuration from KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT.
+ *
+ * `folder` is where the kubelet mounts the ServiceAccount's files, which need not exist yet.
+ * `namespace_` holds the pod's namespace or "", and must outlive *ret. Call td_kube_config_done()
+ * afterwards, even after an error. */
 enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder,
 				       char namespace_[TD_NAMESPACE_MAX], struct td_error *err);
 

@@ -19,11 +19,11 @@ struct td_framer {
 	int depth;
 	bool in_string;
 	bool after_backslash;
-	/* True if the list's current member is an array, whose elements count as items. */
+	/* True while the framer is inside an array of the list response, such as "items". */
 	bool in_array;
 	/* True while the bytes belong to an event or an item. */
 	bool in_object;
-	/* The part of the current event or item that earlier chunks have delivered. */
+	/* The beginning of the current watch event or list item, collected from earlier chunks. */
 	struct td_buf object;
 	/* The list without its items, such as {"metadata":{...},"items":[]}. */
 	struct td_buf rest;

@@ -163,8 +163,8 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	return false;
 }
 
-/* True if the list's "items" is empty or null. The valid items were removed while the response was
- * streamed, so anything that is left is not a JSON object. */
+/* True if the list's "items" is empty or null, as it should be. Every valid item was removed while
+ * the response was streamed, so any item that is left is malformed. */
 static bool has_no_items_left(const json_t *list)
 {
 	const json_t *items = json_object_get(list, "items");
@@ -199,8 +199,8 @@ static void finish_list(struct td_informer *informer)
 
 /* ---- starting and ending lists and watches ---- */
 
-/* Called when a list or a watch has ended. Lets the reflector schedule the next, and calls the
- * `failed` callback if there was a failure. */
+/* Called when a list or a watch has ended. Schedules the next list or watch, and reports a failure
+ * through the `failed` callback. */
 static void end_call(struct td_informer *informer)
 {
 	const struct td_informer_options *options = &informer->options;

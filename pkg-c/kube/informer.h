@@ -30,8 +30,8 @@ struct td_informer_options {
 	 * with memcmp(), so they must contain no pointers, and must be set member by member. */
 	void (*transform)(const json_t *object, void *value);
 
-	/* Called after each complete list, and each event that changes a value, a uid, or the set
-	 * of objects. */
+	/* Called after each complete list, and after each watch event that adds, removes or
+	 * replaces an object, or changes a cached field. */
 	void (*changed)(void *userdata);
 	/* Called after each failed list or watch. */
 	void (*failed)(const struct td_error *err, void *userdata);
@@ -45,8 +45,8 @@ struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client 
 /* Frees the informer, and returns NULL. Its own callbacks must not call this. */
 struct td_informer *td_informer_free(struct td_informer *informer);
 
-/* The time since a list, an event or a bookmark last showed that the cache is current. It is -1
- * until the first list is complete. Bookmarks normally keep it below 75 s. If they do not arrive,
+/* Returns the age of the cache: the time since the last list, watch event or bookmark. Returns -1
+ * until the first list is complete. Bookmarks normally keep the age below 75 s. Without bookmarks,
  * repeated lists keep it below three minutes. */
 int64_t td_informer_staleness_ms(const struct td_informer *informer);
 

@@ -7,7 +7,8 @@
 
 /* The size of a buffer for a resourceVersion. With etcd, a version has at most 20 digits. */
 #define TD_REFLECTOR_VERSION_MAX 64
-/* The range of the backoff. A Retry-After can exceed it. */
+/* The range of the backoff after a failed list or watch. The server's Retry-After header can ask
+ * for a longer wait. */
 #define TD_REFLECTOR_BACKOFF_MIN_MS 800
 #define TD_REFLECTOR_BACKOFF_MAX_MS 30000
 #define TD_REFLECTOR_BACKOFF_RESET_MS 120000
@@ -66,13 +67,15 @@ struct td_reflector_action {
 
 void td_reflector_init(struct td_reflector *reflector, uint64_t seed);
 
-/* Returns what the caller must do next: wait, list or watch. The reflector assumes that the caller
- * starts the list or watch at once, and does not return it again. */
+/* Returns what the caller must do next: wait, list or watch. Each list or watch is returned only
+ * once, so the caller must start it immediately. */
 struct td_reflector_action td_reflector_next(struct td_reflector *reflector, int64_t now_ms);
 
-/* Call these functions after storing a complete list, or a watch event or bookmark. version is its
- * resourceVersion. If that is empty or too long, they change nothing and return TD_ERR_PROTOCOL,
- * and the caller must abort the list or watch. */
+/* These two functions report progress to the reflector. Call the first after storing a complete
+ * list, and the second after a watch event or bookmark.
+ *
+ * `version` is the new resourceVersion. If it is empty or too long, the functions change nothing
+ * and return TD_ERR_PROTOCOL. The caller must then abort the list or watch. */
 enum td_error_code td_reflector_listed(struct td_reflector *reflector, const char *version,
 				       int64_t now_ms);
 enum td_error_code td_reflector_event(struct td_reflector *reflector, const char *version,

@@ -11,7 +11,8 @@
 json_t *td_kube_parse(const char *text, size_t len, struct td_error *err);
 
 /* Fills in *err for an error response, with a message such as "409 Conflict: the object has been
- * modified". status is the parsed body, which may be NULL or no Status. Returns TD_ERR_HTTP. */
+ * modified". `status` is the parsed body. It may be NULL, and need not be a Status object. Returns
+ * TD_ERR_HTTP. */
 enum td_error_code td_kube_error_from_status(struct td_error *err, int http_status,
 					     const json_t *status);
 

@@ -7,12 +7,13 @@
 
 struct td_file_watch;
 
-/* Calls changed once, from the loop, after the first change in the directory of path. Returns NULL
- * if the directory cannot be watched, for example because the node has no inotify watches left. */
+/* Watches the directory that contains `path`. The callback `changed` runs once, from the event
+ * loop, after the first change. Returns NULL if the directory cannot be watched, for example
+ * because the node has no inotify watches left. */
 struct td_file_watch *td_file_watch_new(struct td_loop *loop, const char *path,
 					void (*changed)(void *userdata), void *userdata);
 
-/* Accepts NULL. Returns NULL. */
+/* Stops and frees the watch. Accepts NULL, and returns NULL. */
 struct td_file_watch *td_file_watch_free(struct td_file_watch *watch);
 
 #endif

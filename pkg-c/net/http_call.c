@@ -36,8 +36,9 @@ static int response_status(CURL *easy)
 	return (int)status;
 }
 
-/* Enforces require_local_ip, which restricts a request to servers in this pod. True if the call has
- * no such restriction, or if the server's IP is the connection's source IP or require_local_ip. */
+/* True if the request may be sent to the server at remote_ip. A request with require_local_ip may
+ * go only to a server in this pod. The server's IP must then equal require_local_ip or the
+ * connection's source IP. */
 static bool is_allowed_peer(const struct td_http_call *call, const char *remote_ip,
 			    const char *local_ip)
 {
@@ -75,7 +76,7 @@ static bool is_status_line(const char *line, size_t len)
 	return len >= 5 && memcmp(line, "HTTP/", 5) == 0;
 }
 
-/* True for the empty line that ends the headers. libcurl can also deliver an unterminated line. */
+/* True for the empty line that ends the headers. A line without a final newline does not count. */
 static bool is_empty_line(const char *line, size_t len)
 {
 	if (len == 0 || line[len - 1] != '\n')
@@ -129,9 +130,9 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 
 /* ---- the result ---- */
 
-/* Returns libcurl's detailed message, or its generic message for a failed connection or a timeout.
- * For those two the detailed message contains the elapsed milliseconds, which would make each
- * repetition look like a new error. */
+/* Returns libcurl's error message. For a failed connection or a timeout, it returns the generic
+ * message instead of the detailed one. The detailed message contains the elapsed time, so every
+ * retry would look like a new error. */
 static const char *describe_failure(const struct td_http_call *call, CURLcode code)
 {
 	bool has_elapsed_time = code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT;
@@ -238,8 +239,8 @@ static void set_headers(struct td_http_call *call, const struct td_http_request 
 {
 	bool has_content_type = false;
 
-	/* A header without a value removes libcurl's default header of that name. By default
-	 * libcurl would send "Expect: 100-continue", and a Content-Type for form data. */
+	/* Suppress two headers that libcurl sends by default: "Expect: 100-continue", and a
+	 * Content-Type for form data. libcurl omits a header that is set without a value. */
 	call->headers = curl_slist_append(NULL, "Expect:");
 	for (const char *const *header = request->headers; header && *header; header++) {
 		if (strncasecmp(*header, "Content-Type:", 13) == 0)
@@ -320,7 +321,7 @@ static void set_pem(struct td_http_call *call, CURLoption by_path, CURLoption by
 static void set_tls(struct td_http_call *call, const struct td_http_tls *tls)
 {
 	SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	/* Cached TLS sessions and CA stores would stay in use after their files were rotated. */
+	/* Disable libcurl's TLS caches, so that rotated certificate files take effect. */
 	SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
 	SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
 	/* A request with its own CA must trust no other CA. Some versions of libcurl fall back to

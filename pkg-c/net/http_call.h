@@ -12,7 +12,7 @@
 enum td_call_state {
 	/* The call has not been added to libcurl yet. */
 	TD_CALL_QUEUED,
-	/* The call is under way. In every other state libcurl's callbacks abort the transfer. */
+	/* The call is under way. Only in this state do libcurl's callbacks accept data. */
 	TD_CALL_RUNNING,
 	/* The call's done callback is running. */
 	TD_CALL_ENDED,
@@ -41,7 +41,8 @@ struct td_http_call {
 	/* The empty line after the headers of the latest response has arrived. */
 	bool has_all_headers;
 	struct td_buf body;
-	/* The error with which this client itself, not libcurl, has failed the call, or TD_OK. */
+	/* An error that this code has detected itself, as opposed to an error from libcurl. TD_OK
+	 * if there is none. */
 	struct td_error abort_error;
 	td_http_data_fn on_data;
 	td_http_done_fn done;

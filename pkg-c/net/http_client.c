@@ -46,8 +46,8 @@ static void detach_call(struct td_http_call *call)
 }
 
 /* Adds queued calls to libcurl, and frees cancelled calls. Does nothing inside a libcurl callback,
- * because libcurl is not reentrant. It never runs a done callback: a call that cannot be sent is
- * failed later, by its timer. */
+ * because libcurl is not reentrant. This function never runs a call's `done` callback. If a call
+ * cannot be sent, a timer reports the failure later. */
 static void apply_pending_changes(struct td_http_client *client)
 {
 	struct td_http_call *next;
@@ -94,8 +94,8 @@ static void on_call_timer(void *userdata)
 
 /* ---- libcurl's sockets and timer ---- */
 
-/* Finishes the calls that libcurl has completed. A done callback may cancel other calls, so
- * libcurl's messages are read one at a time. */
+/* Finishes the calls that libcurl has completed. They are fetched from libcurl one at a time,
+ * because a call's `done` callback may cancel other calls. */
 static void finish_completed_calls(struct td_http_client *client)
 {
 	CURLMsg *message;

@@ -42,10 +42,10 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* If not NULL, the request is sent only to a server in this pod. The server's IP must equal
-	 * either the connection's source IP or this string, which may be "". Otherwise nothing is
-	 * sent, and the request fails with TD_ERR_CONNECT. The string must stay valid until the
-	 * request has ended. */
+	/* If not NULL, the request may go only to a server in this pod. The value is the pod's IP,
+	 * or "". The server's IP must equal this value or the connection's source IP. Otherwise the
+	 * request fails with TD_ERR_CONNECT, and nothing is sent. The string must stay valid until
+	 * the request has ended. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */
@@ -84,8 +84,8 @@ struct td_http_response {
 typedef void (*td_http_done_fn)(const struct td_http_response *response, const struct td_error *err,
 				void *userdata);
 
-/* Receives each piece of a streamed 2xx response, such as a watch. If it returns false, the request
- * ends with TD_ERR_CANCELLED. The body of any other status goes to the done callback instead. */
+/* Receives each piece of a streamed 2xx response, such as a watch. Return false to end the request
+ * with TD_ERR_CANCELLED. The body of an error response goes to the `done` callback instead. */
 typedef bool (*td_http_data_fn)(const char *bytes, size_t len, void *userdata);
 
 struct td_http_client *td_http_client_new(struct td_loop *loop);

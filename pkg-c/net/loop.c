@@ -18,7 +18,7 @@
 #include <time.h>
 
 /* The longest timeout that is given to libevent, so that it always fits into a struct timeval. A
- * longer timer waits several times. */
+ * longer delay is split into several waits. */
 #define WAIT_MS_MAX 86400000
 
 struct signal_watch {
@@ -32,9 +32,8 @@ struct td_loop {
 	struct event_base *base;
 	struct signal_watch *signals;
 	bool must_stop;
-	/* libevent's cached time at the moment when now_ms and wall_ms were read. libevent updates
-	 * its time in each loop iteration, so a different value means that the clocks must be read
-	 * again. */
+	/* Detects a new loop iteration, in which now_ms and wall_ms must be read again. It is a
+	 * copy of libevent's cached time, which changes with each iteration. */
 	struct timeval cached_time;
 	int64_t now_ms;
 	int64_t wall_ms;

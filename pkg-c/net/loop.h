@@ -36,7 +36,7 @@ typedef void (*td_timer_fn)(void *userdata);
 /* Returns a timer that is not armed yet. It fires once each time it is armed. */
 struct td_timer *td_timer_new(struct td_loop *loop, td_timer_fn fn, void *userdata);
 
-/* Accepts NULL. Returns NULL. */
+/* Cancels and frees the timer. Accepts NULL, and returns NULL. */
 struct td_timer *td_timer_free(struct td_timer *timer);
 
 /* Sets when the timer fires, and replaces an earlier setting. With a delay of 0 or less it fires in

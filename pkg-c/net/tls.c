@@ -49,7 +49,8 @@ static bool load_chain(SSL_CTX *ctx, BIO *text)
 
 static bool load_key(SSL_CTX *ctx, BIO *text)
 {
-	/* Without a password, OpenSSL would prompt on the terminal for an encrypted key. */
+	/* Pass an empty password. Otherwise OpenSSL would prompt on the terminal if the key is
+	 * encrypted. */
 	static char no_password[] = "";
 	EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, NULL, no_password);
 	bool is_valid =
@@ -86,7 +87,8 @@ static SSL_CTX *new_context(const struct td_tls_server *tls, struct td_error *er
 	return NULL;
 }
 
-/* Replaces the context if the files are valid. Otherwise keeps it, and sets *err. */
+/* Reloads the certificate and the key. If the files are invalid, keeps the old ones and sets
+ * *err. */
 static void reload(struct td_tls_server *tls, struct td_error *err)
 {
 	SSL_CTX *ctx = new_context(tls, err);

@@ -14,7 +14,7 @@ struct td_tls_server;
 struct td_tls_server *td_tls_server_new(const char *certificate_file, const char *key_file,
 					struct td_error *err);
 
-/* Accepts NULL. Returns NULL. */
+/* Frees the server's TLS state. Accepts NULL, and returns NULL. */
 struct td_tls_server *td_tls_server_free(struct td_tls_server *tls);
 
 /* Returns the TLS state for a new connection, which the caller owns. It uses the current files. If

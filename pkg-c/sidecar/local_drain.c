@@ -11,15 +11,15 @@
 #include <stdlib.h>
 
 #define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
-/* A preStop hook can arrive before the watch shows the pod's deletionTimestamp. If none shows
- * within this time, probably just TiCDC's container is restarting, and the pod stays. */
+/* How long to wait for the pod's deletionTimestamp after TiCDC's preStop hook has arrived. If the
+ * watch shows none in this time, probably only TiCDC's container is restarting. */
 #define PROBABLY_ALONE_MS 1000
 
-/* When only TiCDC's container restarts, it is not drained. This struct counts the work that the
- * restart interrupts, for the Event RestartedUndrained. */
+/* The amount of work that a restart of TiCDC's container interrupts. A container restart is not
+ * preceded by a drain, so the Event RestartedUndrained reports this amount. */
 struct restart {
-	/* The arrival time of the preStop hook for which the work was counted. It prevents a second
-	 * count for the same hook. */
+	/* When TiCDC's preStop hook arrived. It identifies the restart, so that the work is counted
+	 * only once. */
 	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;
@@ -106,9 +106,9 @@ static void release_ticdc_hook(struct td_local_drain *drain)
 	td_gate_release(drain->options.gate, TD_HOOK_TICDC, status->message);
 }
 
-/* Lets each waiting preStop hook return if prestop_policy.c allows it, and writes the drain's
- * status. The sidecar's own hook comes last, because the sidecar must live to write the status.
- * Returns when to call this function again, or INT64_MAX. */
+/* Releases the preStop hooks that may return, and writes the drain's status. The hook of the
+ * sidecar's own container is released last, so that the sidecar is not stopped before it has
+ * written the status. Returns when to call this function again, or INT64_MAX. */
 static int64_t release_hooks_and_report(struct td_local_drain *drain,
 					const struct td_prestop_input *input)
 {

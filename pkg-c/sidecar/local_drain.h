@@ -9,16 +9,16 @@
 
 struct td_local_drain;
 
-/* All pointers are borrowed. *termination, *process and *network must lie in shared memory, so that
- * they survive a restart of the daemon process. */
+/* All pointers are borrowed. *termination, *process and *network must be in shared memory, so that
+ * they survive when the sidecar's watchdog restarts the process. */
 struct td_local_drain_options {
 	const struct td_context *context;
 	struct td_gate *gate;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
-	/* The drain stores here whether the pod uses the host network, once it has seen the pod. */
+	/* Output: whether the pod uses the host network. It is set once the pod has been read. */
 	enum td_network *network;
-	/* Which kind of TiCDC build runs in this pod, as detected by the readiness checks. */
+	/* The way in which this pod's TiCDC can be drained, as detected by the readiness checks. */
 	const enum td_family *family;
 };
 

@@ -1,17 +1,20 @@
-/* Decides when the waiting preStop hooks may return. The decision rests only on what this sidecar
- * has observed itself. A DrainRequest's status or another pod's daemon cannot release a hook. */
+/* Decides when the waiting preStop hooks may return. The sidecar relies only on what it has
+ * observed itself. It never releases a hook because another pod or a DrainRequest's status says
+ * "drained". */
 #include "sidecar/prestop_policy.h"
 
 #include <string.h>
 
-/* If TiCDC's preStop hook never arrived, the sidecar delays its own stop by at least this long. The
- * kubelet may be restarting TiCDC's container, whose hook would then need the sidecar. */
+/* If TiCDC's preStop hook never arrived, the sidecar stays alive for at least this long. The
+ * kubelet may be just restarting TiCDC's container. The new container's hook would then need the
+ * sidecar to answer it. */
 #define RESTART_MS 5000
 /* The kubelet waits at least this long between SIGTERM and SIGKILL, even if the preStop hook has
  * used up the grace period. */
 #define KUBELET_MIN_GRACE_MS 2000
-/* The shortest time that TiCDC's preStop hook waits for the sidecar's hook. When a whole pod stops,
- * both hooks arrive within this time, unless the node is slow. */
+/* When TiCDC's preStop hook arrives, the sidecar waits at least this long to see whether its own
+ * hook arrives too. Two hooks mean that the whole pod is stopping. Unless the node is slow, both
+ * arrive within this time. */
 #define HOOK_ALONE_MIN_MS 2000
 
 static const struct td_prestop_decision hold = {.wake_ms = INT64_MAX};
@@ -34,10 +37,11 @@ static struct td_prestop_decision release_after(const struct td_prestop_input *i
 				  : hold;
 }
 
-/* Returns how long TiCDC's preStop hook is kept waiting for the sidecar's hook. If that second hook
- * does not come, only TiCDC's container is restarting, for example after a failed liveness probe.
- * The wait is shortened to fit into the probe's grace period, so that it does not delay the restart
- * of a hung TiCDC. */
+/* Returns how long to hold TiCDC's preStop hook if the pod does not seem to be terminating. If the
+ * sidecar's hook arrives in this time, the whole pod is stopping after all.
+ *
+ * Otherwise only TiCDC is restarting, for example after a failed liveness probe. The wait is cut to
+ * fit the probe's grace period, so that a hung TiCDC is restarted on time. */
 static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 {
 	int64_t free_ms = probe_grace_ms - KUBELET_MIN_GRACE_MS;
@@ -81,9 +85,9 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* Handles a drain that has ended while TiCDC's preStop hook has not arrived. Marks the drain as
- * finished without that hook if TiCDC is down, or if the sidecar's own hook has waited for
- * TD_HOOK_ALONE_MS. Returns when to call this function again, or INT64_MAX. */
+/* Stops waiting for TiCDC's preStop hook, if the drain has ended and the hook is no longer
+ * expected. That is the case if TiCDC is down, or if the sidecar's own hook arrived at least
+ * TD_HOOK_ALONE_MS ago. Returns when to call this function again, or INT64_MAX. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;

@@ -12,12 +12,12 @@
 #include "drain/termination.h"
 #include "sidecar/prestop_server.h"
 
-/* What the functions below remember between calls about the end of the drain. It starts zeroed. */
+/* Records how the drain has ended, between calls of the td_prestop functions. It starts zeroed. */
 struct td_prestop {
-	/* The drain is over: TiCDC's hook was released, or is no longer expected. */
+	/* The drain is over: TiCDC's preStop hook was released, or is no longer expected. */
 	bool is_finished;
 	int64_t finished_ms;
-	/* TiCDC's hook has come, and was released. */
+	/* TiCDC's preStop hook has arrived, and was allowed to return. */
 	bool was_released;
 	/* The capture ID of the TiCDC process whose drain is over. */
 	char capture[TD_ID_MAX];

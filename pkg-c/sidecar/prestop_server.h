@@ -23,9 +23,9 @@ enum td_hook { TD_HOOK_TICDC, TD_HOOK_SIDECAR, TD_HOOK_COUNT };
 
 struct td_gate;
 
-/* Creates the gate, the server at which the preStop hooks wait. namespace_, pod_name and *network
- * are borrowed, and their values may change later. changed is called when a hook has arrived or has
- * disconnected. */
+/* Creates the gate, the HTTP server at which the preStop hooks wait. namespace_, pod_name and
+ * *network are borrowed, and their values may change later. The callback `changed` runs when a hook
+ * has arrived or has disconnected. */
 struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const char *pod_name,
 			    const enum td_network *network, void (*changed)(void *userdata),
 			    void *userdata);
@@ -34,17 +34,17 @@ struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const 
  * use. The caller may then try again. */
 bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
 
-/* Aborts the waiting hooks and frees the gate. Accepts NULL, and returns NULL. */
+/* Aborts the waiting preStop hooks and frees their server. Accepts NULL, and returns NULL. */
 struct td_gate *td_gate_free(struct td_gate *gate);
 
 /* Returns when this preStop hook began to wait at the server, or INT64_MAX if it is not waiting. */
 int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook);
 
-/* Sets the line of progress that the waiting hooks receive. */
+/* Sets the progress message that is streamed to the waiting preStop hooks. */
 void td_gate_set_progress(struct td_gate *gate, const char *text);
 
-/* Lets this preStop hook return: ends the response on all its connections, with text as the last
- * line. */
+/* Lets the given preStop hook return, by ending its HTTP response. `text` is sent as the last line.
+ * If the hook has several connections, all are ended. */
 void td_gate_release(struct td_gate *gate, enum td_hook hook, const char *text);
 
 #endif
