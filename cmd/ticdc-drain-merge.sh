@@ -192,20 +192,17 @@ END
       target_name=${target_name:-ticdc} namespace=$namespace_of_set merge=''
   fi
   target_name=${target_name:-$namespace} chart_name=${chart_name:-ticdc-drain}
-  cluster_part="$kubectl apply -f $chart/crds -f $chart/cluster"
 }
 
 pod_has_any_injected_sidecar() { pod_has_sidecar && [ "$pod_made_with" ]; }
 
 # Reports that there is no release, names any pods that still have its sidecar, and exits.
 die_without_release() {
-  image_values='--set image.repository=REPOSITORY --set image.tag=TAG'
   orphans=$(pods_where "$(rows pod)" pod_has_any_injected_sidecar)
   if ! read_pod "$(say "$orphans" | head -n 1)"; then
     die "There is no release of ticdc-drain in this namespace (-n NAMESPACE: another one). \
 To make one:" \
-      "helm install ticdc-drain $chart$helm_options $image_values \
---set sidecarTemplate.rollout=Look"
+      "$(helm_install ticdc-drain) --set sidecarTemplate.rollout=Look"
   fi
 
   # `helm uninstall` keeps the account, and Helm takes it over only under the release's old name.
@@ -215,8 +212,7 @@ To make one:" \
 but these still have theirs: $(names_of "$orphans")"
   cure="install it again with its former values, and with Remove to take the sidecars out, \
 or NewPods to keep them:"
-  cure="$cure helm install ${helm_release:-$release} $chart$helm_options $image_values \
---set sidecarTemplate.rollout=Remove"
+  cure="$cure $(helm_install "${helm_release:-$release}") --set sidecarTemplate.rollout=Remove"
   [ "$command" = check ] || die "There is no release: $problem. To fix that, $cure"
   wrong "$problem" "$cure"
   exit 1
@@ -339,10 +335,11 @@ old_look() {
 
 # True if sidecars can be added to new pods. From Kubernetes 1.36 on the API server adds them
 # itself; before that it calls a webhook. Only a dry run of a pod shows whether either is installed.
-# Before 1.36, a merged sidecar stays merged until --unmerge.
+# Before 1.36, a merged sidecar stays merged until --unmerge. Sets $system_cure, the advice where the
+# system chart is missing.
 has_policies() {
   said=$(document get --raw "$api_root/apis/admissionregistration.k8s.io/v1") || exit 1
-  stays=''
+  stays='' system_cure=$(helm_install_system) is_before_1_30=''
   case $said in *'"mutatingadmissionpolicies"'*) ;; *)
     stays=$merged
     # TiDB Operator v2 has no StatefulSet, so only its pods show a merged sidecar.
@@ -351,9 +348,10 @@ has_policies() {
     done <<END
 $all_pods
 END
-    cluster_part="$kubectl apply -f $chart/crds -f $chart/cluster/crd.yaml; \
-helm upgrade --install ticdc-drain-webhook $chart/webhook$helm_options \
--n ticdc-drain --create-namespace --reset-then-reuse-values --set image=$new_image$(webhook_pods)"
+    system_cure=$system_cure$(webhook_pods)
+    if ! contains "$said" '"validatingadmissionpolicies"'; then
+      is_before_1_30=1 system_cure='the system chart needs Kubernetes 1.30'
+    fi
     ;;
   esac
   could_have=$made_with
@@ -401,19 +399,20 @@ expect() {
 }
 
 check_release() {
-  expect "DrainRequests are known" "DrainRequests cannot be read" "$cluster_part" \
+  crd_cure=$system_cure
+  [ -z "$is_before_1_30" ] || crd_cure="in the chart's folder, $kubectl apply -f crds"
+  expect "DrainRequests are known" "DrainRequests cannot be read" "$crd_cure" \
     kube get drainrequests.drain.ticdc.dev
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
-  elif [ "$could_have" ]; then
+  elif [ "$could_have" ] && [ -z "$is_before_1_30" ]; then
     note "the API server could add the sidecar to new pods, and no StatefulSet would be changed. \
-An administrator puts that in, once: $cluster_part"
+An administrator installs the system chart, once: $system_cure"
   fi
   check_template_exists
   if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
     wrong "the release $release is half removed" \
-      "$plugin rollout --remove, or to have it back: \
-helm install $helm_release $chart$helm_options"
+      "$plugin rollout --remove, or to have it back: $(helm_install "$helm_release")"
   fi
 }
 
@@ -630,20 +629,20 @@ check_pods() {
       ! opts_out || continue
     if ! has_sidecar; then
       # The request goes through the API server, which has no certificate that TiCDC would accept.
-      [ "$tls" ] || [ -z "$port" ] || {
-        find_port
+      [ "$tls" ] || [ -z "$options" ] || {
+        find_ports
         cure=$(how_to_set "ticdc.port=$its_port")
-        [ "$its_port" != "$port" ] ||
+        [ "$its_port" != "$asked_port" ] ||
           cure="if it has another one: $(how_to_set ticdc.port=PORT); \
 if it wants TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
-        expect "$pod: TiCDC answers at port $port" \
-          "$pod: no TiCDC answers at port $port, or you may not ask (pods/proxy)" "$cure" \
-          kube get --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod:$port/proxy/status"
+        expect "$pod: TiCDC answers at port $asked_port" \
+          "$pod: no TiCDC answers at port $asked_port, or you may not ask (pods/proxy)" "$cure" \
+          kube get --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status"
       }
     elif [ "$sidecar" = true ]; then
       ok "$pod: its sidecar is ready"
-    elif [ "$sidecar_runs" ] && find_port && [ "${port:-$its_port}" != "$its_port" ]; then
-      wrong "$pod: its sidecar is not ready, and asks port $port, \
+    elif [ "$sidecar_runs" ] && [ "$options" ] && find_ports && [ "$asked_port" != "$its_port" ]; then
+      wrong "$pod: its sidecar is not ready, and asks port $asked_port, \
 where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
     elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
       token=$(get "$(fields "$TOKEN_SECRET")" pod "$pod")
@@ -670,12 +669,14 @@ unpause() {
   say "$kubectl patch cluster.core.pingcap.com $paused --type=merge \
 -p '{\"spec\":{\"paused\":false}}'"
 }
-# Sets $its_port to the first port that TiCDC's container declares, or to 8300.
-find_port() {
-  its_port=$(get "$(fields \
-    "<number>.spec.containers[?(@.name==\"$container\")].ports[0].containerPort")" \
-    pod "$pod")
-  its_port=${its_port:-8300}
+# Sets $its_port, which TiCDC's container declares, and $asked_port, which a sidecar uses. Without
+# the value ticdc.port, a sidecar finds the port named ticdc.
+find_ports() {
+  ports=".spec.containers[?(@.name==\"$container\")].ports"
+  read_row "$(get "$(fields "<number>${ports}[?(@.name==\"ticdc\")].containerPort" \
+    "<number>${ports}[0].containerPort")" pod "$pod")" named_port first_port
+  its_port=${named_port:-${first_port:-8300}}
+  asked_port=${port:-${named_port:-8300}}
 }
 
 # Checks that a new pod gets a sidecar. While a webhook is down it gets none, without any error.
@@ -688,7 +689,7 @@ check_in_force() {
 no webhook is needed" ;;
     # A quota on the number of pods hides what a new pod would get.
     *'exceeded quota'*) ;;
-    *) wrong "a new pod would get no sidecar" "$cluster_part" ;;
+    *) wrong "a new pod would get no sidecar" "$system_cure" ;;
   esac
 }
 
@@ -901,7 +902,7 @@ First: $(how_to_set sidecarTemplate.enabled=false)" ;;
     applied=1
   fi
   first_pod_to_inject || return 0
-  # A newly installed cluster-wide part takes up to a minute to come into force.
+  # A newly installed system chart takes up to a minute to come into force.
   for pause in 1 1 2 4 8 16 30; do
     ! is_in_force || {
       [ "$refused" ] && break
@@ -918,7 +919,7 @@ First: $(how_to_set sidecarTemplate.enabled=false)" ;;
   esac
   [ -z "$refused" ] || die "No pod is replaced, since a new one would be refused: $refused"
   die "No pod is replaced, since the API server adds no sidecar to new ones. \
-Is its cluster-wide part there, and of this version? $cluster_part"
+Is the system chart installed, and of this version? $system_cure"
 }
 
 # True if the pod that was last read differs from what a new pod would be.
@@ -1250,8 +1251,7 @@ begin() {
   old_look
   trap 'say "Interrupted: the same command again goes on." >&2; exit 130' INT TERM
   [ "$remove" ] || [ "$template_text$merge" ] ||
-    die "The release $release has no text any more: \
-helm install $helm_release $chart$helm_options"
+    die "The release $release has no text any more: $(helm_install "$helm_release")"
   for_each_pod "$(pods_where "$(targeted_pods)" pod_is_left_alone)" report_opt_out
 }
 # True if the pod's opt-out annotation applies. It does not apply to a merged sidecar.
@@ -1283,7 +1283,7 @@ old_rollout() {
   if [ "$policies" ]; then
     set_policy
   elif [ "$unmerge" ]; then
-    die "The API server adds no sidecars here: $cluster_part"
+    die "The API server adds no sidecars here: $system_cure"
   elif [ -z "$remove" ]; then
     todo=$sets
   fi

@@ -24,7 +24,7 @@ _PATH = re.compile(r"/(?:api|apis)/(?P<version>v1|[^/]+/v[^/]+)(?:/namespaces/[^
 
 class CannedApi(http.server.ThreadingHTTPServer):
     """objects: by plural. rules: of the account ticdc-drain; None: nobody may ask in its name. answers: the ports that do, as
-    "pod:port". merge: what a patch makes of a StatefulSet; None: patches are refused. policies: whether the cluster-wide part is there. adds: whether
+    "pod:port". merge: what a patch makes of a StatefulSet; None: patches are refused. policies: whether the system chart is there. adds: whether
     it works. webhook: it is a webhook's, before Kubernetes 1.36. broken: a path that answers an error. forbidden: plurals that may not be read. refuse: what it
     says against a new pod, if anything. made: the pods that have been made anew. drained: how a drain ends otherwise. logs: by pod. asked: the paths of all requests. controller: is called before
     SidecarTemplates are read, and may change them. mirror: what a policy writes before each image that is patched into a pod.
@@ -33,7 +33,7 @@ class CannedApi(http.server.ThreadingHTTPServer):
     def __init__(self, namespace):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.namespace, self.objects, self.answers, self.rules = namespace, {plural: [] for plural in RESOURCES}, set(), None
-        self.patches, self.merge = [], None
+        self.patches, self.merge, self.before_1_30 = [], None, False
         self.webhook, self.mirror, self.prefix, self.written = False, "", "", []
         self.policies, self.adds, self.refuse, self.made, self.broken = False, True, lambda pod: None, [], None
         self.forbidden, self.drained, self.logs, self.asked, self.controller = set(), {}, {}, [], lambda: None
@@ -217,7 +217,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def _discovery(self, path):
         if path == "/apis/admissionregistration.k8s.io/v1":
-            return 200, {"kind": "APIResourceList", "groupVersion": "admissionregistration.k8s.io/v1", "resources": [] if self.server.webhook else [{"name": "mutatingadmissionpolicies"}]}
+            kinds = [] if self.server.before_1_30 else ["validating"] if self.server.webhook else ["validating", "mutating"]
+            return 200, {"kind": "APIResourceList", "groupVersion": "admissionregistration.k8s.io/v1",
+                         "resources": [{"name": f"{kind}admissionpolicies"} for kind in kinds]}
         if path == "/version":
             return 200, {"major": "1", "minor": "37", "gitVersion": "v1.37.0"}
         if path == "/api":

@@ -59,7 +59,7 @@ class Check(Plugin):
         self.api.objects["configmaps"].clear()
         done = self.run_plugin("check")
         self.assertEqual(done.returncode, 1, done)
-        self.assertRegex(done.stderr, "helm install .* --set sidecarTemplate.rollout=Look")
+        self.assertRegex(done.stderr, "helm upgrade --install ticdc-drain .* --skip-crds --reset-then-reuse-values --set sidecarTemplate.rollout=Look$")
 
     def says(self, *cures):
         """check finds as much wrong as there are cures, each with its own."""
@@ -77,6 +77,16 @@ class Check(Plugin):
         pod.update(serviceAccountName="mine", terminationGracePeriodSeconds=900, securityContext={"runAsUser": 0})
         self.api.answers.remove("ticdc-1:8300")
         self.says("edit statefulset ticdc", "serviceAccount.name=mine", "terminationGracePeriodSeconds=900", "securityContext.runAsUser=65532", "ticdc.port")
+
+    def test_the_port_named_ticdc_needs_no_value(self):
+        self.install(merged=False)
+        data = self.api.objects["configmaps"][0]["data"]
+        data["pod.yaml"] = re.sub(".*--ticdc-address=.*\n", "", data["pod.yaml"])
+        self.api.answers = {"ticdc-0:8301", "ticdc-1:8301"}
+        for pod, name in zip(self.api.objects["pods"], ("ticdc", "api")):
+            pod["spec"]["containers"][0]["ports"] = [{"name": name, "containerPort": 8301}]
+        self.assertIn("ok     ticdc-0: TiCDC answers at port 8301", self.run_plugin("check").stdout)
+        self.says("--set ticdc.port=8301")
 
     def test_pods_that_look_different(self):
         """The cure is a value that helm takes as it stands."""
@@ -161,10 +171,21 @@ class Called(Plugin):
 
     def test_outside_a_checkout(self):
         self.install(merged=False)
-        for env, chart in (({}, '"${CHART:?must be the folder of the chart}"'), ({"CHART": "my charts/x.tgz"}, "'my charts/x.tgz'")):
+        for env, chart in (({}, '"${CHART:-oci://$REGISTRY/charts/ticdc-drain}"'), ({"CHART": "my charts/x.tgz"}, "'my charts/x.tgz'")):
             said = self.run_plugin("check", way=1, **env).stdout
-            self.assertIn(f"helm upgrade ticdc-drain {chart} -n {NAMESPACE}", said)
-        self.assertNotRegex(said, r"charts/ticdc-drain|manifests|docs/|\.md")
+            self.assertIn(f"helm upgrade ticdc-drain {chart} --version {self.version()} -n {NAMESPACE}", said)
+        self.assertNotRegex(said, r" charts/ticdc-drain|manifests|docs/|\.md")
+
+    def version(self):
+        return self.api.objects["configmaps"][0]["metadata"]["labels"]["app.kubernetes.io/version"]
+
+    def test_no_system_chart_before_1_30(self):
+        self.install()
+        self.assertIn("upgrade --install ticdc-drain-system", self.run_plugin("check").stdout)
+        self.api.before_1_30, self.api.forbidden = True, {"drainrequests"}
+        said = self.run_plugin("check").stdout
+        self.assertRegex(said, "WRONG  DrainRequests cannot be read: .* apply -f crds\n")
+        self.assertNotIn("system", said)
 
     def test_two_releases(self):
         """The pods tell which; Helm's name for it will do; and what is printed says it again."""
@@ -470,17 +491,17 @@ class Rollout(Plugin):
         self.assertEqual(self.sidecars(), [True] * 2)
 
     def test_nothing_is_added(self):
-        """The cluster-wide part is there and does nothing: no pod is touched, and what was applied is taken back."""
+        """The system chart is there and does nothing: no pod is touched, and what was applied is taken back."""
         self.install()
         self.api.adds = False
-        self.assertIn("/crds -f", self.roll(code=1))
+        self.assertIn("upgrade --install ticdc-drain-system", self.roll(code=1))
         self.untouched()
 
     def test_webhook(self):
-        """Before Kubernetes 1.36. Without it no pod is touched, and the cure is its chart; `check` says who adds the sidecars."""
+        """Before Kubernetes 1.36. Without it no pod is touched, and the cure is the system chart; `check` says who adds the sidecars."""
         self.install()
         self.api.webhook, self.api.adds = True, False
-        self.assertIn("upgrade --install ticdc-drain-webhook", self.roll(code=1))
+        self.assertIn("upgrade --install ticdc-drain-system", self.roll(code=1))
         self.untouched()
         self.api.adds = True
         self.roll()

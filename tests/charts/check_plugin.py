@@ -354,11 +354,12 @@ class Rollout(Lines):
         old["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "ImagePullBackOff"}})
         self.assertEqual(self.run_plugin("check").returncode, 0)
 
-    def test_cluster_wide_part_is_too_old(self):
+    def test_system_chart_is_too_old(self):
         """It takes a template, and drops the field that it does not know."""
         self.install()
         self.api.controller = lambda: [item["spec"].pop("rollout", None) for item in self.api.objects["sidecartemplates"]]
-        self.assertRegex(self.run_plugin("rollout", way=1).stderr, "too old: kubectl .* apply -f .*/cluster")
+        self.assertRegex(self.run_plugin("rollout", way=1).stderr,
+                         r'too old: helm upgrade --install ticdc-drain-system "oci://\S+" -n ticdc-drain --kubeconfig \S+ --create')
 
     def test_one_odd_look_ends_nothing(self):
         """Ctrl-C reaches the programs that a look is made of before it reaches the plugin: that is neither the end of the rollout, nor of its template."""
@@ -515,7 +516,7 @@ class Check(Managed):
         for line in "check", "status", "rollout --remove":
             done = self.run_plugin(*line.split())
             self.assertEqual(done.returncode, 1, done)
-            self.assertRegex(done.stdout + done.stderr, "still have theirs: ticdc-0 ticdc-1.*helm install ticdc-drain .*rollout=Remove")
+            self.assertRegex(done.stdout + done.stderr, "still have theirs: ticdc-0 ticdc-1.*helm upgrade --install ticdc-drain .*rollout=Remove")
 
     def test_status_says_that_the_template_is_gone(self):
         self.install()
@@ -549,6 +550,26 @@ class Check(Managed):
         self.tell(("PodsFound", "False", "no pod has the labels a=b"))
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
         self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b: helm upgrade .* --set podSelector=")
+
+    def test_a_wrong_selector_is_told_once(self):
+        self.install()
+        message = "no pod has the labels a=b (podSelector)"
+        self.tell(("PodsFound", "False", message), ("Stalled", "True", message + ", but other pods have TiCDC's container"), reason="NoPods")
+        self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b .* --set podSelector=.*\nNEXT")
+        self.tell(("PodsFound", "True", "2 pods"), ("Stalled", "True", "no pod belongs to x"), reason="NoPods")
+        self.assertIn("WRONG  no pod belongs to x", self.run_plugin("check").stdout)
+
+    def test_missing_values_come_as_the_plugins_own_command(self):
+        """The controller's command has shell syntax, which the plugin does not pass on."""
+        self.install()
+        values = r"podSelector=a=b\,c=d,ticdc.tls.secretName=123"
+        message = f"""TiCDC uses TLS. Run: helm upgrade ticdc-drain "${{CHART:-x}}" -n a --set-string '{values}' && helm get values"""
+        self.tell(("PodsFound", "False", message, values), ("Stalled", "True", f"no pod is replaced: {message}"), reason="Refused")
+        self.api.objects["sidecartemplates"][0]["status"]["message"] = message
+        self.assertRegex(self.both_ways("check"), "^WRONG  TiCDC uses TLS. For this release: helm upgrade ticdc-drain [^&]* "
+                                                  f"--reset-then-reuse-values --set-string '{re.escape(values)}'\nNEXT")
+        self.assertRegex(self.run_plugin("status").stdout, "TiCDC uses TLS. For the command: .* check\n")
 
     def test_a_terminating_pod_is_not_nothing(self):
         self.install()
