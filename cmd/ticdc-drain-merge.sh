@@ -56,12 +56,16 @@ TEXT=$(fields '<text>.spec.podLabels' .spec.madeWith .spec.containerName \
   '<number>.spec.terminationGracePeriodSeconds')
 INJECT='.metadata.annotations.drain\.ticdc\.dev/inject'
 MADE_WITH='.metadata.annotations.drain\.ticdc\.dev/made-with'
+INSTANCE='.metadata.labels.app\.kubernetes\.io/instance'
 HELM_RELEASE='.metadata.annotations.meta\.helm\.sh/release-name'
 TOKEN_SECRET='.spec.volumes[?(@.name=="ticdc-drain-token")].secret.secretName'
 READY='.status.conditions[?(@.type=="Ready")].status'
 # The sidecar's status in a pod. A sidecar is either native (an init container) or plain.
 NATIVE='.status.initContainerStatuses[?(@.name=="ticdc-drain")]'
 PLAIN='.status.containerStatuses[?(@.name=="ticdc-drain")]'
+
+# A filter for the sidecar in a list of containers.
+SIDECAR='[?(@.name=="ticdc-drain")]'
 
 # list_pods OPTION...: prints rows for each_pod. Pods that are meant to end are left out, because
 # they are not TiCDC servers.
@@ -72,7 +76,7 @@ list_pods() {
     "$NATIVE.state.running.startedAt}{$PLAIN.state.running.startedAt" \
     "$NATIVE.state.waiting.reason}{$PLAIN.state.waiting.reason" \
     ".status.containerStatuses[?(@.name==\"$container\")].state.running.startedAt" \
-    '.spec.initContainers[?(@.name=="ticdc-drain")].image}{.spec.containers[?(@.name=="ticdc-drain")].image' \
+    ".spec.initContainers$SIDECAR.image}{.spec.containers$SIDECAR.image" \
     "$MADE_WITH" .metadata.labels.controller-revision-hash \
     '<names>.spec.initContainers[*].name' '<names>.spec.containers[*].name' \
     '<names>.spec.volumes[*].name' "$INJECT" .spec.restartPolicy)" pods "$@") || exit 1
@@ -148,7 +152,7 @@ read_texts() {
     merge=$(document get configmap "$release" -o jsonpath='{.data.pod\.yaml}') || exit 1
   else
     IFS='|' read -r release helm_release namespace _ <<END
-$(list "$(fields .metadata.name '.metadata.labels.app\.kubernetes\.io/instance' .metadata.namespace)" sidecartemplates 2>/dev/null)
+$(list "$(fields .metadata.name "$INSTANCE" .metadata.namespace)" sidecartemplates 2>/dev/null)
 END
     [ "$release" ] || merge=$(document get statefulset "${target_name:-ticdc}" -o yaml 2>/dev/null)
   fi
@@ -158,7 +162,8 @@ END
     "..containers[0].name}{..additionalContainers[0].name" \
     '<number>..terminationGracePeriodSeconds' '<names>..runAsUser' '<names>..runAsNonRoot' \
     .metadata.namespace \
-    '..initContainers[?(@.name=="ticdc-drain")].image}{..containers[?(@.name=="ticdc-drain")].image}{..additionalContainers[?(@.name=="ticdc-drain")].image')") || exit 1
+    "..initContainers$SIDECAR.image}{..containers$SIDECAR.image}\
+{..additionalContainers$SIDECAR.image")") || exit 1
   IFS='|' read -r options account account_too container grace run_as not_as_root namespace_of_set \
     new_image _ <<END
 $facts
@@ -271,7 +276,7 @@ END
 # Prints the command that scales TiCDC to two pods. It changes the operator's object if there is
 # one, because the operator would undo a change to the StatefulSet.
 more_pods() {
-  cluster=$(list "$(fields '.metadata.labels.app\.kubernetes\.io/instance')" pods \
+  cluster=$(list "$(fields "$INSTANCE")" pods \
     -l "$selector,app.kubernetes.io/managed-by=tidb-operator" | head -n 1)
   if [ "$groups" ]; then
     say "$kubectl patch ticdcgroup$groups --type=merge -p '{\"spec\":{\"replicas\":2}}'"
@@ -313,7 +318,7 @@ old_look() {
   # A pod is targeted if its field $by has the value $target_name.
   case $target in
     '') by=.metadata.namespace ;;
-    tidbcluster/?*) by='.metadata.labels.app\.kubernetes\.io/instance' ;;
+    tidbcluster/?*) by=$INSTANCE ;;
     ticdcgroup/?*) by='.metadata.labels.pingcap\.com/group' ;;
     *) by='.metadata.ownerReferences[0].name' ;;
   esac
@@ -335,8 +340,8 @@ old_look() {
 
 # True if sidecars can be added to new pods. From Kubernetes 1.36 on the API server adds them
 # itself; before that it calls a webhook. Only a dry run of a pod shows whether either is installed.
-# Before 1.36, a merged sidecar stays merged until --unmerge. Sets $system_cure, the advice where the
-# system chart is missing.
+# Before 1.36, a merged sidecar stays merged until --unmerge. Sets $system_cure, the advice where
+# the system chart is missing.
 has_policies() {
   said=$(document get --raw "$api_root/apis/admissionregistration.k8s.io/v1") || exit 1
   stays='' system_cure=$(helm_install_system) is_before_1_30=''
@@ -612,8 +617,9 @@ check_new_pod() {
       *'cannot create resource'*) note "whether a new pod would be accepted is not known: \
 you may not ask (create pods)" ;;
       *)
-        least=$(printf '%s\n' "$answer" |
-          sed -n 's/.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*/resources.requests.\1=\2,resources.limits.\1=\2/p')
+        limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
+        values='resources.requests.\1=\2,resources.limits.\1=\2'
+        least=$(say "$answer" | sed -n "s/$limit_range/$values/p")
         [ -z "$least" ] || least=$(how_to_set "$least")
         wrong "a new pod would be refused: $answer" \
           "${least:-change that rule, or what the pods ask for}"
@@ -641,7 +647,8 @@ if it wants TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
       }
     elif [ "$sidecar" = true ]; then
       ok "$pod: its sidecar is ready"
-    elif [ "$sidecar_runs" ] && [ "$options" ] && find_ports && [ "$asked_port" != "$its_port" ]; then
+    elif [ "$sidecar_runs" ] && [ "$options" ] && find_ports &&
+      [ "$asked_port" != "$its_port" ]; then
       wrong "$pod: its sidecar is not ready, and asks port $asked_port, \
 where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
     elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
@@ -649,7 +656,8 @@ where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
       wrong "$pod: the Kubernetes API refuses the token of its sidecar" \
         "$kubectl delete secret ${token:-$release-token}; then $(how_to_reapply)"
     else
-      state=${sidecar_waits:+does not run ($sidecar_waits; image $its_image)}${sidecar_runs:+is not ready}
+      state=${sidecar_waits:+does not run ($sidecar_waits; image $its_image)}
+      state=$state${sidecar_runs:+is not ready}
       wrong "$pod: its sidecar ${state:-has not started}" "$plugin explain $pod"
     fi
   done <<END
@@ -710,11 +718,13 @@ END
 # Checks disruption budgets, Services, drained pods that still run, and TiDB Operator's events.
 check_surroundings() {
   # Find the budgets that allow no eviction even when all pods are healthy.
-  lines=$(query 'go-template={{range .items}}{{if and .status.expectedPods (ge .status.desiredHealthy .status.expectedPods)}}
+  lines=$(query 'go-template={{range .items}}
+    {{if and .status.expectedPods (ge .status.desiredHealthy .status.expectedPods)}}
     <name>{{.metadata.name}}
     <text>{{range $k, $v := .spec.selector.matchLabels}}{{$k}}={{$v}},{{end}}
       {{range .spec.selector.matchExpressions}}{{if eq .operator "DoesNotExist"}}!{{end}}{{.key}}
-        {{if .values}}{{if eq .operator "In"}} in {{else}} notin {{end}}({{range $i, $v := .values}}{{if $i}},{{end}}{{$v}}{{end}}){{end}},
+        {{if .values}}{{if eq .operator "In"}} in {{else}} notin {{end}}
+          ({{range $i, $v := .values}}{{if $i}},{{end}}{{$v}}{{end}}){{end}},
       {{end}}
     <end>{{end}}{{end}}' get poddisruptionbudgets)
   while IFS='|' read -r budget of_labels && [ "$budget" ]; do
@@ -830,7 +840,8 @@ spec: {nodeName: null, ephemeralContainers: null, $(without_sidecar)}") &&
   # the number of pods.
   case $answer in *'exceeded quota'*) ;; *) return 1 ;; esac
   has_sidecar && return
-  nothing='resources: {requests: {cpu: 0, memory: 0, ephemeral-storage: 0}, limits: {cpu: 0, memory: 0, ephemeral-storage: 0}}' own=''
+  zero='{cpu: 0, memory: 0, ephemeral-storage: 0}'
+  nothing="resources: {requests: $zero, limits: $zero}" own=''
   for one in $containers; do own="$own{name: $one, $nothing},"; done
   wish=$(patched "$wish" "spec: {containers: [$own]}") || exit 1
   try_pod && return
@@ -1056,7 +1067,11 @@ drain() {
 apiVersion: drain.ticdc.dev/v1alpha1
 kind: DrainRequest
 metadata: {name: rollout-$pod}
-spec: {podName: $pod, reason: kubectl ticdc-drain rollout, timeoutSeconds: $grace, ttlSecondsAfterFinished: 604800}
+spec:
+  podName: $pod
+  reason: kubectl ticdc-drain rollout
+  timeoutSeconds: $grace
+  ttlSecondsAfterFinished: 604800
 END
   if within 30 is_taken_up; then
     await_end "rollout-$pod"
@@ -1149,7 +1164,8 @@ look_at_set() {
     inits containers volumes _ <<END
 $facts
 END
-  whose=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
+  whose=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}
+  whose=$whose${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
   owners_way="put the text into the owner's own files first, with updateStrategy OnDelete, \
 and then $plugin rollout $set. The text: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'"
@@ -1169,7 +1185,8 @@ set_strategy() {
 take_over() {
   own_strategy=${own_strategy:-$(of_set '<text>.spec.updateStrategy')}
   kube annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" || exit 1
-  trap 'say "Not done. Until the same command has gone on, $set replaces no pod by itself (updateStrategy OnDelete)." >&2' EXIT
+  trap 'say "Not done. Until the same command has gone on, $set replaces no pod by itself" \
+    "(updateStrategy OnDelete)." >&2' EXIT
   set_strategy '{"type":"OnDelete"}'
 }
 
@@ -1194,9 +1211,11 @@ old_account() {
 # drain alone. So each probe without a period of its own first gets the period that it has now.
 keep_grace_period_of_probes() {
   [ "${its_grace:-30}" -lt "${grace:-0}" ] || return 0
-  probes=$(query 'go-template={{range $list, $containers := .spec.template.spec}}{{if eq $list "containers" "initContainers"}}
+  probes=$(query 'go-template={{range $list, $containers := .spec.template.spec}}
+    {{if eq $list "containers" "initContainers"}}
     {{range $container := $containers}}{{range $kind, $probe := $container}}
-      {{if and (eq $kind "livenessProbe" "startupProbe") (ne $container.name "ticdc-drain")}}{{if not $probe.terminationGracePeriodSeconds}}
+      {{if and (eq $kind "livenessProbe" "startupProbe") (ne $container.name "ticdc-drain")}}
+      {{if not $probe.terminationGracePeriodSeconds}}
         <name>{{$list}}<name>{{$container.name}}<name>{{$kind}}<end>
       {{end}}{{end}}
     {{end}}{{end}}{{end}}{{end}}' get statefulset "$set") || exit 1
@@ -1360,8 +1379,12 @@ $kubectl describe deployment $release-preflight"
 }
 # A query that prints a line for each field of a SidecarTemplate that a running pod cannot get.
 BUT_FOR_IMAGE='go-template=
-{{range $key, $is := .spec}}{{if and (ne $key "madeWith") (ne $key "sidecar")}}<text>{{$key}}: {{$is}}<end>{{end}}{{end}}
-{{range $key, $is := .spec.sidecar}}{{if ne $key "image"}}<text>sidecar.{{$key}}: {{$is}}<end>{{end}}{{end}}'
+{{range $key, $value := .spec}}
+  {{if and (ne $key "madeWith") (ne $key "sidecar")}}<text>{{$key}}: {{$value}}<end>{{end}}
+{{end}}
+{{range $key, $value := .spec.sidecar}}
+  {{if ne $key "image"}}<text>sidecar.{{$key}}: {{$value}}<end>{{end}}
+{{end}}'
 
 # lines_not_in KNOWN LINES: prints those of LINES that KNOWN lacks. No <text> is a lone |.
 lines_not_in() {
