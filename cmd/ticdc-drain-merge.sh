@@ -70,7 +70,7 @@ SIDECAR='[?(@.name=="ticdc-drain")]'
 # list_pods OPTION...: prints rows for each_pod. Pods that are meant to end are left out, because
 # they are not TiCDC servers.
 list_pods() {
-  lines=$(list "$(fields .metadata.name .metadata.uid "$by" \
+  lines=$(list "$(fields .metadata.name .metadata.uid "$target_field" \
     '.metadata.ownerReferences[0].name' .metadata.deletionTimestamp "$READY" \
     "$NATIVE.ready}{$PLAIN.ready" \
     "$NATIVE.state.running.startedAt}{$PLAIN.state.running.startedAt" \
@@ -83,16 +83,16 @@ list_pods() {
   say "$lines" | sed '/|Never$/d; /|OnFailure$/d'
 }
 # Reads the next row of list_pods from standard input. False at the end. Among its variables:
-#   of             the value of the pod's field $by, to compare with $target_name
-#   ends           the pod's deletion deadline, if it is terminating
+#   target_value   the value of the pod's field $target_field, to compare with $target_name
+#   deadline       the pod's deletion deadline, if it is terminating
 #   sidecar        true if the sidecar is ready, false if not, empty if the pod has none
 #   sidecar_runs   when the sidecar started; empty if it is not running
 #   ticdc_runs     the same for TiCDC
 #   sidecar_waits  why the sidecar is waiting
-#   its_text       the release and version that the sidecar came from
+#   its_made_with  the release and version that the sidecar came from
 each_pod() {
-  IFS='|' read -r pod uid of made_by ends is_ready sidecar sidecar_runs \
-    sidecar_waits ticdc_runs its_image its_text its_revision inits containers \
+  IFS='|' read -r pod uid target_value owner deadline is_ready sidecar sidecar_runs \
+    sidecar_waits ticdc_runs its_image its_made_with its_revision inits containers \
     volumes inject _
   # These two reasons only mean that the sidecar is about to start.
   case $sidecar_waits in ContainerCreating | PodInitializing) sidecar_waits='' ;; esac
@@ -127,18 +127,18 @@ read_older_release() {
   chart_name=${chart_name:-ticdc-drain}
   helm=$(get "$(fields "$HELM_RELEASE")" configmap "$release") || exit 1
   helm_release=${helm:-$helm_release}
-  [ "$chart_name" = ticdc-drain ] || is_part
+  [ "$chart_name" = ticdc-drain ] || mark_as_subchart
   lines=$(query "jsonpath={range .items[*]}$(fields "$HELM_RELEASE" .metadata.name)<end>{end}" \
     get configmaps,deployments,statefulsets 2>/dev/null)
   for line in $lines; do
     case $line in
       "$helm_release|$release"*) ;;
-      "$helm_release|"*) is_part ;;
+      "$helm_release|"*) mark_as_subchart ;;
     esac
   done
 }
 # Records that the release is part of another chart.
-is_part() {
+mark_as_subchart() {
   values_prefix=$chart_name. \
     release_owner=${release_owner:-your own chart, of the Helm release $helm_release}
 }
@@ -156,19 +156,19 @@ $(list "$(fields .metadata.name "$INSTANCE" .metadata.namespace)" sidecartemplat
 END
     [ "$release" ] || merge=$(document get statefulset "${target_name:-ticdc}" -o yaml 2>/dev/null)
   fi
-  facts='' options='' selector='' port='' tls=''
-  [ -z "$merge" ] || facts=$(of_merge "$(fields '<text>..args[*]' \
+  columns='' options='' selector='' port='' tls=''
+  [ -z "$merge" ] || columns=$(of_merge "$(fields '<text>..args[*]' \
     ..serviceAccountName ..serviceAccount \
     "..containers[0].name}{..additionalContainers[0].name" \
     '<number>..terminationGracePeriodSeconds' '<names>..runAsUser' '<names>..runAsNonRoot' \
     .metadata.namespace \
     "..initContainers$SIDECAR.image}{..containers$SIDECAR.image}\
 {..additionalContainers$SIDECAR.image")") || exit 1
-  IFS='|' read -r options account account_too container grace run_as not_as_root namespace_of_set \
-    new_image _ <<END
-$facts
+  IFS='|' read -r options account older_account container grace run_as not_as_root \
+    namespace_of_set new_image _ <<END
+$columns
 END
-  account=${account:-$account_too}
+  account=${account:-$older_account}
   for option in $options; do
     case $option in
       --pod-selector=*) selector=${option#*=} ;;
@@ -178,22 +178,22 @@ END
   done
   made_with='' labels=''
   if [ "$template_text" ]; then
-    facts=$(of_text "$TEXT") || exit 1
+    columns=$(of_text "$TEXT") || exit 1
   elif [ "$merge" ] && [ "$release" ]; then
-    facts="|$(live_text 2>/dev/null)|"
+    columns="|$(live_text 2>/dev/null)|"
   elif [ "$release" ]; then
-    facts=$(get "$TEXT" sidecartemplate "$release") || exit 1
+    columns=$(get "$TEXT" sidecartemplate "$release") || exit 1
   else
-    facts='' container=ticdc
+    columns='' container=ticdc
   fi
-  IFS='|' read -r labels made_with theirs its_grace _ <<END
-$facts
+  IFS='|' read -r labels made_with their_containers its_grace _ <<END
+$columns
 END
-  selector=$(as_selector "${labels:-$selector}") container=${theirs:-$container} \
+  selector=$(as_selector "${labels:-$selector}") container=${their_containers:-$container} \
   grace=${its_grace:-$grace}
   [ "$selector" ] || die_without_release
   if [ -z "$release" ]; then
-    release=ticdc-drain helm_release=ticdc-drain by='.metadata.ownerReferences[0].name' \
+    release=ticdc-drain helm_release=ticdc-drain target_field='.metadata.ownerReferences[0].name' \
       target_name=${target_name:-ticdc} namespace=$namespace_of_set merge=''
   fi
   target_name=${target_name:-$namespace} chart_name=${chart_name:-ticdc-drain}
@@ -242,16 +242,18 @@ kind: Text
 # Finds the StatefulSets of the targeted pods ($sets), those of them with a sidecar in their
 # template ($merged), and how many TiCDC pods there should be in all ($wanted).
 find_sets() {
-  lines=$(list "$(fields .metadata.name "$by" '<number>.spec.replicas' \
+  lines=$(list "$(fields .metadata.name "$target_field" '<number>.spec.replicas' \
     "<names>$TEMPLATE.initContainers[*].name} {$TEMPLATE.containers[*].name" \
     '<text>.spec.template.metadata.labels' ".spec.template$INJECT")" statefulsets) || exit 1
   sets='' merged='' wanted=0 groups='' paused=''
-  while IFS='|' read -r each of replicas containers labels inject && [ "$each" ]; do
+  while IFS='|' read -r object_name target_value replicas containers labels inject &&
+    [ "$object_name" ]; do
     ! has_labels || wanted=$((wanted + replicas))
-    [ "$each" = "$target_name" ] || { [ "$of" = "$target_name" ] && has_labels; } || continue
+    [ "$object_name" = "$target_name" ] ||
+      { [ "$target_value" = "$target_name" ] && has_labels; } || continue
     ! opts_out || has_word ticdc-drain "$containers" || continue
-    sets="$sets $each"
-    ! has_word ticdc-drain "$containers" || merged="$merged $each"
+    sets="$sets $object_name"
+    ! has_word ticdc-drain "$containers" || merged="$merged $object_name"
   done <<END
 $lines
 END
@@ -262,11 +264,11 @@ END
 find_groups() {
   lines=$(list "$(fields .metadata.name .spec.cluster.name '<number>.spec.replicas')" \
     ticdcgroups.core.pingcap.com 2>/dev/null)
-  while IFS='|' read -r each cluster replicas _ && [ "$each" ]; do
+  while IFS='|' read -r object_name cluster replicas _ && [ "$object_name" ]; do
     labels="\"pingcap.com/component\":\"ticdc\",\"pingcap.com/cluster\":\"$cluster\",\
-\"pingcap.com/group\":\"$each\""
-    has_labels || [ "$(pod_names "$selector,pingcap.com/group=$each")" ] || continue
-    groups="$groups $each" wanted=$((wanted + replicas))
+\"pingcap.com/group\":\"$object_name\""
+    has_labels || [ "$(pod_names "$selector,pingcap.com/group=$object_name")" ] || continue
+    groups="$groups $object_name" wanted=$((wanted + replicas))
     [ "$(get "$(fields .spec.paused)" clusters.core.pingcap.com "$cluster" \
       2>/dev/null)" != true ] || paused=$cluster
   done <<END
@@ -275,7 +277,7 @@ END
 }
 # Prints the command that scales TiCDC to two pods. It changes the operator's object if there is
 # one, because the operator would undo a change to the StatefulSet.
-more_pods() {
+how_to_scale_up() {
   cluster=$(list "$(fields "$INSTANCE")" pods \
     -l "$selector,app.kubernetes.io/managed-by=tidb-operator" | head -n 1)
   if [ "$groups" ]; then
@@ -305,22 +307,22 @@ find_api_root() {
   server=${server#*://}
   server=${server%/}
   contains "$server" / || return 0
-  if said=$(kube get --raw "/${server#*/}/api" 2>&1); then
+  if response=$(kube get --raw "/${server#*/}/api" 2>&1); then
     api_root=/${server#*/}
-  elif ! contains "$said" '(NotFound)' && ! contains "$said" '(Forbidden)'; then
-    die "$said"
+  elif ! contains "$response" '(NotFound)' && ! contains "$response" '(Forbidden)'; then
+    die "$response"
   fi
 }
 
 # Reads the release, its StatefulSets and its pods, for check, rollout and upgrade.
-old_look() {
+read_state() {
   find_api_root
-  # A pod is targeted if its field $by has the value $target_name.
+  # A pod is targeted if its field $target_field has the value $target_name.
   case $target in
-    '') by=.metadata.namespace ;;
-    tidbcluster/?*) by=$INSTANCE ;;
-    ticdcgroup/?*) by='.metadata.labels.pingcap\.com/group' ;;
-    *) by='.metadata.ownerReferences[0].name' ;;
+    '') target_field=.metadata.namespace ;;
+    tidbcluster/?*) target_field=$INSTANCE ;;
+    ticdcgroup/?*) target_field='.metadata.labels.pingcap\.com/group' ;;
+    *) target_field='.metadata.ownerReferences[0].name' ;;
   esac
   read_texts
   # TiDB Operator's objects may be of the same Helm release: then that is another chart's.
@@ -329,12 +331,12 @@ old_look() {
     for kind in tidbclusters.pingcap.com ticdcgroups.core.pingcap.com; do
       ! has_word "$helm_release" \
         "$(get "$(fields "<names>.items[*]$HELM_RELEASE")" "$kind" 2>/dev/null)" ||
-        is_part
+        mark_as_subchart
     done
   find_sets
   all_pods=$(list_pods -l "$selector") || exit 1
   [ -z "$target" ] || [ "$sets" ] || find_targeted_pods
-  policies='' could_have=''
+  policies='' could_inject=''
   ! has_policies || policies=1
 }
 
@@ -343,29 +345,32 @@ old_look() {
 # Before 1.36, a merged sidecar stays merged until --unmerge. Sets $system_cure, the advice where
 # the system chart is missing.
 has_policies() {
-  said=$(document get --raw "$api_root/apis/admissionregistration.k8s.io/v1") || exit 1
-  stays='' system_cure=$(helm_install_system) is_before_1_30=''
-  case $said in *'"mutatingadmissionpolicies"'*) ;; *)
-    stays=$merged
+  response=$(document get --raw "$api_root/apis/admissionregistration.k8s.io/v1") || exit 1
+  stays_merged='' system_cure=$(helm_install_system) is_before_1_30=''
+  case $response in *'"mutatingadmissionpolicies"'*) ;; *)
+    stays_merged=$merged
     # TiDB Operator v2 has no StatefulSet, so only its pods show a merged sidecar.
     while each_pod; do
-      ! has_sidecar || [ "$its_text" ] || stays=1
+      ! has_sidecar || [ "$its_made_with" ] || stays_merged=1
     done <<END
 $all_pods
 END
     system_cure=$system_cure$(webhook_pods)
-    if ! contains "$said" '"validatingadmissionpolicies"'; then
+    if ! contains "$response" '"validatingadmissionpolicies"'; then
       is_before_1_30=1 system_cure='the system chart needs Kubernetes 1.30'
     fi
     ;;
   esac
-  could_have=$made_with
-  [ "$could_have" ] || return
-  if said=$(list "$(fields .metadata.name)" sidecartemplates 2>&1); then
-    [ -z "$stays" ] || [ "$unmerge" ] || has_word "$release" "$(say $said)"
+  could_inject=$made_with
+  [ "$could_inject" ] || return
+  if response=$(list "$(fields .metadata.name)" sidecartemplates 2>&1); then
+    [ -z "$stays_merged" ] || [ "$unmerge" ] || has_word "$release" "$(say $response)"
     return
   fi
-  case $said in *"doesn't have a resource type"* | *Forbidden*) false ;; *) die "$said" ;; esac
+  case $response in
+    *"doesn't have a resource type"* | *Forbidden*) false ;;
+    *) die "$response" ;;
+  esac
 }
 
 # Prints the Helm option that makes the webhook see these pods, unless its default label fits.
@@ -375,7 +380,7 @@ webhook_pods() {
 }
 
 # Prints why one of $sets (or, without any, another object) last failed to create a pod.
-why_no_pod() {
+last_create_failure() {
   events reason=FailedCreate | while IFS='|' read -r _ object _ message; do
     if [ -z "$sets" ] || has_word "$object" "$sets"; then
       with_options "$message"
@@ -388,13 +393,13 @@ its_drains() (load drainrequests && rows drain "$@")
 
 # ---- check ----
 
-bad=0
+failed=0
 ok() { [ "$command" != check ] || printf 'ok     %s\n' "$*"; }
 note() { printf 'NOTE   %s\n' "$*"; }
 # wrong WHAT CURE: reports a problem and its cure, and makes the check fail.
 wrong() {
   printf 'WRONG  %s: %s\n' "$1" "$2"
-  bad=1
+  failed=1
 }
 # expect GOOD WRONG CURE COMMAND...: reports GOOD if COMMAND succeeds, otherwise WRONG and CURE.
 expect() {
@@ -410,7 +415,7 @@ check_release() {
     kube get drainrequests.drain.ticdc.dev
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
-  elif [ "$could_have" ] && [ -z "$is_before_1_30" ]; then
+  elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
     note "the API server could add the sidecar to new pods, and no StatefulSet would be changed. \
 An administrator installs the system chart, once: $system_cure"
   fi
@@ -467,8 +472,8 @@ END
 check_token() {
   [ "$policies" ] && [ "$template_text" ] || return 0
   if [ "$managed" ]; then
-    says=$(rows condition "$release|SidecarsAuthorized|False" | cut -d '|' -f 6)
-    [ -z "$says" ] || wrong "$(with_options "$says")" "$(how_to_reapply)"
+    refusal=$(rows condition "$release|SidecarsAuthorized|False" | cut -d '|' -f 6)
+    [ -z "$refusal" ] || wrong "$(with_options "$refusal")" "$(how_to_reapply)"
     return
   fi
   token=$(of_text "$(fields "$TOKEN_SECRET")") || exit 1
@@ -520,17 +525,17 @@ ticdc_is_absent() {
 
 # Counts the selected pods, and checks what must hold before one of them is replaced.
 check_selection() {
-  there=0 bare=0 old_ones=0 old_images=0 strange='' example=''
+  pod_count=0 bare_count=0 old_count=0 old_images=0 foreign_pods='' example=''
   while each_pod; do
-    there=$((there + 1))
+    pod_count=$((pod_count + 1))
     if ! has_word "$container" "$containers"; then
-      strange="$strange $pod" theirs=$containers
-    elif [ "$of" = "$target_name" ] && [ -z "$ends" ] && ! opts_out; then
+      foreign_pods="$foreign_pods $pod" their_containers=$containers
+    elif [ "$target_value" = "$target_name" ] && [ -z "$deadline" ] && ! opts_out; then
       example=$pod
-      has_sidecar || bare=$((bare + 1))
+      has_sidecar || bare_count=$((bare_count + 1))
       if is_old; then
-        old_ones=$((old_ones + 1))
-        [ "$made_by" ] ||
+        old_count=$((old_count + 1))
+        [ "$owner" ] ||
           wrong "$pod has no owner, such as a StatefulSet, that would create a new pod" \
             "replace it yourself"
         ! has_sidecar || [ "$its_image" = "$new_image" ] || old_images=$((old_images + 1))
@@ -539,29 +544,29 @@ check_selection() {
   done <<END
 $all_pods
 END
-  if [ "$there/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
+  if [ "$pod_count/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
     ticdc_is_absent; then
     note "there are no TiCDC pods yet: no pod has the labels $selector, or a container $container"
-  elif [ "$there/$wanted" = 0/0 ]; then
+  elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
     wrong "no pod has the labels $selector" "$(how_to_set "podSelector=${likely:-LABEL=VALUE}")"
-  elif [ "$strange" ] && [ -z "$example" ]; then
-    wrong "no pod has a container $container. Those of$strange are: $theirs" \
-      "$(how_to_set "ticdc.containerName=${theirs%% *}")"
-  elif [ "$strange" ]; then
-    wrong "podSelector selects$strange, too, without a container $container" \
+  elif [ "$foreign_pods" ] && [ -z "$example" ]; then
+    wrong "no pod has a container $container. Those of$foreign_pods are: $their_containers" \
+      "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
+  elif [ "$foreign_pods" ]; then
+    wrong "podSelector selects$foreign_pods, too, without a container $container" \
       "$(how_to_set "podSelector=$(likely_selector)")"
-  elif [ "$wanted" = 1 ] || [ "$there/$wanted" = 1/0 ]; then
-    wrong "the work of a single pod has nowhere to go" "$(more_pods)"
+  elif [ "$wanted" = 1 ] || [ "$pod_count/$wanted" = 1/0 ]; then
+    wrong "the work of a single pod has nowhere to go" "$(how_to_scale_up)"
   else
-    ok "there are $there TiCDC pods"
+    ok "there are $pod_count TiCDC pods"
   fi
 }
 
 # Checks what merging the release's text would do to the StatefulSet $set. This matters only where
 # the API server does not add the sidecar itself.
 check_set() {
-  look_at_set
+  read_set
   if has_sidecar; then
     [ "$merge" ] || return 0
     if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
@@ -581,7 +586,8 @@ The API server could add it instead: $plugin rollout $set --unmerge"
 (updateStrategy OnDelete)" "$plugin rollout $set"
     return
   fi
-  [ -z "$whose" ] || wrong "$whose, and would undo or refuse what is merged into $set" "$owners_way"
+  [ -z "$manager" ] ||
+    wrong "$manager, and would undo or refuse what is merged into $set" "$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
     *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" \
@@ -610,7 +616,7 @@ check_new_pod() {
     [ -z "$hook" ] ||
       note "$container has a preStop hook of its own. The sidecar's hook will replace it: $hook"
   fi
-  if ask_for_pod "$(addition)"; then
+  if dry_run_new_pod "$(addition)"; then
     ok "a new pod would be accepted"
   else
     case $answer in
@@ -619,10 +625,10 @@ you may not ask (create pods)" ;;
       *)
         limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
         values='resources.requests.\1=\2,resources.limits.\1=\2'
-        least=$(say "$answer" | sed -n "s/$limit_range/$values/p")
-        [ -z "$least" ] || least=$(how_to_set "$least")
+        minimum=$(say "$answer" | sed -n "s/$limit_range/$values/p")
+        [ -z "$minimum" ] || minimum=$(how_to_set "$minimum")
         wrong "a new pod would be refused: $answer" \
-          "${least:-change that rule, or what the pods ask for}"
+          "${minimum:-change that rule, or what the pods ask for}"
         ;;
     esac
   fi
@@ -631,8 +637,8 @@ you may not ask (create pods)" ;;
 # Checks each targeted pod: its sidecar is ready or, without a sidecar, TiCDC answers.
 check_pods() {
   while each_pod; do
-    [ "$of" = "$target_name" ] && has_word "$container" "$containers" && [ -z "$ends" ] &&
-      ! opts_out || continue
+    [ "$target_value" = "$target_name" ] && has_word "$container" "$containers" &&
+      [ -z "$deadline" ] && ! opts_out || continue
     if ! has_sidecar; then
       # The request goes through the API server, which has no certificate that TiCDC would accept.
       [ "$tls" ] || [ -z "$options" ] || {
@@ -664,16 +670,16 @@ where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
 $all_pods
 END
   [ -z "$paused" ] ||
-    wrong "the Cluster $paused is paused: TiDB Operator makes no new pods" "$(unpause)"
-  [ "$there" -ge "$wanted" ] || [ "$paused" ] ||
-    wrong "there are $there of $wanted pods" "$(why_no_pod)"
+    wrong "the Cluster $paused is paused: TiDB Operator makes no new pods" "$(how_to_unpause)"
+  [ "$pod_count" -ge "$wanted" ] || [ "$paused" ] ||
+    wrong "there are $pod_count of $wanted pods" "$(last_create_failure)"
 
   findings=$(for_each_pod "$(targeted_pods)" check_special_pod)
   [ -z "$findings" ] || say "$findings"
-  ! has_wrong "$findings" || bad=1
+  ! has_wrong "$findings" || failed=1
 }
 # Prints the command that resumes the paused Cluster.
-unpause() {
+how_to_unpause() {
   say "$kubectl patch cluster.core.pingcap.com $paused --type=merge \
 -p '{\"spec\":{\"paused\":false}}'"
 }
@@ -690,7 +696,7 @@ find_ports() {
 # Checks that a new pod gets a sidecar. While a webhook is down it gets none, without any error.
 check_in_force() {
   [ "$policies" ] && [ "$(live_text)" ] && [ "$example" ] && pod_named "$example" &&
-    ask_for_pod || return 0
+    dry_run_new_pod || return 0
   case $answer in
     *'the webhook adds the sidecar'*) ok "a new pod gets its sidecar from the webhook" ;;
     *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, \
@@ -707,7 +713,7 @@ check_preflight() {
   lines=$(list_pods \
     -l "app.kubernetes.io/component=preflight,app.kubernetes.io/instance=$helm_release") || exit 1
   while each_pod; do
-    [ "$ends" ] || [ -z "$sidecar_waits" ] ||
+    [ "$deadline" ] || [ -z "$sidecar_waits" ] ||
       wrong "the controller does not run ($sidecar_waits), and neither would a sidecar" \
         "$kubectl describe pod $pod"
   done <<END
@@ -762,7 +768,7 @@ END
 }
 
 old_check() {
-  old_look
+  read_state
   check_release
   check_selection
   check_other_releases
@@ -774,18 +780,18 @@ old_check() {
   check_preflight
   check_pods
   check_surroundings
-  if [ "$bad" != 0 ]; then
+  if [ "$failed" != 0 ]; then
     say "NEXT   fix what is WRONG, and look again: $plugin check${target:+ $target}"
-  elif [ "$old_ones/$managed" = 0/yes ]; then
+  elif [ "$old_count/$managed" = 0/yes ]; then
     say "NEXT   there is no SidecarTemplate, so new pods get no sidecar: $plugin rollout"
-  elif [ "$old_ones" = 0 ]; then
+  elif [ "$old_count" = 0 ]; then
     say "NEXT   $(idle_step)"
-  elif [ "$old_images" = "$old_ones" ]; then
-    say "NEXT   $old_ones pods have the sidecar of another image. \
+  elif [ "$old_images" = "$old_count" ]; then
+    say "NEXT   $old_count pods have the sidecar of another image. \
 TiCDC does not restart for a new one: $plugin upgrade${target:+ $target}"
   elif can_drain; then
-    say "NEXT   $bare pods have no sidecar, and $((old_ones - bare)) have an older one: \
-$plugin rollout${target:+ $target}"
+    say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
+have an older one: $plugin rollout${target:+ $target}"
     [ -z "$managed" ] ||
       say "       To preview the rollout: $(how_to_set sidecarTemplate.rollout=Look)"
   elif has_preflight; then
@@ -795,7 +801,7 @@ $kubectl rollout status deployment $release-preflight"
     say "NEXT   nothing can drain the first pod yet. The controller can: \
 $(how_to_set preflight.enabled=true)"
   fi
-  return "$bad"
+  return "$failed"
 }
 
 old_status() { read_texts && show_status; }
@@ -826,24 +832,24 @@ addition() {
   fi
 }
 
-# ask_for_pod [PATCH]: true if the API server would accept a new pod in place of $pod. The dry run
-# uses a copy of $pod with another name, without its sidecar, and with PATCH applied. Sets $answer
-# to the new pod, or to the reason for the refusal.
-ask_for_pod() {
-  wish=$(document get pod "$pod" -o json) && wish=$(patched "$wish" "
+# dry_run_new_pod [PATCH]: true if the API server would accept a new pod in place of $pod. The dry
+# run uses a copy of $pod with another name, without its sidecar, and with PATCH applied. Sets
+# $answer to the new pod, or to the reason for the refusal.
+dry_run_new_pod() {
+  new_pod=$(document get pod "$pod" -o json) && new_pod=$(patched "$new_pod" "
 metadata: {name: $pod-new, uid: null, resourceVersion: null, ownerReferences: null, \
-managedFields: null${its_text:+, annotations: {drain.ticdc.dev/made-with: null\}}}
+managedFields: null${its_made_with:+, annotations: {drain.ticdc.dev/made-with: null\}}}
 spec: {nodeName: null, ephemeralContainers: null, $(without_sidecar)}") &&
-    wish=$(patched "$wish" "${1:-{\}}") || exit 1
+    new_pod=$(patched "$new_pod" "${1:-{\}}") || exit 1
   try_pod && return
   # A quota counts the old pod, too. So only the resources that the sidecar adds matter, and never
   # the number of pods.
   case $answer in *'exceeded quota'*) ;; *) return 1 ;; esac
   has_sidecar && return
   zero='{cpu: 0, memory: 0, ephemeral-storage: 0}'
-  nothing="resources: {requests: $zero, limits: $zero}" own=''
-  for one in $containers; do own="$own{name: $one, $nothing},"; done
-  wish=$(patched "$wish" "spec: {containers: [$own]}") || exit 1
+  nothing="resources: {requests: $zero, limits: $zero}" zeroed=''
+  for container_name in $containers; do zeroed="$zeroed{name: $container_name, $nothing},"; done
+  new_pod=$(patched "$new_pod" "spec: {containers: [$zeroed]}") || exit 1
   try_pod && return
   case $answer in
     *'exceeded quota'*'requested: pods='[0-9]*', used'* | \
@@ -851,9 +857,9 @@ spec: {nodeName: null, ephemeralContainers: null, $(without_sidecar)}") &&
     *) false ;;
   esac
 }
-# Dry-runs the creation of the pod $wish, and sets $answer.
+# Dry-runs the creation of the pod $new_pod, and sets $answer.
 try_pod() {
-  answer=$(say "$wish" |
+  answer=$(say "$new_pod" |
     document create --raw "$api_root/api/v1/namespaces/$namespace/pods?dryRun=All" -f - 2>&1) &&
     return
   # Only a refusal is ever displayed, so only a refusal is checked as text.
@@ -867,7 +873,7 @@ patched() { printf '%s\n' "$1" | run_kubectl patch --local -f - -o json -p "$2";
 # --remove. Also true if it refuses the pod; $refused then has the reason.
 is_in_force() {
   refused=''
-  ask_for_pod || refused=$answer
+  dry_run_new_pod || refused=$answer
   case ${refused:+refused}$answer in
     refused*) ;;
     *'"drain.ticdc.dev/made-with":'*"\"$made_with\""*) [ -z "$remove" ] ;;
@@ -885,19 +891,19 @@ set_policy() {
   live=$(list "$(fields .spec.madeWith '.metadata.labels.drain\.ticdc\.dev/from' \
     .spec.rollout .metadata.name)" \
     sidecartemplates --field-selector "metadata.name=$release") || exit 1
-  IFS='|' read -r live_text by_release goal _ <<END
+  IFS='|' read -r live_text by_release live_mode _ <<END
 $live
 END
   [ "$live$remove" ] || [ "$text_source" != release ] ||
     die "The SidecarTemplate of the release was deleted. To create it again: $(how_to_reapply)"
-  case $by_release/$goal in release/Look | release/Remove)
+  case $by_release/$live_mode in release/Look | release/Remove)
     [ "$remove" ] ||
-      die "The release itself says that no new pod gets a sidecar ($goal). \
+      die "The release itself says that no new pod gets a sidecar ($live_mode). \
 First: $(how_to_set sidecarTemplate.rollout=NewPods)"
     ;;
   esac
   if [ "$remove" ]; then
-    case $by_release/$goal in
+    case $by_release/$live_mode in
       /*) kube delete sidecartemplate "$release" --ignore-not-found || exit 1 ;;
       */Remove) ;;
       *) die "The release itself brings the sidecars. \
@@ -905,7 +911,7 @@ First: $(how_to_set sidecarTemplate.enabled=false)" ;;
     esac
   # The last condition keeps an unchanged SidecarTemplate with the rollout AllPods in force.
   elif [ "$template_text" ] && [ -z "$by_release" ] &&
-    [ "$live_text/$goal" != "$made_with/AllPods" ]; then
+    [ "$live_text/$live_mode" != "$made_with/AllPods" ]; then
     before=$(document get sidecartemplate "$release" --ignore-not-found \
       -o 'jsonpath={.metadata.annotations.kubectl\.kubernetes\.io/last-applied-configuration}') ||
       exit 1
@@ -936,37 +942,37 @@ Is the system chart installed, and of this version? $system_cure"
 # True if the pod that was last read differs from what a new pod would be.
 is_old() {
   if [ "$revision" ]; then
-    [ "$made_by" = "$set" ] && [ "$its_revision" != "$revision" ]
+    [ "$owner" = "$set" ] && [ "$its_revision" != "$revision" ]
   elif opts_out; then
     false
   elif [ "$image" ]; then
-    [ "$of" = "$target_name" ] && has_sidecar && ! has_word "$uid" "$renewed" &&
+    [ "$target_value" = "$target_name" ] && has_sidecar && ! has_word "$uid" "$renewed" &&
       { [ "$its_image" != "$image" ] || lacks_mark; }
-  elif [ "$of" != "$target_name" ] || has_word "$made_by" "$merged"; then
+  elif [ "$target_value" != "$target_name" ] || has_word "$owner" "$merged"; then
     false
   elif [ "$remove" ]; then
     has_sidecar
   else
-    [ "$its_text" != "$made_with" ] || ! has_sidecar
+    [ "$its_made_with" != "$made_with" ] || ! has_sidecar
   fi
 }
 
 # Reads all pods once. Sets $next to the old pod to replace next, and $waits_for to what must be
 # waited for first.
-look_around() {
-  next='' waits_for='' there=0 meant=0 old_ones=0 highest=-1
+survey_pods() {
+  next='' waits_for='' pod_count=0 target_count=0 old_count=0 highest=-1
   find_sets
   lines=$(list_pods -l "$selector") || exit 1
   while each_pod; do
-    there=$((there + 1))
-    [ "$of" != "$target_name" ] || meant=$((meant + 1))
+    pod_count=$((pod_count + 1))
+    [ "$target_value" != "$target_name" ] || target_count=$((target_count + 1))
     ordinal=${pod##*-}
     case $ordinal in '' | *[!0-9]* | 0?* | ??????????*) ordinal=0 ;; esac
-    if [ "$ends" ]; then
+    if [ "$deadline" ]; then
       # Wait for a terminating pod, so that two pods are never down at once.
       waits_for=$pod
     elif is_old; then
-      old_ones=$((old_ones + 1))
+      old_count=$((old_count + 1))
       # Unready pods go first, the lowest first: a StatefulSet creates no pod after an unready one.
       [ "$is_ready" = True ] || ordinal=$((2000000000 - ordinal))
       [ "$ordinal" -lt "$highest" ] || next=$pod highest=$ordinal
@@ -977,48 +983,48 @@ look_around() {
 $lines
 END
   # Where no StatefulSet says how many there should be, there are as many as before.
-  [ "$wanted" != 0 ] || wanted=${at_first:=$there}
-  [ "$there" -ge "$wanted" ] || waits_for=${waits_for:-missing}
+  [ "$wanted" != 0 ] || wanted=${initial_count:=$pod_count}
+  [ "$pod_count" -ge "$wanted" ] || waits_for=${waits_for:-missing}
 }
 
 # Replaces the old pods one at a time. Each round reads all pods again, because other clients may
 # create or replace pods, too. So repeating an interrupted command continues the rollout.
 replace_old() {
-  at_first='' gone='' waited=0 renewed=''
-  look_around
-  left=$old_ones told=$(why_no_pod)
+  initial_count='' replaced_pod='' waited=0 renewed=''
+  survey_pods
+  remaining=$old_count last_failure=$(last_create_failure)
   while [ "$waits_for$next" ]; do
     if [ "$waits_for" ]; then
-      wait_a_moment
+      wait_for_pod
     else
-      [ -z "$gone" ] || say "$gone: $outcome"
-      [ "$left" -gt 0 ] ||
+      [ -z "$replaced_pod" ] || say "$replaced_pod: $outcome"
+      [ "$remaining" -gt 0 ] ||
         die "The new pods are as the old ones were: another release or a policy changes them. \
 $plugin check"
-      pod=$next left=$((left - 1)) waited=0 changed=$((changed + 1))
+      pod=$next remaining=$((remaining - 1)) waited=0 changed=$((changed + 1))
       replace
-      gone=$pod outcome='is replaced, and the new pod is Ready'
+      replaced_pod=$pod outcome='is replaced, and the new pod is Ready'
       [ -z "$image" ] || outcome='has its new sidecar, and is Ready'
     fi
-    look_around
+    survey_pods
   done
-  [ -z "$gone" ] || say "$gone: $outcome"
-  [ "$changed$revision" != 0 ] || say "All $meant pods are as they should be."
+  [ -z "$replaced_pod" ] || say "$replaced_pod: $outcome"
+  [ "$changed$revision" != 0 ] || say "All $target_count pods are as they should be."
 }
 
 # Pauses between two rounds of replace_old, explains the wait, and gives up if it is too long.
-wait_a_moment() {
+wait_for_pod() {
   # Both are seconds. The real wait is longer, because each round also makes three API calls.
   longest=$((600 + grace)) waited=$((waited + 3))
   [ "$waited" -lt "$longest" ] ||
     die "This takes too long: $waits_for. The same command again goes on."
-  why=$(why_no_pod)
-  [ "$why" = "$told" ] || say "A new pod cannot be created: $why"
-  told=$why
+  why=$(last_create_failure)
+  [ "$why" = "$last_failure" ] || say "A new pod cannot be created: $why"
+  last_failure=$why
   if [ "$((waited % 9))" != 0 ]; then
     :
   elif [ "$waits_for" = missing ]; then
-    say "There are $there of $wanted pods, and nothing has created the missing one yet."
+    say "There are $pod_count of $wanted pods, and nothing has created the missing one yet."
   else
     (command=explain target=$waits_for target_name=$waits_for release_option=$release &&
       run_explain)
@@ -1031,23 +1037,24 @@ wait_a_moment() {
 replace() {
   pod_named "$pod" || return 0
   if [ "$image" ]; then
-    renew
+    update_sidecar
     return
   fi
-  [ "$made_by" ] || [ "$force" ] ||
+  [ "$owner" ] || [ "$force" ] ||
     die "$pod stays, since it has no owner that would create a new pod. \
 To delete it all the same: --force"
   [ -z "$paused" ] ||
     die "$pod stays, since the Cluster $paused is paused, \
-and TiDB Operator would make no new pod: $(unpause)"
-  ask_for_pod "$brings" || [ "$force" ] ||
+and TiDB Operator would make no new pod: $(how_to_unpause)"
+  dry_run_new_pod "$added_patch" || [ "$force" ] ||
     die "$pod stays, since a new one would be refused: $answer"
   drain
   # Delete by UID: the pod may have been replaced meanwhile, and its successor is not drained.
-  said=$(printf '{"kind":"DeleteOptions","apiVersion":"v1","preconditions":{"uid":"%s"}}' "$uid" |
-    kube delete --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod" -f - 2>&1) || case $said in
+  path=$api_root/api/v1/namespaces/$namespace/pods/$pod
+  body=$(printf '{"kind":"DeleteOptions","apiVersion":"v1","preconditions":{"uid":"%s"}}' "$uid")
+  response=$(say "$body" | kube delete --raw "$path" -f - 2>&1) || case $response in
     *NotFound* | *Conflict*) ;;
-    *) die "$pod could not be deleted: $said" ;;
+    *) die "$pod could not be deleted: $response" ;;
   esac
   # A sidecar reports the drain itself. For a pod without one, the request is the only record.
   ! has_sidecar || kube delete drainrequest "rollout-$pod" --ignore-not-found
@@ -1076,8 +1083,11 @@ END
   if within 30 is_taken_up; then
     await_end "rollout-$pod"
     # The message of a Duplicate is "NAME already drains it": wait for the request NAME instead.
-    case $said in
-      *', Duplicate: '*) said=${said#*: } && await_end "$(checked name "${said%% *}")" ;;
+    case $response in
+      *', Duplicate: '*)
+        response=${response#*: }
+        await_end "$(checked name "${response%% *}")"
+        ;;
     esac
   elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
     kube delete drainrequest "rollout-$pod"
@@ -1085,36 +1095,36 @@ END
 and drains it when it is told to stop"
     return
   elif has_preflight; then
-    said="the controller did not take the request. If its image is wrong: \
+    response="the controller did not take the request. If its image is wrong: \
 $(how_to_set image.tag=TAG)"
   else
-    said="nothing could do it: $(how_to_set preflight.enabled=true)"
+    response="nothing could do it: $(how_to_set preflight.enabled=true)"
   fi
-  case $said in
+  case $response in
     Drained*) say "$pod: is empty" && return ;;
   esac
   # Withdraw the request, or the pod could be drained at an unexpected time.
   kube delete drainrequest "rollout-$pod"
-  say "$pod: is NOT drained: $said"
+  say "$pod: is NOT drained: $response"
   [ "$force" ] || die "To replace it undrained: --force"
 }
 
-# await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $said.
+# await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
 await_end() {
   tries=$((grace + 60))
   until has_ended "$1"; do
     tries=$((tries - 1))
     [ "$tries" -gt 0 ] || break
-    [ "$((tries % 8))" != 0 ] || say "$pod: ${said%%:*}${moved:+, $moved tables}"
+    [ "$((tries % 8))" != 0 ] || say "$pod: ${response%%:*}${moved:+, $moved tables}"
     sleep 1
   done
 }
 has_ended() {
-  said=$(get "$(fields '.status.conditions[?(@.type=="Progressing")].status' \
+  response=$(get "$(fields '.status.conditions[?(@.type=="Progressing")].status' \
     .status.tables .status.phase .status.reason '<text>.status.message')" drainrequest "$1")
-  read_row "$said" goes_on moved phase reason message
-  said="$phase, $reason: $(with_options "$message")"
-  [ "$goes_on" = False ]
+  read_row "$response" progressing moved phase reason message
+  response="$phase, $reason: $(with_options "$message")"
+  [ "$progressing" = False ]
 }
 # True once the DrainRequest for $pod has a phase.
 is_taken_up() { [ "$(get "$(fields .status.phase)" drainrequest "rollout-$pod")" ]; }
@@ -1130,14 +1140,14 @@ can_drain() {
 # True once the controller's new pod is ready or has failed, or if there is no controller. Right
 # after `helm upgrade` its pod is still the old one, which says nothing about the new image.
 preflight_has_begun() {
-  facts=$(of_preflight .metadata.generation .status.observedGeneration .spec.replicas \
+  columns=$(of_preflight .metadata.generation .status.observedGeneration .spec.replicas \
     .status.replicas .status.updatedReplicas .status.readyReplicas) || exit 1
-  read_row "$facts" generation observed replicas existing new_ones ready
+  read_row "$columns" generation observed replicas existing updated_count ready
   # While two pods exist, the one that is Ready may be the old one.
-  [ "${existing:-$new_ones}" = "$new_ones" ] || ready=''
-  [ -z "$facts" ] || {
-    [ "$generation" = "$observed" ] && [ "${replicas:+$new_ones}" = "$replicas" ] &&
-      { [ "$ready" ] || (check_preflight >/dev/null && [ "$bad" = 1 ]); }
+  [ "${existing:-$updated_count}" = "$updated_count" ] || ready=''
+  [ -z "$columns" ] || {
+    [ "$generation" = "$observed" ] && [ "${replicas:+$updated_count}" = "$replicas" ] &&
+      { [ "$ready" ] || (check_preflight >/dev/null && [ "$failed" = 1 ]); }
   }
 }
 
@@ -1151,9 +1161,9 @@ of_set() { get "$(fields "$@")" statefulset "$set"; }
 pod_template_of_set() { document get statefulset "$set" -o 'jsonpath={.spec.template}'; }
 its_hook() { of_set "<text>$TEMPLATE.containers[?(@.name==\"$container\")].lifecycle.preStop"; }
 
-# Reads the StatefulSet $set. $whose says which tool manages it, and is empty if none does.
-look_at_set() {
-  facts=$(of_set '.metadata.ownerReferences[0].kind' \
+# Reads the StatefulSet $set. $manager says which tool manages it, and is empty if none does.
+read_set() {
+  columns=$(of_set '.metadata.ownerReferences[0].kind' \
     '.metadata.labels.kustomize\.toolkit\.fluxcd\.io/name' \
     '.metadata.annotations.argocd\.argoproj\.io/tracking-id' "$HELM_RELEASE" \
     '<text>.metadata.annotations.drain\.ticdc\.dev/update-strategy' \
@@ -1162,15 +1172,15 @@ look_at_set() {
     "<names>$TEMPLATE.volumes[*].name") || exit 1
   IFS='|' read -r maker flux argo helm own_strategy its_account its_grace \
     inits containers volumes _ <<END
-$facts
+$columns
 END
-  whose=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}
-  whose=$whose${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
-  owners_way="put the text into the owner's own files first, with updateStrategy OnDelete, \
+  manager=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}
+  manager=$manager${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
+  manager_cure="put the text into the owner's own files first, with updateStrategy OnDelete, \
 and then $plugin rollout $set. The text: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'"
   [ -z "$remove$unmerge" ] ||
-    owners_way="take the text out of the owner's own files first, \
+    manager_cure="take the text out of the owner's own files first, \
 with updateStrategy OnDelete, and then \
 $plugin rollout $set${remove:+ --remove}${unmerge:+ --unmerge}"
 }
@@ -1182,7 +1192,7 @@ set_strategy() {
 
 # Switches $set to OnDelete, and saves its own strategy. From here on it replaces no pod by itself,
 # and recreates each deleted pod from its new template.
-take_over() {
+pause_set_updates() {
   own_strategy=${own_strategy:-$(of_set '<text>.spec.updateStrategy')}
   kube annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" || exit 1
   trap 'say "Not done. Until the same command has gone on, $set replaces no pod by itself" \
@@ -1190,8 +1200,8 @@ take_over() {
   set_strategy '{"type":"OnDelete"}'
 }
 
-# Undoes take_over: $set gets its own update strategy back.
-give_back() {
+# Undoes pause_set_updates: $set gets its own update strategy back.
+restore_strategy() {
   set_strategy "$own_strategy"
   kube annotate statefulset "$set" "$OWN_STRATEGY-" || exit 1
   trap - EXIT
@@ -1232,24 +1242,24 @@ $kind: {terminationGracePeriodSeconds: $period}}]}}}" || exit 1
 
 # Merges the sidecar into the StatefulSet $set, or takes it out, and replaces the pods.
 roll_merged() {
-  look_at_set
+  read_set
   template=$merge
   [ -z "$remove$unmerge" ] ||
     template="spec: {template: {spec: {$(without_sidecar)$(old_account)}}}"
   # A dry run comes first, so that a refusal leaves everything unchanged.
   new_template=$(document patch statefulset "$set" --dry-run=server -p "$template" \
     -o jsonpath='{.spec.template}') || exit 1
-  if [ "$whose" ]; then
+  if [ "$manager" ]; then
     # With the text and OnDelete in the owner's files, only the pods are left to do.
     [ "$new_template/$(of_set .spec.updateStrategy.type)" = "$(pod_template_of_set)/OnDelete" ] ||
-      die "$set stays as it is, since $whose, and would undo or refuse the change: $owners_way"
+      die "$set stays as it is, since $manager, and would undo or refuse the change: $manager_cure"
   else
-    take_over
+    pause_set_updates
     [ "$remove$unmerge" ] || keep_grace_period_of_probes
     kube patch statefulset "$set" -p "$template" || exit 1
   fi
   replace_old_of_set
-  [ "$whose" ] || give_back
+  [ "$manager" ] || restore_strategy
   [ -z "$remove" ] || say "$set keeps its grace period of $its_grace s."
 }
 replace_old_of_set() {
@@ -1266,8 +1276,8 @@ is_observed() {
 }
 
 # The first steps of each command that changes pods.
-begin() {
-  old_look
+begin_change() {
+  read_state
   trap 'say "Interrupted: the same command again goes on." >&2; exit 130' INT TERM
   [ "$remove" ] || [ "$template_text$merge" ] ||
     die "The release $release has no text any more: $(helm_install "$helm_release")"
@@ -1276,11 +1286,13 @@ begin() {
 # True if the pod's opt-out annotation applies. It does not apply to a merged sidecar.
 pod_is_left_alone() { pod_opts_out && { ! pod_has_sidecar || [ "$pod_made_with" ]; }; }
 # Exits if a check has failed, unless --force is given.
-must_be_well() { [ "$bad" = 0 ] || [ "$force" ] || die "Fix that first, or go on with --force"; }
+require_no_failure() {
+  [ "$failed" = 0 ] || [ "$force" ] || die "Fix that first, or go on with --force"
+}
 
 old_rollout() {
-  begin
-  brings=''
+  begin_change
+  added_patch=''
   if [ -z "$remove" ]; then
     check_selection
     check_other_releases
@@ -1289,7 +1301,7 @@ old_rollout() {
     [ "$policies" ] || for set in $sets; do has_word "$set" "$merged" || check_set; done
     check_new_pod
     check_preflight
-    must_be_well
+    require_no_failure
     if ! can_drain && [ -z "$force" ] && [ "$example" ]; then
       has_preflight ||
         die "No sidecar runs that could drain the pods: $(how_to_set preflight.enabled=true)"
@@ -1297,31 +1309,31 @@ old_rollout() {
       within 60 can_drain || die "It is not ready: $kubectl logs deployment/$release-preflight"
     fi
   fi
-  todo=$merged
-  [ -z "$remove" ] || [ -z "$policies" ] || must_be_all
+  sets_to_merge=$merged
+  [ -z "$remove" ] || [ -z "$policies" ] || require_whole_removal
   if [ "$policies" ]; then
     set_policy
   elif [ "$unmerge" ]; then
     die "The API server adds no sidecars here: $system_cure"
   elif [ -z "$remove" ]; then
-    todo=$sets
+    sets_to_merge=$sets
   fi
-  [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $todo)" ] ||
+  [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $sets_to_merge)" ] ||
     say "This cluster does not add sidecars to new pods, or you may not read \
-SidecarTemplates. So the sidecar is merged into the StatefulSet$todo."
-  for set in $todo; do
-    [ "$remove$unmerge" ] || brings=$(addition)
+SidecarTemplates. So the sidecar is merged into the StatefulSet$sets_to_merge."
+  for set in $sets_to_merge; do
+    [ "$remove$unmerge" ] || added_patch=$(addition)
     roll_merged
   done
-  brings=''
+  added_patch=''
   [ -z "$policies" ] || replace_old
-  [ -z "$remove" ] || are_removed
+  [ -z "$remove" ] || verify_removal
 }
 
 # Refuses to remove only some sidecars: the API server adds them to all pods of a release, or none.
-must_be_all() {
+require_whole_removal() {
   while each_pod; do
-    ! has_sidecar || [ "$of" = "$target_name" ] || has_word "$made_by" "$merged" ||
+    ! has_sidecar || [ "$target_value" = "$target_name" ] || has_word "$owner" "$merged" ||
       die "$pod would lose its sidecar, too, since the release $release is for both. \
 To take out all: $plugin rollout --remove"
   done <<END
@@ -1330,11 +1342,11 @@ END
 }
 
 # Verifies that no targeted pod has a sidecar any more, and reports the result.
-are_removed() {
+verify_removal() {
   lines=$(list_pods -l "$selector") || exit 1
   others=''
   while each_pod; do
-    ! has_sidecar || [ "$of" != "$target_name" ] || opts_out ||
+    ! has_sidecar || [ "$target_value" != "$target_name" ] || opts_out ||
       die "$pod still has its sidecar, and it is not known from where: $plugin check"
     ! has_sidecar || others="$others $pod"
   done <<END
@@ -1353,25 +1365,25 @@ END
 # Other changes wait for a rollout. The SidecarTemplate is updated last, because until then it shows
 # which pods differ from a new one by their image alone.
 old_upgrade() {
-  begin
+  begin_change
   within 60 preflight_has_begun ||
     die "The controller has not started with the new image: \
 $kubectl describe deployment $release-preflight"
   check_preflight
-  must_be_well
+  require_no_failure
   image=$new_image
-  live_text='' more=''
+  live_text='' other_changes=''
   if [ "$policies" ]; then
     live_text=$(live_text) || exit 1
-    is=$(query "$BUT_FOR_IMAGE" get sidecartemplate "$release" --ignore-not-found)
-    will_be=$(query_document "$BUT_FOR_IMAGE" "$template_text")
-    more=$(
-      lines_not_in "$is" "$will_be" | sed 's/^/new: /'
-      lines_not_in "$will_be" "$is" | sed 's/^/no more: /'
+    live_fields=$(query "$BUT_FOR_IMAGE" get sidecartemplate "$release" --ignore-not-found)
+    new_fields=$(query_document "$BUT_FOR_IMAGE" "$template_text")
+    other_changes=$(
+      lines_not_in "$live_fields" "$new_fields" | sed 's/^/new: /'
+      lines_not_in "$new_fields" "$live_fields" | sed 's/^/no more: /'
     )
-    [ -z "$more" ] ||
+    [ -z "$other_changes" ] ||
       printf '%s\n' "Only a rollout, which replaces the pods, will bring this: $plugin rollout" \
-        "$more"
+        "$other_changes"
   fi
   for set in $merged; do upgrade_set; done
   replace_old
@@ -1395,16 +1407,16 @@ lines_not_in() {
 # Sets the image in the template of $set, which has a merged sidecar. Its pods are then labelled
 # with the new revision, so that the StatefulSet replaces none of them.
 upgrade_set() {
-  look_at_set
-  [ -z "$whose" ] ||
-    die "$set stays as it is, since $whose, and would undo or refuse the change: $owners_way"
+  read_set
+  [ -z "$manager" ] ||
+    die "$set stays as it is, since $manager, and would undo or refuse the change: $manager_cure"
   [ "$own_strategy" ] ||
     [ "$(of_set .status.currentRevision)" = "$(of_set .status.updateRevision)" ] ||
     die "$set is being rolled out. Wait for that first."
-  take_over
+  pause_set_updates
   kube patch statefulset "$set" -p "spec: {template: {spec: {$(with_image)}}}" || exit 1
   replace_old_of_set
-  give_back
+  restore_strategy
 }
 # Prints the part of a pod spec that sets the sidecar's image to $image.
 with_image() {
@@ -1414,8 +1426,8 @@ with_image() {
 }
 
 # Gives the sidecar of $pod the new image, waits for its restart, and marks the pod as new.
-renew() {
-  within "$grace" is_left_alone ||
+update_sidecar() {
+  within "$grace" has_no_active_drain ||
     die "$pod is being drained by a DrainRequest. The same command again goes on."
   started=$sidecar_runs before=$its_image
   [ "$before" = "$image" ] || kube patch pod "$pod" -p "$(
@@ -1443,17 +1455,17 @@ TiCDC runs. $plugin explain $pod"
 # The controller believes the hash of the image in a pod's mark, NAME/TEXT.IMAGE. Unless the pod is
 # about to get a true mark, this prints a patch that keeps TEXT and makes IMAGE match no release.
 without_image_hash() {
-  if contains "${its_text##*/}" . && [ "$its_text" != "$made_with" ] && ! lacks_mark; then
-    say "metadata: {annotations: {drain.ticdc.dev/made-with: '${its_text%.*}.unknown'}}"
+  if contains "${its_made_with##*/}" . && [ "$its_made_with" != "$made_with" ] && ! lacks_mark; then
+    say "metadata: {annotations: {drain.ticdc.dev/made-with: '${its_made_with%.*}.unknown'}}"
   fi
 }
 # True if the pod differs from the new text by its image alone, and is not yet marked as new.
 lacks_mark() {
-  [ -z "$more" ] && [ "$its_text" ] && [ "$its_text" = "$live_text" ] &&
-    [ "$its_text" != "$made_with" ]
+  [ -z "$other_changes" ] && [ "$its_made_with" ] && [ "$its_made_with" = "$live_text" ] &&
+    [ "$its_made_with" != "$made_with" ]
 }
 # True if no DrainRequest for $pod is pending or draining.
-is_left_alone() {
+has_no_active_drain() {
   drains=$(its_drains "$pod") && ! say "$drains" | grep -q -e '|Pending|' -e '|Draining|'
 }
 has_restarted() { pod_named "$pod" && [ "$sidecar_runs" ] && [ "$sidecar_runs" != "$started" ]; }
