@@ -551,6 +551,11 @@ class Check(Managed):
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
         self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b: helm upgrade .* --set podSelector=")
 
+    def test_a_rollout_under_way_is_not_nothing(self):
+        self.install()
+        self.tell(reason="WaitingForPod", rollout="AllPods")
+        self.assertEqual(self.run_plugin("check").stdout, "NEXT   wait for the rollout: a sentence\n")
+
     def test_a_wrong_selector_is_told_once(self):
         self.install()
         message = "no pod has the labels a=b (podSelector)"
