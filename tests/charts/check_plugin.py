@@ -70,7 +70,7 @@ class Plugin(unittest.TestCase):
 
     def run_plugin(self, *args, way=0, config="config", **env):
         shell = self.ways[way][0]
-        env = {"PATH": f"{self.path(shell)}:/usr/bin:/bin", "HOME": self.folder.name, **env}
+        env = {"PATH": f"{self.path(shell)}:/usr/bin:/bin", "HOME": self.folder.name, "GOGC": "off", **env}  # each kubectl ends too soon to need a collector
         return subprocess.run([*shell.split(), PLUGIN, *args, "-n", NAMESPACE, "--kubeconfig", self.path(config)], env=env, capture_output=True,
                               input="", text=True, check=False, timeout=300, cwd=self.folder.name)
 
