@@ -1,0 +1,60 @@
+"""The values of examples/flux, with Helm in the place of Flux. Flux itself does not run."""
+
+import json
+import time
+
+from machine import CACHE
+from scenarios_rollout import CHART, Rollout
+from schedule import runs
+from world import kubectl, wait_for
+
+
+def values_of_example():
+    return json.loads(kubectl("patch", "--local", "-f", str(CHART / "examples" / "flux" / "release.yaml"),
+                              "--type=merge", "-p", "{}", "-o", "jsonpath={.spec.values}"))
+
+
+def upgrade_in_time(world, values, seconds):
+    """False if Helm has given up waiting for the rollout."""
+    options = [f"--set={name}={value}" for name, value in world.settings.items()]
+    try:
+        world.kubectl("upgrade", "ticdc-drain", str(CHART), "--wait", f"--timeout={seconds}s", "-f", "-", *options,
+                      stdin=json.dumps(values), program="helm", timeout=seconds + 60)
+    except RuntimeError as error:
+        if "deadline exceeded" not in str(error):
+            raise
+        return False
+    return True
+
+
+def roll_out_with_retry(world, values):
+    """As RetryOnFailure does it: the first try times out in mid-rollout, and the same upgrade follows."""
+    before, began = world.pods(), time.time()
+    stops = len(world.sim("GET", "/sim/judge")["stops"])
+    assert not upgrade_in_time(world, values, 5)
+    wait_for("the rollout goes on", lambda: world.stop_of(before[-1]), 120)
+    assert upgrade_in_time(world, values, 300)
+    assert world.status()["reason"] == "Complete", world.status()
+    assert len(world.sim("GET", "/sim/judge")["stops"]) == stops + world.count, "a pod was replaced twice"
+    world.replaced(f"timeout and retry: {values['sidecarTemplate']['rollout']}", before, began)
+    world.wait_settled()
+
+
+@runs(seconds=120)
+def scenario_gitops(name):
+    """A timeout costs no further replacement, and the removal leaves no token, although the first chart kept it."""
+    with Rollout(name, rollout=None, pods=2) as world:
+        world.kubectl("install", "ticdc-drain", str(CACHE / "last" / "charts" / "ticdc-drain"), "--skip-crds",
+                      "--set=preflight.enabled=false", program="helm")
+        values = values_of_example()
+        roll_out_with_retry(world, values)
+        assert world.sidecars() == ["latest"] * world.count
+
+        values["sidecarTemplate"]["rollout"] = "Remove"
+        roll_out_with_retry(world, values)
+        assert not world.sidecars()
+
+        world.kubectl("uninstall", "ticdc-drain", program="helm")
+        left = world.kubectl("get", "serviceaccounts,roles,rolebindings,secrets", "-o", "name").split()
+        assert left == ["serviceaccount/default"], left
+        return world.finish()
