@@ -413,6 +413,26 @@ static void pods_that_leave_or_are_being_replaced_are_not_up_to_date(void **stat
 	assert_int_equal(td_count_updated(&world.snapshot), 1);
 }
 
+/* The compiler accepts a missing row in the table of plan_text.c, and fills it with NULL. */
+static void every_situation_has_a_reason_and_a_message(void **state)
+{
+	const struct td_condition check = {.status = TD_STATUS_FALSE, .message = "it has failed"};
+	struct world world;
+
+	(void)state;
+	make_world(&(struct example){.mode = ALL, .pods = "old | -", .surroundings = ""}, &world);
+	for (enum td_situation situation = 0; situation < TD_SITUATION_COUNT; situation++) {
+		const struct td_plan plan = {.situation = situation, .pod = world.pods, .check = &check};
+		char message[TD_PLAN_MESSAGE_MAX];
+
+		if (!td_situation_reason(situation))
+			fail_msg("situation %d has no row in plan_text.c", situation);
+		td_plan_message(&world.snapshot, &plan, message);
+		if (!message[0])
+			fail_msg("situation %d has an empty message", situation);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -422,6 +442,7 @@ int main(void)
 		cmocka_unit_test(the_status_is_true_now),
 		cmocka_unit_test(a_rollout_that_does_not_help_stops_and_goes_on),
 		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
+		cmocka_unit_test(every_situation_has_a_reason_and_a_message),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
