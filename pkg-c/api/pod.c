@@ -2,6 +2,7 @@
  * look Ready, or a container look stopped. */
 #include "api/pod.h"
 
+#include "api/message.h"
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -135,6 +136,14 @@ const json_t *td_pod_find_ticdc(const json_t *object)
 				    find_ticdc_name(object));
 }
 
+const json_t *td_pod_find_ticdc_spec(const json_t *object)
+{
+	const char *name = find_ticdc_name(object);
+
+	return td_json_find_by_name(td_json_get_path(object, "spec.containers"),
+				    name ? name : "ticdc");
+}
+
 static int64_t grace_ms(const json_t *object, const char *path)
 {
 	int64_t seconds = 0;
@@ -180,14 +189,37 @@ static int64_t read_ended_wall_ms(const json_t *container)
 	return wall_ms;
 }
 
-static uint16_t read_sidecar_port(const json_t *object)
+/* Returns the number of the container's port with this name, or 0. */
+static uint16_t read_port(const json_t *container, const char *name)
 {
-	const json_t *port = td_json_find_by_name(
-		td_json_get_path(td_pod_find_sidecar(object), "ports"), "drain");
+	const json_t *port = td_json_find_by_name(td_json_get_path(container, "ports"), name);
 	int64_t number = 0;
 
 	(void)td_json_get_int(port, "containerPort", &number);
 	return number > 0 && number <= UINT16_MAX ? (uint16_t)number : 0;
+}
+
+static bool is_managed_by_operator(const json_t *object, const char *label)
+{
+	const char *manager = td_json_get_map_value(object, "metadata.labels", label);
+
+	return manager && strcmp(manager, "tidb-operator") == 0;
+}
+
+static void read_ticdc_hints(const json_t *object, struct td_ticdc_hints *ret)
+{
+	const char *hostname = td_json_get_string_or(object, "spec.hostname", "");
+	const char *subdomain = td_json_get_string_or(object, "spec.subdomain", "");
+	const char *namespace_ = td_json_get_string_or(object, "metadata.namespace", "");
+
+	ret->is_known = true;
+	ret->is_from_operator = is_managed_by_operator(object, "app.kubernetes.io/managed-by") ||
+				is_managed_by_operator(object, "pingcap.com/managed-by");
+	ret->on_host_network = json_is_true(td_json_get_path(object, "spec.hostNetwork"));
+	ret->port = read_port(td_pod_find_ticdc_spec(object), "ticdc");
+	if (td_is_dns_name(hostname) && td_is_dns_name(subdomain) && td_is_dns_name(namespace_))
+		td_snprintf_utf8(ret->host, sizeof(ret->host), "%s.%s.%s", hostname, subdomain,
+				 namespace_);
 }
 
 static const json_t *find_condition(const json_t *object, const char *type)
@@ -245,7 +277,8 @@ void td_pod_from_json(const json_t *object, void *value)
 				      "Always") != 0;
 	pod->has_other_containers = !find_only_container(object, false);
 	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
-	pod->sidecar_port = read_sidecar_port(object);
+	pod->sidecar_port = read_port(td_pod_find_sidecar(object), "drain");
+	read_ticdc_hints(object, &pod->ticdc);
 	if (!td_time_parse(td_json_get_string(ticdc, "state.running.startedAt"),
 			   &pod->started_wall_ms))
 		(void)td_time_parse(td_json_get_string(ticdc, "state.terminated.startedAt"),
@@ -290,26 +323,6 @@ void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MA
 {
 	(void)snprintf(into, TD_ADDRESS_MAX, strchr(ip, ':') ? "[%s]%s" : "%s%s", ip,
 		       strrchr(port_of, ':'));
-}
-
-void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod,
-		     char ret_name[TD_ADDRESS_MAX], char ret_address[TD_ADDRESS_MAX])
-{
-	const char *name = config->ticdc_server_name;
-	const char *local_pod = strstr(name, config->pod_name);
-
-	td_pod_address(td_pod_of(pod)->ip, config->ticdc_address, ret_address);
-	/* If the configured name contains the local pod's name, each pod has its own
-	 * certificate. */
-	if (local_pod)
-		(void)snprintf(ret_name, TD_ADDRESS_MAX, "%.*s%s%s", (int)(local_pod - name), name,
-			       pod->name, local_pod + strlen(config->pod_name));
-	else if (name[0])
-		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, name);
-	else if (strncmp(config->ticdc_address, "127.0.0.1:", 10) == 0)
-		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, config->ticdc_address);
-	else
-		(void)td_strlcpy_utf8(ret_name, TD_ADDRESS_MAX, ret_address);
 }
 
 /* Returns the part of an address after the Service: ".ns.svc:8300" for

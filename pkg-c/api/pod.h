@@ -5,6 +5,7 @@
 #include "coordinator/types.h"
 #include "kube/informer.h"
 #include "settings/config.h"
+#include "ticdc/client.h"
 
 #include <jansson.h>
 
@@ -23,6 +24,19 @@ enum td_sidecar_state {
 
 /* The network namespace of a pod: its own, or the host's. */
 enum td_network { TD_NETWORK_UNKNOWN, TD_NETWORK_POD, TD_NETWORK_HOST };
+
+/* What a pod's spec says about the way to reach its TiCDC. */
+struct td_ticdc_hints {
+	/* False if the pod has not been read. The other members are then zero. */
+	bool is_known;
+	/* The pod has the labels that TiDB Operator v1 or v2 gives its pods. */
+	bool is_from_operator;
+	bool on_host_network;
+	/* The port named "ticdc" of TiCDC's container, or 0 if there is none. */
+	uint16_t port;
+	/* The pod's DNS name, as HOSTNAME.SUBDOMAIN.NAMESPACE, or "" if it has no subdomain. */
+	char host[TD_POD_HOST_MAX];
+};
 
 /* What the cache keeps of a pod. The name and the uid are in its struct td_kube_object. */
 struct td_pod {
@@ -68,6 +82,7 @@ struct td_pod {
 	/* The smaller terminationGracePeriodSeconds of the liveness and startup probes of TiCDC's
 	 * container, in ms, or 0 if neither sets it. */
 	int64_t probe_grace_ms;
+	struct td_ticdc_hints ticdc;
 };
 
 /* Fills value, a zeroed struct td_pod, from a pod's JSON. The informer calls it for each pod. */
@@ -92,18 +107,15 @@ const json_t *td_pod_find_sidecar(const json_t *object);
  * unclear which container is TiCDC's. */
 const json_t *td_pod_find_ticdc(const json_t *object);
 
+/* Returns TiCDC's container in the pod's spec, or NULL if it is unclear which container that is. */
+const json_t *td_pod_find_ticdc_spec(const json_t *object);
+
 /* True if a container has a preStop command that contains the wanted string. containers is
  * "spec.containers" or "spec.initContainers". */
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted);
 
 /* Formats "IP:port", with the port of the address port_of ("host:port"). */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
-
-/* Computes how to reach the TiCDC in another pod. It is assumed to listen on the same port as the
- * configured TiCDC, and to have a certificate name of the same pattern. ret_name is the name to
- * verify in the certificate, and ret_address is the "IP:port" to connect to. */
-void td_pod_endpoint(const struct td_config *config, const struct td_kube_object *pod,
-		     char ret_name[TD_ADDRESS_MAX], char ret_address[TD_ADDRESS_MAX]);
 
 /* True if the capture that advertises this address ("host:port") runs in this pod. The host must be
  * the pod's IP, its name, or a DNS name that begins with its name. A pod in another namespace or

@@ -3,6 +3,7 @@
  * objects out of that fix. */
 #include "controller/conditions.h"
 
+#include "api/pod_endpoint.h"
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -64,7 +65,8 @@ static void describe_error(struct td_condition *ret, const struct td_error *err)
 	} else if (lacks_permission(err)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
 				 "the controller lacks a permission (%s).", err->text);
-		td_cure(ret, "Apply the cluster-wide part, then the release again");
+		td_cure(ret, "Upgrade the system chart (ticdc-drain-system), then apply the "
+			     "release again");
 	} else if (mentions(err, "failed calling webhook")) {
 		/* ticdc-drain's own webhook fails open, so this is another webhook. */
 		td_condition_set(ret, TD_STATUS_FALSE, "WebhookFails",
@@ -272,10 +274,8 @@ static bool can_try_default_label(const struct td_dry_run *dry_run)
 static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	static const char add_to_pods[] =
-		"Add an entry to the value pods of the webhook's chart, and keep the entries that "
-		"it has: for the label app=cdc, --set "
-		"'pods[0].app\\.kubernetes\\.io/component=ticdc,pods[1].app=cdc'. The current "
-		"entries: helm get values ticdc-drain-webhook -n ticdc-drain --all";
+		"Add a label of theirs to the value pods of the system chart ticdc-drain-system: "
+		"for the label app=cdc, --set 'pods[0].app=cdc' (docs/system-chart.md)";
 	bool default_label_works = td_pod_find_sidecar(dry_run->control_response) != NULL;
 	bool default_label_was_tried =
 		has_default_label(dry_run->request) || dry_run->control_response;
@@ -295,9 +295,9 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 				 "the API server adds no sidecar to a new pod: the webhook is not "
 				 "installed or does not answer.");
 		td_cure(ret,
-			"Kubernetes 1.36 and later need the policies of the chart's folder cluster "
-			"instead. If the webhook's pods are Ready, check its certificate and its "
-			"value pods. To see its pods: kubectl -n ticdc-drain get pods");
+			"Install the system chart ticdc-drain-system. If its webhook's pods are "
+			"Ready, check the webhook's certificate. To see its pods: kubectl -n "
+			"ticdc-drain get pods");
 	} else {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecar",
@@ -351,10 +351,11 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 						 "drain.ticdc.dev/rollout");
 
 	if (!mode) {
-		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
-				 "the cluster-wide part is of an older version and does not know "
-				 "spec.rollout. In the chart's folder, run kubectl apply -f "
-				 "cluster. Before Kubernetes 1.36, upgrade the webhook's release");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "TooOld",
+			"the admission policies or the webhook are of an older version, and "
+			"do not know spec.rollout. Install or upgrade the system chart "
+			"ticdc-drain-system (docs/system-chart.md)");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(dry_run)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
@@ -592,28 +593,40 @@ static void describe_no_pods(struct td_condition *ret, const struct td_pods_foun
 			ret, td_workloads_suggest_labels(input->cache, input->filter->container));
 }
 
-static const char *configured_port(const struct td_pods_found_input *input)
+static struct td_ticdc_hints read_hints(const struct td_pods_found_input *input)
 {
-	const char *colon = strrchr(input->ticdc_address, ':');
+	struct td_pod pod = {0};
 
-	return colon ? colon + 1 : "";
+	td_pod_from_json(input->pod, &pod);
+	return pod.ticdc;
 }
 
-/* Returns the first port that TiCDC's container declares, as an alternative to the configured port.
- * Returns 0 if the container declares no port, or declares the configured port. */
+/* Returns the first port that TiCDC's container declares, as an alternative to the ports that the
+ * sidecars try. Returns 0 if the container declares no port, or a port that they try. */
 static int64_t find_other_port(const struct td_pods_found_input *input)
 {
 	const json_t *ports =
 		td_json_get_path(find_container(input->pod, input->filter->container), "ports");
-	int64_t configured = strtoll(configured_port(input), NULL, 10);
+	const struct td_ticdc_hints hints = read_hints(input);
 	int64_t number = 0;
 
+	if (td_pod_fallback_port(input->config, &hints))
+		return 0;
 	/* Backwards, so that number ends up as the first port. */
 	for (size_t i = json_array_size(ports); i-- > 0;)
 		if (td_json_get_int(json_array_get(ports, i), "containerPort", &number) &&
-		    number == configured)
+		    number == td_pod_ticdc_port(input->config, &hints))
 			return 0;
 	return number;
+}
+
+/* Returns the last port that a sidecar tries for the pod's TiCDC. */
+static unsigned tried_port(const struct td_pods_found_input *input)
+{
+	const struct td_ticdc_hints hints = read_hints(input);
+	uint16_t fallback = td_pod_fallback_port(input->config, &hints);
+
+	return fallback ? fallback : td_pod_ticdc_port(input->config, &hints);
 }
 
 static void suggest_port(struct td_condition *condition, const struct td_pods_found_input *input)
@@ -631,10 +644,10 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 	const char *error = input->no_answer;
 
 	td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer",
-			 "no TiCDC answers at port %s of the pods (%s).", configured_port(input),
+			 "no TiCDC answers at port %u of the pods (%s).", tried_port(input),
 			 error[0] ? error : "no error is known");
 	ret->cause = TD_CAUSE_NO_ANSWER;
-	if (strstr(error, "subject name")) {
+	if (td_ticdc_is_wrong_name(error)) {
 		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
 	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
 		td_cure(ret, "The Secret ticdc.tls.secretName needs the ca.crt that signed TiCDC's "
@@ -698,12 +711,16 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		/* The configured port may be wrong although the pods work. A running sidecar keeps
 		 * its old port if the new port does not work, so only a new pod would fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
-				 "TiCDC's container does not name port %s. If TiCDC does not "
+				 "TiCDC's container does not name port %u. If TiCDC does not "
 				 "listen there, new pods do not become Ready",
-				 configured_port(input));
+				 tried_port(input));
 		suggest_port(ret, input);
 	} else {
 		td_condition_set(ret, TD_STATUS_TRUE, "Found", "there are %lld of %lld TiCDC pods",
 				 (long long)input->present, (long long)input->wanted);
+		if (input->cluster_count > 1)
+			td_cure(ret,
+				"in several TiCDC clusters. Each cluster should have a release "
+				"of its own (docs/operators.md)");
 	}
 }

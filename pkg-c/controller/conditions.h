@@ -75,8 +75,9 @@ struct td_pods_found_input {
 	int64_t present;
 	/* The JSON of any one of the TiCDC pods, or NULL if none was read. */
 	const json_t *pod;
-	/* The "host:port" at which the sidecars reach TiCDC. */
-	const char *ticdc_address;
+	const struct td_config *config;
+	/* How many TiCDC clusters the pods belong to. */
+	size_t cluster_count;
 	/* NULL if TiCDC responds. Otherwise the reason why it does not, or "" if the reason is not
 	 * known. */
 	const char *no_answer;

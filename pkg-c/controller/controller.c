@@ -100,8 +100,8 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	if (denial && !controller->denial_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
 				 "no pod is replaced: the controller cannot read or write the "
-				 "SidecarTemplate. Apply the cluster-wide part (the chart's folder "
-				 "cluster), then the release again: %s",
+				 "SidecarTemplate. Install the system chart (ticdc-drain-system), "
+				 "then apply the release again: %s",
 				 denial->text);
 		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, NULL);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",

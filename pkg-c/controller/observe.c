@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "controller/missing_values.h"
 #include "controller/rules.h"
 #include "controller/templates.h"
 
@@ -219,6 +220,8 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.node_lost = pod->pod.is_node_lost,
 		.ticdc_down = !pod->pod.ip[0] || is_reported_down,
 		.process = process.state,
+		.is_listed = process.is_listed,
+		.origin = &pod->origin,
 
 	};
 	if (template->mode == TD_ROLLOUT_REMOVE &&
@@ -402,6 +405,24 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }
 
+static void observe_values(struct td_observer *observer, const struct td_sidecartemplate *template)
+{
+	struct td_snapshot *snapshot = &observer->snapshot;
+	const struct td_missing_values_input input = {.snapshot = snapshot,
+						      .config = observer->context->config,
+						      .release = &template->release,
+						      .namespace_ = observer->context->namespace_};
+
+	/* During a helm upgrade, the old controller's options lack values that the new
+	 * SidecarTemplate already has. */
+	if (!snapshot->is_current || !td_find_missing_values(&input, &observer->missing_values))
+		return;
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (snapshot->pods[i].process != TD_PROCESS_NOT_ASKED)
+			snapshot->missing_values = &observer->missing_values;
+	snapshot->values_are_in_doubt = !snapshot->missing_values;
+}
+
 static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, int64_t now_ms)
 {
 	struct td_snapshot *snapshot = &observer->snapshot;
@@ -419,7 +440,8 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 	subject.pods_found = (struct td_pods_found_input){
 		.wanted = td_count_pods(snapshot),
 		.present = (int64_t)snapshot->count,
-		.ticdc_address = observer->context->config->ticdc_address,
+		.config = observer->context->config,
+		.cluster_count = td_count_ticdc_clusters(snapshot),
 		.no_answer = any_dry_drain_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
 		.has_one_capture = has_one_capture(snapshot, destination),
 		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,
@@ -464,6 +486,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 			 owners.is_current, clock);
 	adopt_foreign_work(observer, stored);
 
+	observe_values(observer, template);
 	observe_subject(observer, pod_set_key, clock->now_ms);
 	snapshot->watch_is_stale = has_silent_watch(observer) || snapshot->checks.watch_lags;
 }

@@ -39,6 +39,7 @@ struct td_observer {
 	const struct td_kube_object **objects;
 	struct td_pod_snapshot *pods;
 	char stuck_changefeeds[TD_TEXT_MAX];
+	struct td_condition missing_values;
 };
 
 /* Builds observer->snapshot. stored is the latest known status of the template. */

@@ -456,6 +456,10 @@ struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 		return without_pods(snapshot);
 	if (snapshot->conflicting_template[0] && !leaves_pods_alone)
 		return report(TD_SITUATION_CONFLICT, NULL);
+	if (snapshot->values_are_in_doubt)
+		return report(TD_SITUATION_CHECKING, NULL);
+	if (snapshot->missing_values)
+		return report_failed_check(snapshot->missing_values, td_plan_subject(snapshot));
 	if (snapshot->mode == TD_ROLLOUT_LOOK)
 		return plan_look_mode(snapshot);
 	return next ? update_pod(snapshot, next) : conclude(snapshot);

@@ -230,6 +230,51 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 				 td_json_get_string_or(scheduled, "message", "no node takes it"));
 }
 
+/* ---- the TiDB cluster and its TLS Secrets ---- */
+
+/* Returns the volume that TiCDC's container mounts where both TiDB Operators put its certificate,
+ * or NULL. */
+static const json_t *find_tls_volume(const json_t *object)
+{
+	const json_t *mounts = td_json_get_path(td_pod_find_ticdc_spec(object), "volumeMounts");
+	const json_t *mount = td_json_find(mounts, "mountPath", "/var/lib/ticdc-tls");
+
+	return td_json_find_by_name(td_json_get_path(object, "spec.volumes"),
+				    td_json_get_string_or(mount, "name", ""));
+}
+
+/* Returns the name of the Secret from which a projected volume takes this file, or NULL. TiDB
+ * Operator v2 uses a projected volume if the CA and the key pair are in two Secrets. */
+static const char *find_projected_secret(const json_t *volume, const char *file)
+{
+	const json_t *source;
+	size_t i;
+
+	json_array_foreach (td_json_get_path(volume, "projected.sources"), i, source)
+		if (td_json_find(td_json_get_path(source, "secret.items"), "key", file))
+			return td_json_get_string(source, "secret.name");
+	return NULL;
+}
+
+static void read_origin(const json_t *object, const struct td_pod *pod, struct td_pod_origin *ret)
+{
+	const json_t *volume = find_tls_volume(object);
+	const char *key_pair = find_projected_secret(volume, "tls.crt");
+	const char *ca = find_projected_secret(volume, "ca.crt");
+
+	ret->is_from_operator = pod->ticdc.is_from_operator;
+	/* TiDB Operator v2 sets both labels, but its source marks the second for removal. */
+	ret->cluster_label = "pingcap.com/cluster";
+	if (!td_json_get_map_value(object, "metadata.labels", ret->cluster_label))
+		ret->cluster_label = "app.kubernetes.io/instance";
+	(void)td_strlcpy_utf8(ret->cluster, sizeof(ret->cluster),
+			      td_json_get_map_value(object, "metadata.labels", ret->cluster_label));
+	(void)td_strlcpy_utf8(ret->tls_secret, sizeof(ret->tls_secret),
+			      td_json_get_string_or(volume, "secret.secretName", key_pair));
+	if (ca && key_pair && strcmp(ca, key_pair) != 0)
+		(void)td_strlcpy_utf8(ret->ca_secret, sizeof(ret->ca_secret), ca);
+}
+
 /* ---- the whole pod ---- */
 
 bool td_pod_opts_out(const json_t *object)
@@ -259,6 +304,7 @@ void td_pod_info_from_json(const json_t *object, void *value)
 	td_hash_labels(td_json_get_path(object, "metadata.labels"), ret->labels);
 	td_hash_pull_secrets(td_json_get_path(object, "spec.imagePullSecrets"), ret->pull_secrets);
 	read_containers(object, ret);
+	read_origin(object, &ret->pod, &ret->origin);
 	(void)td_time_parse(td_json_get_string(object, "metadata.creationTimestamp"),
 			    &ret->created_wall_ms);
 	(void)td_time_parse(td_json_get_string(ready, "lastTransitionTime"),

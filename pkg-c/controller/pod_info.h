@@ -26,6 +26,22 @@
 #define TD_CONTAINERS_MAX 16
 #define TD_PULL_SECRETS_MAX 32
 
+/* The size of a label's value or a DNS label, with its NUL. */
+#define TD_LABEL_MAX 64
+
+/* The TiDB cluster that a pod belongs to, and the Secrets that its TiCDC uses for TLS. */
+struct td_pod_origin {
+	bool is_from_operator;
+	/* The key of the label that names the TiDB cluster, as a string constant. */
+	const char *cluster_label;
+	/* The value of that label, or "" if the pod has no such label. */
+	char cluster[TD_LABEL_MAX];
+	/* The Secret with TiCDC's certificate and key, or "" if the pod mounts none. */
+	char tls_secret[TD_NAME_MAX];
+	/* The Secret with the CA, or "" if the CA is in tls_secret. */
+	char ca_secret[TD_NAME_MAX];
+};
+
 struct td_container_info {
 	uint64_t name;
 	/* The restart count, or -1 if the kubelet has not reported on the container. */
@@ -60,6 +76,7 @@ struct td_pod_info {
 	int64_t ready_changed_wall_ms;
 
 	bool opted_out;
+	struct td_pod_origin origin;
 
 	int64_t sidecar_restarts;
 	/* True if the sidecar is a restartable init container. */

@@ -66,6 +66,13 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
 		return true;
 	}
+	if (snapshot->missing_values) {
+		td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
+				 "new pods get no sidecar until the release has the values that "
+				 "the condition PodsFound names");
+		ret->cause = TD_CAUSE_VALUES_MISSING;
+		return true;
+	}
 	admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 	found = snapshot->checks.conditions[TD_CONDITION_PODS_FOUND];
 	if (!admitted || !snapshot->checks.strays_are_known)

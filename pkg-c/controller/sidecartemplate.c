@@ -116,6 +116,28 @@ static void read_status(const json_t *status, struct td_sidecartemplate *ret)
 			      td_json_get_string(status, "podUID"));
 }
 
+static void read_release(const json_t *object, struct td_helm_release *ret)
+{
+	const json_t *metadata = td_json_get_path(object, "metadata");
+	const char *chart = td_json_get_map_value(metadata, "labels", "helm.sh/chart");
+	const char *version = chart ? strpbrk(chart, "0123456789") : NULL;
+	const char *name = td_json_get_string_or(metadata, "name", "");
+	char usual_name[TD_NAME_MAX];
+
+	(void)td_strlcpy_utf8(ret->name, sizeof(ret->name),
+			      td_json_get_map_value(metadata, "labels", "drain.ticdc.dev/release"));
+	(void)td_strlcpy_utf8(
+		ret->values_prefix, sizeof(ret->values_prefix),
+		td_json_get_map_value(metadata, "annotations", "drain.ticdc.dev/values"));
+	/* The label has the form ticdc-drain-VERSION. Flux appends "_" and a digest. */
+	if (version)
+		td_snprintf_utf8(ret->chart_version, sizeof(ret->chart_version), "%.*s",
+				 (int)strcspn(version, "_"), version);
+	td_snprintf_utf8(usual_name, sizeof(usual_name), "%s%s", ret->name,
+			 strstr(ret->name, "ticdc-drain") ? "" : "-ticdc-drain");
+	ret->has_name_override = strcmp(name, usual_name) != 0;
+}
+
 void td_sidecartemplate_from_json(const json_t *object, void *value)
 {
 	const char *from = td_json_get_map_value(object, "metadata.labels", "drain.ticdc.dev/from");
@@ -123,6 +145,7 @@ void td_sidecartemplate_from_json(const json_t *object, void *value)
 
 	(void)td_json_get_int(object, "metadata.generation", &ret->generation);
 	ret->is_from_release = from && strcmp(from, "release") == 0;
+	read_release(object, &ret->release);
 	read_spec(td_json_get_path(object, "spec"), ret);
 	read_status(td_json_get_path(object, "status"), ret);
 }

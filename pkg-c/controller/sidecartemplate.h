@@ -66,6 +66,8 @@ enum td_cause {
 	TD_CAUSE_ONLY_ONE_POD,
 	/* There are several TiCDC pods, but no other capture accepts work. */
 	TD_CAUSE_NO_OTHER_CAPTURE,
+	/* The release lacks the Secret for TiCDC's TLS, or selects several TiCDC clusters. */
+	TD_CAUSE_VALUES_MISSING,
 	/* Pods have an injected sidecar, but the Helm release has no SidecarTemplate any more. */
 	TD_CAUSE_NO_TEMPLATE,
 	/* Pods have an injected sidecar, but spec.rollout is Look, which gives new pods none. */
@@ -74,21 +76,35 @@ enum td_cause {
 	TD_CAUSE_NOT_SELECTED,
 };
 
+/* The size of an argument of helm's --set. */
+#define TD_SET_MAX 640
+
 struct td_condition {
 	enum td_condition_status status;
 	enum td_cause cause;
 	/* The condition's reason: one CamelCase word. It points to a string constant. */
 	const char *reason;
-	char message[1024];
+	char message[1536];
 	/* The chart values that would fix the problem, as the argument of helm's --set, or "" if
 	 * there are none. */
-	char set[320];
+	char set[TD_SET_MAX];
 };
 
 /* A condition's status, and since when the condition has had it. */
 struct td_last_transition {
 	enum td_condition_status status;
 	int64_t wall_ms;
+};
+
+/* The Helm release that a SidecarTemplate belongs to, according to its labels and annotations. */
+struct td_helm_release {
+	char name[TD_LABEL_MAX];
+	/* The version of this chart, or "" if it is not known. */
+	char chart_version[TD_LABEL_MAX];
+	/* The prefix of this chart's values if it is a dependency of another chart, or "". */
+	char values_prefix[TD_NAME_MAX];
+	/* True if the release's objects are named by the value fullnameOverride. */
+	bool has_name_override;
 };
 
 struct td_sidecartemplate {
@@ -110,6 +126,7 @@ struct td_sidecartemplate {
 	int64_t grace_s;
 	/* True if the Helm release contains the object, false if the kubectl plugin created it. */
 	bool is_from_release;
+	struct td_helm_release release;
 
 	/* Fields of the object's status. They are zero if status.observedGeneration is not the
 	 * current generation. */

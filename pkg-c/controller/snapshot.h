@@ -100,6 +100,9 @@ struct td_pod_snapshot {
 	/* True if Kubernetes says that no TiCDC runs in the pod. */
 	bool ticdc_down;
 	enum td_process_state process;
+	/* True if the pod's capture was in TiCDC's last list of captures. */
+	bool is_listed;
+	const struct td_pod_origin *origin;
 
 	/* True if the sidecar has got a new image and is expected to restart. */
 	bool image_update_pending;
@@ -192,6 +195,12 @@ struct td_snapshot {
 	/* True if the stored status says that the API server rejects the sidecar. New pods are then
 	 * created without it. */
 	bool sidecar_is_left_out;
+	/* The condition that names the chart values that the user must still set, or NULL if none
+	 * is missing. */
+	const struct td_condition *missing_values;
+	/* True if the pods' specs suggest that values are missing, but TiCDC has not been asked
+	 * yet. */
+	bool values_are_in_doubt;
 
 	const struct td_pod_snapshot *pods;
 	size_t count;

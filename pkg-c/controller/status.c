@@ -113,6 +113,10 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
+	/* Without its TLS values, a sidecar would keep a new pod from becoming Ready. */
+	if (snapshot->missing_values ||
+	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
+		return true;
 	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED
 			: stored->template.sidecar_refused;
 }
@@ -154,6 +158,8 @@ static void compose(const struct td_status_report *report, const struct td_store
 	}
 	ret->reason = td_situation_reason(plan->situation);
 	memcpy(ret->conditions, report->checks, sizeof(ret->conditions));
+	if (snapshot->missing_values)
+		ret->conditions[TD_CONDITION_PODS_FOUND] = *snapshot->missing_values;
 	ret->conditions[TD_CONDITION_READY].status = status_of(health == TD_HEALTH_READY);
 	ret->conditions[TD_CONDITION_STALLED].status = status_of(health == TD_HEALTH_STALLED);
 	ret->conditions[TD_CONDITION_NEW_PODS_PROTECTED] = *report->protection;

@@ -4,6 +4,7 @@
  * survey and one load read are in flight. */
 #include "controller/ticdc_probe.h"
 
+#include "api/pod_endpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
 
@@ -85,8 +86,7 @@ struct td_ticdc_probe {
 
 /* A TiCDC endpoint, with the storage for its name and address. */
 struct endpoint {
-	char name[TD_ADDRESS_MAX];
-	char address[TD_ADDRESS_MAX];
+	struct td_pod_endpoint storage;
 	struct td_ticdc_endpoint peer;
 };
 
@@ -104,8 +104,7 @@ static bool find_endpoint(const struct td_ticdc_probe *probe, const struct td_po
 
 	if (!td_pod_of(object)->ip[0])
 		return false;
-	td_pod_endpoint(context->config, object, ret->name, ret->address);
-	ret->peer = (struct td_ticdc_endpoint){.name = ret->name, .connect_to = ret->address};
+	ret->peer = td_remote_endpoint(context->config, object, &ret->storage);
 	return true;
 }
 
@@ -401,14 +400,19 @@ void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scop
 
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid)
 {
-	for (size_t i = 0; i < probe->last.member_count; i++) {
-		const struct member *member = &probe->last.members[i];
+	const struct survey *survey = &probe->last;
+
+	for (size_t i = 0; i < survey->member_count; i++) {
+		const struct member *member = &survey->members[i];
+		const char *id = member->status.id;
 
 		if (strcmp(member->pod_uid, pod_uid) == 0)
-			return (struct td_process){member->state, member->status.id,
-						   probe->last.sent_ms};
+			return (struct td_process){member->state, id, survey->sent_ms,
+						   td_capture_find(survey->captures,
+								   survey->capture_count,
+								   id) != NULL};
 	}
-	return (struct td_process){TD_PROCESS_NOT_ASKED, "", TD_NEVER_MS};
+	return (struct td_process){TD_PROCESS_NOT_ASKED, "", TD_NEVER_MS, false};
 }
 
 void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,

@@ -23,6 +23,8 @@ struct td_process {
 	 * borrowed until the next round of status requests ends. */
 	const char *id;
 	int64_t asked_ms;
+	/* True if TiCDC's list of captures has this ID. */
+	bool is_listed;
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
 

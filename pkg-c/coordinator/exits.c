@@ -33,6 +33,13 @@ static bool has_nothing_left_to_move(struct td_core *core)
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
 
+/* True if the default port refuses connections while the pod's real port is still unknown. TiCDC
+ * may be running and holding work at another port, so the refusal must not end the drain. */
+static bool may_use_other_port(const struct td_core *core)
+{
+	return core->desired.port_is_guess && !core->status.id[0] && core->refused_ms != INT64_MIN;
+}
+
 /* True if the drain should give up because the TiCDC process does not respond. The drain goes on as
  * long as work still leaves the capture. If the capture ID is unknown, the timeout is doubled, to
  * give another pod's sidecar time to take over the drain.
@@ -42,7 +49,7 @@ static bool is_unresponsive(struct td_core *core)
 {
 	if (core->desired.is_remote && td_core_is_failing(core, TD_REQUEST_STATUS))
 		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
-	if (core->desired.drained_remotely)
+	if (core->desired.drained_remotely || may_use_other_port(core))
 		return false;
 	if (!core->status.id[0])
 		return td_core_failing_for(core, TD_REQUEST_STATUS, 2 * GIVE_UP_MS);
@@ -58,6 +65,8 @@ static bool is_unresponsive(struct td_core *core)
  * has refused a connection during this drain and has not responded since. */
 static bool is_process_down(const struct td_core *core)
 {
+	if (may_use_other_port(core))
+		return false;
 	return core->desired.is_down && core->refused_ms >= core->desired.since_ms &&
 	       core->refused_ms > core->responded_ms;
 }

@@ -25,6 +25,21 @@ static bool has_listed(const struct td_informer *informer)
 	return td_informer_staleness_ms(informer) >= 0;
 }
 
+/* Takes TiCDC's port and DNS name from the daemon's own pod, once the cache has that pod. */
+static void locate_ticdc(struct td_daemon *daemon)
+{
+	const struct td_context *context = &daemon->context;
+	const struct td_kube_object *pod =
+		td_pod_find(context->pods, context->pod_name, context->pod_uid);
+	struct td_ticdc_hints *hints = &daemon->args.shared->ticdc_hints;
+
+	if (!pod || hints->is_known)
+		return;
+	*hints = td_pod_of(pod)->ticdc;
+	(void)td_local_endpoint(context->config, hints, &daemon->local_endpoint);
+	td_log(TD_LOG_INFO, "ticdc_located", "ticdc", daemon->local_endpoint.address, NULL);
+}
+
 static void on_cache_changed(void *userdata)
 {
 	struct td_daemon *daemon = userdata;
@@ -34,6 +49,7 @@ static void on_cache_changed(void *userdata)
 		daemon->is_synced = true;
 		td_log(TD_LOG_INFO, "synced", NULL);
 	}
+	locate_ticdc(daemon);
 	td_request_gc_enqueue(daemon->request_gc);
 	td_remote_drain_enqueue(daemon->remote_drain);
 	td_still_running_enqueue(daemon->still_running);
@@ -220,7 +236,8 @@ static void start_missing_parts(void *userdata)
 /* ---- starting ---- */
 
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
-					const struct td_config *config)
+					const struct td_config *config,
+					struct td_pod_endpoint *storage)
 {
 	const struct td_ticdc_options ticdc = {
 		.tls = {null_if_empty(config->ticdc_ca), null_if_empty(config->ticdc_cert),
@@ -236,11 +253,7 @@ struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 				     .pod_name = config->pod_name,
 				     .pod_uid = config->pod_uid};
 
-	context.process.name = config->ticdc_address;
-	if (config->ticdc_server_name[0])
-		context.process.name = config->ticdc_server_name;
-	context.process.connect_to = config->ticdc_address;
-	context.process.require_local_ip = config->pod_ip;
+	context.process = td_local_endpoint(config, &daemon->args.shared->ticdc_hints, storage);
 	return context;
 }
 
@@ -294,7 +307,7 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 	daemon->http = td_http_client_new(args->loop);
 	context->kube = td_kube_client_new(daemon->http, &daemon->kube_config,
 					   "User-Agent: ticdc-drain-sidecar");
-	*context = td_daemon_new_context(daemon, config);
+	*context = td_daemon_new_context(daemon, config, &daemon->local_endpoint);
 	start_informers(daemon);
 	watch_settings(daemon);
 	daemon->readiness =
@@ -320,7 +333,7 @@ bool td_daemon_start(struct td_daemon *daemon, struct td_error *err)
 		return false;
 	send_heartbeat(daemon);
 	td_log(TD_LOG_INFO, "started", "version", daemon->args.version, "pod", config->pod_name,
-	       "ticdc", config->ticdc_address, NULL);
+	       "ticdc", daemon->local_endpoint.address, NULL);
 	return true;
 }
 

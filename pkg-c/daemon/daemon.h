@@ -7,6 +7,7 @@
 #ifndef TD_DAEMON_DAEMON_H
 #define TD_DAEMON_DAEMON_H
 
+#include "api/pod_endpoint.h"
 #include "daemon/endpoints.h"
 #include "daemon/readiness.h"
 #include "daemon/remote_drain.h"
@@ -35,6 +36,9 @@ struct td_shared_state {
 	/* The pod's namespace, or "" if it was never read. */
 	char namespace_[TD_NAMESPACE_MAX];
 	enum td_network network;
+	/* The port and DNS name in the spec of the daemon's own pod. They are kept here so that a
+	 * restarted daemon finds TiCDC while the API server is down. */
+	struct td_ticdc_hints ticdc_hints;
 };
 
 /* The arguments for starting a role (the sidecar or the controller). All pointers are borrowed. */
@@ -76,6 +80,7 @@ struct td_daemon {
 
 	const struct td_daemon_role *role;
 	void *userdata;
+	struct td_pod_endpoint local_endpoint;
 	struct td_http_client *http;
 	struct td_kube_config kube_config;
 	struct td_settings_file *settings;
@@ -102,9 +107,10 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
 /* Returns a context whose TiCDC client uses the address, TLS files and user in config. The context
- * has no caches. */
+ * has no caches. Its TiCDC endpoint points into *storage. */
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
-					const struct td_config *config);
+					const struct td_config *config,
+					struct td_pod_endpoint *storage);
 
 /* Ends the process, so that the supervisor starts the next process with the new settings. */
 void td_daemon_restart(struct td_daemon *daemon);

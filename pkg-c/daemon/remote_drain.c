@@ -8,6 +8,7 @@
  * changes. Before the drain begins again, the pod is read from the API server once more. */
 #include "daemon/remote_drain.h"
 
+#include "api/pod_endpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -53,7 +54,8 @@ struct suspicion {
 struct help {
 	struct td_target *target;
 	struct td_context context;
-	char server_name[TD_ADDRESS_MAX], address[TD_ADDRESS_MAX];
+	struct td_ticdc_endpoint ticdc;
+	struct td_pod_endpoint ticdc_storage;
 	char ip[sizeof(((struct td_pod *)0)->ip)];
 	char object[TD_NAME_MAX], object_uid[TD_UID_MAX];
 	/* The capture ID of the TiCDC that is being drained, or "" while it is not known. */
@@ -291,8 +293,7 @@ static void create_target(struct entry *entry, const struct td_kube_object *obje
 	help->context = *entry->remote->context;
 	help->context.pod_name = entry->name;
 	help->context.pod_uid = entry->uid;
-	help->context.process =
-		(struct td_ticdc_endpoint){.name = help->server_name, .connect_to = help->address};
+	help->context.process = help->ticdc;
 	help->context.is_remote = true;
 	help->target = td_target_new(&help->context, &memory, on_changed, entry->remote);
 	memcpy(help->capture, memory.capture, sizeof(help->capture));
@@ -310,11 +311,11 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	object_name(entry, help->object);
 	(void)td_strlcpy_utf8(help->object_uid, sizeof(help->object_uid),
 			      live->request ? live->request->uid : "");
-	td_pod_endpoint(entry->remote->context->config, live->pod, help->server_name,
-			help->address);
+	help->ticdc =
+		td_remote_endpoint(entry->remote->context->config, live->pod, &help->ticdc_storage);
 	create_target(entry, live->request);
-	td_log(TD_LOG_INFO, "stands_in", "pod", entry->name, "ticdc", help->address, "cause",
-	       td_help_cause_name(entry->live.cause), NULL);
+	td_log(TD_LOG_INFO, "stands_in", "pod", entry->name, "ticdc", help->ticdc.connect_to,
+	       "cause", td_help_cause_name(entry->live.cause), NULL);
 }
 
 /* True if the informer caches agree with a fresh read from the API server. Both must show the same

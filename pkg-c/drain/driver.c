@@ -12,7 +12,7 @@
 #include "drain/peers.h"
 #include "managed/managed.h"
 #include "moves/executor.h"
-#include "api/pod.h"
+#include "api/pod_endpoint.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -59,6 +59,7 @@ struct td_driver {
 	unsigned pod_cursor;
 	/* The address of the capture that pick_peer() chose last. Its result points here. */
 	char peer_address[TD_ADDRESS_MAX];
+	struct td_pod_endpoint peer_endpoint;
 	/* The changefeeds that had tables in the TiCDC process when the process was last read. */
 	struct td_strv changefeeds;
 };
@@ -243,8 +244,7 @@ static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 		driver->pod_cursor = 0;
 		return *local;
 	}
-	td_pod_address(td_pod_of(pod)->ip, local->connect_to, driver->peer_address);
-	return (struct td_ticdc_endpoint){.name = driver->peer_address};
+	return td_remote_endpoint(driver->context->config, pod, &driver->peer_endpoint);
 }
 
 static void cancel(struct td_driver *driver, enum td_request_kind kind)

@@ -2,7 +2,7 @@
  * soon as any peer turns out to be alive. */
 #include "drain/peer_probe.h"
 
-#include "api/pod.h"
+#include "api/pod_endpoint.h"
 #include "base/memory.h"
 
 #include <errno.h>
@@ -137,7 +137,8 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 	const struct peer facts = {.is_new = is_in_first_start(options, pod),
 				   .is_terminating = td_pod_is_terminating(pod)};
 	const char *advertised = NULL;
-	char address[TD_ADDRESS_MAX];
+	struct td_pod_endpoint storage;
+	struct td_ticdc_endpoint endpoint;
 
 	if (!td_pod_of(pod)->ip[0]) {
 		prober->result.starting |= facts.is_new || facts.is_terminating;
@@ -146,12 +147,14 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 	for (size_t i = 0; i < options->nodes->count && !advertised; i++)
 		if (td_pod_has_address(pod, options->nodes->at[i].address, local_address))
 			advertised = options->nodes->at[i].address;
-	td_pod_address(td_pod_of(pod)->ip,
-		       advertised ? advertised : options->context->process.connect_to, address);
-	send_request(prober,
-		     &(struct td_ticdc_endpoint){.name = advertised ? advertised : address,
-						 .connect_to = address},
-		     facts);
+	if (advertised) {
+		td_pod_address(td_pod_of(pod)->ip, advertised, storage.address);
+		endpoint = (struct td_ticdc_endpoint){.name = advertised,
+						      .connect_to = storage.address};
+	} else {
+		endpoint = td_remote_endpoint(options->context->config, pod, &storage);
+	}
+	send_request(prober, &endpoint, facts);
 }
 
 /* True if both addresses name pods of the same headless Service. */

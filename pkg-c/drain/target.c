@@ -255,6 +255,7 @@ static void set_desired(struct td_target *target, bool hook_waits)
 	const struct td_context *context = target->context;
 	const struct td_core *core = td_target_core(target);
 	const struct td_drainrequest *previous = previous_status(target);
+	const struct td_ticdc_fallbacks *fallbacks = context->process.fallbacks;
 	bool is_announced = previous && previous->has_status;
 	bool has_helper = previous && previous->help == TD_HELP_GIVEN && !previous->is_finished;
 	struct td_desired desired = {
@@ -262,6 +263,7 @@ static void set_desired(struct td_target *target, bool hook_waits)
 		.hook_waits = target->termination.is_terminating && hook_waits,
 		.namespace_terminating = td_status_writer_namespace_terminating(target->report),
 		.drained_remotely = has_helper && !context->is_remote,
+		.port_is_guess = fallbacks && fallbacks->port_is_guess,
 		.since_ms = target->termination.since_ms,
 		.deadline_ms = target->termination.until_ms,
 		.peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};

@@ -17,6 +17,7 @@ struct sidecar {
 	/* The settings with the newest connection settings, which are being probed. */
 	struct td_config candidate;
 	struct td_context candidate_context;
+	struct td_pod_endpoint candidate_endpoint;
 	/* Why the probe of the candidate settings has failed. The code is TD_OK if no failure is
 	 * known. */
 	struct td_error candidate_error;
@@ -28,6 +29,9 @@ static void enqueue(void *userdata)
 {
 	struct sidecar *sidecar = userdata;
 
+	/* The pod may have been read just now, which gives the candidate settings their port. */
+	(void)td_local_endpoint(&sidecar->candidate, &sidecar->daemon.args.shared->ticdc_hints,
+				&sidecar->candidate_endpoint);
 	td_local_drain_enqueue(sidecar->local_drain);
 }
 
@@ -86,7 +90,8 @@ static void on_candidate_probed(const struct td_error *err, void *userdata)
 
 static void probe_candidate(struct sidecar *sidecar)
 {
-	sidecar->candidate_context = td_daemon_new_context(&sidecar->daemon, &sidecar->candidate);
+	sidecar->candidate_context = td_daemon_new_context(&sidecar->daemon, &sidecar->candidate,
+							   &sidecar->candidate_endpoint);
 	(void)td_settings_probe_new(&sidecar->candidate_context, &sidecar->config,
 				    on_candidate_probed, sidecar);
 }

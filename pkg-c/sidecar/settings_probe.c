@@ -87,7 +87,7 @@ static void on_status(const struct td_response *response, const struct td_error 
 	(void)response;
 	if (err->code != TD_OK) {
 		td_error_wrap(&wrapped, "no TiCDC of this pod answers at ticdc-address %s",
-			      context->config->ticdc_address);
+			      context->process.connect_to);
 		finish(probe, &wrapped);
 	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(context->ticdc, &context->process, on_family, probe);

@@ -23,11 +23,13 @@
 #define IDLE_TIMEOUT_MS 60000
 /* The size limit of a response body. The list of a changefeed's 330,000 tables takes 3 MiB. */
 #define BODY_MAX ((size_t)12 * 1024 * 1024)
-#define URL_MAX ((size_t)8 * 1024)
+#define PATH_LEN_MAX ((size_t)8 * 1024)
 
 struct td_ticdc_client {
 	struct td_http_client *http;
 	struct td_ticdc_options options;
+	/* The name_index (route.h) of the last TLS name that a certificate was valid for. */
+	unsigned name_index;
 	LIST_HEAD(ticdc_calls, td_ticdc_call) calls;
 };
 
@@ -61,11 +63,7 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 	call->require_local_ip = endpoint->require_local_ip;
 	call->deliver = deliver;
 	call->release = release;
-	/* A truncated address could name another host. So clear the name, which fails the call. */
-	if (!td_strlcpy_utf8(call->name, sizeof(call->name), endpoint->name))
-		call->name[0] = '\0';
-	if (!td_strlcpy_utf8(call->connect_to, sizeof(call->connect_to), endpoint->connect_to))
-		call->name[0] = '\0';
+	td_ticdc_route_init(&call->route, endpoint, client->name_index);
 	LIST_INSERT_HEAD(&client->calls, call, link);
 	return call;
 }
@@ -74,6 +72,8 @@ static void free_call(struct td_ticdc_call *call)
 {
 	if (call->release)
 		call->release(call);
+	free(call->request.path);
+	free(call->request.body);
 	free(call);
 }
 
@@ -87,6 +87,8 @@ struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
 	return NULL;
 }
 
+static void start_request(struct td_ticdc_call *call);
+
 static void on_response(const struct td_http_response *response, const struct td_error *transport,
 			void *userdata)
 {
@@ -95,7 +97,13 @@ static void on_response(const struct td_http_response *response, const struct td
 	size_t used = strlen(call->error_prefix);
 
 	call->http = NULL;
+	if (td_ticdc_route_advance(&call->route, &err)) {
+		start_request(call);
+		return;
+	}
 	if (err.code == TD_OK) {
+		if (call->route.fallbacks.host[0])
+			call->client->name_index = call->route.name_index;
 		(void)snprintf(call->error_prefix + used, sizeof(call->error_prefix) - used, ": %d",
 			       response->status);
 		call->step(call, response, &err);
@@ -134,42 +142,45 @@ static bool append_path(struct td_buf *url, const char *path, const char *change
 	return td_buf_append_str(url, path);
 }
 
-/* Returns false if the call's endpoint and the request make no valid URL. */
-static bool build_url(const struct td_ticdc_call *call, const struct td_ticdc_request *request,
-		      const char *scheme, struct td_buf *url)
+/* Returns the request's path with its placeholders filled in, or NULL if it has no valid path. */
+static char *path_new(const struct td_ticdc_request *request)
 {
-	if (!td_buf_append_format(url, "%s://%s", scheme, call->name) || !request->path)
-		return false;
-	return append_path(url, request->path, request->changefeed) &&
-	       td_ticdc_is_address(call->name);
+	struct td_buf path;
+	char *ret = NULL;
+
+	td_buf_init(&path, PATH_LEN_MAX);
+	if (request->path && append_path(&path, request->path, request->changefeed))
+		ret = td_strdup(td_buf_str(&path));
+	td_buf_done(&path);
+	return ret;
 }
 
-static struct td_http_call *send_request(struct td_ticdc_call *call,
-					 const struct td_ticdc_request *request, const char *url,
+static struct td_http_call *send_request(struct td_ticdc_call *call, const char *url,
 					 const char *user, const char *password)
 {
-	const char *const headers[] = {request->body ? "Content-Type: application/json" : NULL,
-				       NULL};
+	const char *connect_to = call->route.connect_to;
+	const char *body = call->request.body;
+	const char *const headers[] = {body ? "Content-Type: application/json" : NULL, NULL};
+	int64_t total_ms = call->request.total_ms;
 
 	return td_http_start(call->client->http,
 			     &(struct td_http_request){
-				     .method = request->method,
+				     .method = call->request.method,
 				     .url = url,
-				     .connect_to = call->connect_to[0] ? call->connect_to : NULL,
+				     .connect_to = connect_to[0] ? connect_to : NULL,
 				     .require_local_ip = call->require_local_ip,
 				     .user = user,
 				     .password = password,
 				     .headers = headers,
-				     .body = request->body,
-				     .body_len = request->body ? strlen(request->body) : 0,
+				     .body = body,
+				     .body_len = body ? strlen(body) : 0,
 				     .tls = call->client->options.tls,
 				     .connect_timeout_ms = CONNECT_TIMEOUT_MS,
-				     .total_timeout_ms = request->total_ms ? request->total_ms
-									   : DEFAULT_TIMEOUT_MS,
+				     .total_timeout_ms = total_ms ? total_ms : DEFAULT_TIMEOUT_MS,
 				     .idle_timeout_ms = IDLE_TIMEOUT_MS,
 				     .body_max = BODY_MAX,
 			     },
-			     request->on_data, on_response, call);
+			     call->request.on_data, on_response, call);
 }
 
 /* Reads the configured user and password, if any. Returns false with *err set if a file cannot
@@ -189,40 +200,50 @@ static bool read_credentials(const struct td_ticdc_options *options, char **ret_
 
 /* Builds the "METHOD URL" prefix of the call's errors. It shows the address that is dialled,
  * because the endpoint's name may be used only for the certificate check. */
-static void set_error_prefix(struct td_ticdc_call *call, const char *method, const char *scheme,
-			     const char *url)
+static void set_error_prefix(struct td_ticdc_call *call, const char *scheme, const char *path)
 {
-	const char *name = call->name[0] ? strstr(url, call->name) : NULL;
-	const char *address = call->connect_to[0] ? call->connect_to : call->name;
-	const char *path = name ? name + strlen(call->name) : "";
+	const struct td_ticdc_route *route = &call->route;
+	const char *address = route->connect_to[0] ? route->connect_to : route->name;
 
-	td_snprintf_utf8(call->error_prefix, sizeof(call->error_prefix), "%s %s://%s%.*s", method,
-			 scheme, address, (int)strcspn(path, "?"), path);
+	td_snprintf_utf8(call->error_prefix, sizeof(call->error_prefix), "%s %s://%s%.*s",
+			 call->request.method, scheme, address, (int)strcspn(path, "?"), path);
+}
+
+static void start_request(struct td_ticdc_call *call)
+{
+	const struct td_ticdc_options *options = &call->client->options;
+	const char *scheme = options->tls.ca_file ? "https" : "http";
+	const char *path = call->request.path ? call->request.path : "";
+	bool needs_credentials = strcmp(call->request.method, "GET") != 0;
+	char *url = td_asprintf("%s://%s%s", scheme, call->route.name, path);
+	char *user = NULL;
+	char *password = NULL;
+	struct td_error err;
+
+	if (!call->request.path || !td_ticdc_is_address(call->route.name))
+		td_error_set(&err, TD_ERR_INVALID, "no request can be made of this");
+	else if (!needs_credentials || read_credentials(options, &user, &password, &err))
+		call->http = send_request(call, url, user, password);
+	if (!call->http)
+		call->http = td_http_fail(call->client->http, &err, on_response, call);
+	td_secret_free(user);
+	td_secret_free(password);
+	free(url);
+	set_error_prefix(call, scheme, path);
 }
 
 struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 				    const struct td_ticdc_request *request, td_ticdc_step_fn step)
 {
-	const struct td_ticdc_options *options = &call->client->options;
-	const char *scheme = options->tls.ca_file ? "https" : "http";
-	bool needs_credentials = strcmp(request->method, "GET") != 0;
-	char *user = NULL;
-	char *password = NULL;
-	struct td_error err;
-	struct td_buf url;
-
-	td_buf_init(&url, URL_MAX);
-	if (!build_url(call, request, scheme, &url))
-		td_error_set(&err, TD_ERR_INVALID, "no request can be made of this");
-	else if (!needs_credentials || read_credentials(options, &user, &password, &err))
-		call->http = send_request(call, request, url.data, user, password);
-	if (!call->http)
-		call->http = td_http_fail(call->client->http, &err, on_response, call);
-	td_secret_free(user);
-	td_secret_free(password);
+	free(call->request.path);
+	free(call->request.body);
+	call->request.method = request->method;
+	call->request.path = path_new(request);
+	call->request.body = td_strdup(request->body);
+	call->request.total_ms = request->total_ms;
+	call->request.on_data = request->on_data;
 	call->step = step;
-	set_error_prefix(call, request->method, scheme, td_buf_str(&url));
-	td_buf_done(&url);
+	start_request(call);
 	return call;
 }
 

@@ -12,6 +12,7 @@
 #define TD_TICDC_CALL_H
 
 #include "ticdc/client.h"
+#include "ticdc/route.h"
 
 #include <sys/queue.h>
 
@@ -28,8 +29,16 @@ struct td_ticdc_call {
 	/* Only call.c uses the members from here on. */
 	struct td_ticdc_client *client;
 	LIST_ENTRY(td_ticdc_call) link;
-	char name[TD_ADDRESS_MAX];
-	char connect_to[TD_ADDRESS_MAX];
+	struct td_ticdc_route route;
+	/* A copy of the current request, for sending it again to a fallback port or TLS name. The
+	 * placeholders in the path are filled in. The path is NULL if the request is invalid. */
+	struct {
+		const char *method;
+		char *path;
+		char *body;
+		int64_t total_ms;
+		td_http_data_fn on_data;
+	} request;
 	const char *require_local_ip;
 	td_ticdc_deliver_fn deliver;
 	/* The callback of a call that td_ticdc_call_simple() has created. */
@@ -43,7 +52,8 @@ struct td_ticdc_call {
 };
 
 struct td_ticdc_request {
-	/* Every method but GET is sent with the credentials, because TiCDC may demand them. */
+	/* A string constant. Every method but GET is sent with the credentials, because TiCDC may
+	 * demand them. */
 	const char *method;
 	/* The path with its query. $K and $N stand for the changefeed's keyspace and name. A NULL
 	 * path ends the call with TD_ERR_INVALID. */

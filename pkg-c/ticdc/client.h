@@ -43,7 +43,22 @@ struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client);
 /* Cancels a call without its callback. Accepts NULL, and returns NULL. */
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call);
 
-/* The TiCDC process that receives a request. A call copies `name` and `connect_to`. */
+/* The size of HOSTNAME.SUBDOMAIN.NAMESPACE: three DNS labels, two dots and the NUL. */
+#define TD_POD_HOST_MAX 192
+
+/* What a call tries if it cannot connect with the port or the TLS name of its endpoint. */
+struct td_ticdc_fallbacks {
+	/* The port to try if the endpoint's port refuses the connection, or 0. */
+	uint16_t port;
+	/* The pod's DNS name, as HOSTNAME.SUBDOMAIN.NAMESPACE, or "". It is tried if TiCDC's
+	 * certificate is not valid for the endpoint's name. */
+	char host[TD_POD_HOST_MAX];
+	/* True if the port will come from the pod's spec, but the pod has not been read yet. A
+	 * refused connection then does not show that TiCDC is down. */
+	bool port_is_guess;
+};
+
+/* The TiCDC process that receives a request. A call copies all but `require_local_ip`. */
 struct td_ticdc_endpoint {
 	/* The "host:port" for the Host header, SNI and the certificate check. The advertise address
 	 * is best, because TiCDC calls itself back under this name. */
@@ -54,7 +69,19 @@ struct td_ticdc_endpoint {
 	 * mistaken for the local capture. NULL for other captures. See the field of the same name
 	 * in td_http_request. */
 	const char *require_local_ip;
+	/* May be NULL. Fallbacks are used only together with `connect_to`. */
+	const struct td_ticdc_fallbacks *fallbacks;
 };
+
+/* Replaces the port in "host:port". */
+void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port);
+
+/* True if this error text says that TiCDC's certificate is not valid for the requested name.
+ * libcurl has the same error code for a wrong name and a wrong CA, so the text is matched. */
+static inline bool td_ticdc_is_wrong_name(const char *error)
+{
+	return strstr(error, "subject name") != NULL;
+}
 
 /* True if TiCDC has responded that it has no coordinator. The error from etcd has no error code, so
  * its text is matched. */

@@ -1,8 +1,11 @@
 """What an operator does wrong, or breaks later: it is said where people look, and no pod hangs for its whole grace period."""
 
+import guide
 from scenarios_failures import SLOW, is_draining
 from scenarios_plugin import lose_sidecar, plugin
+from scenarios_rollout import Rollout
 from scenarios_stops import delete, expect_drained
+from schedule import runs
 from world import ROOT, World, wait_for
 
 
@@ -23,6 +26,31 @@ def scenario_operator_wrong_port(name):
 
 def scenario_operator_wrong_selector(name):
     return install_wrongly(name, ("podSelector", "app=nope"), "podSelector app=nope", "podSelector")
+
+
+@runs(seconds=150)
+def scenario_operator_runs_the_command_of_the_message(name):
+    """The namespace has a second cluster, with TLS. No pod is touched until the printed command has given each cluster its release."""
+    labels = {"app.kubernetes.io/managed-by": "tidb-operator", "app.kubernetes.io/instance": "basic"}
+    with Rollout(name, None, pods=2, labels=labels, port=8301, ticdc={"ports": [{"name": "ticdc", "containerPort": 8301}]}) as world:
+        other = world.bare_statefulset(1)
+        other["metadata"]["name"] = "other"
+        other["spec"]["selector"]["matchLabels"] = other["spec"]["template"]["metadata"]["labels"] = {**world.labels, "app.kubernetes.io/instance": "other"}
+        pod = other["spec"]["template"]["spec"]
+        pod["volumes"] = [{"name": "tls", "secret": {"secretName": "other-ticdc-cluster-secret", "optional": True}}]
+        pod["containers"][0].update(command=["sleep", "1000"], args=[], volumeMounts=[{"name": "tls", "mountPath": "/var/lib/ticdc-tls"}])
+        world.apply(other)
+        wait_for("the second cluster has its pod", lambda: world.pod("other-0"), 60)
+        before = world.pods()
+        guide.run(guide.blocks("operators.md")["The rollout"][0].splitlines()[0], name)
+        message = world.wait_reason("Refused", "several TiCDC clusters", "other-ticdc-cluster-secret")["message"]
+        assert [pod["metadata"]["uid"] for pod in world.pods()] == [pod["metadata"]["uid"] for pod in before]
+
+        guide.run(message.partition(" Run: ")[2], name)
+        templates = {item["spec"]["podLabels"]["app.kubernetes.io/instance"]: item for item in world.items("sidecartemplates")}
+        assert {cluster: "cluster-secret" in str(item["spec"]["volumes"]) for cluster, item in templates.items()} == {"basic": False, "other": True}
+        world.wait_reason("Complete", name=templates["basic"]["metadata"]["name"], timeout=300)
+        return world.finish()
 
 
 def scenario_operator_takes_the_rights(name):

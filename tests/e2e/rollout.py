@@ -91,7 +91,7 @@ class Rollout(Cluster):
         spec = {"madeWith": self.made_with, "podLabels": {"app": "ticdc"}, "containerName": "ticdc", "hook": hook, "volumes": [],
                 "terminationGracePeriodSeconds": self.grace, "sidecar": {**ticdc_drain, "image": image, **(sidecar or {})}}
         body = {"apiVersion": "drain.ticdc.dev/v1alpha1", "kind": "SidecarTemplate",
-                "metadata": {"name": "ticdc-drain", "labels": {"drain.ticdc.dev/from": "release"}}, "spec": spec}
+                "metadata": {"name": "ticdc-drain", "labels": {"drain.ticdc.dev/from": "release", "drain.ticdc.dev/release": "ticdc-drain"}}, "spec": spec}
         if rollout:
             spec["rollout"] = rollout
         if only:

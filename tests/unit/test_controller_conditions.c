@@ -138,7 +138,7 @@ static void check_dry_run(size_t row, const struct dry_run_case *c)
 static void a_dry_run_that_fails(void **state)
 {
 	static const struct dry_run_case cases[] = {
-		{.error = NO_RIGHT, .admitted = IS(FALSE, "NoRight", "Apply the cluster-wide part")},
+		{.error = NO_RIGHT, .admitted = IS(FALSE, "NoRight", "Upgrade the system chart")},
 		{.error = WEBHOOK_FAILS, .admitted = IS(FALSE, "WebhookFails", "check.example.com")},
 		{.error = "timeout", .admitted = IS(FALSE, "RequestFails", "timeout")},
 		/* Only the control shows whether the sidecar is the cause. */
@@ -499,7 +499,7 @@ static void whether_the_pods_are_found(void **state)
 			.wanted = cases[i].wanted,
 			.present = 2,
 			.pod = pod,
-			.ticdc_address = "127.0.0.1:8300",
+			.config = &(const struct td_config){.ticdc_address = (char *)"127.0.0.1:8300"},
 			.no_answer = cases[i].no_answer,
 			.has_one_capture = cases[i].has_one_capture,
 			.has_other_templates = cases[i].has_other_templates,

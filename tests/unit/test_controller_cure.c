@@ -53,7 +53,7 @@ static void only_plain_values_are_suggested(void **state)
 		td_cure_values(&condition, "podSelector=%s", others[i]);
 		assert_string_equal(condition.set, "");
 	}
-	td_cure_values(&condition, "ticdc.port=%0400d", 1);
+	td_cure_values(&condition, "ticdc.port=%0*d", TD_SET_MAX, 1);
 	assert_string_equal(condition.set, "");
 }
 

@@ -691,6 +691,24 @@ static void a_silent_process_tells_no_old_build(void **state)
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
 }
 
+static void a_guessed_port_that_refuses_ends_no_drain(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.refuses = s.goal.port_is_guess = s.goal.is_down = true;
+	s.answers[TD_REQUEST_STATUS].error = "connection refused"; /* script_begin() has already asked */
+	script_delete(&s);
+	script_pass(&s, 120000);
+	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
+
+	/* The pod is read, and TiCDC responds at its port. The earlier refusals no longer count. */
+	s.refuses = s.goal.port_is_guess = false;
+	script_want(&s);
+	script_until(&s, TD_STATE_MOVING, 10000);
+}
+
 static void what_was_said_long_ago_does_not_last(void **state)
 {
 	struct td_core core = {.now_ms = 20000};
@@ -1587,6 +1605,7 @@ int main(void)
 		cmocka_unit_test(an_old_build_that_has_ended_is_no_reason_to_give_up),
 		cmocka_unit_test(an_old_build_is_waited_for_while_no_hook_waits),
 		cmocka_unit_test(a_silent_process_tells_no_old_build),
+		cmocka_unit_test(a_guessed_port_that_refuses_ends_no_drain),
 		cmocka_unit_test(what_was_said_long_ago_does_not_last),
 		cmocka_unit_test(a_draining_capture_does_not_hand_over_an_office_that_it_gives_back_by_itself),
 		cmocka_unit_test(a_capture_that_stays_gives_way_to_a_marked_one),

@@ -120,6 +120,9 @@ static enum verdict probe(const struct row *row)
 	context.loop = test.peer.loop;
 	context.kube = test.peer.client;
 	context.process.name = context.process.connect_to = test.peer.server + strlen("http://");
+	context.config = &(const struct td_config){.pod_name = (char *)"local",
+						   .ticdc_address = test.peer.server + strlen("http://"),
+						   .ticdc_server_name = (char *)""};
 	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
 	td_pod_address("local.peer.localhost", context.process.name, listed[0].address);
 	td_pod_address(row->listed_host ? row->listed_host : "", context.process.name, listed[1].address);

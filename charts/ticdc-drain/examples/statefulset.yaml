@@ -1,3 +1,3 @@
-# TiCDC pods of a StatefulSet of your own, on any Kubernetes.
-image:
-  repository: registry.example.com/ticdc-drain
+# TiCDC pods of a StatefulSet of your own. They have the label app.kubernetes.io/component=ticdc, and a container named ticdc.
+sidecarTemplate:
+  rollout: AllPods

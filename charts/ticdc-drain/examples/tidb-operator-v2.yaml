@@ -1,6 +1,4 @@
-# The TiCDCGroup of cluster "basic" (TiDB Operator v2).
+# The TiCDCGroups of the Cluster "basic" (TiDB Operator v2). If the namespace has no other Cluster, leave out podSelector.
+sidecarTemplate:
+  rollout: AllPods
 podSelector: pingcap.com/component=ticdc,pingcap.com/cluster=basic
-fragment:
-  for: tidb-operator-v2
-image:
-  repository: registry.example.com/ticdc-drain

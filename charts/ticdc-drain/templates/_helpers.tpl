@@ -88,7 +88,7 @@ annotations:
 {{- (.Values.ports).hook | default 8321 | int -}}
 {{- end }}
 
-{{/* TiCDC's port: TiDB Operator v1 has its own. */}}
+{{/* TiCDC's port, as far as the values tell it. Without ticdc.port the sidecar may find another port in its pod. */}}
 {{- define "ticdc-drain.ticdcPort" -}}
 {{- .Values.ticdc.port | default (ternary 8301 8300 (eq .Values.fragment.for "tidb-operator-v1")) | int -}}
 {{- end }}
@@ -133,6 +133,9 @@ annotations:
 {{- $ports := list (include "ticdc-drain.metricsPort" .) (include "ticdc-drain.hookPort" .) (include "ticdc-drain.ticdcPort" .) -}}
 {{- if lt (len (uniq $ports)) 3 -}}
 {{- fail (printf "ports.metrics, ports.hook and ticdc.port must differ: they are %s" (join ", " $ports)) -}}
+{{- end -}}
+{{- if and .Values.ticdc.tls.caSecretName (not .Values.ticdc.tls.secretName) -}}
+{{- fail (printf "ticdc.tls.caSecretName is %s, but ticdc.tls.secretName is missing: set it to the Secret with tls.crt and tls.key" .Values.ticdc.tls.caSecretName) -}}
 {{- end -}}
 {{- if and .Values.drainApi.enabled (not .Values.server.tlsSecretName) -}}
 {{- fail "drainApi.enabled: server.tlsSecretName is missing: bearer tokens would cross the network in the clear" -}}

@@ -17,7 +17,10 @@ periodSeconds: 1
 {{- define "ticdc-drain.settings" -}}
 cluster: {{ .Values.cluster | quote }}
 pod-selector: {{ include "ticdc-drain.podSelector" . | quote }}
+{{- /* Without this key the sidecar takes the port from its pod. Sidecars older than 0.4.0 use 8300 then. */}}
+{{- if or .Values.ticdc.port (eq .Values.fragment.for "tidb-operator-v1") }}
 ticdc-address: 127.0.0.1:{{ include "ticdc-drain.ticdcPort" . }}
+{{- end }}
 shutdown-reserve-seconds: {{ int .Values.shutdownReserveSeconds }}
 grace-seconds: {{ int .Values.terminationGracePeriodSeconds }}
 node-shutdown-seconds: {{ int .Values.nodeShutdownSeconds }}
@@ -69,12 +72,12 @@ log-level: {{ .Values.logLevel }}
     {{- toYaml .Values.securityContext | nindent 4 }}
   volumeMounts:
     {{- include "ticdc-drain.volumeMounts" . | trim | nindent 4 }}
-  args: # the settings file overrides the first three. They are here for images that do not read that file
-    {{- range list "cluster" "pod-selector" "ticdc-address" }}
-    - --{{ . }}={{ get (include "ticdc-drain.settings" $ | fromYaml) . }}
+  args: # some of these are in the settings file, too, which overrides them. They are here for images that do not read that file
+    {{- range $option, $value := pick (include "ticdc-drain.settings" . | fromYaml) "cluster" "pod-selector" "ticdc-address" }}
+    - --{{ $option }}={{ $value }}
     {{- end }}
 {{- if .Values.ticdc.tls.secretName }}
-    - --ticdc-ca=/etc/ticdc-tls/ca.crt
+    - --ticdc-ca=/etc/ticdc-tls{{ if .Values.ticdc.tls.caSecretName }}-ca{{ end }}/ca.crt
     - --ticdc-cert=/etc/ticdc-tls/tls.crt
     - --ticdc-key=/etc/ticdc-tls/tls.key
 {{- with .Values.ticdc.tls.serverName }}
@@ -122,6 +125,9 @@ log-level: {{ .Values.logLevel }}
 {{- if .Values.ticdc.tls.secretName }}
 - {name: ticdc-drain-ticdc-tls, mountPath: /etc/ticdc-tls, readOnly: true}
 {{- end }}
+{{- if .Values.ticdc.tls.caSecretName }}
+- {name: ticdc-drain-ticdc-ca, mountPath: /etc/ticdc-tls-ca, readOnly: true}
+{{- end }}
 {{- if .Values.ticdc.basicAuth.secretName }}
 - {name: ticdc-drain-ticdc-auth, mountPath: /etc/ticdc-auth, readOnly: true}
 {{- end }}
@@ -150,6 +156,10 @@ log-level: {{ .Values.logLevel }}
 {{- with .Values.ticdc.tls.secretName }}
 - name: ticdc-drain-ticdc-tls
   secret: {secretName: {{ quote . }}, optional: true}
+{{- end }}
+{{- with .Values.ticdc.tls.caSecretName }}
+- name: ticdc-drain-ticdc-ca
+  secret: {secretName: {{ quote . }}, optional: true, items: [{key: ca.crt, path: ca.crt}]}
 {{- end }}
 {{- with .Values.ticdc.basicAuth.secretName }}
 - name: ticdc-drain-ticdc-auth

@@ -49,7 +49,7 @@ spec:
 {{- $known := .Capabilities.APIVersions.Has "drain.ticdc.dev/v1alpha1/SidecarTemplate" -}}
 {{- if and $known (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) -}}
 {{- if (.Values.sidecarTemplate).rollout -}}
-{{- fail (printf "sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Leave the value out, run `kubectl delete crd sidecartemplates.drain.ticdc.dev`, and follow docs/merge.md" .Capabilities.KubeVersion.Version) -}}
+{{- fail (printf "sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Leave the value out, run `kubectl delete crd sidecartemplates.drain.ticdc.dev`, and follow docs/older-ways.md" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- else if or $known (include "ticdc-drain.bringsTemplate" .) -}}
 {{ include "ticdc-drain.fullname" . }}.ticdc-drain-rollout
@@ -66,7 +66,7 @@ spec:
 {{- $isForMerging := and .Values.serviceAccount.projectedToken (eq (toString .Values.preflight.enabled) "false") -}}
 {{- if include "ticdc-drain.bringsTemplate" . -}}
 {{- if eq (toString $choice) "false" -}}
-{{- fail "serviceAccount.tokenSecret: the sidecars of a SidecarTemplate need that Secret. Leave out this value or sidecarTemplate (docs/merge.md)" -}}
+{{- fail "serviceAccount.tokenSecret: the sidecars of a SidecarTemplate need that Secret. Leave out this value or sidecarTemplate (docs/older-ways.md)" -}}
 {{- end -}}
 yes
 {{- else if kindIs "bool" $choice -}}

@@ -18,6 +18,6 @@ data:
   # namespace default, unless you name another one, and kustomize cannot change it in here. So that one is left out.
   sidecartemplate.yaml: |
     {{- include "ticdc-drain.sidecarTemplate" . | replace "\n  namespace: default\n" "\n" | nindent 4 }}
-  # Where the cluster-wide part is missing: what to merge into the object that makes the TiCDC pods.
+  # For a cluster without the system chart: what to merge into the object that makes the TiCDC pods.
   pod.yaml: |
     {{- include "ticdc-drain.fragment" . | nindent 4 }}

@@ -1,0 +1,108 @@
+/* TiDB Operator derives both the container port "ticdc" and TiCDC's listen address from the same
+ * number, so that port is trusted. In a hand-written pod the declared port can be wrong, because
+ * Kubernetes never checks it. There it is tried only if port 8300 refuses the connection. */
+#include "api/pod_endpoint.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LOOPBACK "127.0.0.1"
+
+uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc_hints *hints)
+{
+	if (config->ticdc_address[0])
+		return (uint16_t)strtol(strrchr(config->ticdc_address, ':') + 1, NULL, 10);
+	return hints->is_from_operator && hints->port ? hints->port : TD_TICDC_DEFAULT_PORT;
+}
+
+uint16_t td_pod_fallback_port(const struct td_config *config, const struct td_ticdc_hints *hints)
+{
+	if (config->ticdc_address[0] || hints->on_host_network)
+		return 0;
+	return hints->port == td_pod_ticdc_port(config, hints) ? 0 : hints->port;
+}
+
+static void set_fallbacks(const struct td_config *config, const struct td_ticdc_hints *hints,
+			  struct td_ticdc_fallbacks *ret)
+{
+	*ret = (struct td_ticdc_fallbacks){.port = td_pod_fallback_port(config, hints)};
+	ret->port_is_guess = !config->ticdc_address[0] && !hints->is_known;
+	if (!config->ticdc_server_name[0])
+		(void)td_strlcpy_utf8(ret->host, sizeof(ret->host), hints->host);
+}
+
+/* Formats the configured TLS name for the pod with this name. A configured name that contains the
+ * name of the daemon's own pod is a pattern, in which each pod has its own name. */
+static void format_configured_name(const struct td_config *config, const char *pod_name,
+				   uint16_t port, char into[TD_ADDRESS_MAX])
+{
+	const char *name = config->ticdc_server_name;
+	const char *own_pod = strstr(name, config->pod_name);
+
+	if (own_pod)
+		td_snprintf_utf8(into, TD_ADDRESS_MAX, "%.*s%s%s", (int)(own_pod - name), name,
+				 pod_name, own_pod + strlen(config->pod_name));
+	else
+		(void)td_strlcpy_utf8(into, TD_ADDRESS_MAX, name);
+	/* The chart appends ":8300" to the name if ticdc.port is not set. TiCDC sends some requests
+	 * to the name in the Host header, so the name needs the port that was found in the pod. */
+	if (!config->ticdc_address[0] && port != TD_TICDC_DEFAULT_PORT)
+		td_ticdc_address_set_port(into, port);
+}
+
+static void format_local_address(const struct td_config *config, uint16_t port,
+				 char into[TD_ADDRESS_MAX])
+{
+	if (config->ticdc_address[0])
+		(void)td_strlcpy_utf8(into, TD_ADDRESS_MAX, config->ticdc_address);
+	else
+		td_snprintf_utf8(into, TD_ADDRESS_MAX, LOOPBACK ":%u", port);
+}
+
+static struct td_ticdc_endpoint point_into(const struct td_pod_endpoint *storage)
+{
+	return (struct td_ticdc_endpoint){.name = storage->name,
+					  .connect_to = storage->address,
+					  .fallbacks = &storage->fallbacks};
+}
+
+struct td_ticdc_endpoint td_local_endpoint(const struct td_config *config,
+					   const struct td_ticdc_hints *hints,
+					   struct td_pod_endpoint *storage)
+{
+	struct td_ticdc_endpoint endpoint = point_into(storage);
+	uint16_t port = td_pod_ticdc_port(config, hints);
+
+	format_local_address(config, port, storage->address);
+	if (config->ticdc_server_name[0])
+		format_configured_name(config, config->pod_name, port, storage->name);
+	else
+		memcpy(storage->name, storage->address, sizeof(storage->name));
+	set_fallbacks(config, hints, &storage->fallbacks);
+	endpoint.require_local_ip = config->pod_ip;
+	return endpoint;
+}
+
+struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
+					    const struct td_kube_object *pod,
+					    struct td_pod_endpoint *storage)
+{
+	const struct td_ticdc_hints *hints = &td_pod_of(pod)->ticdc;
+	uint16_t port = td_pod_ticdc_port(config, hints);
+	char local_address[TD_ADDRESS_MAX];
+
+	format_local_address(config, port, local_address);
+	td_pod_address(td_pod_of(pod)->ip, local_address, storage->address);
+	/* If sidecars verify their TiCDC as 127.0.0.1, the other pod's certificate has that name,
+	 * too, and need not contain the pod's IP. */
+	if (config->ticdc_server_name[0])
+		format_configured_name(config, pod->name, port, storage->name);
+	else if (strncmp(local_address, LOOPBACK ":", strlen(LOOPBACK ":")) == 0)
+		memcpy(storage->name, local_address, sizeof(storage->name));
+	else
+		memcpy(storage->name, storage->address, sizeof(storage->name));
+	set_fallbacks(config, hints, &storage->fallbacks);
+	return point_into(storage);
+}

@@ -1,0 +1,37 @@
+/* Decides at which port, and under which TLS name, the TiCDC of a pod is reached. A port or name
+ * in the configuration always wins. Otherwise both come from the pod's spec. */
+#ifndef TD_API_POD_ENDPOINT_H
+#define TD_API_POD_ENDPOINT_H
+
+#include "api/pod.h"
+#include "ticdc/client.h"
+
+/* The port that TiCDC uses by default. */
+#define TD_TICDC_DEFAULT_PORT 8300
+
+/* The strings and fallbacks that a struct td_ticdc_endpoint points to. */
+struct td_pod_endpoint {
+	char name[TD_ADDRESS_MAX];
+	char address[TD_ADDRESS_MAX];
+	struct td_ticdc_fallbacks fallbacks;
+};
+
+/* Returns the port that is tried first for the pod's TiCDC. */
+uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc_hints *hints);
+
+/* Returns the port to try if the first port refuses the connection, or 0. A pod on the host
+ * network gets no second port, because another pod's TiCDC could answer there. */
+uint16_t td_pod_fallback_port(const struct td_config *config, const struct td_ticdc_hints *hints);
+
+/* Fills in *storage for the TiCDC in the sidecar's own pod, and returns an endpoint that points
+ * into it. A later call with the same storage updates all copies of that endpoint. */
+struct td_ticdc_endpoint td_local_endpoint(const struct td_config *config,
+					   const struct td_ticdc_hints *hints,
+					   struct td_pod_endpoint *storage);
+
+/* Fills in *storage for the TiCDC in another pod, and returns an endpoint that points into it. */
+struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
+					    const struct td_kube_object *pod,
+					    struct td_pod_endpoint *storage);
+
+#endif

@@ -1,0 +1,40 @@
+/* Writes helm commands that a user can paste into a shell. A command is written whole or not at
+ * all, and only if none of its names and values has a character that a shell or helm would
+ * interpret. It does no I/O. */
+#ifndef TD_CONTROLLER_HELM_COMMAND_H
+#define TD_CONTROLLER_HELM_COMMAND_H
+
+#include "base/buf.h"
+#include "controller/sidecartemplate.h"
+
+/* The argument of helm's --set-string. To initialize it, set prefix and zero the other members. */
+struct td_helm_values {
+	/* The text before each value's name, such as "ticdc-drain." if the chart is a dependency of
+	 * another chart. */
+	const char *prefix;
+	char text[TD_SET_MAX];
+	/* True if a value was unsafe or did not fit. The text must not be shown then. */
+	bool is_unusable;
+};
+
+/* Appends "name=value", with the commas in the value escaped. */
+void td_helm_values_add(struct td_helm_values *values, const char *name, const char *value);
+
+/* Turns prefix and a label's value into a valid name for a Helm release or for the chart value
+ * `cluster`. The result differs from the name `taken`. */
+void td_helm_derive_name(char into[TD_LABEL_MAX], const char *prefix, const char *label,
+			 const char *taken);
+
+/* Appends " Run: " and the command that sets these values in the release. The kubectl plugin cuts a
+ * message at " Run: helm ". Returns false if nothing was appended. */
+bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release *release,
+			    const char *namespace_, const struct td_helm_values *values);
+
+/* Appends " && " and the command that installs a second release for the named TiDB cluster. That
+ * release has the values of the first, overridden by `values`. Appends nothing if this chart is a
+ * dependency, because the command would install the parent chart a second time. */
+void td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
+			 const char *namespace_, const char *cluster,
+			 struct td_helm_values *values);
+
+#endif

@@ -1,0 +1,244 @@
+/* Groups the pods by TiDB cluster, decides which values each group needs, and passes them to
+ * helm_command.h. The pods' specs only suggest that a value is missing. A response from TiCDC, or a
+ * working sidecar, overrules them, so that a working installation is never stopped. */
+#include "controller/missing_values.h"
+
+#include "base/buf.h"
+#include "base/text.h"
+#include "controller/cure.h"
+#include "controller/helm_command.h"
+
+#include <string.h>
+
+/* Further clusters are reported after these have got their releases. */
+#define CLUSTERS_MAX 16
+
+/* The pods of one TiDB cluster, or all selected pods. */
+struct group {
+	/* The cluster's label, from the group's first pod. NULL for the group of all pods. */
+	const struct td_pod_origin *origin;
+	/* The TLS Secrets of a pod that seems to require TLS, or NULL if there is no such pod. */
+	const struct td_pod_origin *tls;
+	/* True if a TiCDC of the group has responded to the controller. */
+	bool responds;
+	/* True if a Ready sidecar has the release's current TLS values, and so shows that they
+	 * work. */
+	bool has_working_sidecar;
+	bool has_sidecar;
+	bool is_listed;
+	bool is_included;
+};
+
+static void add_pod(struct group *group, const struct td_pod_snapshot *pod)
+{
+	/* TiDB Operator mounts the Secret only with TLS. Any other pod may mount it unused. */
+	bool uses_secret = pod->origin->is_from_operator || pod->process == TD_PROCESS_UNREACHABLE;
+
+	if (!group->tls && pod->origin->tls_secret[0] && uses_secret)
+		group->tls = pod->origin;
+	group->responds |= pod->process == TD_PROCESS_ALIVE || pod->process == TD_PROCESS_DRAINED;
+	group->has_working_sidecar |=
+		pod->sidecar == TD_SIDECAR_RUNS && pod->ready && !(pod->drift & TD_DRIFT_SPEC);
+	group->has_sidecar |= pod->sidecar != TD_SIDECAR_NONE;
+	group->is_listed |= pod->is_listed;
+	group->is_included |= !pod->excluded;
+}
+
+/* Groups the pods that have a cluster label, and returns the number of groups. Returns 0 if TiCDC
+ * lists captures of all groups together: TidbClusters that share a PD form one TiCDC cluster. */
+static size_t group_by_cluster(const struct td_snapshot *snapshot,
+			       struct group groups[CLUSTERS_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+		size_t at = 0;
+
+		if (!pod->origin->cluster[0] || pod->opted_out)
+			continue;
+		while (at < count && strcmp(groups[at].origin->cluster, pod->origin->cluster) != 0)
+			at++;
+		if (at == CLUSTERS_MAX)
+			continue;
+		if (at == count)
+			groups[count++] = (struct group){.origin = pod->origin};
+		add_pod(&groups[at], pod);
+	}
+	for (size_t i = 0; i < count; i++)
+		if (!groups[i].is_listed)
+			return count;
+	return 0;
+}
+
+size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot)
+{
+	struct group groups[CLUSTERS_MAX];
+	size_t count = group_by_cluster(snapshot, groups);
+
+	return count ? count : 1;
+}
+
+static bool has_tls(const struct td_missing_values_input *input)
+{
+	return input->config->ticdc_ca[0] != '\0';
+}
+
+static bool lacks_tls_secret(const struct td_missing_values_input *input, const struct group *group)
+{
+	return group->tls && !has_tls(input) && !group->responds && !group->has_working_sidecar;
+}
+
+/* Moves the cluster that this release shall keep to the front. That is the cluster that
+ * rolloutOnly names, or else a cluster that accepts the release's certificate. */
+static void choose_own_cluster(const struct td_missing_values_input *input, struct group *groups,
+			       size_t count)
+{
+	for (size_t i = 1; i < count; i++) {
+		const struct group first = groups[0];
+		bool fits_better = has_tls(input) && groups[i].responds && !first.responds;
+
+		if (groups[i].is_included && (!first.is_included || fits_better)) {
+			groups[0] = groups[i];
+			groups[i] = first;
+		}
+	}
+}
+
+/* ---- the values ---- */
+
+static void add_selector(const struct td_missing_values_input *input, const struct group *group,
+			 struct td_helm_values *values)
+{
+	char selector[TD_SET_MAX];
+
+	td_snprintf_utf8(selector, sizeof(selector), "%s,%s=%s", input->snapshot->selector,
+			 group->origin->cluster_label, group->origin->cluster);
+	td_helm_values_add(values, "podSelector", selector);
+}
+
+static void add_own_values(const struct td_missing_values_input *input, const struct group *own,
+			   struct td_helm_values *values)
+{
+	if (own->origin)
+		add_selector(input, own, values);
+	if (!lacks_tls_secret(input, own))
+		return;
+	td_helm_values_add(values, "ticdc.tls.secretName", own->tls->tls_secret);
+	if (own->tls->ca_secret[0])
+		td_helm_values_add(values, "ticdc.tls.caSecretName", own->tls->ca_secret);
+}
+
+/* Adds the values in which the release of another cluster differs from this release. The new
+ * release starts as a copy, so TLS values that belong to this release's cluster are cleared. */
+static void add_other_values(const struct td_missing_values_input *input, const struct group *own,
+			     const struct group *other, struct td_helm_values *values)
+{
+	bool gets_secret = lacks_tls_secret(input, own);
+	bool may_copy_ca = has_tls(input) || (gets_secret && own->tls->ca_secret[0]);
+	bool needs_secret = other->tls && (has_tls(input) || !other->responds);
+	bool needs_none = gets_secret || (has_tls(input) && other->origin->is_from_operator);
+	char name[TD_LABEL_MAX];
+
+	add_selector(input, other, values);
+	td_helm_derive_name(name, "", other->origin->cluster, input->config->cluster);
+	td_helm_values_add(values, "cluster", name);
+	if (input->snapshot->only[0])
+		td_helm_values_add(values, "sidecarTemplate.rolloutOnly", "");
+	if (!needs_secret && !needs_none)
+		return;
+	td_helm_values_add(values, "ticdc.tls.secretName",
+			   needs_secret ? other->tls->tls_secret : "");
+	if (may_copy_ca || (needs_secret && other->tls->ca_secret[0]))
+		td_helm_values_add(values, "ticdc.tls.caSecretName",
+				   needs_secret ? other->tls->ca_secret : "");
+	if (input->config->ticdc_server_name[0])
+		td_helm_values_add(values, "ticdc.tls.serverName", "");
+}
+
+/* ---- the message ---- */
+
+static void explain(const struct td_missing_values_input *input, const struct group *groups,
+		    size_t count, struct td_buf *text)
+{
+	const struct group *own = &groups[0];
+
+	if (count > 1) {
+		(void)td_buf_append_str(text, "podSelector selects several TiCDC clusters (");
+		for (size_t i = 0; i < count; i++)
+			(void)td_buf_append_format(text, "%s%s", i ? ", " : "",
+						   groups[i].origin->cluster);
+		(void)td_buf_append_format(text,
+					   "). Keep this release for %s. Each other cluster needs "
+					   "a release of its own, with another value of cluster.",
+					   own->origin->cluster);
+	}
+	if (!lacks_tls_secret(input, own))
+		return;
+	(void)td_buf_append_format(text, "%sTiCDC requires TLS: set ticdc.tls.secretName to %s",
+				   count > 1 ? " " : "", own->tls->tls_secret);
+	if (own->tls->ca_secret[0])
+		(void)td_buf_append_format(text, ", and ticdc.tls.caSecretName to %s",
+					   own->tls->ca_secret);
+	(void)td_buf_append_str(text, ".");
+}
+
+/* Appends the command line that upgrades this release, and installs a release for each other
+ * cluster. A command that does not fit into the message is left out whole. */
+static void append_commands(const struct td_missing_values_input *input, const struct group *groups,
+			    size_t count, const struct td_helm_values *own_values,
+			    struct td_buf *text)
+{
+	if (!td_helm_append_upgrade(text, input->release, input->namespace_, own_values))
+		return;
+	for (size_t i = 1; i < count; i++) {
+		struct td_helm_values values = {.prefix = ""};
+
+		add_other_values(input, &groups[0], &groups[i], &values);
+		td_helm_append_copy(text, input->release, input->namespace_,
+				    groups[i].origin->cluster, &values);
+	}
+}
+
+static void describe(const struct td_missing_values_input *input, const struct group *groups,
+		     size_t count, struct td_condition *ret)
+{
+	struct td_helm_values command_values = {.prefix = input->release->values_prefix};
+	struct td_helm_values plain_values = {.prefix = ""};
+	struct td_buf text;
+
+	add_own_values(input, &groups[0], &command_values);
+	add_own_values(input, &groups[0], &plain_values);
+	td_buf_init(&text, sizeof(ret->message) - 1);
+	explain(input, groups, count, &text);
+	append_commands(input, groups, count, &command_values, &text);
+	td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing", "%s", td_buf_str(&text));
+	ret->cause = TD_CAUSE_VALUES_MISSING;
+	td_buf_done(&text);
+	if (!plain_values.is_unusable)
+		td_cure_values(ret, "%s", plain_values.text);
+}
+
+bool td_find_missing_values(const struct td_missing_values_input *input, struct td_condition *ret)
+{
+	const struct td_snapshot *snapshot = input->snapshot;
+	struct group groups[CLUSTERS_MAX];
+	size_t count = group_by_cluster(snapshot, groups);
+	struct group all = {0};
+
+	if (snapshot->mode == TD_ROLLOUT_REMOVE)
+		return false;
+	for (size_t i = 0; i < snapshot->count; i++)
+		add_pod(&all, &snapshot->pods[i]);
+	/* Earlier versions accepted a release over several clusters. If pods already have sidecars,
+	 * such a release is in use, and must go on. */
+	if (count > 1 && !all.has_sidecar) {
+		choose_own_cluster(input, groups, count);
+		describe(input, groups, count, ret);
+		return true;
+	}
+	if (!lacks_tls_secret(input, &all))
+		return false;
+	describe(input, &all, 1, ret);
+	return true;
+}

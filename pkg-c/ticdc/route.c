@@ -1,0 +1,67 @@
+/* Every TLS name is verified in full against TiCDC's CA. A fallback only changes which name the
+ * certificate must contain. */
+#include "ticdc/route.h"
+
+#include "base/text.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* The endings of HOSTNAME.SUBDOMAIN.NAMESPACE that a certificate may have. With TiDB Operator
+ * v1, TiCDC advertises the first. Both operators call TiCDC by the second, or by the third if they
+ * are given the cluster domain. */
+static const char *const host_endings[] = {".svc", "", ".svc.cluster.local"};
+#define NAME_COUNT (1 + sizeof(host_endings) / sizeof(host_endings[0]))
+
+void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
+{
+	char *colon = strrchr(address, ':');
+
+	if (colon)
+		td_snprintf_utf8(colon, TD_ADDRESS_MAX - (size_t)(colon - address), ":%u", port);
+}
+
+static void use_name(struct td_ticdc_route *route, unsigned index)
+{
+	const char *port = strrchr(route->endpoint_name, ':');
+
+	route->name_index = index;
+	if (index == 0 || !port)
+		memcpy(route->name, route->endpoint_name, sizeof(route->name));
+	else
+		td_snprintf_utf8(route->name, sizeof(route->name), "%s%s%s", route->fallbacks.host,
+				 host_endings[index - 1], port);
+}
+
+void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_endpoint *endpoint,
+			 unsigned name_index)
+{
+	*route = (struct td_ticdc_route){0};
+	/* A truncated address could name another host. So clear the name, which fails the call. */
+	if (!td_strlcpy_utf8(route->endpoint_name, TD_ADDRESS_MAX, endpoint->name) ||
+	    !td_strlcpy_utf8(route->connect_to, TD_ADDRESS_MAX, endpoint->connect_to))
+		route->endpoint_name[0] = '\0';
+	if (endpoint->fallbacks && route->connect_to[0])
+		route->fallbacks = *endpoint->fallbacks;
+	use_name(route, route->fallbacks.host[0] ? name_index : 0);
+}
+
+bool td_ticdc_route_advance(struct td_ticdc_route *route, const struct td_error *err)
+{
+	if (err->code != TD_ERR_CONNECT)
+		return false;
+	if (err->sys_errno == ECONNREFUSED && route->fallbacks.port) {
+		td_ticdc_address_set_port(route->endpoint_name, route->fallbacks.port);
+		td_ticdc_address_set_port(route->connect_to, route->fallbacks.port);
+		route->fallbacks.port = 0;
+		use_name(route, route->name_index);
+		return true;
+	}
+	if (!td_ticdc_is_wrong_name(err->text) || !route->fallbacks.host[0])
+		return false;
+	route->rejected_names++;
+	if (route->rejected_names >= NAME_COUNT)
+		return false;
+	use_name(route, (unsigned)((route->name_index + 1) % NAME_COUNT));
+	return true;
+}

@@ -1,0 +1,32 @@
+/* Chooses the next port or TLS name after a connection to TiCDC has failed, for use inside this
+ * folder. It does no I/O. */
+#ifndef TD_TICDC_ROUTE_H
+#define TD_TICDC_ROUTE_H
+
+#include "ticdc/client.h"
+
+/* The address and the TLS name that a call uses now, and the fallbacks that it has left. */
+struct td_ticdc_route {
+	/* The "host:port" in the URL. It is "" if the endpoint's name or address was too long. */
+	char name[TD_ADDRESS_MAX];
+	/* The "host:port" to dial in place of `name`, or "". */
+	char connect_to[TD_ADDRESS_MAX];
+	/* Which TLS name is in use: 0 for the endpoint's name, higher for a form of the pod's DNS
+	 * name. */
+	unsigned name_index;
+
+	unsigned rejected_names;
+	char endpoint_name[TD_ADDRESS_MAX];
+	struct td_ticdc_fallbacks fallbacks;
+};
+
+/* Starts a route at the TLS name with this index, if the endpoint has fallback names. The caller
+ * passes the index that worked last, which saves a failed handshake for each request. */
+void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_endpoint *endpoint,
+			 unsigned name_index);
+
+/* Moves to the next port or TLS name that could avoid this error. Returns false if there is none.
+ * It never returns true for a request that TiCDC may have received. */
+bool td_ticdc_route_advance(struct td_ticdc_route *route, const struct td_error *err);
+
+#endif

@@ -1,0 +1,32 @@
+"""What the chart leaves to the sidecar to find in its pod, and the Secrets for TiCDC's TLS."""
+import unittest
+
+from rendering import fragment, named, template, values
+
+
+def spec(*settings):
+    return fragment(*values(*settings), key="sidecartemplate.yaml")["spec"]
+
+
+def addresses(*settings):
+    """TiCDC's address in the sidecar's arguments, and in the settings file."""
+    options = dict(argument.split("=", 1) for argument in spec(*settings)["sidecar"]["args"])
+    return options.get("--ticdc-address"), fragment(*values(*settings), key="settings.yaml").get("ticdc-address")
+
+
+class Discovery(unittest.TestCase):
+    def test_no_port_is_written_unless_a_value_names_it(self):
+        self.assertEqual(addresses(), (None, None))
+        self.assertEqual(addresses("ticdc.port=8300"), ("127.0.0.1:8300",) * 2)
+        self.assertEqual(addresses("fragment.for=tidb-operator-v1"), ("127.0.0.1:8301",) * 2)
+
+    def test_the_ca_may_have_a_secret_of_its_own(self):
+        found = spec("ticdc.tls.secretName=pair", "ticdc.tls.caSecretName=authority")
+        options = dict(argument.split("=", 1) for argument in found["sidecar"]["args"])
+        volumes = {mount["mountPath"]: named(found["volumes"], mount["name"])
+                   for mount in found["sidecar"]["volumeMounts"]}
+        for option, secret in ("--ticdc-ca", "authority"), ("--ticdc-cert", "pair"), ("--ticdc-key", "pair"):
+            self.assertEqual(volumes[options[option].rpartition("/")[0]]["secret"]["secretName"], secret)
+
+    def test_a_ca_alone_is_refused(self):
+        self.assertIn("ticdc.tls.secretName is missing", template(*values("ticdc.tls.caSecretName=authority")).stderr)

@@ -1,0 +1,187 @@
+/* Which chart values the controller asks for, and the command that it prints. */
+#include "controller/missing_values.h"
+
+#include "controller/helm_command.h"
+#include "json_format.h"
+
+#define V1(cluster) "'app.kubernetes.io/managed-by':'tidb-operator','app.kubernetes.io/instance':'" cluster "'"
+#define V2(cluster) V1(cluster) ",'pingcap.com/cluster':'" cluster "'"
+#define OWN(release) "'app.kubernetes.io/instance':'" release "'"
+#define SECRET(name) ",'secret':{'secretName':'" name "'}"
+#define SOURCE(name, key) "{'secret':{'name':'" name "','items':[{'key':'" key "'}]}}"
+#define TWO_SECRETS ",'projected':{'sources':[" SOURCE("ca", "ca.crt") "," SOURCE("pair", "tls.crt") "]}"
+#define PLAIN ""
+
+#define CHART "\"${CHART:-oci://$REGISTRY/charts/ticdc-drain}\" --version 0.4.0 -n db"
+#define UPGRADE(values) "helm upgrade ticdc-drain " CHART " --reset-then-reuse-values --set-string '" values "'"
+#define COPY(name, values)                                                                                                  \
+	" && helm get values ticdc-drain -n db -o yaml | helm upgrade --install ticdc-drain-" name " " CHART                \
+	" -f - --set-string '" values "'"
+#define SELECT(cluster) "podSelector=c=ticdc\\,app.kubernetes.io/instance=" cluster
+
+/* The state of a pod, as letters. a: its TiCDC answers. l: TiCDC lists it. u: its port is open, but gives no answer.
+ * s: it has a Ready sidecar. o: that sidecar has older values. x: rolloutOnly excludes it. */
+struct pod {
+	const char *labels, *volume, *state;
+};
+
+static const struct row {
+	struct pod pods[3];
+	/* The end of the message. NULL: no value is missing. */
+	const char *wanted;
+	bool has_tls;
+	const char *prefix;
+	enum td_rollout_mode mode;
+} rows[] = {
+	{.pods = {{V1("a"), PLAIN, "al"}, {V1("a"), PLAIN, ""}}},
+	{{{V1("a"), SECRET("a-tls"), "u"}}, .wanted = "to a-tls. Run: " UPGRADE("ticdc.tls.secretName=a-tls")},
+	{{{V1("a"), SECRET("a-tls"), ""}}, .wanted = UPGRADE("ticdc.tls.secretName=a-tls")},
+	{{{V2("a"), TWO_SECRETS, "u"}}, .wanted = UPGRADE("ticdc.tls.secretName=pair,ticdc.tls.caSecretName=ca")},
+	{{{V1("a"), SECRET("a-tls"), "u"}}, .has_tls = true},
+	{{{V1("a"), SECRET("a-tls"), "u"}}, .mode = TD_ROLLOUT_REMOVE},
+	/* A mounted Secret is not needed if TiCDC works without it, also behind a NetworkPolicy. */
+	{.pods = {{OWN("a"), SECRET("a-tls"), "a"}, {OWN("a"), SECRET("a-tls"), "u"}}},
+	{.pods = {{OWN("a"), SECRET("a-tls"), "us"}}},
+	{.pods = {{OWN("a"), SECRET("a-tls"), ""}}},
+	/* An upgrade has dropped the value, and the running sidecars still have it. */
+	{{{OWN("a"), SECRET("a-tls"), "uso"}}, .wanted = UPGRADE("ticdc.tls.secretName=a-tls")},
+
+	{{{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "al"}},
+	 .wanted = UPGRADE(SELECT("a")) COPY("b", SELECT("b") ",cluster=b")},
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "u"}, {V1("C.c"), PLAIN, "a"}},
+	 .wanted = UPGRADE(SELECT("a") ",ticdc.tls.secretName=a-tls")
+		 COPY("b", SELECT("b") ",cluster=b,ticdc.tls.secretName=b-tls")
+			 COPY("c-c", SELECT("C.c") ",cluster=c-c,ticdc.tls.secretName=")},
+	{{{V2("a"), PLAIN, "ax"}, {V2("b"), PLAIN, "al"}},
+	 .wanted = UPGRADE("podSelector=c=ticdc\\,pingcap.com/cluster=b")
+		 COPY("a", "podSelector=c=ticdc\\,pingcap.com/cluster=a,cluster=a")},
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "al"}},
+	 .has_tls = true,
+	 .wanted = UPGRADE(SELECT("b"))
+		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
+	/* Two TidbClusters with the same PD are one TiCDC cluster. */
+	{.pods = {{V1("a"), PLAIN, "al"}, {V1("b"), PLAIN, "al"}, {V1("b"), PLAIN, ""}}},
+	/* A release that already serves two clusters goes on. */
+	{.pods = {{V1("a"), PLAIN, "aso"}, {V1("b"), PLAIN, "al"}}},
+
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "a"}},
+	 .prefix = "drain.",
+	 .wanted = "Run: helm upgrade ticdc-drain \"$CHART\" -n db --reset-then-reuse-values --set-string 'drain." SELECT(
+		 "a") ",drain.ticdc.tls.secretName=a-tls'"},
+	/* Text that a shell would interpret never gets into a command. */
+	{{{V1("a"), SECRET("$(x)"), "u"}}, .wanted = "set ticdc.tls.secretName to $(x)."},
+	{{{V1("a"), SECRET("a-tls"), "u"}}, .prefix = "x;", .wanted = "set ticdc.tls.secretName to a-tls."},
+};
+
+static void make_pod(const struct pod *pod, struct td_pod_info *info, struct td_pod_snapshot *ret)
+{
+	json_t *json = parse_format("{'metadata':{'labels':{%s}},'spec':{'volumes':[{'name':'tls'%s}],'containers':["
+				    "{'name':'ticdc','volumeMounts':[{'name':'tls','mountPath':'/var/lib/ticdc-tls'}]}]}}",
+				    pod->labels, pod->volume);
+
+	td_pod_info_from_json(json, info);
+	json_decref(json);
+	*ret = (struct td_pod_snapshot){.origin = &info->origin,
+					.process = TD_PROCESS_ABSENT,
+					.ready = true,
+					.is_listed = strchr(pod->state, 'l') != NULL,
+					.excluded = strchr(pod->state, 'x') != NULL,
+					.sidecar = strchr(pod->state, 's') ? TD_SIDECAR_RUNS : TD_SIDECAR_NONE,
+					.drift = strchr(pod->state, 'o') ? TD_DRIFT_SPEC : TD_DRIFT_NONE};
+	if (strchr(pod->state, 'a'))
+		ret->process = TD_PROCESS_ALIVE;
+	if (strchr(pod->state, 'u'))
+		ret->process = TD_PROCESS_UNREACHABLE;
+}
+
+static bool find(const struct row *row, struct td_condition *ret)
+{
+	struct td_pod_info infos[3] = {0};
+	struct td_pod_snapshot pods[3];
+	struct td_snapshot snapshot = {.mode = row->mode, .only = "", .selector = "c=ticdc", .pods = pods};
+	const struct td_config config = {.cluster = (char *)"ticdc",
+					 .ticdc_ca = (char *)(row->has_tls ? "ca.crt" : ""),
+					 .ticdc_server_name = (char *)""};
+	json_t *json =
+		parse_format("{'metadata':{'name':'ticdc-drain','annotations':{'drain.ticdc.dev/values':'%s'},'labels':"
+			     "{'drain.ticdc.dev/release':'ticdc-drain','helm.sh/chart':'ticdc-drain-0.4.0_f00'}}}",
+			     row->prefix ? row->prefix : "");
+	struct td_sidecartemplate template = {0};
+
+	td_sidecartemplate_from_json(json, &template);
+	json_decref(json);
+	for (; snapshot.count < COUNT(pods) && row->pods[snapshot.count].labels; snapshot.count++)
+		make_pod(&row->pods[snapshot.count], &infos[snapshot.count], &pods[snapshot.count]);
+	return td_find_missing_values(&(struct td_missing_values_input){&snapshot, &config, &template.release, "db"}, ret);
+}
+
+static void all_missing_values_are_in_one_command(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < COUNT(rows); i++) {
+		struct td_condition condition = {0};
+		const char *wanted = rows[i].wanted;
+		const char *found;
+
+		if (find(&rows[i], &condition) != (wanted != NULL))
+			fail_msg("row %zu: \"%s\"", i, condition.message);
+		if (!wanted)
+			continue;
+		found = strstr(condition.message, wanted);
+		if (!found || found[strlen(wanted)])
+			fail_msg("row %zu: %s", i, condition.message);
+		assert_int_equal(condition.status, TD_STATUS_FALSE);
+	}
+}
+
+static void the_field_set_has_the_values_without_a_prefix(void **state)
+{
+	const struct row row = {{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "a"}}, .prefix = "drain."};
+	struct td_condition condition;
+
+	(void)state;
+	assert_true(find(&row, &condition));
+	assert_string_equal(condition.set, SELECT("a") ",ticdc.tls.secretName=a-tls");
+}
+
+static void derived_names_are_short_and_differ(void **state)
+{
+	char first[TD_LABEL_MAX], second[TD_LABEL_MAX];
+
+	(void)state;
+	td_helm_derive_name(first, "", "ticdc", "ticdc");
+	assert_string_not_equal(first, "ticdc");
+	td_helm_derive_name(first, "ticdc-drain", "a-cluster-whose-name-is-too-long-for-the-name-of-a-release-1", "");
+	td_helm_derive_name(second, "ticdc-drain", "a-cluster-whose-name-is-too-long-for-the-name-of-a-release-2", "");
+	assert_int_equal(strlen(first), 53);
+	assert_string_not_equal(first, second);
+}
+
+static void a_command_that_does_not_fit_is_left_out_whole(void **state)
+{
+	const struct td_helm_release release = {.name = "ticdc-drain"};
+	struct td_helm_values values = {.prefix = ""};
+	struct td_buf message;
+
+	(void)state;
+	td_helm_values_add(&values, "cluster", "a");
+	td_buf_init(&message, 100);
+	assert_false(td_helm_append_upgrade(&message, &release, "db", &values));
+	assert_string_equal(td_buf_str(&message), "");
+	td_buf_done(&message);
+	for (int i = 0; i < TD_SET_MAX / 10; i++)
+		td_helm_values_add(&values, "cluster", "a");
+	assert_true(values.is_unusable);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(all_missing_values_are_in_one_command),
+		cmocka_unit_test(the_field_set_has_the_values_without_a_prefix),
+		cmocka_unit_test(derived_names_are_short_and_differ),
+		cmocka_unit_test(a_command_that_does_not_fit_is_left_out_whole),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
