@@ -14,8 +14,8 @@
 #define TD_RENEWED "drain.ticdc.dev/renewed-after-restarts"
 /* A pod opts out of the sidecar by setting this annotation to "false". */
 #define TD_INJECT "drain.ticdc.dev/inject"
-/* This annotation marks a pod that was created without a sidecar because the API server rejects the
- * sidecar. */
+/* This annotation marks a pod that was created without a sidecar, because the API server rejects
+ * the sidecar or the Helm release lacks a value. */
 #define TD_LEFT_OUT "drain.ticdc.dev/left-out"
 
 #define TD_MADE_WITH_MAX 304

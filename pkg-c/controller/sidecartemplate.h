@@ -135,8 +135,8 @@ struct td_sidecartemplate {
 	char reason[24];
 	char pod[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
-	/* True if the status says that the API server rejects the current generation's sidecar
-	 * (status.sidecarRefusedGeneration). New pods are then created without a sidecar. */
+	/* True if status.sidecarRefusedGeneration is the current generation. New pods then get no
+	 * sidecar, because the API server rejects it or the Helm release lacks a value. */
 	bool sidecar_refused;
 
 	/* The status and lastTransitionTime of each condition in the object's status. They are read

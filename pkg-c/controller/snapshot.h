@@ -192,8 +192,8 @@ struct td_snapshot {
 	/* True if the SidecarTemplate's status already has Ready=True for the current
 	 * generation. */
 	bool was_ready;
-	/* True if the stored status says that the API server rejects the sidecar. New pods are then
-	 * created without it. */
+	/* True if the stored status tells the admission policies or the webhook to create new pods
+	 * without a sidecar. */
 	bool sidecar_is_left_out;
 	/* The condition that names the chart values that the user must still set, or NULL if none
 	 * is missing. */

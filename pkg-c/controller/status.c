@@ -103,8 +103,9 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 
 /* ---- building the new status ---- */
 
-/* True if the API server rejects new pods because of their sidecar. While the dry run of a new pod
- * has no result, returns what the stored status says. */
+/* True if new pods must be created without a sidecar: the API server rejects pods that have it, or
+ * the Helm release lacks a value. While that is not known yet, returns what the stored status
+ * says. */
 static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 			       const struct td_stored_status *stored)
 {
@@ -113,7 +114,8 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
-	/* Without its TLS values, a sidecar would keep a new pod from becoming Ready. */
+	/* A sidecar without the TLS Secret would keep a new pod from becoming Ready. And if the
+	 * selector is too wide, the new pod may belong to another TiCDC cluster. */
 	if (snapshot->missing_values ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;

@@ -57,7 +57,8 @@ struct td_driver {
 	 * the current positions in `nodes` and in the pod cache. */
 	size_t node_cursor;
 	unsigned pod_cursor;
-	/* The address of the capture that pick_peer() chose last. Its result points here. */
+	/* The storage for the endpoint that pick_peer() returned last: peer_address if that is a
+	 * capture from TiCDC's list, and peer_endpoint if it is a pod. */
 	char peer_address[TD_ADDRESS_MAX];
 	struct td_pod_endpoint peer_endpoint;
 	/* The changefeeds that had tables in the TiCDC process when the process was last read. */

@@ -140,8 +140,8 @@ static bool template_selects(const json_t *template, const json_t *pod)
 	return labels_match(pod, template) && ticdc_container(pod, template) != NULL;
 }
 
-/* True if the template's status says that the API server rejects pods with the sidecar of the
- * template's current generation. The controller writes that status after its dry runs. */
+/* True if the template's status says that new pods must not get the sidecar. The controller writes
+ * that if the API server rejects pods with the sidecar, or if the Helm release lacks a value. */
 static bool is_refused(const json_t *template)
 {
 	return json_equal(td_json_get_path(template, "status.sidecarRefusedGeneration"),
@@ -270,8 +270,8 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 		if (!template_selects(template, pod) ||
 		    !mode_injects(template, request->is_dry_run))
 			continue;
-		/* A real pod gets no sidecar that the API server is known to reject. A dry run does
-		 * get it, so that the controller notices when the rejections end. */
+		/* A dry run gets the sidecar even while real pods do not, so that the controller
+		 * notices when the API server accepts the sidecar again. */
 		if (request->is_dry_run || !is_refused(template)) {
 			inject(pod, template, request);
 			return TD_MUTATION_INJECTED;

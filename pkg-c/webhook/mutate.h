@@ -16,7 +16,7 @@ enum td_mutation {
 	/* The pod already had the sidecar. The webhook has changed only the preStop hook or the
 	 * grace periods. */
 	TD_MUTATION_KEPT,
-	/* The API server is known to reject pods with this sidecar. So the pod got no sidecar, but
+	/* The SidecarTemplate's status says that new pods must not get the sidecar. So the pod got
 	 * only the annotation drain.ticdc.dev/left-out. */
 	TD_MUTATION_LEFT_OUT,
 	/* The pod got the sidecar. */

@@ -110,7 +110,7 @@ static void log_mutation(const struct td_mutate_request *request, enum td_mutati
 		       request->name, NULL);
 	if (mutation == TD_MUTATION_LEFT_OUT)
 		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
-		       request->name, "why", "refused with it", NULL);
+		       request->name, "why", "status.sidecarRefusedGeneration is set", NULL);
 }
 
 /* Mutates the pod, responds with the patch, and frees the pending review. */
