@@ -153,7 +153,7 @@ class Seeded(Lines):
         data = self.api.objects["configmaps"][0]["data"]
         for key in data:
             data[key] = re.sub(r"(terminationGracePeriodSeconds): 600", r'\1: "x[$(touch created)]"', data[key])
-            data[key] = data[key].replace("127.0.0.1:8300", "127.0.0.1:8300/../x")
+            data[key] = re.sub(r"(?m)^( *- )--cluster=.*", r"\g<0>\n\1--ticdc-address=127.0.0.1:8300/../x", data[key])
         self.set["spec"]["replicas"] = "x[$(touch created)]"
         os.symlink(shutil.which("bash"), self.path("dash/dash"))  # only bash runs commands in arithmetic
 
