@@ -198,7 +198,7 @@ class ArgoCdHealth(unittest.TestCase):
 
     def test_each_state_of_the_controller(self):
         expected = {"READY": "Healthy", "STALLED": "Degraded", "PROGRESSING": "Progressing"}
-        states = set(re.findall(r'\{"(\w+)", TD_HEALTH_(\w+)\}', read("pkg-c", "controller", "plan_text.c")))
+        states = set(re.findall(r'\{"(\w+)", TD_HEALTH_(\w+)', read("pkg-c", "controller", "plan_text.c")))
         self.assertEqual({health for _, health in states}, set(expected))
         for reason, health in states:
             self.assertEqual(self.health(status=controller_status(reason, health)),
