@@ -145,9 +145,8 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(daemon->args.loop),
 		.kube_failures = daemon->kube_failures,
 		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
-	/* If a part of the daemon has failed to start, report that error, because it is the
-	 * likelier cause. The error replaces an existing reason for not being ready, but never
-	 * makes a Ready pod unready. */
+	/* A part that has failed to start is probably the root cause of any other problem. So
+	 * report its error in place of the other reasons. A Ready pod stays Ready. */
 	if (failure)
 		ret->not_drainable = failure;
 	if (failure && ret->not_ready)

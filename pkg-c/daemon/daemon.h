@@ -19,13 +19,12 @@
 /* The state that survives a restart of the daemon. The supervisor (the parent process, which
  * restarts the daemon) keeps it in shared memory. It starts zeroed. */
 struct td_shared_state {
-	/* A counter that grows while the event loop runs. It is 0 until a daemon has started
-	 * successfully. */
+	/* The event loop keeps increasing this counter, so that the supervisor can detect a hang.
+	 * It is 0 until the first successful start in this container. */
 	uint64_t heartbeats;
 	struct td_termination termination;
 	bool was_ready;
-	/* The family (kind of version) of the local TiCDC, as the readiness check has detected
-	 * it. */
+	/* Which kind of drain API the local TiCDC has. The readiness check detects it. */
 	enum td_family family;
 	struct td_core_snapshot process;
 	/* The last valid settings file. */
@@ -72,7 +71,8 @@ struct td_daemon_role {
 /* The parts of a daemon that can fail to start. A failed part is retried. */
 enum td_daemon_part { TD_PART_ROLE_PORT, TD_PART_SERVICE_ACCOUNT, TD_PART_SERVER, TD_PART_COUNT };
 
-/* A role may read args, context and readiness. The other fields are private. */
+/* The code of the sidecar and of the controller may read `args`, `context` and `readiness`. The
+ * other fields are private to daemon.c. */
 struct td_daemon {
 	struct td_daemon_args args;
 	struct td_context context;
@@ -95,8 +95,8 @@ struct td_daemon {
 	bool is_synced;
 };
 
-/* Creates the shared parts. config is the options with the settings applied, and is borrowed. None
- * of the role's functions is called yet. */
+/* Sets up what the sidecar and the controller have in common, such as clients and caches. It calls
+ * none of the callbacks in `role` yet. `config` must outlive the daemon. */
 bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 		    const struct td_config *config, const struct td_daemon_role *role,
 		    void *userdata, struct td_error *err);
@@ -106,8 +106,8 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
  * background. */
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
-/* Returns a context whose TiCDC client uses the address, TLS files and user in config. The context
- * has no caches. Its TiCDC endpoint points into *storage. */
+/* Returns a second td_context, for trying out the TiCDC address, TLS files and user in `config`. It
+ * has no informers. It points into *storage, which must outlive it. */
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 					const struct td_config *config,
 					struct td_pod_endpoint *storage);

@@ -1,5 +1,5 @@
-/* Serves the probes and the metrics. Each response is computed from the current state, and nothing
- * is counted here. */
+/* Serves /healthz, /readyz and /metrics. This file keeps no state: it computes each response from
+ * the daemon's current state. */
 #include "daemon/endpoints.h"
 
 #include "base/buf.h"

@@ -1,7 +1,8 @@
-/* The rules that decide whether a pod's sidecar has failed, so that another pod must take over the
- * drain. If TiCDC rejects a sidecar, the sidecar reports that in the DrainRequest's status. If a
- * sidecar has written no status at all, it is assumed to be hung, or cut off from the API
- * server. */
+/* Decides whether a pod's sidecar has failed, so that another pod must take over the drain.
+ *
+ * A sidecar that cannot use TiCDC's API, for example because of a wrong password, says so in the
+ * DrainRequest's status. A sidecar that writes no status is assumed to be hung, or cut off from the
+ * API server. */
 #include "daemon/help_policy.h"
 
 static const struct {
@@ -68,7 +69,8 @@ static enum td_help_cause cause_with_helper(const struct td_help_input *input)
 }
 
 /* Returns why the pod's sidecar cannot drain the pod, or TD_HELP_CAUSE_NONE if it can. `status` is
- * the pod's DrainRequest, or NULL if the current TiCDC process has none. */
+ * the pod's DrainRequest. It is NULL if there is none, or if it dates from before TiCDC
+ * restarted. */
 static enum td_help_cause cause_in_sidecar(const struct td_help_input *input,
 					   const struct td_drainrequest *status)
 {

@@ -1,9 +1,9 @@
-/* Decides whether a pod must be drained from another pod, because its own sidecar cannot do it. The
- * code calls this "help", or a "remote drain". This module also says how long to wait for the pod's
- * own sidecar first. It does no I/O.
+/* Decides whether a pod's sidecar has failed, and how long to wait for it to recover. After that
+ * wait, another pod's sidecar or the controller takes over the drain. The code calls this "help",
+ * or a "remote drain". This module does no I/O.
  *
- * The caller applies the rules twice: to the cached objects, and again to objects read from the API
- * server just before the drain begins. */
+ * The caller asks twice: first with cached objects, and then with objects fresh from the API
+ * server, just before it takes over. */
 #ifndef TD_DAEMON_HELP_POLICY_H
 #define TD_DAEMON_HELP_POLICY_H
 
@@ -29,8 +29,9 @@ enum td_help_cause {
 
 struct td_help_input {
 	const struct td_pod *pod;
-	/* The pod's DrainRequest, or NULL. A terminating pod has a DrainRequest that records its
-	 * termination. For a running pod, this is an unfinished request to drain it. */
+	/* The pod's DrainRequest, or NULL. For a running pod, it is a user's unfinished request.
+	 * For a terminating pod, it is the DrainRequest that ticdc-drain creates to show the
+	 * drain's status. */
 	const struct td_drainrequest *object;
 	/* The name of the pod in which this code runs. */
 	const char *self;
@@ -38,8 +39,8 @@ struct td_help_input {
 	 * DrainRequest names no such pod, or if the named pod was not found. */
 	const struct td_pod *helper;
 	enum td_sidecar_port port;
-	/* True if the pod's sidecar seemed to have failed, but has since taken its drain back. The
-	 * sidecar is then known to be alive, even if its node looks lost or its port has never been
+	/* True if the pod's own sidecar has written the status again after a takeover. That proves
+	 * the sidecar alive, even if the node looks lost or the sidecar's port was never
 	 * reached. */
 	bool has_taken_back;
 };

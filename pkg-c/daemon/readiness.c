@@ -373,10 +373,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 /* ---- the TiCDC cluster ---- */
 
-/* If TiCDC has rejected the credentials (401), schedules a retry and returns true.
- *
- * Both the drain API and the move-table API are checked this way, because some TiCDC versions
- * require credentials only for a move. */
+/* If TiCDC has rejected the credentials (401), schedules a retry and returns true. */
 static bool retry_if_unauthorized(struct td_readiness *readiness, const struct td_error *err)
 {
 	const struct td_config *config = readiness->context->config;
@@ -412,6 +409,8 @@ static void on_family(const struct td_response *response, const struct td_error 
 		advance(readiness);
 }
 
+/* Handles the response to a trial request to move a table. The request tests the credentials, which
+ * some TiCDC versions check only for a move. */
 static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
 {
 	struct td_readiness *readiness = userdata;

@@ -75,8 +75,8 @@ struct entry {
 	/* Why the pod's sidecar seems to have failed. `cached` is the reason according to the
 	 * informer caches. `live` is the reason according to the last GET from the API server. */
 	struct suspicion cached, live;
-	/* The time from which delays are counted. It is reset when a new problem with the pod's
-	 * sidecar appears, and when the pod stops. */
+	/* When the latest problem with the pod's sidecar was first seen, or when the pod stopped.
+	 * The wait before a takeover is counted from this time. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -84,8 +84,8 @@ struct entry {
 
 	struct help help;
 	struct td_termination termination;
-	/* The pod's old capture ID, if TiCDC got a new ID during a drain. The DrainRequest may
-	 * still show the old ID. It is remembered so that the next drain does not use it. */
+	/* The capture ID of a TiCDC process that was replaced during a drain. The DrainRequest may
+	 * still show this stale ID, and the next drain must ignore it. */
 	char ended_capture[TD_ID_MAX];
 	/* A direct read from the API server has found the pod gone, although the cache may still
 	 * have it. */
@@ -167,13 +167,14 @@ static const struct td_kube_object *cached_object(const struct entry *entry)
 	return td_drainrequest_active_for_pod(drains, entry->name, entry->uid, "", &other);
 }
 
-/* Copies the name of the pod's DrainRequest to `into`, or "" if there is none. A terminating pod
- * always gets a name, even if its DrainRequest has not been created yet. */
+/* Copies the name of the pod's DrainRequest to `into`, or "" if there is none. */
 static void object_name(const struct entry *entry, char into[TD_NAME_MAX])
 {
 	const struct td_kube_object *object = cached_object(entry);
 
 	if (entry->pod.deletion_deadline_wall_ms)
+		/* The name is derived from the pod, so it is known even before the DrainRequest
+		 * exists. */
 		td_drainrequest_report_name(entry->name, entry->uid, into);
 	else
 		(void)td_strlcpy_utf8(into, TD_NAME_MAX, object ? object->name : "");
@@ -224,8 +225,7 @@ static bool is_same_suspicion(const struct suspicion *a, const struct suspicion 
 	return a->object == b->object && strcmp(a->version, b->version) == 0;
 }
 
-/* Starts to probe the port of a terminating pod's sidecar, to notice if that sidecar dies. The
- * other pods start probing 10 s apart, so that they do not all probe a pod that stops quickly. */
+/* Starts to probe the port of a terminating pod's sidecar, to notice if that sidecar dies. */
 static void start_probe_if_due(struct entry *entry)
 {
 	const struct td_context *context = entry->remote->context;
@@ -238,6 +238,8 @@ static void start_probe_if_due(struct entry *entry)
 		entry->terminating_ms = now(entry);
 	if (!can_help(entry->remote))
 		return;
+	/* Every sidecar in the cluster runs this code. They start 10 s apart, so that a pod that
+	 * stops quickly gets few probes. */
 	if (elapsed_or_requeue(entry, entry->terminating_ms + rank_delay_ms(entry->remote)))
 		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
 }
@@ -409,9 +411,9 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if the drain failed more than FRESH_MS ago, and the failure could not be written to the
- * DrainRequest. Such a failure must be discarded. It may come from a local network outage, during
- * which TiCDC completed the drain. */
+/* True if the drain has failed a while ago, and the failure is still not written to the
+ * DrainRequest. The failure may be stale by now: the local network may have been down while TiCDC
+ * completed the drain. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -433,11 +435,8 @@ static bool has_same_object(const struct entry *entry)
 	       (object && strcmp(object->uid, entry->help.object_uid) == 0);
 }
 
-/* True if the TiCDC at the pod's IP is still the one that is to be drained. The check is needed
- * because a new pod can reuse the IP of a deleted pod.
- *
- * The first capture ID that is seen at the IP is stored, and must never change. It must also be
- * seen within FRESH_MS of reading the IP from the API server. */
+/* True if the TiCDC at the pod's IP is still the process that is to be drained, judging by its
+ * capture ID. The check is needed because a new pod can reuse the IP of a deleted pod. */
 static bool pin_process(struct entry *entry)
 {
 	struct help *help = &entry->help;
@@ -449,6 +448,8 @@ static bool pin_process(struct entry *entry)
 		memcpy(entry->ended_capture, help->capture, sizeof(entry->ended_capture));
 		return false;
 	}
+	/* This is the first capture ID seen at the IP. Trust it only if the IP was recently read
+	 * from the API server. */
 	memcpy(help->capture, capture, sizeof(help->capture));
 	return now(entry) - help->began_ms < FRESH_MS;
 }
@@ -515,11 +516,8 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* Handles a pod that has stopped and may still need a final status in its DrainRequest. Returns
- * true when it is time to write that status, and sets up entry->help.target for the write.
- *
- * The write is needed if the pod's termination has no status at all. It is also needed if the pod's
- * node was lost, so that the status names the node. */
+/* True when it is time to write the final status for a pod that has stopped. Sets up
+ * entry->help.target for that write. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);
@@ -529,6 +527,8 @@ static bool adopt_orphan(struct entry *entry)
 	 * write the final status itself, unless its node is lost. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
+	/* Do not replace a status that was already written, except to record that the pod's node
+	 * was lost. */
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {
 		entry->state = CLOSED;
 		return false;

@@ -23,8 +23,9 @@ struct td_remote_drain;
 struct td_remote_drain_options {
 	/* If true, other pods are drained only while the local pod is Ready and not terminating. */
 	bool needs_ready_pod;
-	/* The longest wait before taking over another pod's drain, in units of 10 s. The pods wait
-	 * for different times, so that they do not all take over at once. */
+	/* Limits the wait before taking over another pod's drain. So that the pods do not all act
+	 * at once, each waits 10 s times its rank, which is its position in order of name. A higher
+	 * rank is lowered to this value. */
 	unsigned rank_max;
 };
 

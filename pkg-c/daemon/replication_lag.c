@@ -32,11 +32,11 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	return found;
 }
 
-/* True if the slowest changefeed has stopped catching up. Ends the current lap and starts the next.
+/* Ends the current lap and starts the next. A "lap" lasts until the slowest changefeed has
+ * replicated the backlog that it had at the lap's start.
  *
- * A "lap" is the time that the changefeed needs to replicate the backlog that it had at the lap's
- * start. The changefeed is still catching up if each lap is at least 25 % shorter than the last. A
- * smaller gain may be noise. */
+ * Returns true if the changefeed has stopped catching up: this lap took at least 75 % as long as
+ * the previous lap. So small a gain may be noise. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;

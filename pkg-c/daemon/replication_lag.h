@@ -1,13 +1,14 @@
-/* Decides whether the changefeeds have caught up after a pod was replaced. The new pod is not Ready
- * until then, so that a rollout does not stop the next pod during a backlog. It does no I/O.
+/* Decides, without I/O, whether the changefeeds have caught up after a pod was replaced. The new
+ * pod is not Ready until then, so that a rollout does not stop the next pod during a backlog.
  *
- * A changefeed has caught up when its checkpoint has passed the new pod's start, and its lag is
- * below the limit. A changefeed that was lagging even before the old pod terminated is ignored.
+ * A changefeed's checkpoint is the time up to which all changes are replicated. The changefeed has
+ * caught up when its checkpoint is later than the new pod's start, and its lag is below the limit.
+ * A changefeed that was lagging even before the old pod terminated is ignored.
  *
- * Some changefeeds never get below the limit, because of a slow sink or a wrong clock. To detect
- * that, the code notes the time, and measures how long the checkpoint takes to reach it. This is
- * one "lap", and the next follows at once. While a changefeed catches up, each lap is shorter than
- * the last. When the laps stop getting shorter, the wait ends. */
+ * With a slow sink or a wrong clock, the lag never gets below the limit. So the wait also ends when
+ * the changefeeds stop catching up. This is measured in "laps": a lap that begins at 12:00 ends
+ * when the checkpoint reaches 12:00. While the backlog shrinks, each lap is shorter than the
+ * last. */
 #ifndef TD_DAEMON_REPLICATION_LAG_H
 #define TD_DAEMON_REPLICATION_LAG_H
 
@@ -23,11 +24,12 @@ struct td_replication_lag {
 	int64_t started_ms;
 	/* When the pod stops waiting for the changefeeds, even if they have not caught up. */
 	int64_t until_ms;
-	/* When the current "lap" began. A lap measures how long the slowest changefeed needs to
-	 * replicate its backlog: it ends when the checkpoint reaches lap_ms. */
+	/* When the current "lap" began. A lap that begins at 12:00 ends when every change up to
+	 * 12:00 is replicated. Shorter and shorter laps show that the changefeeds are catching
+	 * up. */
 	int64_t lap_ms;
-	/* How long the slowest changefeed took to replicate its backlog in the previous measurement
-	 * ("lap"), or INT64_MAX if there was none. */
+	/* How long the previous lap took, or INT64_MAX during the first lap. A "lap" lasts until
+	 * all changes made before its start are replicated. */
 	int64_t last_lap_ms;
 };
 

@@ -26,14 +26,13 @@
 /* The garbage collector ignores a new DrainRequest for this long, so that a sidecar has time to
  * write the first status. */
 #define FIRST_STATUS_MS 10000
-/* If a DrainRequest names an unrecognized pod, it fails with NotFound only after this time. The pod
- * may belong to a second TiCDC cluster in the namespace, whose sidecars need time to handle the
- * DrainRequest. */
+/* How long to wait before failing a DrainRequest that names a pod outside this TiCDC cluster. The
+ * pod may belong to a second TiCDC cluster in the namespace, which needs time to respond. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* The garbage collector leaves a provisional Drained status unchanged if it is older than this.
- * "Provisional" means that the pod was drained from another pod, and was still running at the
- * time. */
+/* The garbage collector makes a provisional status Drained final only if the status is younger than
+ * this. A status is provisional if another pod's sidecar or the controller wrote it while the
+ * drained pod was still running. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -45,12 +44,13 @@ struct td_request_gc {
 	 * in order of name, so the next reconcile continues after this name. "" starts a new
 	 * pass. */
 	char last_tried[TD_NAME_MAX];
-	/* The name of the DrainRequest whose pod was last requested from the API server, or "". */
+	/* The name of the DrainRequest for which the collector last sent a GET of the pod, or
+	 * "". */
 	char pod_read_for[TD_NAME_MAX];
 	/* The name of the DrainRequest whose pod the API server has confirmed to be gone, or "". */
 	char pod_missing_for[TD_NAME_MAX];
-	/* The name of the DrainRequest that is to be cleaned up next. The cleanup is delayed, so
-	 * that the garbage collector in another pod can do it first. */
+	/* The name of the DrainRequest that is to be cleaned up next. Every pod runs a collector,
+	 * and each waits a different time first, so that they do not all send the same write. */
 	char waiting_for[TD_NAME_MAX];
 	int64_t waiting_since_ms;
 	/* True if a pod or a DrainRequest has changed since the collector sent its last write. */
@@ -64,11 +64,12 @@ struct td_request_gc {
 struct action {
 	/* When the action is due, or NEVER. */
 	int64_t due_wall_ms;
-	/* True if a GET must first confirm that the DrainRequest's pod is gone. A pod that is
-	 * missing from the cache may still exist, in another TiCDC cluster. */
+	/* True if a GET must first confirm that the DrainRequest's pod is gone. The cache cannot
+	 * tell, because it holds only the pods of this TiCDC cluster, and the namespace may have a
+	 * second cluster. */
 	bool must_read_pod;
 	bool deletes;
-	/* The final status to write, unless the object is deleted. */
+	/* The final status to write. Unused if `deletes` is true. */
 	struct td_drain_status status;
 };
 
@@ -94,13 +95,14 @@ static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_d
 
 /* True if the DrainRequest still needs its final status.
  *
- * If pod B drains pod A, it first writes a provisional status Drained. Pod B may die before it
- * writes the final status, so a provisional status counts as unfinished. An old provisional status
- * does not count, because earlier releases of ticdc-drain never made it final. */
+ * If pod B drains pod A, B writes a provisional status Drained, and makes it final when A has
+ * stopped. B may die in between, so a provisional status is unfinished too. */
 static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
 
+	/* Earlier releases of ticdc-drain never made a provisional status final. So treat it as
+	 * final once it is older than PROVISIONAL_MS. */
 	return !drain->is_finished || (td_drainrequest_is_provisional(drain) && drain->is_drained &&
 				       age_ms < PROVISIONAL_MS);
 }
@@ -224,12 +226,8 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* ---- pods of other TiCDC clusters ---- */
 
-/* True if the DrainRequest must not be cleaned up, because its pod still exists. `object` is the
- * pod that the API server has returned for the name in the DrainRequest.
- *
- * If the DrainRequest has a pod uid, the pod must have that uid and must not have ended. If it has
- * none, no sidecar has accepted the DrainRequest yet. It is then kept if the pod has a sidecar, and
- * otherwise for OTHER_CLUSTER_MS. */
+/* True if the DrainRequest must be kept for the sake of `object`, the pod that the API server has
+ * returned for the DrainRequest's pod name. */
 static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			 const json_t *object)
 {
@@ -239,6 +237,9 @@ static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainre
 	if (uid[0])
 		return td_json_string_equals(object, "metadata.uid", uid) &&
 		       !td_pod_is_terminal(object);
+	/* No sidecar has accepted the DrainRequest yet, but the pod may belong to another TiCDC
+	 * cluster. If the pod has a sidecar, leave the DrainRequest to it. Otherwise give that
+	 * cluster some time to respond. */
 	return td_pod_find_sidecar(object) ||
 	       wall_ms < drain->created_wall_ms + gc->clock_ahead_ms + OTHER_CLUSTER_MS;
 }

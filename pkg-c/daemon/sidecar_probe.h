@@ -9,7 +9,8 @@
 struct td_sidecar_probe;
 
 enum td_sidecar_port {
-	/* The port accepts connections, or its state is unknown. */
+	/* The port has not refused the last probe. This includes a timeout, which does not prove
+	 * that the sidecar is dead. */
 	TD_PORT_OPEN,
 	TD_PORT_CLOSED,
 	/* The port refuses connections, and no probe has ever reached it. */

@@ -35,8 +35,8 @@ struct td_driver {
 	/* The request in flight that lists TiCDC's captures, or NULL. */
 	struct td_captures_probe *listing;
 	bool lists_via_peer;
-	/* Moves tables off the capture one by one, by sending requests to move_endpoint. NULL while
-	 * no tables are being moved that way. */
+	/* Moves the capture's remaining tables one by one, when the drain's state machine asks for
+	 * that (TD_REQUEST_MOVE). NULL at other times. Its requests go to move_endpoint. */
 	struct td_executor *executor;
 	struct td_ticdc_endpoint move_endpoint;
 	/* Drains a TiCDC that has no working drain API, by requesting each move separately. NULL
@@ -130,8 +130,10 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 }
 
 /* If a capture did not respond, reuses the liveness (alive, draining, stopping) that it last
- * reported. That is safe, because TiCDC never undoes a drain. A TiCDC without a working drain API
- * is skipped: the sidecars keep its liveness in a Lease. */
+ * reported. That is safe, because TiCDC never undoes a drain.
+ *
+ * Does nothing if TiCDC has no working drain API. Such a TiCDC does not know that it is being
+ * drained, so its reported liveness says nothing. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =
@@ -339,9 +341,9 @@ static void on_probe_requested(int64_t timeout_ms, void *userdata)
 		list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
-/* Drains a TiCDC that has no working drain API. driver->managed stands in for that API, and
- * requests each move separately. The drain's state machine gets its response at once, without an
- * HTTP request. */
+/* Emulates the drain API for a TiCDC in which that API does not work. driver->managed moves the
+ * work piece by piece. This function passes the amount of remaining work to the drain's state
+ * machine, as if TiCDC had responded to a drain request. */
 static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
 	struct td_response response = {.kind = TD_REQUEST_DRAIN};

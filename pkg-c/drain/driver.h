@@ -21,9 +21,11 @@ void td_driver_set_desired(struct td_driver *driver, const struct td_desired *de
 /* Tells the drain's state machine that TiCDC's container has restarted. */
 void td_driver_capture_restarted(struct td_driver *driver);
 
-/* Starts the module that drains a TiCDC without a working drain API (managed/managed.h). The first
- * drain would start it anyway. Call this function earlier, because the module also rebalances the
- * cluster between drains. A second call does nothing. */
+/* Enables managed mode (managed/managed.h): the sidecar moves TiCDC's work itself, because TiCDC
+ * has no working drain API. A second call does nothing.
+ *
+ * A drain enables the mode when it needs it. But the mode also rebalances the cluster between
+ * drains, so call this function as soon as TiCDC is known to lack the API. */
 void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);

@@ -86,8 +86,8 @@ static bool has_old_proof(const struct td_outcome_input *input)
 	return core->now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
 }
 
-/* True if the status can only say "the pod was empty when it was last checked". That applies if the
- * pod was drained earlier, but can no longer be checked, for example because it has stopped. */
+/* True if the pod was drained earlier, but cannot be checked again, for example because it has
+ * stopped. The status then stays Drained, and says that the pod was empty at the last check. */
 static bool keeps_previous_proof(const struct td_outcome_input *input)
 {
 	if (has_old_proof(input))
@@ -146,10 +146,11 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 }
 
 /* Corrects the status after TiCDC has restarted in the middle of the drain. The restart interrupted
- * the old process's work, so the status must not say Drained, even if the new process is empty. The
- * status keeps the old capture ID, unless the new process also stops undrained. */
+ * the old process's work, so the status must not say Drained, even if the new process is empty. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
+	/* If the new process stops undrained too, show its capture ID and its remaining work.
+	 * Otherwise keep showing the old capture ID. */
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
 		return;
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));

@@ -19,15 +19,16 @@ struct td_outcome_input {
 	const char *const *changefeeds;
 	/* All containers of the pod have ended. */
 	bool is_gone;
-	/* TiCDC drains one capture at a time, so another pod may block this drain. True if a
-	 * DrainRequest has drained the blocking pod, and still keeps it empty. */
+	/* True if the pod that blocks this drain is safe to delete, because an open DrainRequest
+	 * keeps it empty. TiCDC drains one capture at a time, and the "slot pod" is the pod whose
+	 * turn it is. */
 	bool slot_pod_was_requested;
 	int64_t now_ms;
 };
 
 struct td_outcome {
-	/* A copy of the drain's state machine, corrected for the status. For example, a resumed
-	 * drain gets its original amount of work from the DrainRequest. */
+	/* A copy of the drain's state machine, with the values that the DrainRequest is to show.
+	 * For example, after a resumed drain it has the original amount of work. */
 	struct td_core core;
 	struct td_drain_status status;
 };

@@ -52,9 +52,8 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* If all other captures are drained, tell the drain to wait ("starting"). A drained capture
-	 * can take work again once a user restarts it. Do not wait if any capture is lost or has
-	 * not responded. */
+	/* All other captures are drained, but can take work again once a user restarts them. Report
+	 * them as if they were starting, which makes the drain wait instead of giving up. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);

@@ -49,9 +49,7 @@ static unsigned count_starting(const struct view *view)
 	return count;
 }
 
-/* Counts another capture in *peers. The capture is "available" if it can take work now. It is
- * "starting" if it is down, is drained, or will stop before the local pod. Such a capture will be
- * restarted or replaced, so the drain can wait for it. */
+/* Adds another capture to the totals in *peers. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
 		       struct td_peers *peers)
@@ -68,8 +66,8 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
 		/* TiCDC drains one capture at a time, so this capture may block the local drain.
-		 * Remember its pod for the status message. If several captures qualify, name a
-		 * drained pod that is not terminating. */
+		 * Remember its pod for the status message. Prefer a drained pod that is not
+		 * terminating, because it will not go away by itself. */
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),
 					      pod ? pod->name : probed->capture.id);
@@ -77,6 +75,8 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	}
 	if (stops_first)
 		node->liveness = TD_STOPPING;
+	/* A capture that cannot take work now will be restarted or replaced. Count it as starting,
+	 * so that the drain waits for it. */
 	if (node->liveness > TD_ALIVE || is_down)
 		peers->starting++;
 	else

@@ -98,16 +98,17 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 	selected->must_read = false;
 }
 
-/* Updates the writer's copy of the DrainRequest from the informer's cache, if the cache is newer.
- *
- * Each cached resourceVersion is tried only once. A restore of etcd can make resourceVersions go
- * backwards, and the stale cached object would then keep replacing the correct copy. */
+/* Updates the writer's copy of the DrainRequest from the informer's cache, if the cache is
+ * newer. */
 static void observe_cache(struct td_status_writer *writer)
 {
 	struct selection *selected = &writer->selected;
 	const struct td_kube_object *cached =
 		td_informer_get(writer->context->drains, selected->name);
 
+	/* Look at each cached version only once. After a restore of etcd, a stale cached object can
+	 * have a higher resourceVersion than the real object. It would look newer every time, and
+	 * keep replacing the correct copy. */
 	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
 		return;
 	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version),

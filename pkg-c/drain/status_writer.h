@@ -40,11 +40,13 @@ struct td_status_writer *td_status_writer_new(const struct td_context *context,
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
 /* Selects the DrainRequest that the writer works on, and refreshes the writer's copy from the
- * informer's cache. If `name` is "", nothing is selected. Pass NULL as `uid` for the DrainRequest
- * that records the pod's termination: the writer creates that object if it is missing.
+ * informer's cache. If `name` is "", nothing is selected.
  *
- * Returns false, and changes nothing, if the previous DrainRequest still needs its "finished"
- * annotation. */
+ * A terminating pod gets a DrainRequest of its own, which shows the drain's status. Pass NULL as
+ * `uid` to select that object. The writer creates it if it is missing.
+ *
+ * After a final status, the writer needs one more write, to annotate the DrainRequest as finished.
+ * Until then this function returns false and changes nothing. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
 /* Gives the writer a copy of the selected DrainRequest that was read elsewhere. The writer keeps
@@ -57,8 +59,10 @@ const struct td_drainrequest *td_status_writer_object(const struct td_status_wri
 const char *td_status_writer_version(const struct td_status_writer *writer);
 
 /* Sends the next API request that is needed to store `update` in the DrainRequest's status. A new
- * phase is written immediately. Other changes are written at most once a second. If `update` is
- * NULL, the function only adds a "finished" annotation that is still due. */
+ * phase is written immediately. Other changes are written at most once a second.
+ *
+ * After a final status, a separate write annotates the DrainRequest as finished. If `update` is
+ * NULL, no status is sent, but that annotation still is. */
 void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
 
 /* Returns whether writes are still pending, as of the last td_status_writer_sync(). */

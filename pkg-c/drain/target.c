@@ -2,10 +2,12 @@
  * the status, write_policy.c decides whether it may be written, and status_writer.c sends it.
  *
  * A pod can have several DrainRequests. Users create them to ask for a drain. When the pod
- * terminates, ticdc-drain adds a DrainRequest that records the termination (the "report").
+ * terminates, ticdc-drain adds a DrainRequest that shows the status of that last drain (the
+ * "report").
  *
- * All of them have the same writer. For a terminating pod, that is the writer of the report.
- * Otherwise it is the writer of the user's current DrainRequest. */
+ * Normally the pod's own sidecar writes the status of them all. Another sidecar or the controller
+ * can take over. It first claims the report, or the user's current DrainRequest if the pod is not
+ * terminating, and then writes the others too. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -148,8 +150,8 @@ static bool has_outlived_its_process(const struct td_target *target,
 	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
 }
 
-/* True if the DrainRequest that records the pod's termination still describes an earlier TiCDC
- * process in the same pod. Always false once this drain has written its own status there. */
+/* True if TiCDC has restarted since the status was written to the terminating pod's DrainRequest,
+ * so that the status describes the old process. */
 static bool is_report_outdated(const struct td_target *target)
 {
 	const struct td_drainrequest *report = td_status_writer_object(target->report);
@@ -187,11 +189,12 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	/* The DrainRequest's timeout applies only until the pod is first drained. If TiCDC later
 	 * puts work on the pod again, that work is moved off without a deadline. */
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
-	/* Start no drain for a dry run. Also wait if the pod was drained earlier and its current
-	 * capture ID is not known yet. TiCDC may have restarted, and the old DrainRequest must not
-	 * drain the new process. */
+	/* A dry run starts no drain. */
 	if (request->dry_run || (was_drained && !is_identified))
 		return;
+	/* A DrainRequest applies to one TiCDC process only. If TiCDC has restarted, the new process
+	 * is not drained. Only the capture ID shows a restart, which is why a pod that was already
+	 * drained is left alone while its ID is unknown. */
 	desired->requested = !has_outlived_its_process(target, request);
 }
 
@@ -229,8 +232,9 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* Set has_ended only if TiCDC exited after the pod was deleted. If TiCDC exited
-		 * earlier, other captures have already taken over its work. */
+		/* has_ended makes the status say that TiCDC died during the drain. That is wrong if
+		 * TiCDC exited before the pod was deleted: other captures have already taken over
+		 * its work. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
@@ -350,8 +354,9 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
-	/* A drain that was taken over from another pod normally writes no status until TiCDC has
-	 * had time to respond. If the pod's node is lost, report that at once. */
+	/* After a takeover, TD_ACCESS_UNKNOWN holds back the status until TiCDC has had time to
+	 * respond. Users should learn of a lost node at once, so return TD_ACCESS_UNPROVEN, which
+	 * allows the write. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
@@ -391,8 +396,8 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* Include details about the capture only if a drain has run. There are no details if the
-	 * pod had already stopped, and only its final status is being written. */
+	/* pod_terminating is false here if the pod had already stopped before a drain could start.
+	 * There are then no details about the capture to include. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
@@ -412,15 +417,15 @@ static bool has_news_for_request(const struct td_target *target)
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* True if the user's DrainRequest gets its final status now. If a terminating pod is drained from
- * another pod, the phase Drained is not final yet: TiCDC may assign new work until the pod has
- * stopped. */
+/* True if the user's DrainRequest gets its final status now. */
 static bool closes_request(const struct td_target *target)
 {
 	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
 
 	if (!target->termination.is_terminating)
 		return has_core_ended;
+	/* After a takeover from the pod's own sidecar, the phase Drained is only provisional. TiCDC
+	 * keeps running, and may give the capture new work until the pod has stopped. */
 	return target->finality == TD_FINAL ||
 	       (target->finality == TD_PROVISIONAL && has_core_ended);
 }
@@ -463,8 +468,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
-	/* Report no duplicate while TiCDC may be restarting. The second DrainRequest may be meant
-	 * for the new TiCDC process. */
+	/* While TiCDC may be restarting, do not reject a second DrainRequest for this pod as a
+	 * duplicate. It may be meant for the new TiCDC process. */
 	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
 	    target->pod.is_down)
 		return NULL;
@@ -510,11 +515,11 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* True if a terminating pod's status may now be copied to a user's DrainRequest. The pod's own
- * sidecar may always do so.
+/* True if a terminating pod's status may now be copied to a user's DrainRequest. The status is
+ * written first to the "report", the DrainRequest that ticdc-drain creates for the terminating pod.
  *
- * If pod B takes over the drain, it first claims the drain by writing the DrainRequest that records
- * the termination. Pod B must wait for that write, because a third pod may win. */
+ * The pod's own sidecar may always copy it. Any other sidecar must wait until its write to the
+ * report has ended, because several may compete for the drain and that write picks the winner. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||

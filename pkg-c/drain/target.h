@@ -33,12 +33,12 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
  * not change the result. */
 void td_target_sync_status(struct td_target *target, enum td_finality finality);
 
-/* Returns whether any status write is pending or failing, as of the last td_target_sync_status() or
- * td_target_stop(). */
+/* Returns the state of the status writes (pending, failing or done), as of the last
+ * td_target_sync_status() or td_target_stop(). It writes nothing. */
 enum td_flush td_target_flush(const struct td_target *target);
 
-/* Starts the module that drains a TiCDC without a working drain API. See
- * td_driver_enable_managed(). */
+/* Enables managed mode: the sidecar moves TiCDC's work itself, because TiCDC has no working drain
+ * API. See td_driver_enable_managed(). */
 void td_target_enable_managed(struct td_target *target);
 
 const struct td_core *td_target_core(const struct td_target *target);
@@ -63,8 +63,8 @@ bool td_target_is_written_by_sidecar(const struct td_target *target);
 /* Stops the drain, so that no more requests are sent to TiCDC. Do not call td_target_reconcile()
  * afterwards.
  *
- * A status write may still be in progress. To complete it, call this function after each `changed`
- * callback, while td_target_flush() returns TD_FLUSH_PENDING. */
+ * This function may be called repeatedly, and each call advances any unfinished status write. Call
+ * it after each `changed` callback while td_target_flush() returns TD_FLUSH_PENDING. */
 void td_target_stop(struct td_target *target);
 
 /* Ends the drain of a pod whose containers have all stopped, and writes the final status. `pod` is

@@ -1,5 +1,5 @@
-/* Derives a pod's termination and its deadline. All times are on the local monotonic clock, because
- * the clocks of other machines may be wrong. */
+/* Decides whether a pod is terminating, and by when its drain must end. All times are on the local
+ * monotonic clock, because the clocks of other machines may be wrong. */
 #include "drain/termination.h"
 
 /* If TiCDC's preStop hook arrives near or after the drain's deadline, the drain gets up to this
@@ -30,17 +30,19 @@ static bool is_deleted(const struct observed *observed)
 	return observed->pod && td_pod_is_terminating(observed->pod);
 }
 
-/* True if the whole pod is terminating: it has a deletionTimestamp, or both of its preStop hooks
- * are waiting. If the pod is missing from the cache, TiCDC's hook alone is enough, once it has
- * waited for TD_HOOK_ALONE_MS. */
+/* True if the whole pod is terminating, as opposed to one container restarting. */
 static bool is_terminating(const struct observed *observed)
 {
 	if (is_deleted(observed))
 		return true;
 	if (!waits(observed->ticdc_hook_ms))
 		return false;
+	/* The kubelet runs the preStop hooks of both TiCDC and the sidecar only if it stops the
+	 * whole pod. */
 	if (waits(observed->sidecar_hook_ms))
 		return true;
+	/* Only TiCDC's hook waits. If the pod is missing from the cache, a deletion cannot be ruled
+	 * out, so assume one after a while. */
 	return !observed->pod && observed->now_ms - observed->ticdc_hook_ms >= TD_HOOK_ALONE_MS;
 }
 
@@ -63,12 +65,13 @@ static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int
 	return since_ms + grace_ms - min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
 }
 
-/* Fills in *termination if the pod is terminating, and otherwise resets it. If the termination was
- * only a guess until now (is_assumed), it keeps its original start time. */
+/* Fills in *termination if the pod is terminating, and otherwise resets it. */
 static void detect(struct td_termination *termination, const struct observed *observed)
 {
 	int64_t grace_ms = known_grace_ms(termination, observed);
 	int64_t node_shutdown_ms = observed->config->node_shutdown_seconds * 1000;
+	/* If the termination was already inferred from TiCDC's preStop hook, before the pod could
+	 * be read, keep that earlier start time. */
 	int64_t since_ms = termination->is_assumed ? termination->since_ms : observed->now_ms;
 
 	if (!is_terminating(observed)) {

@@ -30,18 +30,19 @@ struct td_termination {
 	/* True if the termination is a guess: TiCDC's preStop hook is waiting, but the pod could
 	 * not be read from the API server. */
 	bool is_assumed;
-	/* Since when the sidecar's preStop hook has been the only waiting hook. 0 if it is not
-	 * waiting, or if TiCDC's hook is waiting too. */
+	/* Since when the sidecar's preStop hook has been waiting while TiCDC's hook is not, or 0. A
+	 * hook dies with its container, so this suggests that TiCDC's container is down. */
 	int64_t sidecar_hook_alone_ms;
 	/* When the termination was first noticed. */
 	int64_t since_ms;
-	/* The shortest grace period that was granted. */
+	/* The pod's grace period. Deleting the pod again can shorten it, but never extend it. */
 	int64_t grace_ms;
 	/* When TiCDC must get SIGTERM: the end of the grace period, less a reserve for its
 	 * shutdown. */
 	int64_t deadline_ms;
-	/* When the drain times out. Normally this is deadline_ms. With --on-timeout=Hold the drain
-	 * goes on until shortly before the end of the grace period. */
+	/* The time at which the drain gives up. Normally this is deadline_ms, which leaves TiCDC
+	 * part of the grace period to shut down. With --on-timeout=Hold it is shortly before the
+	 * grace period ends. */
 	int64_t until_ms;
 };
 

@@ -10,7 +10,8 @@
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
-	/* The DrainRequest has no status, or its status describes an earlier TiCDC process. */
+	/* There is no current writer: the DrainRequest has no status, or only a status from before
+	 * TiCDC restarted. */
 	WRITER_NONE,
 	WRITER_SIDECAR,
 	WRITER_WANTED,
@@ -41,17 +42,18 @@ static bool is_closed(const struct td_write_input *input)
 	if (!object || !object->is_finished || input->is_outdated)
 		return false;
 	if (!object->report_of[0])
-		/* The DrainRequest asks for a single drain, and does not record a pod's
-		 * termination. Once finished, it stays finished. */
+		/* A user has created this DrainRequest to ask for one drain. Once finished, it
+		 * stays finished. */
 		return true;
 	if (object->help == TD_HELP_GIVEN)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* A sidecar may reopen a DrainRequest that it has finished itself. It does so to resume the
-	 * drain after TiCDC restarts, or to correct what another pod wrote. Once the pod object is
-	 * deleted, only a final status is allowed: the garbage collector would overwrite any
-	 * other. */
+	/* The pod's own sidecar has written the final status, and may revise it: TiCDC may restart,
+	 * or another pod may have overwritten the status.
+	 *
+	 * Once the pod object is deleted, the new status must be final too. daemon/request_gc.c
+	 * would overwrite an unfinished status, because the pod is gone. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -62,8 +64,9 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* Decides whether to take over a DrainRequest whose last writer has reported that TiCDC rejects it.
- * The caller takes over only if TiCDC accepts its own requests, or if the drain has ended. */
+/* Sidecar A has written in the status that TiCDC refuses A's requests. Decides whether this process
+ * takes over from A. It does so only if its own requests to TiCDC work, or if the drain has
+ * ended. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
@@ -85,8 +88,8 @@ static enum td_write decide_for_sidecar(const struct td_write_input *input, enum
 		return write_as_writer(input);
 	if (input->access != TD_ACCESS_WORKS)
 		return TD_WRITE_NOTHING;
-	/* Another pod has already drained this pod. Leave the status at Drained while the sidecar
-	 * verifies that the capture is still empty. */
+	/* Another sidecar or the controller has already written Drained. The pod's own sidecar must
+	 * not overwrite that with a status in progress while it checks the capture again. */
 	if (reports_empty_pod(input) && input->finality != TD_FINAL)
 		return TD_WRITE_NOTHING;
 	return TD_WRITE_STATUS;

@@ -29,8 +29,8 @@ enum td_access {
 	/* The first requests to TiCDC have only just been sent, so there is nothing to report
 	 * yet. */
 	TD_ACCESS_UNKNOWN,
-	/* There is a status to report, but TiCDC has not been seen to accept the drain's
-	 * requests. */
+	/* TiCDC has not accepted the drain's requests so far, or they are failing now. Unlike with
+	 * TD_ACCESS_UNKNOWN, the DrainRequest's status may be written. */
 	TD_ACCESS_UNPROVEN,
 	TD_ACCESS_WORKS,
 	/* TiCDC keeps refusing the requests. Another pod may have the right port or password. */
@@ -60,8 +60,8 @@ enum td_write {
 	TD_WRITE_NOTHING,
 	/* Write the status, and name the caller in it as the current writer. */
 	TD_WRITE_STATUS,
-	/* Write the status, and report in it that TiCDC rejects the caller. This asks another pod
-	 * to take over the drain. */
+	/* Write the status, and say in it that TiCDC refuses this sidecar's requests, for example
+	 * because of a wrong password. This asks another pod to take over the drain. */
 	TD_WRITE_HELP_WANTED,
 	/* Write nothing, and give up the drain that was taken over from another pod. */
 	TD_WRITE_STEP_BACK,

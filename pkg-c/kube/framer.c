@@ -5,7 +5,7 @@
 
 #include <ctype.h>
 
-/* The size limit of a list without its items. */
+/* The size limit for the parts of a list response outside the array "items", such as "metadata". */
 #define REST_MAX 65536
 /* The nesting depth of a list's items: inside the list object, and inside its array. */
 #define ITEMS_DEPTH 2

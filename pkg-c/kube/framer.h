@@ -21,7 +21,7 @@ struct td_framer {
 	bool after_backslash;
 	/* True while the framer is inside an array of the list response, such as "items". */
 	bool in_array;
-	/* True while the bytes belong to an event or an item. */
+	/* True while the framer is inside the JSON object of a watch event or a list item. */
 	bool in_object;
 	/* The beginning of the current watch event or list item, collected from earlier chunks. */
 	struct td_buf object;

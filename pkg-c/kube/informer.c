@@ -18,7 +18,8 @@
 
 /* The server ends a watch after timeoutSeconds. The client waits this much longer for that. */
 #define WATCH_GRACE_MS 30000
-/* The size limit of an object's JSON. By default, etcd rejects objects above 1.5 MiB. */
+/* The size limit of an object's JSON. It is well above etcd's default limit of 1.5 MiB, because the
+ * JSON can be larger than the form that etcd stores. */
 #define OBJECT_MAX (4u << 20)
 /* The memory limit of the cache. During a list the informer may need twice as much, because it
  * keeps the old cache until the list is complete. */

@@ -26,8 +26,9 @@ struct td_informer_options {
 
 	/* The size of the struct that transform() fills in. */
 	size_t value_size;
-	/* Copies the relevant fields of object into value, which starts zeroed. Values are compared
-	 * with memcmp(), so they must contain no pointers, and must be set member by member. */
+	/* Copies the relevant fields of `object` into `value`, which starts zeroed. Values are
+	 * compared with memcmp(), so they must contain no pointers. Set each member separately:
+	 * assigning a whole struct may copy garbage into the padding. */
 	void (*transform)(const json_t *object, void *value);
 
 	/* Called after each complete list, and after each watch event that adds, removes or

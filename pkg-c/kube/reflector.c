@@ -2,17 +2,21 @@
  *
  *   LIST_DUE -> LISTING -> WATCH_DUE -> WATCHING -> WATCH_DUE or LIST_DUE
  *
- * The way in which a watch ends decides the next step:
+ * The cache is "stale" if no list, event or bookmark has come for TD_REFLECTOR_FRESH_MS. The way in
+ * which a watch ends decides the next step:
  *
  *   no connection, or 429                  resume the watch after a backoff
  *   closed, broken or timed out
- *     and the cache is fresh               resume the watch; after a backoff if it was short
  *     and the cache is stale               list after a backoff
+ *     else, within a second of its start   resume the watch after a backoff
+ *     else                                 resume the watch at once
  *   410, or any other error                list after a backoff
  *
- * There are two deliberate differences from client-go. Every list is a consistent read, without a
- * resourceVersion, because the API server's cache may be older than what this process has seen. And
- * if a proxy swallows all events and bookmarks, repeated lists keep the cache current.
+ * Unlike client-go, this reflector lists again when the cache is stale. That keeps the cache
+ * current behind a proxy that swallows all events and bookmarks.
+ *
+ * Also unlike client-go, every list is a consistent read, without a resourceVersion. The API
+ * server's cache may be older than what this process has seen.
  *
  * The backoff starts at 0.8 s and doubles. With up to 100 % of jitter it reaches at most 30 s. It
  * is reset after 2 minutes without a backoff. A longer Retry-After takes precedence.

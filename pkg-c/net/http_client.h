@@ -42,10 +42,11 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* If not NULL, the request may go only to a server in this pod. The value is the pod's IP,
-	 * or "". The server's IP must equal this value or the connection's source IP. Otherwise the
-	 * request fails with TD_ERR_CONNECT, and nothing is sent. The string must stay valid until
-	 * the request has ended. */
+	/* NULL allows any server. Otherwise the server must be in this pod: pass the pod's IP, or
+	 * "" if it is unknown. The string must stay valid until the request has ended.
+	 *
+	 * A server is in this pod if it has that IP, or the connection's own source IP. For any
+	 * other server, nothing is sent, and the request fails with TD_ERR_CONNECT. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */

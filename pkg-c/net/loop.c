@@ -32,8 +32,8 @@ struct td_loop {
 	struct event_base *base;
 	struct signal_watch *signals;
 	bool must_stop;
-	/* Detects a new loop iteration, in which now_ms and wall_ms must be read again. It is a
-	 * copy of libevent's cached time, which changes with each iteration. */
+	/* A copy of libevent's cached time. When libevent's value differs, a new loop iteration has
+	 * begun, and now_ms and wall_ms are read again. */
 	struct timeval cached_time;
 	int64_t now_ms;
 	int64_t wall_ms;

@@ -18,8 +18,8 @@
 /* The amount of work that a restart of TiCDC's container interrupts. A container restart is not
  * preceded by a drain, so the Event RestartedUndrained reports this amount. */
 struct restart {
-	/* When TiCDC's preStop hook arrived. It identifies the restart, so that the work is counted
-	 * only once. */
+	/* When TiCDC's preStop hook arrived to announce this container restart. The sidecar asks
+	 * TiCDC for `counts` once per restart, and a different time means a new restart. */
 	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;

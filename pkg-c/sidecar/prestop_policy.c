@@ -85,9 +85,8 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* Stops waiting for TiCDC's preStop hook, if the drain has ended and the hook is no longer
- * expected. That is the case if TiCDC is down, or if the sidecar's own hook arrived at least
- * TD_HOOK_ALONE_MS ago. Returns when to call this function again, or INT64_MAX. */
+/* Stops waiting for TiCDC's preStop hook, if the drain has ended and the hook will not come.
+ * Returns when to call this function again, or INT64_MAX. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;
@@ -96,6 +95,8 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 	if (prestop->is_finished ||
 	    (core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state)))
 		return INT64_MAX;
+	/* TiCDC's hook will not come if its container is down. Nor will it come long after the
+	 * sidecar's own hook, because the kubelet starts both hooks together. */
 	if (!core->desired.is_down && !alone.release)
 		return alone.wake_ms;
 	finish(prestop, input, false);

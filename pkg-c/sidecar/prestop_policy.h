@@ -12,7 +12,8 @@
 #include "drain/termination.h"
 #include "sidecar/prestop_server.h"
 
-/* Records how the drain has ended, between calls of the td_prestop functions. It starts zeroed. */
+/* The state that the td_prestop functions keep between calls: whether the drain has ended, and how.
+ * It starts zeroed. */
 struct td_prestop {
 	/* The drain is over: TiCDC's preStop hook was released, or is no longer expected. */
 	bool is_finished;

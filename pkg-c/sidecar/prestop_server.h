@@ -4,14 +4,14 @@
  * GET /stop is for TiCDC's container: curl, with the options in manifests/statefulset.yaml.
  * GET /stop/sidecar is for the sidecar's own container: `ticdc-drain-sidecar wait`.
  *
- * The response streams a line of progress every 2 s. When the response ends normally, the hook
- * exits and its container may stop. If the gate shuts down before that, it aborts the connection,
- * so that the hook retries. All connections of a hook get the same response. A release is not
- * remembered: a hook that arrives later waits again.
+ * The response streams a line of progress every 2 s. To "release" a hook, the gate ends the
+ * response on all of the hook's connections. The hook then exits, and its container may stop. A
+ * hook that arrives later waits again. If the gate shuts down first, it aborts the connections, so
+ * that the hook retries.
  *
- * On the host network the port may belong to another pod's sidecar. There the gate rejects a hook
- * whose header "Pod: NAMESPACE/NAME" names another pod. On the pod network it accepts such a hook,
- * because the name is only left over from before the pod was copied or restored. */
+ * A hook sends the header "Pod: NAMESPACE/NAME". On the host network a hook can reach another pod's
+ * gate, so the gate rejects a wrong name. On the pod network the gate ignores the name: it is
+ * written into the hook's command, so a copied or restored pod still sends its old name. */
 #ifndef TD_SIDECAR_PRESTOP_SERVER_H
 #define TD_SIDECAR_PRESTOP_SERVER_H
 

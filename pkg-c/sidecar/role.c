@@ -11,10 +11,11 @@
 
 struct sidecar {
 	struct td_daemon daemon;
-	/* The settings in use. For the connection to TiCDC, they keep the last values that have
-	 * worked. */
+	/* The settings in use. New settings for the connection to TiCDC get here only after a probe
+	 * has reached TiCDC with them. */
 	struct td_config config;
-	/* The settings with the newest connection settings, which are being probed. */
+	/* A copy of `config` with the new connection settings. They are on trial until a probe has
+	 * reached TiCDC with them. */
 	struct td_config candidate;
 	struct td_context candidate_context;
 	struct td_pod_endpoint candidate_endpoint;
@@ -29,7 +30,8 @@ static void enqueue(void *userdata)
 {
 	struct sidecar *sidecar = userdata;
 
-	/* The pod may have been read just now, which gives the candidate settings their port. */
+	/* TiCDC's port can come from the pod's spec, which may have arrived only now. So recompute
+	 * the address that is used to test new connection settings (`candidate`). */
 	(void)td_local_endpoint(&sidecar->candidate, &sidecar->daemon.args.shared->ticdc_hints,
 				&sidecar->candidate_endpoint);
 	td_local_drain_enqueue(sidecar->local_drain);
@@ -62,10 +64,11 @@ static const struct td_daemon_role role = {
 	.listen = listen_at_gate,
 };
 
-/* Loads the settings into sidecar->config and sidecar->candidate. New connection settings go only
- * into the candidate, until a probe has reached TiCDC with them. config keeps the last that have
- * worked. After a restart of the container these are forgotten, so config gets the command line's
- * values: the settings file may have become wrong meanwhile. */
+/* Loads sidecar->config and sidecar->candidate. They differ only in the settings for the connection
+ * to TiCDC. `candidate` gets the newest values, and `config` gets the last values that have worked.
+ *
+ * After a container restart, no values are known to have worked. `config` then gets those of the
+ * command line, because the settings file may be wrong. */
 static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
 {
 	td_settings_load(&sidecar->config, args->options, &args->shared->settings);

@@ -1,4 +1,5 @@
-/* The sidecar: the role that runs beside TiCDC, holds its preStop hook, and drains its pod. */
+/* The sidecar runs beside TiCDC. When the pod terminates, the sidecar drains the capture, and
+ * blocks TiCDC's preStop hook meanwhile. */
 #ifndef TD_SIDECAR_ROLE_H
 #define TD_SIDECAR_ROLE_H
 

@@ -10,7 +10,8 @@
 #include <string.h>
 
 #define RETRY_MS 5000
-/* The pause after rejected credentials. A database may lock an account that fails too often. */
+/* The pause after TiCDC has rejected the credentials. TiCDC checks them by logging in to TiDB,
+ * which may lock the account after too many failures. */
 #define UNAUTHORIZED_RETRY_MS 60000
 #define PROBE_NAME "ticdc-drain-probe"
 
@@ -32,9 +33,8 @@ static void finish(struct td_settings_probe *probe, const struct td_error *err)
 
 /* ---- TiCDC's user ---- */
 
-/* True if TiCDC has rejected the credentials. In that case this try ends with an error. The probe
- * names a capture that does not exist, so its request always fails. Only 401 means that the
- * credentials are wrong. */
+/* If TiCDC has rejected the credentials (401), reports that to the `done` callback and returns
+ * true. Other errors are expected, because the test requests name a capture that does not exist. */
 static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct td_error *err)
 {
 	struct td_error wrapped = *err;
@@ -56,9 +56,8 @@ static void on_moved(const struct td_response *response, const struct td_error *
 		finish(probe, &(struct td_error){.code = TD_OK});
 }
 
-/* Goes on to probe the move request. Only some TiCDC versions require a user for a drain, but all
- * require one for a move. So the move is probed even if TiCDC's family could not be detected, as in
- * a cluster of one capture. */
+/* Tests the credentials a second time, with a request to move a table. Some TiCDC versions accept a
+ * drain request without credentials, but check them for a move. */
 static void on_family(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {
@@ -67,6 +66,8 @@ static void on_family(const struct td_response *response, const struct td_error 
 
 	if (finish_if_unauthorized(probe, err))
 		return;
+	/* Give up only if TiCDC did not respond at all. An HTTP error can be normal here, for
+	 * example in a cluster of one capture. */
 	if (err->code != TD_OK && !err->http_status)
 		finish(probe, err);
 	else

@@ -8,9 +8,12 @@
 
 struct td_settings_probe;
 
-/* Starts to probe the settings in context->config. The context needs no informers. in_use are the
- * current settings. done is called after each try, until a try succeeds. The error that done gets
- * names the wrong setting. */
+/* Tests the new settings in context->config against the API server and TiCDC, and retries until
+ * they work. The context needs no informers.
+ *
+ * `in_use` holds the current settings. The pod selector and the user are tested only if they differ
+ * from it. The callback `done` runs after each attempt. On failure, its error names the wrong
+ * setting. */
 struct td_settings_probe *
 td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
 		      void (*done)(const struct td_error *err, void *userdata), void *userdata);

@@ -28,7 +28,8 @@
 struct td_ticdc_client {
 	struct td_http_client *http;
 	struct td_ticdc_options options;
-	/* The name_index (route.h) of the last TLS name that a certificate was valid for. */
+	/* Which of the candidate server names (route.h) last passed the check of TiCDC's
+	 * certificate. The next call tries that name first. */
 	unsigned name_index;
 	LIST_HEAD(ticdc_calls, td_ticdc_call) calls;
 };
@@ -110,7 +111,8 @@ static void on_response(const struct td_http_response *response, const struct td
 	}
 	err.http_status = response->status;
 	if (call->http)
-		/* The step has sent the next request. */
+		/* The response handler has sent a follow-up request, so the call is not
+		 * finished. */
 		return;
 	if (err.code != TD_OK)
 		td_error_wrap(&err, "%s", call->error_prefix);
@@ -119,7 +121,8 @@ static void on_response(const struct td_http_response *response, const struct td
 	free_call(call);
 }
 
-/* Appends the changefeed's keyspace for the placeholder 'K', and otherwise its name. */
+/* Expands a placeholder in a URL path: $K to the changefeed's keyspace, and $N to the changefeed's
+ * name. `changefeed` has the form "keyspace/name". */
 static bool append_placeholder(struct td_buf *url, char placeholder, const char *changefeed)
 {
 	const char *slash = changefeed ? strchr(changefeed, '/') : NULL;

@@ -1,13 +1,14 @@
-/* The base of every call of client.h, for use inside this folder. A call sends a sequence of
- * requests to a single process, and ends once.
+/* The common code behind the functions of client.h, for use inside this folder. A "call" sends one
+ * or more HTTP requests, in sequence, to one TiCDC process, and has one result.
  *
- * An operation embeds td_ticdc_call as its first member, creates it with td_ticdc_call_new(), and
- * sends its first request with td_ticdc_send(). Each HTTP response, whatever its status, goes to
- * the step that was given with the request. The step sends the next request, or sets *err, or does
- * neither if the value is complete.
+ * Each kind of call has a struct whose first member is a td_ticdc_call. Create it with
+ * td_ticdc_call_new(), and send the first request with td_ticdc_send().
  *
- * When a step sends no further request, or a request gets no response, `deliver` passes the result
- * to the caller, and the call is freed. */
+ * Each request has a response handler, called `step`, which gets the response whatever its HTTP
+ * status. The handler sends the next request, sets *err, or stores the result.
+ *
+ * The call ends when a handler sends no further request, or a request gets no response. The
+ * callback `deliver` then passes the result to the caller, and the call is freed. */
 #ifndef TD_TICDC_CALL_H
 #define TD_TICDC_CALL_H
 
@@ -58,7 +59,8 @@ struct td_ticdc_request {
 	/* The path with its query. $K and $N stand for the changefeed's keyspace and name. A NULL
 	 * path ends the call with TD_ERR_INVALID. */
 	const char *path;
-	/* The changefeed for $K and $N, as "keyspace/name". */
+	/* The changefeed, as "keyspace/name". It fills the placeholders $K (keyspace) and $N (name)
+	 * in `path`. */
 	const char *changefeed;
 	/* A JSON body, or NULL. */
 	const char *body;
@@ -79,7 +81,9 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 				    const struct td_ticdc_request *request, td_ticdc_step_fn step);
 
-/* Creates a simple call, whose value is a td_response of this kind, and sends its first request. */
+/* Starts a call that needs no struct of its own, because its result is a td_response. Sends
+ * `request`. The handler `step` fills in call->result, and may send further requests. The callback
+ * `done` gets the result. */
 struct td_ticdc_call *
 td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 		     enum td_request_kind kind, const struct td_ticdc_request *request,

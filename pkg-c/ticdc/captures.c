@@ -77,7 +77,8 @@ static void handle_status(struct capture_request *request, const struct td_captu
 		probed->reachability = TD_PROBED_ALIVE;
 		probed->status = *status;
 	} else if (status || err->sys_errno == ECONNREFUSED) {
-		/* A status with another ID means that a new process has the address. */
+		/* The capture is gone: its port is closed, or a process with another capture ID now
+		 * listens at its address. */
 		probed->reachability = TD_PROBED_DOWN;
 	}
 	probe->pending--;

@@ -189,13 +189,11 @@ struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 				    done, userdata);
 }
 
-/* The new architecture responds only after the move, unless the request has wait=false; some builds
- * wait even then. The classic family ignores a move that it cannot make, and moves tables only in
- * the namespace "default".
+/* Asks TiCDC to move one table to another capture.
  *
- * TiCDC rejects this request for a table that is split into several key ranges (spans). TiCDC has
- * another route for split tables, which is not used: if that route collides with another move, it
- * rolls back and may lose a span. */
+ * TiCDC rejects this request for a table that is split into several key ranges. Its endpoint for
+ * split tables is deliberately not used: if that endpoint collides with another move, it rolls back
+ * and may lose a key range. */
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       enum td_family family,
 					       const struct td_ticdc_endpoint *endpoint,
@@ -204,6 +202,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       void *userdata)
 {
 	bool is_classic = family == TD_FAMILY_CLASSIC;
+	/* TiCDC's classic architecture moves tables only in the namespace "default". */
 	bool has_movable_keyspace = !is_classic || strncmp(changefeed, "default/", 8) == 0;
 	bool is_valid = td_ticdc_is_id(to_capture) && has_movable_keyspace;
 	char path[256];
@@ -212,12 +211,15 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 		.method = "POST", .path = is_valid ? path : NULL, .changefeed = changefeed};
 
 	if (is_classic) {
+		/* TiCDC accepts this request even if it cannot make the move. */
 		request.body = body;
 		(void)snprintf(path, sizeof(path), "/api/v1/changefeeds/$N/tables/move_table");
 		(void)snprintf(body, sizeof(body),
 			       "{\"capture_id\":\"%s\",\"table_id\":%" PRId64 "}", to_capture,
 			       table.id);
 	} else {
+		/* wait=false asks TiCDC to respond before the move is done. Some versions wait
+		 * anyway. */
 		(void)snprintf(path, sizeof(path),
 			       "/api/v2/changefeeds/$N/"
 			       "move_table?keyspace=$K&namespace=$K&tableID=%" PRId64

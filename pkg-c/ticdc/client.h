@@ -43,7 +43,8 @@ struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client);
 /* Cancels a call without its callback. Accepts NULL, and returns NULL. */
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call);
 
-/* The size of HOSTNAME.SUBDOMAIN.NAMESPACE: three DNS labels, two dots and the NUL. */
+/* The buffer size for a pod's DNS name, HOSTNAME.SUBDOMAIN.NAMESPACE: three DNS labels, two dots
+ * and the NUL. */
 #define TD_POD_HOST_MAX 192
 
 /* What a call tries if it cannot connect with the port or the TLS name of its endpoint. */
@@ -58,10 +59,12 @@ struct td_ticdc_fallbacks {
 	bool port_is_guess;
 };
 
-/* The TiCDC process that receives a request. A call copies all but `require_local_ip`. */
+/* The TiCDC process that receives a request. A call copies every field except `require_local_ip`,
+ * whose string must outlive the call. */
 struct td_ticdc_endpoint {
-	/* The "host:port" for the Host header, SNI and the certificate check. The advertise address
-	 * is best, because TiCDC calls itself back under this name. */
+	/* The "host:port" for the Host header, SNI and the certificate check. Prefer TiCDC's
+	 * advertise address: to serve some requests, TiCDC connects to the address in the Host
+	 * header, so TiCDC must be able to reach it. */
 	const char *name;
 	/* The "host:port" to dial in place of `name`, or NULL. */
 	const char *connect_to;
@@ -102,7 +105,8 @@ struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client,
 					  const struct td_ticdc_endpoint *endpoint,
 					  td_ticdc_response_fn done, void *userdata);
 
-/* Reads from the process's configuration whether other captures read through its event broker. */
+/* Asks a TiCDC process whether it is configured to serve change events to other captures
+ * (enable_data_sharing). */
 struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_response_fn done, void *userdata);
@@ -135,8 +139,9 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata);
 
-/* Requests the move of a changefeed's maintainer. Its trigger (the dispatcher for schema changes)
- * moves with it. Only the managed family has this route. */
+/* Asks TiCDC to move a changefeed's maintainer to another capture. The task that replicates the
+ * changefeed's schema changes moves with it. Only a TiCDC of TD_FAMILY_MANAGED, which has no
+ * working drain API, offers this endpoint. */
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,

@@ -1,18 +1,21 @@
-/* Detects TiCDC's family from its behaviour. The version cannot tell: builds with and without a
- * real drain share a version string, and the same binary runs both architectures.
+/* Detects which kind of drain API a TiCDC has (its "family"), by sending test requests. The version
+ * cannot tell: builds with and without a working drain share a version string, and one binary can
+ * run either the classic or the new architecture.
  *
- * The probes run in this order, until a response decides:
+ * The requests are sent in this order, until a response decides:
  *
- *   1. GET /status. Without a liveness, the family is classic.
- *   2. A drain of a capture that cannot exist. With CDC:ErrCaptureNotExist, the family is native,
- *      whatever else it can do. A count, or an unknown route, leads on to the next probe.
- *   3. A move_maintainer for a changefeed that cannot exist. With an error in TiCDC's format, the
- *      route exists and the family is managed. If the route is unknown and the drain probe has
- *      returned a count, the family is undrainable. Anything else is an error.
+ *   1. GET /status.
+ *        no field "liveness"          TD_FAMILY_CLASSIC
+ *   2. Drain a made-up capture.
+ *        CDC:ErrCaptureNotExist       TD_FAMILY_NATIVE
+ *        a table count, or 404        go on
+ *   3. Move the maintainer of a made-up changefeed.
+ *        an error in TiCDC's format   TD_FAMILY_MANAGED
+ *        404, and 2. gave a count     TD_FAMILY_UNDRAINABLE
  *
- * The probes change nothing, except that an undrainable TiCDC counts its drain requests. The
- * last two probes are served by TiCDC's coordinator, so in a cluster of mixed versions they
- * describe its build. */
+ * Any other response is an error. The requests change nothing, except that an undrainable TiCDC
+ * counts its drain requests. TiCDC's coordinator serves the last two, so in a cluster of mixed
+ * versions the result describes the coordinator. */
 #include "ticdc/response.h"
 #include "ticdc/call.h"
 
@@ -20,10 +23,9 @@
  * IDs are UUIDs. */
 #define PROBE_NAME "ticdc-drain-probe"
 
-/* Handles the response to the move_maintainer probe. For an unknown route, TiCDC's router (gin)
- * always sends its own 404 page, so an error in TiCDC's format proves that the route exists. A 401
- * proves nothing, because it may be sent before the routing. A success is treated as an error,
- * because the changefeed does not exist. */
+/* Finds out whether TiCDC has the endpoint move_maintainer, from its response to moving a made-up
+ * changefeed. An error in TiCDC's own format proves that the endpoint exists, because an unknown
+ * path gets a plain 404 page. */
 static void handle_move(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {
@@ -33,6 +35,8 @@ static void handle_move(struct td_ticdc_call *call, const struct td_http_respons
 	else if (call->result.remaining >= 0 && td_ticdc_response_is_unknown_route(response))
 		call->result.family = TD_FAMILY_UNDRAINABLE;
 	else
+		/* A 401 proves nothing, because it may be sent before the path is looked up. A
+		 * success makes no sense for a made-up changefeed. */
 		td_ticdc_response_error(response, err);
 }
 

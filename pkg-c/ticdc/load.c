@@ -1,10 +1,11 @@
-/* Reads what work a process holds: first its /metrics, and then its /status.
+/* Reads what work a TiCDC process holds: first its /metrics, and then its /status. The metrics are
+ * parsed as they arrive, which can take minutes on a busy process.
  *
- * Each process has a new capture ID, so the same ID before and after the metrics proves that
- * they are of that process. /status also tells the two architectures apart, whose metrics
- * differ. For a classic process a third request reads the liveness, which its /status lacks.
+ * The caller passes the capture ID that it has read earlier. A restart changes the ID, so if
+ * /status still shows it, the metrics came from that same process.
  *
- * The metrics are parsed as they arrive, which can take minutes on a busy process. */
+ * /status also shows whether TiCDC runs its classic or its new architecture, whose metrics differ.
+ * A classic /status lacks the liveness, so a third request reads that. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "ticdc/response.h"
@@ -20,7 +21,8 @@
 struct load_call {
 	struct td_ticdc_call call;
 	td_ticdc_load_fn done;
-	/* The capture ID that the process had before the metrics. */
+	/* The capture ID that was read before the metrics. It is read again afterwards, to detect a
+	 * restart of TiCDC in between. */
 	char id[TD_ID_MAX];
 	struct td_ticdc_metrics metrics;
 	struct td_capture_load load;

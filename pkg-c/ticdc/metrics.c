@@ -1,23 +1,22 @@
-/* Adds up the series that count a process's work, and decides whether a scrape can be trusted.
+/* Adds up the Prometheus metrics that count a TiCDC process's work, and decides whether a scrape
+ * can be trusted.
  *
- * An absent series counts as 0, but only in a complete scrape. Vector metrics export nothing
- * until they are first used, and some vanish when a changefeed closes. A scrape is complete if
- * it ends at the end of a line and has both sentinels, which a process of the new architecture
- * exports from its start. Metrics are exported in the order of their names, and the sentinel
- * ticdc_owner_ownership_counter sorts after all work series of that architecture.
+ * TiCDC omits a metric until its first use, and drops some when a changefeed closes. So a missing
+ * metric counts as 0, but only if the scrape is complete. A complete scrape ends at the end of a
+ * line, and has these markers, which a process exports from its start:
  *
- * The event broker's total is an exception. It is absent until the event service has had its
- * first dispatcher, and is refreshed only every 5 s. The second sentinel counts every dispatcher
- * that the process has ever registered, so it stands in for an absent total.
+ *   ticdc_owner_ownership_counter                                  in every TiCDC
+ *   ticdc_dispatcher_event_collector_registered_dispatcher_count   in the new architecture
  *
- * A classic process has the first sentinel and ticdc_processor_num_of_tables, and must export no
- * series of the new architecture. Its work series sorts after the sentinel, so only HTTP's
- * framing shows that its scrape is complete.
+ * Metrics are exported in order of name. In the new architecture, the first marker therefore comes
+ * after all metrics that count work. In the classic architecture, the table count
+ * (ticdc_processor_num_of_tables) comes later still, so only HTTP's framing shows that none of it
+ * was cut off.
  *
- * ticdc_event_service_dispatcher_count is not used, because it drifts below 0.
+ * A scrape is also rejected if a count is negative, fractional or no number, if a line of a needed
+ * metric is too long, or if a classic process exports metrics of the new architecture.
  *
- * A count that is negative, fractional or no number invalidates the scrape. So does a line of a
- * parsed series that is longer than the limit. Other long lines are skipped. */
+ * ticdc_event_service_dispatcher_count is not used, because it drifts below 0. */
 #include "ticdc/metrics.h"
 
 #include <math.h>
@@ -160,7 +159,7 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 		metrics->sum[series] = (int64_t)sum;
 }
 
-/* True if the series counts work that can be moved, and labels it with its changefeed. */
+/* True if the metric has a changefeed label, and counts work that can be moved. */
 static bool names_changefeeds(enum td_ticdc_series series)
 {
 	return series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS ||
@@ -202,7 +201,8 @@ static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_
 		invalidate(metrics, known[index].name, "cannot be read");
 		return;
 	}
-	/* The event broker's samples with another status are already included in "total". */
+	/* Of this metric, count only the sample with the label status="total". It includes the
+	 * others. */
 	if (is_broker && !equals(labels.status, "total"))
 		return;
 	add_sample(metrics, index, value);
@@ -234,7 +234,7 @@ void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, 
 
 		len -= piece + 1;
 		if (metrics->line.len == 0 && !metrics->skipping) {
-			/* A line that is whole in this piece is parsed in place. */
+			/* The whole line lies within this chunk, so parse it without copying. */
 			parse_line(metrics, bytes, piece);
 			continue;
 		}
@@ -275,9 +275,9 @@ const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool
 				    struct td_work_counts *ret)
 {
 	const char *error = find_error(metrics, is_classic);
-	/* The event broker's gauge first appears up to 5 s after its first dispatcher. Until then,
-	 * use the number of dispatchers that were ever registered, because all of them may still be
-	 * in the broker. */
+	/* TD_SERIES_BROKERS counts the dispatchers that read change events from this process. TiCDC
+	 * first exports it up to 5 s after a dispatcher connects. While it is missing, use a safe
+	 * upper bound: the number of dispatchers ever registered. */
 	enum td_ticdc_series brokers =
 		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
 	enum td_ticdc_series dispatchers = is_classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS;

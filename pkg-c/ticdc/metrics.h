@@ -8,24 +8,28 @@
 #include "coordinator/types.h"
 
 #define TD_TICDC_LINE_MAX ((size_t)64 * 1024)
-/* The limit for the names of changefeeds. Work beyond it is still counted, but not named. */
+/* The most bytes that a list of changefeed names may take. If a name does not fit, it is dropped,
+ * but the changefeed's work is still counted. */
 #define TD_TICDC_NAMES_MAX ((size_t)4 * 1024 * 1024)
 
-/* The series that are parsed, in groups whose samples are added up. */
+/* Each value stands for one or more Prometheus metrics, whose samples are summed. */
 enum td_ticdc_series {
 	TD_SERIES_MAINTAINERS,
-	/* Ordinary and redo dispatchers, under the metric's old and new name. */
+	/* The number of dispatchers, the tasks that replicate a table to the sink or to the redo
+	 * log. TiCDC has renamed this metric, and both names are read. */
 	TD_SERIES_DISPATCHERS,
-	/* Ordinary and redo dispatchers for schema changes, under the metric's old and new name. */
+	/* The number of "table trigger" dispatchers, the tasks that replicate schema changes. TiCDC
+	 * has renamed this metric, and both names are read. */
 	TD_SERIES_TRIGGERS,
-	/* The event broker's entries, from the sample with status="total". */
+	/* The number of dispatchers (replication tasks) that read change events from this process.
+	 * TiCDC's event broker is the component that serves them. */
 	TD_SERIES_BROKERS,
-	/* The tables of the classic family. */
+	/* The number of tables, in TiCDC's classic architecture. */
 	TD_SERIES_TABLES,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
-	/* A metric that every process of the new architecture exports. It counts the dispatchers
-	 * that were ever registered. */
+	/* The number of dispatchers (replication tasks) ever registered. TiCDC's new architecture
+	 * always exports this metric, so a scrape without it is incomplete. */
 	TD_SERIES_REGISTERED,
 	TD_SERIES_COUNT
 };
@@ -39,8 +43,9 @@ struct td_ticdc_metrics {
 	char error[160];
 	bool seen[TD_SERIES_COUNT];
 	int64_t sum[TD_SERIES_COUNT];
-	/* For each kind of work, the "keyspace/name" of the changefeeds that have it in the
-	 * process. Each name ends with a 0 byte, and may occur twice. */
+	/* Two lists of changefeeds, each as "keyspace/name" and a NUL: those with a maintainer on
+	 * this TiCDC process, and those with tables on it. A name can occur twice, because the
+	 * tasks for the redo log have a sample of their own. */
 	struct td_buf names[TD_WORK_COUNT];
 	size_t name_counts[TD_WORK_COUNT];
 };

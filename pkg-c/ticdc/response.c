@@ -1,9 +1,9 @@
-/* Parses responses strictly. A client that reads a 0 out of an error body, a missing field or an
- * empty list takes a running drain for finished (docs/ticdc.md). So every field that is used
- * must be present, of its type and in its range.
+/* Parses TiCDC's responses strictly: every field that is used must be present, of the right type
+ * and in range. A lenient parser would read an error body, a missing field or an empty list as "no
+ * work left", and mistake a running drain for a finished one (docs/ticdc.md).
  *
- * Fields that are not used are not checked: TiCDC passes on the error texts of its sinks, which
- * can contain any byte. */
+ * Fields that are not used are not checked: TiCDC passes on the error texts of its sinks, which can
+ * contain any byte. */
 #include "ticdc/response.h"
 
 #include "base/json.h"
@@ -94,7 +94,8 @@ static bool has_media_type(const struct td_http_response *response, const char *
 
 	if (strncasecmp(response->content_type, media_type, len) != 0)
 		return false;
-	/* strchr() also finds the 0 byte at the end of the header. */
+	/* The media type must be followed by ';', a space or the end of the header. strchr() covers
+	 * the last case, because it also matches the terminating NUL. */
 	return strchr("; ", response->content_type[len]) != NULL;
 }
 

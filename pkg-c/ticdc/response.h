@@ -38,8 +38,11 @@ bool td_ticdc_is_id(const char *text);
 /* True if the text is only "host:port", so that it is safe in a URL. */
 bool td_ticdc_is_address(const char *text);
 
-/* Parses a process's status. For /api/v1/status, ret_is_classic is NULL, and the liveness is
- * required. For /status, a missing liveness sets *ret_is_classic. */
+/* Parses the response to GET /api/v1/status or GET /status.
+ *
+ * For /api/v1/status, pass NULL as ret_is_classic. The field "liveness" is then required. In
+ * /status, TiCDC's classic architecture omits that field, and *ret_is_classic says whether it was
+ * missing. */
 bool td_ticdc_parse_status(const struct td_http_response *response, struct td_capture_status *ret,
 			   bool *ret_is_classic, struct td_error *err);
 

@@ -7,9 +7,12 @@
 #include <errno.h>
 #include <string.h>
 
-/* The endings of HOSTNAME.SUBDOMAIN.NAMESPACE that a certificate may have. With TiDB Operator
- * v1, TiCDC advertises the first. Both operators call TiCDC by the second, or by the third if they
- * are given the cluster domain. */
+/* The suffixes to append to the pod's name HOSTNAME.SUBDOMAIN.NAMESPACE, in search of a name that
+ * TiCDC's certificate contains:
+ *
+ *   ".svc"                 TiCDC advertises this form under TiDB Operator v1.
+ *   ""                     TiDB Operator v1 and v2 connect to this form,
+ *   ".svc.cluster.local"   or to this form if they are given the cluster domain. */
 static const char *const host_endings[] = {".svc", "", ".svc.cluster.local"};
 #define NAME_COUNT (1 + sizeof(host_endings) / sizeof(host_endings[0]))
 
@@ -37,7 +40,8 @@ void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_end
 			 unsigned name_index)
 {
 	*route = (struct td_ticdc_route){0};
-	/* A truncated address could name another host. So clear the name, which fails the call. */
+	/* A truncated address could name another host. If either address is too long, empty the
+	 * name, so that the request fails. */
 	if (!td_strlcpy_utf8(route->endpoint_name, TD_ADDRESS_MAX, endpoint->name) ||
 	    !td_strlcpy_utf8(route->connect_to, TD_ADDRESS_MAX, endpoint->connect_to))
 		route->endpoint_name[0] = '\0';

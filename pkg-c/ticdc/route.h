@@ -9,7 +9,7 @@
 struct td_ticdc_route {
 	/* The "host:port" in the URL. It is "" if the endpoint's name or address was too long. */
 	char name[TD_ADDRESS_MAX];
-	/* The "host:port" to dial in place of `name`, or "". */
+	/* The "host:port" to connect to, or "" to connect to the host in the URL. */
 	char connect_to[TD_ADDRESS_MAX];
 	/* Which TLS name is in use: 0 for the endpoint's name, higher for a form of the pod's DNS
 	 * name. */

@@ -1,11 +1,15 @@
 /* Lists the tables that a changefeed has on a capture.
  *
- * In the new architecture, the changefeed's detail is read first, for two reasons. Without a
- * maintainer, TiCDC rejects the list with an error that also has other causes. And without redo,
- * a request for the redo list makes TiCDC panic. Then the ordinary list is read, and the redo
- * list if there is redo.
+ * In TiCDC's new architecture, this takes up to three requests:
  *
- * In the classic family, the list is what the capture's processor has last reported. */
+ *   1. GET the changefeed, to learn whether it has a maintainer. Without a maintainer, the next
+ *      request would fail with an error that does not show the cause.
+ *   2. List the tables that are replicated to the sink.
+ *   3. List the tables that are written to the redo log, but only if the changefeed has a redo log.
+ *      Otherwise this request makes TiCDC panic.
+ *
+ * In the classic architecture, one request returns the tables that the capture has last
+ * reported. */
 #include "base/buf.h"
 #include "base/text.h"
 #include "ticdc/response.h"
@@ -29,7 +33,8 @@ struct tables_call {
 	char capture[TD_ID_MAX];
 	bool has_redo;
 	bool no_maintainer;
-	/* The mode of the list that is being read. */
+	/* Which list of the changefeed's tables is being read: those that are replicated to the
+	 * sink (MODE_ORDINARY), or those that are written to the redo log (MODE_REDO). */
 	enum mode mode;
 	/* An array of struct td_table. */
 	struct td_buf tables;
@@ -138,7 +143,8 @@ static void handle_list(struct td_ticdc_call *call, const struct td_http_respons
 	}
 }
 
-/* True if the ID is the changefeed's name, and has no 0 byte in it. */
+/* True if `id`, the field "id" of TiCDC's response, is the name of the requested changefeed. The
+ * length check rejects an embedded NUL. */
 static bool is_this_changefeed(const struct tables_call *op, const char *id, size_t id_len)
 {
 	const char *name = strchr(op->changefeed, '/') + 1;
