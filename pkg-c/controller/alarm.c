@@ -12,8 +12,8 @@
 #define TEMPLATE_ABSENT_MS 30000
 #define SEARCH_PERIOD_MS 60000
 
-/* True if the pod has an injected sidecar, and only this Helm release's SidecarTemplate could
- * inject one into the pod's replacement. */
+/* True if the pod has an injected sidecar, and would be recreated without it if this Helm release's
+ * SidecarTemplate were deleted. */
 static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *pod)
 {
 	const struct td_kube_object *own = td_informer_get(alarm->templates, alarm->template_name);

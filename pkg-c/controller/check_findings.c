@@ -48,8 +48,7 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 	};
 }
 
-/* Records for the checks from first to last whether their condition is False. A check with a False
- * condition is repeated sooner. */
+/* Marks each check in the range first..last as failed or not. A failed check is repeated sooner. */
 static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, enum td_check last,
 			   bool is_refused, int64_t now_ms)
 {
@@ -57,10 +56,7 @@ static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, 
 		td_streak_update(&prechecks->checks[id].result.refusals, is_refused, now_ms);
 }
 
-/* True if a False PodAdmitted counts only once a later dry run repeats it. There are two cases.
- * Just after a change of the spec, admission may still use the old spec. And the sidecar can
- * wrongly look like the cause of a rejection: an unrelated rejection may end between the dry run
- * with the sidecar and the dry run without it. */
+/* True if PodAdmitted=False may be a false alarm, and needs a later dry run to confirm it. */
 static bool needs_confirmation(const struct td_prechecks *prechecks,
 			       const struct td_condition *admitted)
 {
@@ -69,9 +65,12 @@ static bool needs_confirmation(const struct td_prechecks *prechecks,
 
 	if (admitted->status != TD_STATUS_FALSE)
 		return false;
+	/* The sidecar is blamed if a dry run fails with it, and then succeeds without it. But an
+	 * unrelated problem may have been fixed between the two dry runs. */
 	if (admitted->cause == TD_CAUSE_SIDECAR_REFUSED)
 		return !prechecks->sidecar_refusals.is_running ||
 		       sent_ms <= prechecks->sidecar_refusals.since_ms;
+	/* Just after the SidecarTemplate has changed, admission may still use its old spec. */
 	return check->answer.kept && sent_ms < prechecks->spec_since_ms + PROPAGATION_MS;
 }
 

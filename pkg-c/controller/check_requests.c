@@ -38,8 +38,8 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-/* True if the pod is terminating, or if a SidecarTemplate selects it. Any other pod with a sidecar
- * needs a warning, because its replacement would get no sidecar. */
+/* True if the user needs no warning that this pod will lose its sidecar. Either a SidecarTemplate
+ * still selects the pod, or the pod is already terminating. */
 static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
 {
 	if (pod->pod.deletion_deadline_wall_ms ||
@@ -83,16 +83,15 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* If RBAC denies reading TiDB Operator's Cluster or listing the pods' owners, the rollout
-	 * continues without that data. A transient error is worth waiting for, because a retry may
-	 * succeed. */
+	/* The rollout can continue without TiDB Operator's Cluster object or the pods' owners if
+	 * RBAC denies reading them. After a transient error it waits for a retry. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
-/* True if the error is the check's final answer. False if the error may pass, so that the request
- * is retried first. */
+/* True if the error is final. False if the error may be temporary, so that the request should be
+ * retried. */
 static bool is_definite(const struct check *check, const struct td_error *err)
 {
 	bool needs_optional_right = lists_workloads(check->id) || check->id == TD_CHECK_CLUSTER ||
@@ -124,8 +123,8 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
-	/* Mark the pod watch as lagging. The next reconcile clears the mark if the watch agrees
-	 * with this LIST. */
+	/* Assume that the pod watch lags until the next reconcile has compared it with this
+	 * LIST. */
 	if (check->id == TD_CHECK_PODS)
 		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)

@@ -55,11 +55,12 @@ struct td_check_result {
 
 struct td_check_demand {
 	enum td_pace pace;
-	/* When the controller last changed a pod. A check that was sent earlier must be repeated
-	 * before the next change. */
+	/* When the controller last updated, drained or evicted a pod. Checks that started before
+	 * this time must be repeated before the next such action. */
 	int64_t action_ms;
-	/* How many kinds of workload (StatefulSet, Deployment, TiCDCGroup) may own the TiCDC pods.
-	 * 0 unless this check is the LIST of one of those possible owners. */
+	/* Set only if the check lists the pods' possible owners: the number of kinds (StatefulSet,
+	 * Deployment, TiCDCGroup) to list. With more kinds, an idle controller lists each kind less
+	 * often. */
 	unsigned owner_kinds;
 };
 

@@ -38,9 +38,9 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* A very late response may contain old data, so observed_ms is capped at latest_ms. The cap
-	 * includes the previous request's latency. Otherwise no response of a constantly slow
-	 * server would ever count as recent. */
+	/* Date the response by its arrival, but no later than it was expected. The expected time
+	 * includes the previous latency, so that a server that is always slow still gives fresh
+	 * data. */
 	int64_t latest_ms = sent_ms + USUAL_LATENCY_MS + time->latency_ms;
 
 	time->sent_ms = sent_ms;

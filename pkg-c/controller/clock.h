@@ -45,7 +45,7 @@ void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms);
 bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 			     struct td_clock *clock);
 
-/* The timing of a repeated request's last response. Starts zeroed. */
+/* When a periodic request was last sent and answered. The struct starts zeroed. */
 struct td_query_time {
 	int64_t sent_ms;
 	/* The time from which the response's age is measured. This is usually when the response
@@ -54,9 +54,8 @@ struct td_query_time {
 	int64_t latency_ms;
 };
 
-/* Records the arrival of a response, for computing the age of its data. A very late response is
- * recorded as having arrived earlier. It may have waited in the socket while this process was
- * frozen. */
+/* Records the arrival of a response. If it took much longer than the previous response, its data is
+ * dated back: the data may have waited in the socket while this process was paused. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
 /* Mixes a value into the hash `key`, and returns the new hash. A new hash can start from any

@@ -187,8 +187,8 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	return pod;
 }
 
-/* Computes PodAdmitted after the dry run has exceeded a quota that will have room once the old pod
- * is evicted. The API server names only one quota in its error, so the other quotas are checked
+/* Computes PodAdmitted when the dry run has exceeded a ResourceQuota only because the old pod still
+ * exists. The API server reports just the first exceeded quota, so the other quotas are checked
  * here. */
 static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
@@ -262,11 +262,12 @@ static bool has_default_label(const json_t *pod)
 	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
 }
 
-/* True if a second dry run can test whether the pod gets a sidecar with the webhook's default
- * label. The pod must not have that label already. And the podSelector must not use the label's
- * key, or the SidecarTemplate would no longer select the changed pod. */
+/* True if the dry run can be repeated with an extra pod label: the label that the webhook selects
+ * by default. */
 static bool can_try_default_label(const struct td_dry_run *dry_run)
 {
+	/* If podSelector uses the label's key, overwriting the label would make the SidecarTemplate
+	 * miss the pod. */
 	return !has_default_label(dry_run->request) &&
 	       !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
 }
@@ -309,10 +310,11 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }
 
-/* Computes PodAdmitted for a new pod that would opt out of the sidecar. The status is False if the
- * old pod has not opted out, because replacing that pod would not give it the sidecar. */
+/* Computes PodAdmitted for a new pod that would opt out of the sidecar. */
 static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
+	/* A new opt-out blocks the rollout. Otherwise the old pod would be replaced to add a
+	 * sidecar that the new pod refuses. */
 	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
 
 	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
@@ -340,9 +342,7 @@ static void describe_admitted(struct td_condition *ret, const struct td_dry_run 
 						: "");
 }
 
-/* Computes PodAdmitted after the dry run's pod has got a sidecar. In a dry run, the policies or the
- * webhook also copy spec.rollout into an annotation. If that annotation is missing, they are too
- * old. */
+/* Computes PodAdmitted after the dry run has returned a pod with an injected sidecar. */
 static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run,
 				   const char *made_with)
 {
@@ -350,6 +350,8 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations",
 						 "drain.ticdc.dev/rollout");
 
+	/* In a dry run, injection copies spec.rollout into an annotation. Older versions of
+	 * ticdc-drain's webhook and admission policies do not. */
 	if (!mode) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "TooOld",
@@ -378,7 +380,8 @@ static bool lacks_wanted_sidecar(const struct td_dry_run *dry_run)
 
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
-	/* A sidecar without this annotation comes from the owner's pod template. */
+	/* Injection sets the annotation drain.ticdc.dev/made-with. A sidecar without that
+	 * annotation was written into the pod template by the user. */
 	const char *made_with =
 		td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH);
 
@@ -435,7 +438,8 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_
 	const char *name = td_json_get_string_or(dry_run->old_pod, "metadata.name", "");
 	const char *old_image = ticdc_image(dry_run, dry_run->old_pod);
 	const char *new_image = ticdc_image(dry_run, dry_run->response);
-	/* Admission may rewrite images, so only a response can be compared with the old pod. */
+	/* Compare the old pod with the pod that the dry run returned, not with the pod that was
+	 * sent. Admission webhooks may rewrite image names. */
 	bool is_comparable = owner && dry_run->old_pod && dry_run->response;
 
 	if (is_comparable && strcmp(old_image, new_image) != 0)
@@ -478,7 +482,8 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dr
 
 /* ---- EvictionAllowed, PeersFound, SidecarsAuthorized ---- */
 
-/* Quotes the API server's sentences, without the request and the HTTP status before them. */
+/* Reports that a PodDisruptionBudget has refused the eviction. The message quotes the API server's
+ * error, starting at "Cannot evict". */
 static void describe_budget_refusal(struct td_condition *ret, const struct td_error *err)
 {
 	const char *sentences = strstr(err->text, "Cannot evict");
@@ -601,8 +606,8 @@ static struct td_ticdc_hints read_hints(const struct td_pods_found_input *input)
 	return pod.ticdc;
 }
 
-/* Returns the first port that TiCDC's container declares, as an alternative to the ports that the
- * sidecars try. Returns 0 if the container declares no port, or a port that they try. */
+/* Returns a port to suggest to the user: the first containerPort of TiCDC's container. Returns 0 if
+ * there is none, or if the sidecars already try one of the declared ports. */
 static int64_t find_other_port(const struct td_pods_found_input *input)
 {
 	const json_t *ports =
@@ -612,7 +617,7 @@ static int64_t find_other_port(const struct td_pods_found_input *input)
 
 	if (td_pod_fallback_port(input->config, &hints))
 		return 0;
-	/* Backwards, so that number ends up as the first port. */
+	/* Loop backwards, so that `number` holds the first port when the loop ends. */
 	for (size_t i = json_array_size(ports); i-- > 0;)
 		if (td_json_get_int(json_array_get(ports, i), "containerPort", &number) &&
 		    number == td_pod_ticdc_port(input->config, &hints))
@@ -708,8 +713,8 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 				 "none until it restarts: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
-		/* The configured port may be wrong although the pods work. A running sidecar keeps
-		 * its old port if the new port does not work, so only a new pod would fail. */
+		/* The user may have just changed ticdc.port to a wrong port. Running sidecars then
+		 * stay on the previous port and keep working, but a new pod would fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "TiCDC's container does not name port %u. If TiCDC does not "
 				 "listen there, new pods do not become Ready",

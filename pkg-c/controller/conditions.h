@@ -10,7 +10,8 @@
  * functions below. */
 bool td_error_is_transient(const struct td_error *err);
 
-/* Computes the condition PodRecreated. pod is NULL if no pod was read. The cause can be
+/* Computes the condition PodRecreated: whether the pod's owner would create a new pod after an
+ * eviction. `pod` is NULL if no pod was read. If TiDB Operator is paused, ret->cause is
  * TD_CAUSE_PAUSED. */
 void td_condition_pod_recreated(struct td_condition *ret, const struct td_workload_cache *cache,
 				const struct td_workload_filter *filter, const json_t *pod);
@@ -18,15 +19,16 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 /* The dry run of a replacement pod. All members are borrowed. */
 struct td_dry_run {
 	const struct td_sidecartemplate *template;
-	/* The pod that would be replaced. NULL: a pod is missing, and none is deleted first. */
+	/* The pod that would be replaced. NULL if the new pod fills a vacancy, so that no old pod
+	 * is deleted. */
 	const json_t *old_pod;
-	/* What td_replacement_pod_new() returned. */
+	/* The pod that was sent in the dry-run create. */
 	const json_t *request;
 	/* The pod after admission. NULL: the request failed with err. */
 	const json_t *response;
 	const struct td_error *err;
-	/* The result of a second dry run with a slightly changed pod (see td_dry_run_control()).
-	 * Both members are NULL if none was sent. */
+	/* The result of a second dry run that looks for the cause of a problem, for example by
+	 * leaving out the sidecar. Both members are NULL if there was no second dry run. */
 	const json_t *control_response;
 	const struct td_error *control_err;
 	/* The LIST response of ResourceQuotas, or NULL if they were not listed, for example for
@@ -34,7 +36,7 @@ struct td_dry_run {
 	const json_t *quotas;
 	/* spec.sidecar of the SidecarTemplate. */
 	const json_t *sidecar;
-	/* The release's podSelector. */
+	/* The Helm value podSelector. */
 	const char *selector;
 };
 
@@ -47,9 +49,11 @@ enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
  * evicted. */
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run);
 
-/* Compute the conditions TiCDCUnchanged and GracePeriodKept. They warn of side effects, and stop no
- * rollout. They are UNSET if the dry run cannot tell. owner is the result of
- * td_workloads_owner(). */
+/* These functions compute two warnings, which never block a rollout. TiCDCUnchanged is False if
+ * replacing the pod would also change TiCDC, such as its image. GracePeriodKept is False if
+ * admission would shorten the new pod's grace period.
+ *
+ * A condition stays UNSET if the dry run gives no answer. `owner` is the pod's workload. */
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run,
 				  const json_t *owner);
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run);
@@ -62,8 +66,9 @@ void td_condition_eviction_allowed(struct td_condition *ret, const struct td_err
 void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 			      const struct td_error *err);
 
-/* Computes the condition SidecarsAuthorized, from the result of a request with the token in this
- * Secret. err is NULL if the Secret has no token. */
+/* Computes the condition SidecarsAuthorized: whether the API server accepts the sidecars' token,
+ * which is stored in `secret`. `err` is the result of a test request (TD_OK on success), or NULL if
+ * there was no token to test. */
 void td_condition_sidecars_authorized(struct td_condition *ret, const char *secret,
 				      const struct td_error *err);
 

@@ -74,8 +74,8 @@ static void on_templates_failed(const struct td_error *err, void *userdata)
 	td_controller_enqueue(controller);
 }
 
-/* The error with which the API server has denied access to the SidecarTemplate for DENIED_MS.
- * NULL: there is no such error. */
+/* Returns the API server's error if every attempt to read or to write the SidecarTemplate has been
+ * denied for at least DENIED_MS. Otherwise returns NULL. */
 static const struct td_error *find_lasting_denial(const struct td_controller *controller,
 						  int64_t now_ms)
 {

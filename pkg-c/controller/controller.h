@@ -1,5 +1,6 @@
-/* The controller (--preflight) updates the TiCDC pods to match the release's SidecarTemplate. It
- * reports the progress, and anything that blocks it, in the template's status.
+/* The controller updates the TiCDC pods to match the Helm release's SidecarTemplate. It reports the
+ * progress, and anything that blocks it, in the template's status. The flag --preflight starts the
+ * program as the controller.
  *
  * A pod is drained by a DrainRequest and then evicted, so that PodDisruptionBudgets are respected.
  * Its owner creates a new pod, and the API server adds the sidecar. If only the sidecar's image
@@ -17,12 +18,11 @@ struct td_controller;
 /* Creates the controller. All arguments are borrowed. The context's pod informer must store a
  * struct td_pod_info for each pod.
  *
- * made_with is the spec.madeWith of the SidecarTemplate that belongs to this process's version. The
- * controller rolls out only that version, and so acts as a canary: with a wrong image or option it
- * does not start, and no pod is touched. If made_with is "", the release has no SidecarTemplate,
- * and the controller only maintains the dry-run DrainRequests.
+ * `made_with` names the sidecar version that this controller may roll out. The controller runs the
+ * same image as that version, so an image that cannot start is never rolled out. With "", the
+ * controller rolls out nothing, and only previews drains.
  *
- * token_file has the sidecars' token, or is "" if that is not mounted. */
+ * `token_file` has the sidecars' token, or is "" if the token is not mounted. */
 struct td_controller *td_controller_new(const struct td_context *context, const char *made_with,
 					const char *token_file);
 struct td_controller *td_controller_free(struct td_controller *controller);

@@ -63,7 +63,8 @@ void td_cure_values(struct td_condition *condition, const char *format, ...)
 	va_start(args, format);
 	len = vsnprintf(values, sizeof(condition->set), format, args);
 	va_end(args);
-	/* A truncated text is shorter than len, so it fails this test, too. */
+	/* Drop the values if they contain an unsafe character or were truncated. `len` is their
+	 * length before truncation. */
 	if (strspn(values, VALUE_CHARACTERS) != (size_t)len)
 		values[0] = '\0';
 }

@@ -18,11 +18,14 @@ const char *td_name_for_command(const char *name);
 void td_condition_set(struct td_condition *ret, enum td_condition_status status, const char *reason,
 		      const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Appends the suggested fix to the condition's message. `cure` must contain no text from an object.
- * If the message gets too long, the explanation is truncated, never the fix. */
+/* Appends a suggested fix, `cure`, to the condition's message. If the message gets too long, the
+ * explanation is truncated, never the fix.
+ *
+ * Users paste the fix into a shell, so it must contain no text read from a Kubernetes object. */
 void td_cure(struct td_condition *condition, const char *cure);
 
-/* Like td_cure(), for the command "BEFORE NAME AFTER". Only name may come from an object. */
+/* Appends a suggested shell command to the condition's message, made of `before`, `name` and
+ * `after`. Only `name` is sanitized, so only `name` may hold untrusted text. */
 void td_cure_command(struct td_condition *condition, const char *before, const char *name,
 		     const char *after);
 

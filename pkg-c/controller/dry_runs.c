@@ -117,7 +117,9 @@ static void create_request(struct td_dry_runs *dry_runs, const char *name,
 
 /* ---- what is outdated ---- */
 
-/* A finished dry run of this release that its pod no longer needs. NULL: there is none. */
+/* Returns a dry-run DrainRequest that can be deleted, because its pod is gone or needs no dry run
+ * any more. Only this Helm release's finished requests are considered. Returns NULL if there is
+ * none. */
 static const struct td_kube_object *find_orphan(const struct td_context *context)
 {
 	const struct td_kube_object *object;

@@ -1,9 +1,10 @@
-/* Shows what a drain of each pod would move, before any pod is touched. The controller keeps one
- * dry-run DrainRequest for each pod without a sidecar, and serves these requests itself.
+/* Previews what a drain of each pod would move. The controller creates and executes one dry-run
+ * DrainRequest for each pod without a sidecar.
  *
- * A request is created again in three cases: after it was deleted, which happens ten minutes after
- * its end; half a minute after it has failed; and when the controller starts, because the settings
- * may have changed. */
+ * To keep the preview current, the controller recreates a request:
+ * - after its TTL of ten minutes has expired,
+ * - 30 s after it has failed,
+ * - when the controller starts, because the settings may have changed. */
 #ifndef TD_CONTROLLER_DRY_RUNS_H
 #define TD_CONTROLLER_DRY_RUNS_H
 
@@ -21,15 +22,17 @@ struct td_dry_runs {
 	uint64_t request_key;
 	unsigned repeats;
 	int64_t repeat_ms;
-	/* After its start, the controller replaces the finished dry runs of earlier controllers, in
-	 * the order of the pods' names. This is the last pod name that it has reached. */
+	/* A new controller recreates the dry-run DrainRequests, because its settings may differ. It
+	 * goes through the pods by name, and this is the last name that it has reached. */
 	char renewed_through[TD_NAME_MAX];
 	/* The last pod that has got the Event NoSidecar. */
 	char warned_uid[TD_UID_MAX];
 };
 
-/* Sends one request at most. If injection_enabled, a pod that lacks a sidecar while other pods
- * have sidecars gets the Event NoSidecar. */
+/* Creates or deletes at most one dry-run DrainRequest.
+ *
+ * If injection_enabled is true, it also records the Event NoSidecar for a pod that lacks a sidecar
+ * while other pods have one. */
 void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
 			   struct td_clock *clock);
 

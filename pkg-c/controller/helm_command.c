@@ -1,5 +1,5 @@
-/* Helm does not record where a release's chart came from. So the commands name the chart by the
- * shell variables of the README and of docs/install.md. */
+/* Builds the helm commands that status messages suggest to the user. Helm does not record where a
+ * chart came from, so the commands contain the placeholders $CHART and $REGISTRY. */
 #include "controller/helm_command.h"
 
 #include "api/message.h"

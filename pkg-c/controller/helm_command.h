@@ -9,8 +9,8 @@
 
 /* The argument of helm's --set-string. To initialize it, set prefix and zero the other members. */
 struct td_helm_values {
-	/* The text before each value's name, such as "ticdc-drain." if the chart is a dependency of
-	 * another chart. */
+	/* The prefix for each key in --set-string. For example, it is "ticdc-drain." if this chart
+	 * is a subchart. */
 	const char *prefix;
 	char text[TD_SET_MAX];
 	/* True if a value was unsafe or did not fit. The text must not be shown then. */
@@ -25,8 +25,10 @@ void td_helm_values_add(struct td_helm_values *values, const char *name, const c
 void td_helm_derive_name(char into[TD_LABEL_MAX], const char *prefix, const char *label,
 			 const char *taken);
 
-/* Appends " Run: " and the command that sets these values in the release. The kubectl plugin cuts a
- * message at " Run: helm ". Returns false if nothing was appended. */
+/* Appends " Run: " and a `helm upgrade` command that sets these values. Returns false if nothing
+ * was appended.
+ *
+ * Keep that wording: the kubectl plugin searches for " Run: helm " to strip the command. */
 bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release *release,
 			    const char *namespace_, const struct td_helm_values *values);
 

@@ -30,8 +30,8 @@ struct td_pod_history {
 	char image_refusal[TD_TEXT_MAX];
 	int64_t image_refused_ms;
 
-	/* A hash of the uid, phase and drained capture of the pod's DrainRequest, or 0 before the
-	 * pod is first observed. drain_since_ms is when this hash last changed. */
+	/* Detects changes of the pod's DrainRequest. drain_key is a hash of the request's uid,
+	 * phase and capture ID, and is 0 at first. drain_since_ms is when the hash last changed. */
 	uint64_t drain_key;
 	int64_t drain_since_ms;
 	/* The restart count of TiCDC's container when the DrainRequest entered its current

@@ -16,13 +16,14 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* A pod can be the replacement only if its creationTimestamp is later than this. */
+	/* The creationTimestamp of the newest pod when the replacement began. A pod of another name
+	 * counts as the old pod's successor only if it was created later. */
 	int64_t after_wall_ms;
 	/* When this pod's DrainRequest was created, or 0 if the pod has none. */
 	int64_t drain_wall_ms;
-	/* The values of td_ledger.replaced and td_ledger.futile when this replacement began. A
-	 * finished replacement adds 1 to these saved values, and not to the current ones. So it is
-	 * counted only once, even if two controllers run during an upgrade. */
+	/* Copies of two counters of td_ledger, taken when this replacement began. At its end, the
+	 * controller sets replaced = replaced_before + 1. That is idempotent, in case two
+	 * controllers both do it. */
 	int64_t replaced_before;
 	unsigned futile_before;
 	/* Whether the controller has requested this pod's drain, and its eviction. */
@@ -45,8 +46,8 @@ struct td_ledger {
 	/* When the drain of the most recently replaced pod began. 0 before the first replacement,
 	 * and again once the rollout has finished. */
 	int64_t drain_wall_ms;
-	/* The expected number of pods while the owner's replica count is unknown: the last known
-	 * replica count, or the highest number of pods seen. */
+	/* The number of pods to expect while the owner's replica count cannot be read. It starts at
+	 * the last known replica count, and rises if more pods are seen. */
 	int64_t most_pods;
 	struct td_streak missing;
 };
@@ -66,8 +67,8 @@ struct td_ledger_record {
 };
 
 /* Restores the rollout's progress from `record`. Call it when the controller starts, and when the
- * SidecarTemplate's spec changes. If a pod is being replaced and still runs, its replacement
- * continues. */
+ * SidecarTemplate's spec changes. If the controller has begun to replace a pod that is still
+ * running, it goes on replacing that pod. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
 		    int64_t now_ms);
 

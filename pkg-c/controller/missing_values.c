@@ -1,6 +1,7 @@
-/* Groups the pods by TiDB cluster, decides which values each group needs, and passes them to
- * helm_command.h. The pods' specs only suggest that a value is missing. A response from TiCDC, or a
- * working sidecar, overrules them, so that a working installation is never stopped. */
+/* Groups the pods by TiDB cluster, and works out which Helm values each cluster still needs.
+ *
+ * A missing value blocks the rollout, so false alarms must be avoided. The TLS Secret is not
+ * reported as missing if TiCDC responds to the controller, or if a sidecar already works. */
 #include "controller/missing_values.h"
 
 #include "base/buf.h"
@@ -10,19 +11,20 @@
 
 #include <string.h>
 
-/* Further clusters are reported after these have got their releases. */
+/* The maximum number of TiDB clusters that one status message lists. */
 #define CLUSTERS_MAX 16
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
-	/* The cluster's label, from the group's first pod. NULL for the group of all pods. */
+	/* Identifies the TiDB cluster. It is taken from the cluster's first pod. NULL if this
+	 * struct stands for all selected pods. */
 	const struct td_pod_origin *origin;
 	/* The TLS Secrets of a pod that seems to require TLS, or NULL if there is no such pod. */
 	const struct td_pod_origin *tls;
-	/* True if a TiCDC of the group has responded to the controller. */
+	/* True if TiCDC in at least one of the pods has responded to the controller. */
 	bool responds;
-	/* True if a Ready sidecar has the release's current TLS values, and so shows that they
-	 * work. */
+	/* True if a pod is Ready with an up-to-date sidecar. That proves that the Helm release's
+	 * TLS settings work. */
 	bool has_working_sidecar;
 	bool has_sidecar;
 	bool is_listed;
@@ -31,7 +33,9 @@ struct group {
 
 static void add_pod(struct group *group, const struct td_pod_snapshot *pod)
 {
-	/* TiDB Operator mounts the Secret only with TLS. Any other pod may mount it unused. */
+	/* Does the pod's TLS Secret mean that TiCDC requires TLS? For TiDB Operator's pods it does.
+	 * Other pods may mount a Secret without using it, so assume TLS only if TiCDC is
+	 * unreachable. */
 	bool uses_secret = pod->origin->is_from_operator || pod->process == TD_PROCESS_UNREACHABLE;
 
 	if (!group->tls && pod->origin->tls_secret[0] && uses_secret)
@@ -44,8 +48,8 @@ static void add_pod(struct group *group, const struct td_pod_snapshot *pod)
 	group->is_included |= !pod->excluded;
 }
 
-/* Groups the pods that have a cluster label, and returns the number of groups. Returns 0 if TiCDC
- * lists captures of all groups together: TidbClusters that share a PD form one TiCDC cluster. */
+/* Groups the pods by the label that names their TiDB cluster, and returns the number of groups.
+ * Returns 0 if no split is needed, because all groups form one TiCDC cluster. */
 static size_t group_by_cluster(const struct td_snapshot *snapshot,
 			       struct group groups[CLUSTERS_MAX])
 {
@@ -65,6 +69,8 @@ static size_t group_by_cluster(const struct td_snapshot *snapshot,
 			groups[count++] = (struct group){.origin = pod->origin};
 		add_pod(&groups[at], pod);
 	}
+	/* TidbClusters that share a PD form one TiCDC cluster. TiCDC's list of captures then
+	 * includes pods of every group. */
 	for (size_t i = 0; i < count; i++)
 		if (!groups[i].is_listed)
 			return count;
@@ -89,8 +95,9 @@ static bool lacks_tls_secret(const struct td_missing_values_input *input, const 
 	return group->tls && !has_tls(input) && !group->responds && !group->has_working_sidecar;
 }
 
-/* Moves the cluster that this release shall keep to the front. That is the cluster that
- * rolloutOnly names, or else a cluster that accepts the release's certificate. */
+/* A Helm release serves only one TiCDC cluster. This function chooses that cluster, and moves it to
+ * groups[0]. It prefers the cluster named by the Helm value rolloutOnly, and then a cluster that
+ * accepts the release's TLS certificate. */
 static void choose_own_cluster(const struct td_missing_values_input *input, struct group *groups,
 			       size_t count)
 {
@@ -129,8 +136,9 @@ static void add_own_values(const struct td_missing_values_input *input, const st
 		td_helm_values_add(values, "ticdc.tls.caSecretName", own->tls->ca_secret);
 }
 
-/* Adds the values in which the release of another cluster differs from this release. The new
- * release starts as a copy, so TLS values that belong to this release's cluster are cleared. */
+/* Adds the Helm values to suggest for a second release, which would serve the cluster `other`. That
+ * release starts as a copy of the current one, so the TLS values of the cluster `own` must be
+ * overridden. */
 static void add_other_values(const struct td_missing_values_input *input, const struct group *own,
 			     const struct group *other, struct td_helm_values *values)
 {
@@ -230,8 +238,8 @@ bool td_find_missing_values(const struct td_missing_values_input *input, struct 
 		return false;
 	for (size_t i = 0; i < snapshot->count; i++)
 		add_pod(&all, &snapshot->pods[i]);
-	/* Earlier versions accepted a release over several clusters. If pods already have sidecars,
-	 * such a release is in use, and must go on. */
+	/* Older versions of the chart let one Helm release serve several TiCDC clusters. To keep
+	 * such installations working, report several clusters only if no pod has a sidecar yet. */
 	if (count > 1 && !all.has_sidecar) {
 		choose_own_cluster(input, groups, count);
 		describe(input, groups, count, ret);

@@ -109,9 +109,10 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 	return drain->is_finished ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
-/* Reads the pod's DrainRequest into *ret. If both the controller and a user have created one, the
- * controller's request is preferred. A user's open request is read if the controller has no open
- * request. */
+/* Reads the pod's DrainRequest into *ret. If there are several, the order of preference is:
+ * 1. the controller's unfinished request,
+ * 2. a user's unfinished request,
+ * 3. the controller's finished request. */
 static void read_request(const struct td_informer *drains, const struct td_kube_object *pod,
 			 struct td_drain_snapshot *ret)
 {
@@ -284,8 +285,8 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
-/* Takes over the work of a second controller, which can run during an upgrade. Records a drain that
- * is already running, and copies status.replaced if that count is higher. */
+/* Catches up with a second controller, which can run during an upgrade. Notes any drain that the
+ * second controller has started, and raises the local count of replaced pods to status.replaced. */
 static void adopt_foreign_work(struct td_observer *observer, const struct td_stored_status *stored)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
@@ -300,15 +301,15 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 /* ---- the SidecarTemplates ---- */
 
-/* True if the SidecarTemplate and this controller were installed with the same version of the
- * sidecar (spec.madeWith). */
+/* True if the SidecarTemplate describes the sidecar version that this controller may roll out. */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
 	if (strcmp(template->made_with, observer->made_with) != 0)
 		return false;
-	/* `helm upgrade` does not update a template that the kubectl plugin has created. Such a
-	 * template may still have an old pod selector, which madeWith does not show. */
+	/* The version string in spec.madeWith does not cover the pod selector. So compare the
+	 * selector, too, if the kubectl plugin has created the template: `helm upgrade` does not
+	 * update such a template. */
 	return template->is_from_release ||
 	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
 }
@@ -399,8 +400,8 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 
 	if (destination == TD_DESTINATION_FOUND)
 		return false;
-	/* A pod that is missing or starting may still join. So "no other capture" is believed only
-	 * while all pods are available. */
+	/* Trust TiCDC's report that there is no other capture only if all pods are available. A
+	 * missing or starting pod may soon add a capture. */
 	return td_count_pods(snapshot) == 1 ||
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }
@@ -413,8 +414,8 @@ static void observe_values(struct td_observer *observer, const struct td_sidecar
 						      .release = &template->release,
 						      .namespace_ = observer->context->namespace_};
 
-	/* During a helm upgrade, the old controller's options lack values that the new
-	 * SidecarTemplate already has. */
+	/* An outdated controller does not look for missing Helm values. The running `helm upgrade`
+	 * may have just set them, so the warning could be false. */
 	if (!snapshot->is_current || !td_find_missing_values(&input, &observer->missing_values))
 		return;
 	for (size_t i = 0; i < snapshot->count; i++)

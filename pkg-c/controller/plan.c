@@ -44,7 +44,7 @@ static enum priority priority_of(const struct td_snapshot *snapshot,
 	return pod->is_target ? PRIORITY_TARGET : PRIORITY_OUTDATED;
 }
 
-/* True if pod `a` is updated before pod `b`. */
+/* True if the rollout should update pod `a` before pod `b`. */
 static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a,
 			const struct td_pod_snapshot *b)
 {
@@ -136,10 +136,11 @@ static struct td_plan report_failed_check(const struct td_condition *check,
 	return plan;
 }
 
-/* Returns a plan with the given action, such as an eviction. Every change to a pod is decided here.
+/* Plans an action on a pod, such as an eviction. While any data behind the decision is too old, the
+ * plan has no action, and only makes the controller refresh the data.
  *
- * The action is left out until the controller has refreshed any data that is too old. The caller
- * passes evidence_is_fresh = false if its own data, such as TiCDC's metrics, is too old. */
+ * evidence_is_fresh says whether the data specific to this action, such as TiCDC's metrics, is
+ * recent enough. */
 static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
 			  const struct td_pod_snapshot *pod, enum td_action action,
 			  bool evidence_is_fresh)

@@ -18,10 +18,11 @@ enum td_action {
 /* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
  * situations can share a reason. */
 enum td_situation {
-	/* Problems with the configuration: the SidecarTemplate and the controller have different
-	 * versions, or the template selects the wrong pods. */
+	/* The next two values mean that the SidecarTemplate and the controller differ in version.
+	 * Either a helm upgrade is still in progress, or the template was not upgraded. */
 	TD_SITUATION_RELEASE_STARTS,
 	TD_SITUATION_TEMPLATE_OUTDATED,
+	/* The SidecarTemplate selects no pods, or the wrong pods. */
 	TD_SITUATION_CONFLICT,
 	TD_SITUATION_NO_PODS_YET,
 	TD_SITUATION_WRONG_SELECTOR,
@@ -66,8 +67,8 @@ enum td_situation {
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_ACTION_REFUSED,
 
-	/* The rollout changes no more pods. Either all pods are up to date, or the settings do not
-	 * allow updating the rest. */
+	/* In all remaining situations, the rollout changes no more pods. Either all pods are up to
+	 * date, or the settings forbid updates, as spec.rollout=Look does. */
 	TD_SITUATION_LOOKING,
 	TD_SITUATION_NOT_REMOVED,
 	TD_SITUATION_IMAGE_CHANGED,

@@ -34,7 +34,7 @@ struct td_pod_origin {
 	bool is_from_operator;
 	/* The key of the label that names the TiDB cluster, as a string constant. */
 	const char *cluster_label;
-	/* The value of that label, or "" if the pod has no such label. */
+	/* The name of the pod's TiDB cluster, or "" if the pod's labels name none. */
 	char cluster[TD_LABEL_MAX];
 	/* The Secret with TiCDC's certificate and key, or "" if the pod mounts none. */
 	char tls_secret[TD_NAME_MAX];

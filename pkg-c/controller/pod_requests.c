@@ -187,8 +187,8 @@ json_t *td_eviction_new(const char *name, const char *uid)
 	return eviction;
 }
 
-/* Returns the new value of the pod's made-with annotation for an image update. The value has the
- * form NAME/SPEC.IMAGE. Only the part IMAGE, a hash of the image, changes. */
+/* Returns the pod's annotation drain.ticdc.dev/made-with as it must be after an image update. Its
+ * format is "<template name>/<spec hash>.<image hash>", and only the image hash changes. */
 static json_t *made_with_new(const struct td_sidecartemplate *template,
 			     const struct td_pod_info *pod)
 {
@@ -200,9 +200,9 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 	return td_json_string(text);
 }
 
-/* Returns the sidecar's restart count, which an image update saves in an annotation. A higher count
- * later shows that the sidecar has restarted with the new image. Returns JSON null if the sidecar
- * is not running, because there is then no restart to wait for. */
+/* Returns the sidecar's restart count. The controller stores it in an annotation when it patches
+ * the sidecar's image, to detect the restart that follows. Returns JSON null if the sidecar is not
+ * running. */
 static json_t *renewed_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)

@@ -26,8 +26,8 @@ enum td_control {
 	/* Repeat the dry run with a pod that opts out of the sidecar. If the API server accepts
 	 * this pod, the sidecar was the cause of the rejection. */
 	TD_CONTROL_OPTED_OUT,
-	/* Repeat the dry run with the label that the webhook selects by default. If the pod now
-	 * gets a sidecar, the webhook's selector does not match the real pods. */
+	/* Repeat the dry run, adding the label that the webhook selects by default. If only this
+	 * pod gets a sidecar, the real pods lack a label that the webhook requires. */
 	TD_CONTROL_DEFAULT_LABEL,
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);
@@ -35,9 +35,9 @@ json_t *td_control_pod_new(const json_t *replacement, enum td_control control);
 /* Builds an Eviction that succeeds only if the pod of this name still has this uid. */
 json_t *td_eviction_new(const char *name, const char *uid);
 
-/* Builds a strategic merge patch that sets the sidecar's image to the template's. The patch
- * includes the pod's uid, so it cannot change a later pod of the same name. Only the sidecar's
- * container restarts. */
+/* Builds a strategic merge patch that gives the sidecar the SidecarTemplate's image. Only the
+ * sidecar's container restarts. The patch includes the pod's uid, so it fails on a recreated pod
+ * with the same name. */
 json_t *td_image_patch_new(const struct td_sidecartemplate *template,
 			   const struct td_kube_object *pod);
 

@@ -35,8 +35,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* Returns how many kinds of workload (StatefulSet, Deployment, TiCDCGroup) may own the TiCDC pods.
- * Returns 0 unless the check `id` is the LIST of one of those possible owners. */
+/* If the check `id` lists a kind of workload that may own the TiCDC pods, returns how many such
+ * kinds there are. For any other check, returns 0. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;

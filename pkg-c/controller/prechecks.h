@@ -38,8 +38,8 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 struct td_prechecks_subject {
 	/* The pod to check, which is usually the next to be updated. NULL if there are no pods. */
 	const struct td_pod_snapshot *pod;
-	/* True if there are fewer pods than the owner wants. The next new pod then replaces no old
-	 * pod, so it must fit into the ResourceQuotas as they are. */
+	/* True if there are fewer pods than the owner wants. No old pod is then deleted before the
+	 * next pod is created, so no ResourceQuota is freed for the new pod. */
 	bool pod_is_missing;
 	/* The number of Ready pods. A PodDisruptionBudget's decision depends on it. */
 	size_t ready_pods;

@@ -132,8 +132,8 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 
 /* ---- check_findings.c ---- */
 
-/* Rebuilds prechecks->cache and prechecks->workloads from the stored responses. Call it after each
- * new response about a workload. Otherwise the cache would point into the freed old response. */
+/* Rebuilds prechecks->cache and prechecks->workloads. Both point into the API server's last
+ * responses about the pods' owners, so call this function whenever such a response is replaced. */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
 /* Recomputes the SidecarTemplate's conditions from the checks' responses. A condition keeps its

@@ -16,8 +16,8 @@
 struct td_progress_entry {
 	char *name;
 	int64_t checkpoint_wall_ms;
-	/* The checkpoint last advanced between two polls. This is the time of the earlier poll, or
-	 * TD_NEVER_MS if the checkpoint has not been seen to advance. */
+	/* The time of the last poll before the checkpoint's latest advance. TD_NEVER_MS if no
+	 * advance has been seen. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
 	/* The time of the last poll at which the changefeed did not exist yet. TD_NEVER_MS if the
@@ -74,9 +74,8 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 	*progress = (struct td_progress){entries, count, true, now_ms, wall_ms};
 }
 
-/* True if the changefeed was replicating at the time wall_ms. It counts as replicating if its
- * checkpoint lagged by at most RECENT_MS, or had recently advanced. A restarted controller can test
- * only the lag. */
+/* True if the changefeed was replicating at the time wall_ms: its checkpoint lagged by at most
+ * RECENT_MS, or had recently advanced. */
 static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
 {
 	if (entry->absent_wall_ms > wall_ms)

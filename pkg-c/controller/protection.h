@@ -1,6 +1,6 @@
-/* Decides whether new TiCDC pods would get a sidecar, which the condition NewPodsProtected reports
- * (rule 4 in docs/ARCHITECTURE.md). New pods are expected to get one if running pods have sidecars,
- * or if spec.rollout is NewPods or AllPods. This module does no I/O. */
+/* Computes the condition NewPodsProtected, which predicts whether a new TiCDC pod would get a
+ * sidecar. The condition is reported only if a sidecar is wanted: spec.rollout is NewPods or
+ * AllPods, or running pods would lose their sidecars. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 

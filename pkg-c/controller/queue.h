@@ -1,9 +1,9 @@
 /* The controller's work queue. It schedules reconciles, and sends all requests to the API server
  * except the watches.
  *
- * A token bucket limits the requests to two a second, after an initial burst. Requests are sent
- * only during a reconcile, so the queue enforces the limit by postponing reconciles. The limit
- * therefore holds even if the controller has a bug. */
+ * A token bucket limits the requests to two a second, after an initial burst. Each request takes a
+ * token. Requests are sent only during a reconcile, and an empty bucket postpones the next
+ * reconcile. */
 #ifndef TD_CONTROLLER_QUEUE_H
 #define TD_CONTROLLER_QUEUE_H
 

@@ -166,9 +166,9 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 		double limit = find_amount(after(text, ", limited: "), resource);
 		double freed = pod_usage(old_pod, resource);
 
-		/* The new pod must fit after the old pod's usage (`freed`) is subtracted. If
-		 * `freed` exceeds the quota's total usage, the quota does not count the old pod,
-		 * and deleting the pod frees nothing. */
+		/* The new pod must fit once the old pod's usage (`freed`) is subtracted.
+		 * If `freed` exceeds `used`, the old pod cannot be part of this quota, so its
+		 * eviction would make no room. */
 		if (!is_within(freed, used) || !is_within(used - freed + requested, limit))
 			return false;
 	}

@@ -1,6 +1,6 @@
-/* Runs the controller inside a daemon (the process that the sidecar role uses, too). A sidecar
- * tests new settings against its TiCDC first. The controller uses them untested, because its pod
- * has no TiCDC. */
+/* Starts the controller, on top of the same daemon code as the sidecar. Unlike a sidecar, the
+ * controller applies changed settings without testing them, because its pod has no TiCDC to test
+ * them against. */
 #include "controller/role.h"
 
 #include "base/memory.h"
@@ -9,9 +9,11 @@
 
 #include <stdlib.h>
 
-/* Before it drains another pod remotely, the controller gives at most this many sidecars time to
- * start that drain. It does not wait for more, because all sidecars share one TiCDC password. If
- * TiCDC rejects that password, only the controller may still succeed. */
+/* When a pod needs another pod to drain it, the other sidecars try in turn, 10 s apart. The
+ * controller waits for at most this many turns before it tries itself.
+ *
+ * All sidecars share one TiCDC password. If two have failed, the rest will probably fail too, but
+ * the controller may still succeed. */
 #define HELPER_RANK_MAX 2
 
 struct process {
@@ -53,8 +55,8 @@ static const char *getenv_or_empty(const char *name)
 
 bool td_controller_start(const struct td_daemon_args *args, struct td_error *err)
 {
-	/* These settings are environment variables, because the image of an older release would not
-	 * start with an unknown option. */
+	/* These settings are environment variables, because a newer chart may run an older image.
+	 * An older image rejects unknown flags, but ignores unknown variables. */
 	const char *made_with = getenv_or_empty("TICDC_DRAIN_TEMPLATE");
 	const char *token_file = getenv_or_empty("TICDC_DRAIN_SIDECAR_TOKEN");
 	struct process *process = td_alloc(sizeof(*process));

@@ -88,9 +88,9 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
-	/* Without TiCDC's metrics, the decision depends on the pod's status, such as "TiCDC's
-	 * container is down". The status comes from the watch, so a LIST must confirm that the
-	 * watch is up to date. */
+	/* Without TiCDC's metrics, the pod was judged empty from its status, for example because
+	 * TiCDC's container is down. That status comes from the watch, so a LIST must confirm that
+	 * the watch is up to date. */
 	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
 }
 
@@ -112,9 +112,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 {
 	bool only_lacks_sidecar =
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
-	/* If TiCDC can get a coordinator only by restarting this pod, all replication has stopped.
-	 * In that emergency the pod is replaced even if the new pod will have no working
-	 * sidecar. */
+	/* It is an emergency if this drained pod has TiCDC's only capture. A drained capture cannot
+	 * become the coordinator until it restarts, so all replication has stopped. The pod is then
+	 * replaced even if the new pod gets no working sidecar. */
 	bool is_emergency = td_only_restart_helps(snapshot, pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)

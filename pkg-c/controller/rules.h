@@ -68,8 +68,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
  * yet. */
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
-/* True if the pod stays not Ready, and updating it stops no running TiCDC process. That is the case
- * if TiCDC is already down, or if only the sidecar's image changes. */
+/* True if the pod has been unready for a while, and can be updated without stopping a running
+ * TiCDC. That is the case if TiCDC is already down, or if only the sidecar's image changes. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a recent LIST has confirmed that the pod watch is up to date. */

@@ -168,8 +168,8 @@ bool td_sidecartemplate_selects(const struct td_sidecartemplate *template,
 	return template->labels[0] != 0 && td_pod_info_has_labels(pod, template->labels);
 }
 
-/* The template's labels are stored only as hashes. This function compares their sum with the sum of
- * the hashes of the selector's terms, so the order of the terms does not matter. */
+/* True if the template selects exactly the labels in `selector`. The labels are compared by the sum
+ * of their hashes, so their order does not matter. */
 bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 				     const char *selector)
 {
@@ -191,8 +191,8 @@ bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 
 const char *td_made_with_image(const char *made_with)
 {
-	/* The dot is searched only after the slash, because the NAME in NAME/SPEC.IMAGE may contain
-	 * dots, too. */
+	/* In "my.release/1a2b3c4d.5e6f7a8b", the result is ".5e6f7a8b". The name before the slash
+	 * may contain dots, so search only after the slash. */
 	const char *slash = strrchr(made_with, '/');
 
 	return slash ? strchrnul(slash, '.') : strchr(made_with, '\0');
@@ -217,8 +217,8 @@ static bool has_other_image(const struct td_sidecartemplate *template,
 
 	if (!image_hash[0])
 		return false;
-	/* A command such as `kubectl set image` changes the image but not the made-with annotation.
-	 * In that case, compare the image's name. */
+	/* After `kubectl set image`, the pod's annotation still describes the injected image. So
+	 * check the container's actual image first, if another client has set it. */
 	if (pod->foreign_image && pod->foreign_image != td_hash_string(template->image))
 		return true;
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;

@@ -38,11 +38,11 @@ enum td_condition_type {
 /* A condition that is UNSET is left out of the status. */
 enum td_condition_status { TD_STATUS_UNSET, TD_STATUS_TRUE, TD_STATUS_FALSE, TD_STATUS_UNKNOWN };
 
-/* Why a condition has its status. Only the causes that the code must tell apart are listed, and all
- * others are TD_CAUSE_OTHER.
+/* An internal code for why a condition has its status. The controller branches on the cause, while
+ * users see the condition's `reason`.
  *
- * Give each reason for NewPodsProtected=False a cause of its own. The Event ProtectionLost is
- * recorded again only when the cause changes. */
+ * Each reason for NewPodsProtected=False needs a separate cause, because the Event ProtectionLost
+ * is repeated only when the cause changes. */
 enum td_cause {
 	TD_CAUSE_OTHER,
 	/* TiDB Operator creates no pods, because the Cluster resource is paused or suspended. */
@@ -66,11 +66,13 @@ enum td_cause {
 	TD_CAUSE_ONLY_ONE_POD,
 	/* There are several TiCDC pods, but no other capture accepts work. */
 	TD_CAUSE_NO_OTHER_CAPTURE,
-	/* The release lacks the Secret for TiCDC's TLS, or selects several TiCDC clusters. */
+	/* A Helm value is missing: the name of the TLS Secret, or a podSelector that selects only
+	 * one TiCDC cluster. */
 	TD_CAUSE_VALUES_MISSING,
 	/* Pods have an injected sidecar, but the Helm release has no SidecarTemplate any more. */
 	TD_CAUSE_NO_TEMPLATE,
-	/* Pods have an injected sidecar, but spec.rollout is Look, which gives new pods none. */
+	/* Pods have an injected sidecar, but spec.rollout is now "Look" (observe only), so new pods
+	 * get no sidecar. */
 	TD_CAUSE_LOOK_MODE,
 	/* Some pods have an injected sidecar, but do not match the pod selector any more. */
 	TD_CAUSE_NOT_SELECTED,
@@ -103,7 +105,7 @@ struct td_helm_release {
 	char chart_version[TD_LABEL_MAX];
 	/* The prefix of this chart's values if it is a dependency of another chart, or "". */
 	char values_prefix[TD_NAME_MAX];
-	/* True if the release's objects are named by the value fullnameOverride. */
+	/* True if the Helm release sets fullnameOverride. */
 	bool has_name_override;
 };
 
@@ -111,9 +113,9 @@ struct td_sidecartemplate {
 	enum td_rollout_mode mode;
 	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	char only[TD_NAME_MAX];
-	/* spec.madeWith, which identifies the sidecar's version as NAME/SPEC.IMAGE. NAME is the
-	 * object's name, SPEC is a hash of the settings that only a new pod can get, and IMAGE is a
-	 * hash of the image. Release 0.2 wrote NAME/HASH. */
+	/* spec.madeWith, the sidecar's version: "<template name>/<spec hash>.<image hash>". The
+	 * spec hash covers the settings that cannot change without recreating the pod. Version 0.2
+	 * wrote no image hash. */
 	char made_with[TD_MADE_WITH_MAX];
 	char image[512];
 	/* The name of TiCDC's container. */
@@ -170,14 +172,15 @@ enum td_drift {
 	TD_DRIFT_SPEC = 2,
 };
 
-/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. Two kinds of
- * pods need no injected sidecar: a pod that opts out, and a pod whose owner has the sidecar in its
- * own pod template. */
+/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. A pod does not
+ * count as different if it opts out of the sidecar, or if the user has put the sidecar into the pod
+ * template. */
 unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 				  const struct td_pod_info *pod);
 
-/* Returns the suffix ".IMAGE" of a madeWith value (NAME/SPEC.IMAGE). If there is no such suffix,
- * returns a pointer to the value's terminating NUL. */
+/* Returns the image hash, with its leading dot, from a sidecar version of the form "<template
+ * name>/<spec hash>.<image hash>". If there is no image hash, returns a pointer to the terminating
+ * NUL. */
 const char *td_made_with_image(const char *made_with);
 
 struct td_sidecartemplate_status {

@@ -89,8 +89,9 @@ struct td_pod_snapshot {
 
 	bool terminating;
 	bool ready;
-	/* True if the pod's readiness has not changed for 10 s. A pod whose readiness keeps
-	 * flapping is recorded as stable and not Ready. */
+	/* True if the pod's readiness has not changed for 10 s. Also set for a pod that keeps
+	 * flapping, so that the rollout does not wait forever for it to settle. A flapping pod
+	 * counts as not Ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
 	bool min_ready;
@@ -143,9 +144,9 @@ struct td_check_snapshot {
 	bool watch_lags;
 	/* The age of the last LIST of the pods. */
 	int64_t watch_age_ms;
-	/* The number of pods that have this Helm release's sidecar, but do not match the release's
-	 * pod selector. If the selector matches no pod, it is probably wrong, and all TiCDC pods of
-	 * the namespace are counted. */
+	/* The number of pods that the podSelector seems to miss, for a warning to the user. These
+	 * are unselected pods with this Helm release's sidecar. If no pod is selected at all, pods
+	 * with a TiCDC container count, too. */
 	int64_t stray_pods;
 	bool strays_are_known;
 	/* The error of a check that is being retried, or "". */
@@ -179,8 +180,8 @@ struct td_snapshot {
 	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	const char *only;
 	const char *selector;
-	/* True if the SidecarTemplate and this controller were installed with the same version of
-	 * the sidecar. They can differ during an upgrade. */
+	/* True if the SidecarTemplate describes the sidecar version that this controller may roll
+	 * out. It can be false during an upgrade. */
 	bool is_current;
 	bool is_from_release;
 	/* The name of a second SidecarTemplate that injects a sidecar into some of the same pods,
@@ -192,14 +193,14 @@ struct td_snapshot {
 	/* True if the SidecarTemplate's status already has Ready=True for the current
 	 * generation. */
 	bool was_ready;
-	/* True if the stored status tells the admission policies or the webhook to create new pods
-	 * without a sidecar. */
+	/* True if the SidecarTemplate's status currently turns injection off, so that new pods are
+	 * created without a sidecar. */
 	bool sidecar_is_left_out;
-	/* The condition that names the chart values that the user must still set, or NULL if none
-	 * is missing. */
+	/* A status condition that lists the required Helm values that are not set. NULL if all are
+	 * set. */
 	const struct td_condition *missing_values;
-	/* True if the pods' specs suggest that values are missing, but TiCDC has not been asked
-	 * yet. */
+	/* True if a Helm value, such as the TLS Secret, seems to be missing, but the controller has
+	 * not yet tried to connect to TiCDC to confirm that. */
 	bool values_are_in_doubt;
 
 	const struct td_pod_snapshot *pods;
@@ -232,11 +233,11 @@ enum td_pace {
 	/* The rollout has nothing to do. */
 	TD_PACE_IDLE,
 	TD_PACE_WAITING,
-	/* The controller is draining a pod. It polls often, because other drains are blocked until
-	 * this pod is replaced. */
+	/* The controller is draining a pod. It polls often, so that it can evict the pod as soon as
+	 * the drain ends. */
 	TD_PACE_DRAINING,
-	/* The controller is about to update, drain or evict a pod, and waits only for recent
-	 * results of the prechecks. */
+	/* The controller is about to update, drain or evict a pod. The only step left is to refresh
+	 * the results of the prechecks. */
 	TD_PACE_ACTING,
 };
 

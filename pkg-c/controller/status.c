@@ -114,8 +114,9 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
-	/* A sidecar without the TLS Secret would keep a new pod from becoming Ready. And if the
-	 * selector is too wide, the new pod may belong to another TiCDC cluster. */
+	/* Inject no sidecar while Helm values are missing. Without the TLS Secret, the new pod
+	 * would never become Ready. With too wide a podSelector, the new pod may belong to another
+	 * TiCDC cluster. */
 	if (snapshot->missing_values ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;
@@ -294,11 +295,11 @@ static bool needs_pod_list(const struct td_status_writer *writer, const struct t
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
-	/* A failed check or a running drain is known from recent requests, and not only from the
-	 * watch. */
+	/* No LIST is needed after a failed check or during a drain. The status then rests on recent
+	 * direct requests, and not only on the watch. */
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* The status also counts as new if a second controller has overwritten it, because that
-	 * controller may have seen newer pods. */
+	/* A second controller that has overwritten the status may have seen newer pods. So list the
+	 * pods before overwriting its status, as for any change of state. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

@@ -79,7 +79,8 @@ struct td_status_writer {
 	/* During an upgrade, a second controller may overwrite the status. This records when that
 	 * was noticed. */
 	struct td_streak foreign;
-	/* The hash of the stored status when it was last seen. */
+	/* The hash of the SidecarTemplate's status when it was last read. It is used to notice each
+	 * new write by a second controller. */
 	uint64_t foreign_key;
 	/* How often in a row this controller has written its unchanged status again, because a
 	 * second controller had overwritten it. */

@@ -31,8 +31,8 @@ static const int64_t load_periods_ms[] = {[TD_PACE_IDLE] = 240000,
 /* One TiCDC process in a round of status requests, with its response. */
 struct member {
 	struct td_ticdc_probe *probe;
-	/* The uid of the process's pod, or "" for a capture that runs in none of the selected
-	 * pods. */
+	/* The uid of the pod in which this TiCDC process runs, or "" if the process runs outside
+	 * the pods that match podSelector. */
 	char pod_uid[TD_UID_MAX];
 	bool is_subject;
 	bool is_terminating;
@@ -118,7 +118,7 @@ static const struct member *find_by_id(const struct survey *survey, const char *
 	return NULL;
 }
 
-/* True if TiCDC has no coordinator, and no other capture that could become its coordinator. */
+/* True if TiCDC has no coordinator, and no capture that could be elected. */
 static bool is_leaderless(const struct survey *survey)
 {
 	if (!survey->captures && !survey->has_no_leader)
@@ -152,9 +152,9 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe,
 		if (member && !member->is_subject && !member->is_terminating &&
 		    member->state == TD_PROCESS_ALIVE)
 			return TD_DESTINATION_FOUND;
-		/* A listed capture that has not responded to the controller still counts as a
-		 * destination, unless it has the subject pod's address. TiCDC may be able to reach
-		 * it. */
+		/* TiCDC may reach a capture that the controller cannot reach. So an unreachable
+		 * capture counts as a destination, unless its address is that of the pod to be
+		 * drained. */
 		if (!member && !td_pod_has_address(pod, capture->address, ""))
 			return TD_DESTINATION_FOUND;
 	}

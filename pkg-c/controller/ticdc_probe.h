@@ -1,7 +1,8 @@
 /* The controller's read-only requests to TiCDC. They do not rely on any sidecar's report.
  *
- * There are two kinds. A "survey" requests the status of every pod's TiCDC process, and the lists
- * of captures and changefeeds. A "load read" gets the work that one drained process holds now. */
+ * There are two kinds. A "survey" gets the status of every pod's TiCDC process, and the lists of
+ * captures and changefeeds. A "load read" gets the metrics of a drained process, to verify that it
+ * is empty. */
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
@@ -34,16 +35,17 @@ struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, con
 void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,
 			 struct td_drain_snapshot *ret);
 
-/* The input of the next requests to TiCDC: which pods to query, and which stored results still
- * apply. */
+/* Says which pods' TiCDC processes to query. Its hashes tell the probe when the cached responses
+ * from TiCDC have become stale. */
 struct td_probe_scope {
 	const struct td_snapshot *snapshot;
 	/* The pod that the checks run for, or NULL if there is no pod. */
 	const struct td_pod_snapshot *subject;
-	/* A hash that changes with the subject pod or its drain, and whenever the TiCDC process of
-	 * any pod may have changed. After a change, TiCDC is queried again. */
+	/* A hash of the set of pods, their readiness, and the DrainRequest of the pod that is
+	 * updated next. When it changes, TiCDC is queried again. */
 	uint64_t survey_key;
-	/* A hash that identifies the finished drain of the subject pod, or 0 if there is none. */
+	/* A hash of the finished drain of the pod to be evicted, or 0 if there is no such drain.
+	 * When it changes, the controller verifies again that the pod's capture is empty. */
 	uint64_t proof_key;
 	bool follows_progress;
 };

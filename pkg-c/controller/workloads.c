@@ -207,8 +207,8 @@ static void add_workload(struct td_workloads *summary, const json_t *workload,
 	}
 }
 
-/* Adds to the summary each workload for which match() returns `degree`. Returns false if there is
- * no such workload. */
+/* Adds to the summary the workloads that certainly match the selector (degree MATCH_YES), or those
+ * that possibly match (MATCH_MAYBE). Returns false if there are none. */
 static bool add_matching(struct td_workloads *summary, const struct td_workload_cache *cache,
 			 const struct td_workload_filter *filter, enum match degree)
 {
@@ -285,8 +285,8 @@ json_t *td_workloads_group_template_new(const json_t *group, const char *selecto
 	(void)json_object_update_recursive(template, overlay);
 	(void)json_object_set_new(td_json_get_path(template, "spec"), "containers",
 				  json_pack("[o]", container));
-	/* The init containers of the group's pod overlay are left out. They may be incomplete,
-	 * because TiDB Operator merges them into its own init containers. */
+	/* Drop the init containers that came from the TiCDCGroup's overlay. They may be partial
+	 * patches for TiDB Operator's own init containers, and would then make the pod invalid. */
 	(void)json_object_del(td_json_get_path(template, "spec"), "initContainers");
 	return template;
 }

@@ -308,8 +308,9 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
-	/* A response to the drain request shows that TiCDC has a coordinator. The exception is
-	 * TD_FAMILY_MANAGED, where the sidecar produces that response itself. */
+	/* A response to the drain request shows that TiCDC has a coordinator. That does not hold
+	 * for TD_FAMILY_MANAGED: such a TiCDC has no working drain API, so the sidecar emulates the
+	 * response. */
 	if (core->family != TD_FAMILY_MANAGED)
 		core->no_coordinator_ms = INT64_MAX;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);

@@ -15,8 +15,8 @@
 /* If all other captures are unreachable and TiCDC also reports that it has no coordinator, a
  * draining capture gives up after only this long. */
 #define LEADERLESS_MS 4000
-/* If all other captures are unreachable but the local capture looks empty, the drain waits this
- * long before it gives up. That leaves time to verify that the capture is empty. */
+/* A drain gives up if all other captures are unreachable, because its work has nowhere to go. If
+ * the local capture already looks empty, the drain first gets this much time to verify that. */
 #define PROVING_MS 14000
 /* After work has left the local capture, the other captures do not count as lost for this long. One
  * of them must have taken the work, even if its HTTP server hangs. */

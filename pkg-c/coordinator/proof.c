@@ -109,8 +109,8 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* The capture counts as empty only if the evidence is recent. evidence_ms is the time of
-	 * its oldest part: the read of the metrics, or TiCDC's "0 remaining". */
+	/* The capture counts as empty only if all evidence is recent. evidence_ms is the older of
+	 * two times: when the metrics were read, and when TiCDC reported that no work remains. */
 	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;

@@ -15,8 +15,8 @@ struct td_executor_options {
 	const struct td_context *context;
 	/* The TiCDC process that the requests are sent to. It forwards them to the coordinator. */
 	const struct td_ticdc_endpoint *process;
-	/* The TiCDC process to take work from. If it is NULL, the executor reads no metrics, and
-	 * the caller passes the work to move to td_executor_observe(). */
+	/* The TiCDC process whose metrics show which work must be moved. If it is NULL, the caller
+	 * must report that work by calling td_executor_observe(). */
 	const struct td_ticdc_endpoint *source;
 	/* The ID of the capture to take work from, or "" if there is none. */
 	const char *capture;

@@ -1,6 +1,8 @@
-/* Injects the sidecar into a pod's JSON, from the SidecarTemplate that selects the pod. The result
- * is the same as with ticdc-drain's admission policies. Fields that this file does not know stay as
- * they are. */
+/* Injects the sidecar into a pod's JSON, from the SidecarTemplate that selects the pod. Fields that
+ * this file does not know stay as they are.
+ *
+ * Newer clusters inject with MutatingAdmissionPolicies instead of this webhook. Both ways must
+ * produce the same pod. */
 #include "webhook/mutate.h"
 
 #include "base/buf.h"

@@ -33,9 +33,8 @@
 static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1alpha1",
 							 "sidecartemplates"};
 
-/* The LIST of SidecarTemplates has a limit, so that the API server can serve it from etcd. A LIST
- * without a limit gets a 429 while the watch cache is initializing, as after a restart or a change
- * of the CRD. */
+/* Pass ?limit= to avoid a 429. While the API server's watch cache is initializing, as after a
+ * restart, it serves paginated LISTs from etcd and rejects the others. */
 static const char *const list_query[] = {"limit", "500", NULL};
 
 /* An AdmissionReview that has no response yet. It waits either in the queue, or for the LIST of
