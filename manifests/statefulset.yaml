@@ -1,4 +1,4 @@
-# Example: three TiCDC captures with the drain sidecar. Replace the images (yours of ticdc-drain: see docs/install.md) and the PD address;
+# Example: three TiCDC captures with the drain sidecar. Replace the images (for ticdc-drain: see docs/releasing.md) and the PD address;
 # keep what is marked "drain:".
 apiVersion: v1
 kind: Service

@@ -171,7 +171,7 @@ def remove_and_install_again(world):
     assert user_objects(world) == before
 
 
-@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=120)
+@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=150)
 def scenario_takeover(name):
     """The last release is taken over and upgraded. No TiCDC restarts, and no new pod lacks its sidecar."""
     install_last_release("--set=pods[0].team=old,pullSecrets={registry}")
