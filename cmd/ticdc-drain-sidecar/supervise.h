@@ -10,8 +10,9 @@
  * incrementing shared->heartbeats, or the supervisor kills it as hung. */
 typedef int (*role_fn)(const struct td_config *options, struct td_shared_state *shared);
 
-/* Runs the role in a child process, again and again. Returns the last child's exit status after
- * SIGTERM or SIGINT, or if the first child could not start. */
+/* Runs the function `role` in a child process, and restarts the child whenever it exits.
+ *
+ * Returns the child's exit status after SIGTERM or SIGINT, or if the first child fails to start. */
 int supervise(role_fn role, const struct td_config *options);
 
 #endif

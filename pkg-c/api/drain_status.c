@@ -140,7 +140,8 @@ static bool is_refused(const struct td_core *core)
 {
 	bool has_coordinator = core->peers.coordinator[0] &&
 			       core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
-	/* Without a coordinator, requests fail from every pod. Allow time for an election. */
+	/* While TiCDC has no coordinator, another pod's requests would fail too. So wait for an
+	 * election before asking another pod to try. */
 	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
 
 	/* Failing status requests matter only while the capture ID is unknown. With the ID, the
@@ -223,8 +224,8 @@ static void describe_undrained(const struct td_core *core, const char *pod, int6
 			    format_unmoved(core, work));
 }
 
-/* Writes the status of a dry run that got no result. The phase is Failed and not Undrained, because
- * no drain was requested. */
+/* Writes the status of a dry run that got no result. Its phase is Failed. (The phase Undrained is
+ * only for a real drain.) */
 static void describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
 				    struct td_drain_status *ret)
 {

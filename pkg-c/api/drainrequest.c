@@ -156,8 +156,9 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* The drain of a terminating pod can resume after it has finished. Its "ended" annotation
-	 * is removed only later, so in this case trust status.completionTime alone. */
+	/* The drain of a terminating pod can resume after it has finished. The DrainRequest then
+	 * loses status.completionTime at once, but keeps its "ended" annotation until a later
+	 * write. So ignore the annotation for such a drain. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -202,8 +203,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
-	/* The drain is unfinished. If TiCDC has restarted after the pod was deleted, the same drain
-	 * goes on, and the DrainRequest is not outdated. */
+	/* An unfinished drain is outdated if TiCDC restarted before the pod began to terminate. A
+	 * restart during the termination belongs to the same drain. */
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 
@@ -371,8 +372,8 @@ void td_drainrequest_require_version(json_t *patch, const char *version)
 				  td_json_string(version));
 }
 
-/* Formats status.tables or status.changefeeds as "moved/total". For a dry run, the result is only
- * the number that the pod holds. */
+/* Formats status.tables or status.changefeeds as "moved/total", such as "24/40". A dry run moves
+ * nothing, so it shows only the total, such as "40". */
 static json_t *format_progress(const struct td_core *core, uint32_t now, uint32_t initial)
 {
 	if (core->state == TD_STATE_DRY_RUN)
@@ -390,8 +391,8 @@ static json_t *format_date(const struct td_drainrequest_status_input *input, int
 	return json_string(text);
 }
 
-/* Builds a status condition. Its lastTransitionTime is the start of the drain while the drain is in
- * progress, and the current time after that. */
+/* Builds a status condition. While the drain is in progress, lastTransitionTime is the drain's
+ * start time. Otherwise it is the current time. */
 static json_t *new_condition(const struct td_drainrequest_status_input *input, const char *type,
 			     bool is_true, const char *message)
 {

@@ -20,9 +20,12 @@ extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64
 
-/* Whether ticdc-drain in another pod must take over a drain that the pod's own sidecar cannot do.
- * The status condition Helped stores this: absent is NONE, False is WANTED, and True is GIVEN. See
- * drain/write_policy.h. */
+/* If a pod's own sidecar cannot drain it, another pod can take over the drain. The DrainRequest's
+ * status condition Helped shows how far that has got:
+ *
+ *  - absent (NONE): no takeover is needed.
+ *  - False (WANTED): a takeover is requested.
+ *  - True (GIVEN): another pod has taken over. */
 enum td_remote_drain_state { TD_HELP_NONE, TD_HELP_WANTED, TD_HELP_GIVEN };
 
 /* What the cache keeps of a DrainRequest. Strings are "" and times are 0 if the field is not
@@ -51,7 +54,7 @@ struct td_drainrequest {
 	bool is_drained;
 	/* True if the phase is DryRun. */
 	bool is_dry_run;
-	/* True if the reason is NoAnswer. */
+	/* True if status.reason is NoAnswer, which means that TiCDC does not respond. */
 	bool is_unresponsive;
 	bool is_finished;
 	/* True if the annotation drain.ticdc.dev/ended marks the object as finished. */
@@ -61,8 +64,8 @@ struct td_drainrequest {
 	uint64_t helper;
 	/* status.captureID: the capture that the status describes. */
 	char process[TD_ID_MAX];
-	/* The work at the start of the drain. For example, status.tables "24/40" gives 40 tables,
-	 * and status.changefeeds is read likewise. */
+	/* The work at the start of the drain. These are the totals in status.tables and
+	 * status.changefeeds, which have the form "moved/total". */
 	struct td_work_counts initial;
 	/* status.podUID: the UID of the pod that is being drained for this DrainRequest. */
 	char taken_by[TD_UID_MAX];
@@ -107,8 +110,8 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
  * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if the result of this terminating pod's drain may still change. That is the case if the
- * drain was done from another pod. Such a result becomes final when the drained pod has stopped. */
+/* True if this DrainRequest has a result that may still change. That happens when pod B has drained
+ * the terminating pod A. A's capture can get work again until A stops, so B keeps watching it. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
 /* True if the pod named `pod` has taken over this drain, according to the status condition

@@ -70,14 +70,15 @@ struct td_pod {
 	bool is_grace_cut;
 	/* Kubernetes has lost contact with the pod's node, so the container statuses are stale. */
 	bool is_node_lost;
-	/* The name of that lost node. It is "" otherwise, and if the name does not fit. */
+	/* The name of the pod's node if is_node_lost is true and the name fits. Otherwise "". */
 	char lost_node[96];
 	/* The sidecar's container port for probes and metrics, or 0 if the spec does not name
 	 * it. */
 	uint16_t sidecar_port;
 	/* When TiCDC's current container started, by its node's clock, or 0. */
 	int64_t started_wall_ms;
-	/* The grace period that the pod had before it got the sidecar. */
+	/* The pod's original terminationGracePeriodSeconds, in ms. Injecting the sidecar may raise
+	 * that field, to leave time for the drain. */
 	int64_t former_grace_ms;
 	/* The smaller terminationGracePeriodSeconds of the liveness and startup probes of TiCDC's
 	 * container, in ms, or 0 if neither sets it. */
@@ -114,7 +115,8 @@ const json_t *td_pod_find_ticdc_spec(const json_t *object);
  * "spec.containers" or "spec.initContainers". */
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted);
 
-/* Formats "IP:port", with the port of the address port_of ("host:port"). */
+/* Combines `ip` with the port from `port_of`. For example, "10.0.0.5" and "127.0.0.1:8300" give
+ * "10.0.0.5:8300". */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
 /* True if the capture that advertises this address ("host:port") runs in this pod. The host must be

@@ -1,6 +1,8 @@
-/* TiDB Operator derives both the container port "ticdc" and TiCDC's listen address from the same
- * number, so that port is trusted. In a hand-written pod the declared port can be wrong, because
- * Kubernetes never checks it. There it is tried only if port 8300 refuses the connection. */
+/* Chooses the port and the TLS name with which to reach a pod's TiCDC.
+ *
+ * If TiDB Operator made the pod, TiCDC always listens on the container port named "ticdc". In other
+ * pods the declared port can be wrong, because Kubernetes never checks it. For those pods, TiCDC's
+ * default port 8300 is tried first, and the declared port second. */
 #include "api/pod_endpoint.h"
 
 #include "base/text.h"
@@ -33,8 +35,8 @@ static void set_fallbacks(const struct td_config *config, const struct td_ticdc_
 		(void)td_strlcpy_utf8(ret->host, sizeof(ret->host), hints->host);
 }
 
-/* Formats the configured TLS name for the pod with this name. A configured name that contains the
- * name of the daemon's own pod is a pattern, in which each pod has its own name. */
+/* Adapts the configured TLS server name to the pod `pod_name`. For example, if this process runs in
+ * the pod cdc-0, then "cdc-0.cdc-peer" becomes "cdc-1.cdc-peer" for the pod cdc-1. */
 static void format_configured_name(const struct td_config *config, const char *pod_name,
 				   uint16_t port, char into[TD_ADDRESS_MAX])
 {
@@ -46,8 +48,9 @@ static void format_configured_name(const struct td_config *config, const char *p
 				 pod_name, own_pod + strlen(config->pod_name));
 	else
 		(void)td_strlcpy_utf8(into, TD_ADDRESS_MAX, name);
-	/* The chart appends ":8300" to the name if ticdc.port is not set. TiCDC sends some requests
-	 * to the name in the Host header, so the name needs the port that was found in the pod. */
+	/* The TLS server name is also sent as the Host header, and TiCDC uses that header as the
+	 * address for calls to itself. So replace the chart's default ":8300" with the pod's real
+	 * port. */
 	if (!config->ticdc_address[0] && port != TD_TICDC_DEFAULT_PORT)
 		td_ticdc_address_set_port(into, port);
 }
@@ -95,8 +98,8 @@ struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
 
 	format_local_address(config, port, local_address);
 	td_pod_address(td_pod_of(pod)->ip, local_address, storage->address);
-	/* If sidecars verify their TiCDC as 127.0.0.1, the other pod's certificate has that name,
-	 * too, and need not contain the pod's IP. */
+	/* Choose the name that the pod's certificate must contain. By default that is 127.0.0.1,
+	 * the name that the pod's own sidecar uses. The certificate need not list the pod's IP. */
 	if (config->ticdc_server_name[0])
 		format_configured_name(config, pod->name, port, storage->name);
 	else if (strncmp(local_address, LOOPBACK ":", strlen(LOOPBACK ":")) == 0)

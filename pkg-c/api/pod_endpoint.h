@@ -9,7 +9,8 @@
 /* The port that TiCDC uses by default. */
 #define TD_TICDC_DEFAULT_PORT 8300
 
-/* The strings and fallbacks that a struct td_ticdc_endpoint points to. */
+/* The memory that a struct td_ticdc_endpoint points to: TiCDC's TLS name, its address, and a second
+ * port and name to try if the first ones fail. */
 struct td_pod_endpoint {
 	char name[TD_ADDRESS_MAX];
 	char address[TD_ADDRESS_MAX];

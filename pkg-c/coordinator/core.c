@@ -12,13 +12,14 @@
 
 #include <string.h>
 
-/* The timeout for the first attempt of a request. A retry gets the caller's full timeout. */
+/* The timeout for the first attempt of a request. It is short, so that the request can soon be
+ * retried through another capture. */
 #define FIRST_TIMEOUT_MS 3000
 /* If the core runs this much later than its wake-up time, it assumes that the sidecar was
  * suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-/* A drain normally waits for already drained pods to exit. If a sidecar drains a terminating pod
- * other than its own, the wait is limited to this time. */
+/* The longest time that a remote drain waits for other, already drained pods to exit. A remote
+ * drain must hurry, because the preStop hook of its pod may give up after a minute. */
 #define REMOTE_WAIT_MS 10000
 /* Requests for TiCDC's coordinator can go through the local capture or through another capture. The
  * sidecar switches between the two after this many errors in a row, or after one timeout. */
@@ -230,13 +231,14 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	core->initial_known = true;
 }
 
-/* True if this drain has time to wait for already drained pods to exit. */
+/* True if this drain has time to wait until other, already drained pods have exited. Waiting keeps
+ * TiCDC from moving work back to those pods. */
 static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
 		return true;
-	/* The terminating pod is drained from another pod, because its own sidecar cannot do it.
-	 * Its preStop hook may then give up after a minute, whatever the grace period is. */
+	/* This is a remote drain, so the pod's own sidecar may be down. A preStop hook that cannot
+	 * reach its sidecar gives up after a minute, and the pod stops. So wait only briefly. */
 	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
@@ -274,7 +276,8 @@ static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
-	/* In a running drain, TiCDC would report the larger of these two counts. */
+	/* A running drain would have reported more than 1, because the capture still has several
+	 * maintainers or dispatchers. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
@@ -436,8 +439,8 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 	core->events++;
 	poll->in_flight = false;
 	if (poll->sent_event == 0)
-		/* Ignore the response: its request was sent for another drain or process, or before
-		 * the machine was suspended. */
+		/* The response is stale. It belongs to an earlier drain or an earlier TiCDC
+		 * process, or it was delayed by a pause of the VM. */
 		return;
 	if (!error && returns_status(response->kind)) {
 		if (!response->status.id[0]) {

@@ -1,4 +1,4 @@
-/* The coordinator core: the state machine that drains one capture and proves it empty.
+/* The state machine that drains one capture and verifies that it is empty (the "core").
  *
  * "Local" means the capture that this core drains, and "peer" any other capture of the cluster.
  *
@@ -12,10 +12,10 @@
  * The progress of a drain can be derived from TiCDC at any time, so a restarted sidecar continues.
  *
  * Invariants:
- *  - Only a proof (proof.c) leads to Empty, and a proof is valid for two seconds.
- *  - An error, a timeout or an unexpected response never counts as a zero.
- *  - Responses, not the clock alone, show for how long a condition has held. A suspended machine
- *    has observed nothing.
+ *  - A capture counts as empty only after the checks in proof.c, and only for two seconds.
+ *  - An error, a timeout or an unexpected response never counts as "no work left".
+ *  - A condition in TiCDC counts as lasting only while responses keep confirming it. Time that
+ *    passes while the VM is paused does not count.
  *  - Nothing learned about one process or in one drain counts for another.
  *  - The same inputs give the same requests.
  *
@@ -87,12 +87,12 @@ struct td_desired {
 	/* A DrainRequest asks what a drain would move. Nothing is changed in TiCDC. */
 	bool dry_run;
 	bool namespace_terminating;
-	/* The TiCDC process is no longer running, according to the kubelet or the preStop hooks. */
+	/* True if the TiCDC process is known not to be running. */
 	bool is_down;
 	/* The TiCDC process has exited, and did so after the pod began to terminate. */
 	bool has_ended;
-	/* The pod's own sidecar cannot get its requests through to TiCDC, so ticdc-drain in another
-	 * pod has taken over the drain. */
+	/* True if another pod has taken over this pod's drain, because TiCDC cannot be reached from
+	 * this pod's own sidecar. */
 	bool drained_remotely;
 	/* True if this sidecar is draining the capture of another pod (a "remote drain").
 	 * drain/driver.c sets the value, and it never changes. */
@@ -149,8 +149,10 @@ struct td_request {
 	unsigned round;
 };
 
-/* A summary of TiCDC's list of captures. If TiCDC cannot list them because it has no coordinator,
- * the summary is empty, except that `registered` is true. */
+/* A summary of TiCDC's list of captures.
+ *
+ * Without a coordinator, TiCDC cannot list them. The summary is then empty, but `registered` is
+ * true, so that the local capture does not seem to have left the cluster. */
 struct td_peers {
 	/* TiCDC lists the local capture. */
 	bool registered;
@@ -177,8 +179,8 @@ struct td_peers {
 	 * because TiCDC drains one capture at a time. If a capture's pod is unknown, the capture ID
 	 * serves as the name. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if the pod named in slot_pod is drained but not terminating. Waiting for it to exit
-	 * is then useless. */
+	/* True if the pod that blocks this drain (slot_pod) is drained but not terminating. That
+	 * pod will not exit, so waiting for it is useless. */
 	bool slot_pod_stays;
 };
 
@@ -245,7 +247,7 @@ struct td_peer_loss {
 	/* The least work (maintainers plus tables) that the local capture has held since the other
 	 * captures became unreachable. A new low shows that some capture still takes work. */
 	uint32_t least_work;
-	/* When work last left the local capture while the other captures were unreachable. */
+	/* When work last moved off the local capture while the other captures were unreachable. */
 	int64_t work_left_ms;
 };
 
@@ -259,8 +261,7 @@ struct td_hand_off {
 	unsigned begun;
 	/* How many rounds of table moves the sidecar has completed. */
 	unsigned rounds;
-	/* When the sidecar sent the final TD_REQUEST_MOVE of the latest complete round of table
-	 * moves. */
+	/* When the sidecar sent the last request of the latest complete round of table moves. */
 	int64_t began_ms;
 	/* When the latest complete round of table moves ended. TiCDC may still be carrying out its
 	 * moves. */
@@ -280,8 +281,8 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN. */
 	int64_t sent_ms;
-	/* The sequence number (td_core.events) of the last request that was sent. Setting it to 0
-	 * makes the core ignore that request's response. */
+	/* The value of the counter td_core.events when the last request was sent. If this is set to
+	 * 0, the response to that request is ignored. */
 	uint64_t sent_event;
 	/* The send time and the sequence number (td_core.events) of the last successful request.
 	 * Both are 0 if no request has succeeded. */
@@ -312,7 +313,8 @@ struct td_core {
 	/* A sequence counter, incremented for each request, response and change of state. It shows
 	 * their order even if they happen in the same millisecond. */
 	uint64_t events;
-	/* The value of the sequence counter `events` when the current state began. */
+	/* The value of the counter `events` when the current state began. A request with a higher
+	 * value was sent in the current state. */
 	uint64_t entered_event;
 	struct td_poll polls[TD_REQUEST_COUNT];
 	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
@@ -342,8 +344,8 @@ struct td_core {
 
 	struct td_peers peers;
 	enum td_family family;
-	/* The ID of the coordinator whose kind of drain API is stored in `family`. A new
-	 * coordinator may run another TiCDC version, so the API is then detected again. */
+	/* The ID of the coordinator on which `family` (the kind of drain API) was detected. A new
+	 * coordinator may run another TiCDC version, so detection is then repeated. */
 	char family_of[TD_ID_MAX];
 	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
 	int64_t remaining;
@@ -395,12 +397,12 @@ struct td_core {
 	 * became empty. TiCDC refreshes that metric only every 5 s, so a fall shows that it is
 	 * current. */
 	bool broker_fell;
-	/* The sequence number (`events`) at which the capture's metrics had been empty for long
-	 * enough, or 0 until then. Only a later drain request can confirm that the capture is
-	 * empty. */
+	/* The value of the counter `events` when the metrics had shown no work for long enough, or
+	 * 0 until then. TiCDC must confirm that the capture is empty, in its response to a drain
+	 * request sent after this point. */
 	uint64_t settled_event;
-	/* Since when the current coordinator has been responding "0 remaining" to every drain
-	 * request, or INT64_MAX. Unlike zero_ms, it starts again after an error or an election. */
+	/* When TiCDC's current unbroken run of "0 remaining" responses began, or INT64_MAX if there
+	 * is none. An error or a new coordinator ends the run. */
 	int64_t first_zero_ms;
 	/* When the capture was last verified to be empty, or INT64_MIN for never. */
 	int64_t proof_ms;
@@ -412,7 +414,8 @@ struct td_core_snapshot {
 	char capture[TD_ID_MAX];
 	/* When the TiCDC process last responded, or 0 for never. */
 	int64_t responded_ms;
-	/* True if TiCDC has begun to drain the capture. If false, `initial` is not set. */
+	/* True if TiCDC has marked the capture as draining or drained. If false, `initial` is not
+	 * set. */
 	bool is_marked;
 	struct td_work_counts initial;
 	/* True if no other capture was reachable. If false, `peer_loss` is ignored. */

@@ -22,13 +22,11 @@ bool td_core_has_stopped_listening(const struct td_core *core)
 	       core->responded_ms >= core->desired.since_ms;
 }
 
-/* True if further waiting cannot move any work: TiCDC has reported "0 remaining" for GIVE_UP_MS,
- * and the moves that the sidecar requested have had time to finish.
- *
- * Returns false if some tables are unmovable, so that the drain ends with the more precise result
- * Undrainable. */
+/* True if TiCDC has reported "0 remaining" for GIVE_UP_MS, and the table moves that the sidecar
+ * requested have had time to finish. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
+	/* If tables are unmovable, leave it to states.c to end the drain, as Undrainable. */
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
@@ -40,23 +38,23 @@ static bool may_use_other_port(const struct td_core *core)
 	return core->desired.port_is_guess && !core->status.id[0] && core->refused_ms != INT64_MIN;
 }
 
-/* True if the drain should give up because the TiCDC process does not respond. The drain goes on as
- * long as work still leaves the capture. If the capture ID is unknown, the timeout is doubled, to
- * give another pod's sidecar time to take over the drain.
- *
- * If the process is in another pod, this also schedules a test of this sidecar's own network. */
+/* True if the drain should give up because the TiCDC process does not respond. */
 static bool is_unresponsive(struct td_core *core)
 {
+	/* If another pod's TiCDC is silent, the fault may be in this pod's network. Test that. */
 	if (core->desired.is_remote && td_core_is_failing(core, TD_REQUEST_STATUS))
 		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
 	if (core->desired.drained_remotely || may_use_other_port(core))
 		return false;
+	/* Without the capture ID this sidecar cannot request a drain. Wait twice as long, so that
+	 * another pod has time to take over. */
 	if (!core->status.id[0])
 		return td_core_failing_for(core, TD_REQUEST_STATUS, 2 * GIVE_UP_MS);
 	if (!td_core_failing_for(core, TD_REQUEST_STATUS, GIVE_UP_MS))
 		return false;
 	if (has_nothing_left_to_move(core))
 		return true;
+	/* A hung capture can still be drained. Keep going while work is moving off it. */
 	return td_core_failing_for(core, TD_REQUEST_STATUS, STANDSTILL_MS) &&
 	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
@@ -107,8 +105,8 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* Starts the drain again if the capture joins the TiCDC cluster late, because it can then still get
- * work. This applies only when the sidecar drains a terminating pod other than its own. */
+/* Restarts a remote drain that ended because the pod's capture was not in the TiCDC cluster. The
+ * capture may still join and get work while its pod is terminating. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

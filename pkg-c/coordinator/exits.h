@@ -15,9 +15,11 @@ bool td_core_has_stopped_listening(const struct td_core *core);
  * passed, and then changes the state. Returns true if the current state goes on. */
 bool td_exits_check(struct td_core *core);
 
-/* Keeps polling TiCDC after the drain of a terminating pod has given up, until the pod stops.
- * Applies only when the sidecar drains a pod other than its own. If the pod's capture joins the
- * cluster late, the drain starts again. */
+/* Keeps watching another, terminating pod after this sidecar has given up draining it. This serves
+ * to report how much work is left when the pod stops.
+ *
+ * If the drain ended because the pod's TiCDC had not joined the cluster yet, the drain restarts
+ * when TiCDC joins. */
 void td_exits_watch_remote_pod(struct td_core *core);
 
 #endif

@@ -9,7 +9,8 @@
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
-	/* If no table has left yet, give the requested moves MOVE_POLL_MS to take effect. */
+	/* The requested moves may still be pending. If no table has moved off the capture since the
+	 * last request, allow them MOVE_POLL_MS more. */
 	int64_t effect_ms =
 		hand_off->ended_ms + (core->progress_ms > hand_off->began_ms ? 0 : MOVE_POLL_MS);
 

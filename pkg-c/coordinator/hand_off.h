@@ -5,9 +5,9 @@
 
 #include "coordinator/core.h"
 
-/* Moves the tables off a capture that TiCDC cannot drain. The first round moves every table. The
- * second moves the tables that TiCDC's balancer has brought back. A third round would be useless,
- * because the balancer always brings tables back. */
+/* Moves the tables off a capture that TiCDC cannot drain, in at most two rounds. The first round
+ * moves every table. The second moves any that TiCDC's balancer has put back meanwhile. The
+ * balancer never stops doing that, so without a limit the rounds could go on forever. */
 void td_hand_off_move_tables(struct td_core *core);
 
 /* True if the sidecar should stop moving the capture's tables, because it has finished or more

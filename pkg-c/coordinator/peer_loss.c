@@ -1,25 +1,25 @@
-/* Makes the drain give up when all other captures (the "peers") have been unreachable for too long.
- * The longest delay is QUIET_MS + TD_PROBE_MS + LOST_MS, plus the time for two more probes. */
+/* Makes the drain give up when all other captures (the "peers") are unreachable, because none is
+ * left to take the work. The drain gives up within 25 s of losing them. */
 #include "coordinator/peer_loss.h"
 
 #include "coordinator/polling.h"
 
 #include <string.h>
 
-/* If no response has shown for this long that another capture is alive, the sidecar contacts the
- * other captures directly. A healthy drain gets such responses more often than this. */
+/* After this long without a sign that another capture is alive, the sidecar probes the other
+ * captures directly. In a healthy drain such signs come more often. */
 #define QUIET_MS 6000
 /* The drain gives up when all other captures have been unreachable for this long. That is enough
  * time for the kubelet to restart a container, or for a deleted pod's replacement to appear. */
 #define LOST_MS 12000
-/* If all other captures are unreachable and TiCDC also reports that it has no coordinator, a
- * draining capture gives up after only this long. */
+/* A shorter timeout that replaces LOST_MS if TiCDC also has no coordinator and the local capture is
+ * draining. Nothing replicates then until this pod restarts. */
 #define LEADERLESS_MS 4000
 /* A drain gives up if all other captures are unreachable, because its work has nowhere to go. If
  * the local capture already looks empty, the drain first gets this much time to verify that. */
 #define PROVING_MS 14000
-/* After work has left the local capture, the other captures do not count as lost for this long. One
- * of them must have taken the work, even if its HTTP server hangs. */
+/* For this long after work has moved off the local capture, assume that another capture is alive,
+ * even if none responds. Some capture must have taken that work. */
 #define WORK_LEFT_MS 5000
 
 void td_peer_loss_reset(struct td_core *core)
@@ -44,8 +44,9 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* Wait for a pod that is starting, but only if replication can go on meanwhile. For that,
-	 * the local capture must be able to become coordinator. */
+	/* Waiting for a pod that is starting is harmless only if the local capture can replicate
+	 * alone meanwhile. A draining capture cannot, because TiCDC never elects it as
+	 * coordinator. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If the local process is unreachable too, this sidecar's network may be at fault. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
@@ -64,11 +65,11 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	core->via_peer = false;
 }
 
-/* Notices when work leaves the local capture although all other captures seem unreachable. Only a
- * new minimum counts, because the count also goes down and up when tables are dropped and
- * recreated. */
+/* Records when work moves off the local capture. That shows that another capture is alive, even if
+ * none responds. */
 static void observe_counts(struct td_core *core, const struct td_work_counts *counts)
 {
+	/* Look only for a new low. The count also dips when a table is dropped and recreated. */
 	if (total(counts) >= core->peer_loss.least_work)
 		return;
 	core->peer_loss.least_work = total(counts);
@@ -80,8 +81,9 @@ static bool is_sign_of_life(const struct td_core *core, const struct td_response
 {
 	const struct td_peers *peers = &response->peers;
 
-	/* TiCDC's coordinator answers drain requests, and is therefore alive. The exception is
-	 * TD_FAMILY_MANAGED, where the sidecar produces the answer itself. */
+	/* A drain response comes from TiCDC's coordinator. It shows that another capture is alive,
+	 * with two exceptions: the local capture is the coordinator, or the sidecar emulates the
+	 * drain API (TD_FAMILY_MANAGED). */
 	if (response->kind == TD_REQUEST_DRAIN)
 		return core->family != TD_FAMILY_MANAGED && !core->status.is_coordinator;
 	if (response->kind != TD_REQUEST_CAPTURES)

@@ -38,10 +38,11 @@ bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 /* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* True if TiCDC's responses show that a condition has lasted for span_ms. The condition began at
- * since_ms, and requests of this `kind` observe it.
+/* True if TiCDC has been polled for at least span_ms since since_ms, with requests of this `kind`.
+ * The time is measured up to the last successful request, which must be recent. Time before the
+ * last change of core->state does not count.
  *
- * Only time in the current state counts. The result is false if the last response is stale. */
+ * Use it for questions such as "has TiCDC reported 0 remaining for 30 s?" */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

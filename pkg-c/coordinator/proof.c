@@ -46,8 +46,8 @@ static bool is_settled(const struct td_core *core, bool is_first)
 	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. */
 	if (core->counts.brokers != 0)
 		return false;
-	/* The count of 0 readers may be up to 5 s old. Trust it only if it was seen to fall, or if
-	 * TiCDC has had time to refresh it. */
+	/* The event broker's metric shows no readers, but TiCDC refreshes it only every 5 s. Trust
+	 * it if it has dropped since the capture became empty, or after a refresh. */
 	return core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS);
 }
 
@@ -77,9 +77,10 @@ static bool is_reported_drained(const struct td_core *core)
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
 }
 
-/* True if the capture may have just received tables that its metrics do not show yet. A newly
- * elected coordinator first responds "0 remaining", and then assigns all tables to the captures
- * that are not Draining or Stopping. */
+/* True if the capture may have just received tables that its metrics do not show yet.
+ *
+ * A newly elected coordinator responds "0 remaining" too early, just before it assigns all tables.
+ * The local capture can get some of them, unless it is Draining or Stopping. */
 static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)

@@ -71,8 +71,8 @@ static bool check_destination(struct td_core *core)
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* If a more urgent pod is being drained first, count the wait from the end of its
-		 * drain. */
+		/* The local drain may be queued behind a pod with an earlier deadline. Time in that
+		 * queue does not count toward the timeout, span_ms. */
 		if (peers->has_earlier_deadline && !is_marked(core) &&
 		    core->peer_draining_ms > since_ms)
 			since_ms = core->peer_draining_ms;
@@ -171,8 +171,8 @@ static void moving_ownership(struct td_core *core)
 {
 	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
-	/* Keep reading the capture's metrics: while it waits to resign, it can receive work from
-	 * other terminating pods. */
+	/* Keep reading the metrics. Until the capture has resigned as TiCDC's coordinator, it can
+	 * still receive work from other terminating pods. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
@@ -183,9 +183,11 @@ static void moving_ownership(struct td_core *core)
 		request_resignation(core, RETRY_MS);
 }
 
-/* Asks TiCDC's coordinator to resign if an earlier drain blocks this terminating pod. TiCDC starts
- * no new drain while a drained capture keeps running, which may be forever. A newly elected
- * coordinator knows nothing of the earlier drain. */
+/* Unblocks the drain of this terminating pod if an earlier drain is in the way.
+ *
+ * TiCDC allows one drain at a time, and a drain stays active until its capture exits. That capture
+ * may never exit. So ask the coordinator to resign: its successor knows nothing of the earlier
+ * drain. */
 static void free_the_slot(struct td_core *core)
 {
 	if (core->desired.pod_terminating && core->peers.slot_pod_stays &&
@@ -215,12 +217,12 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if this sidecar should not move tables, because ticdc-drain in another pod has taken over
- * the drain and may do better. After STANDSTILL_MS without progress, the takeover counts as
- * failed. */
+/* True if this sidecar should leave the tables to another pod that has taken over the drain. This
+ * sidecar could not detect TiCDC's drain API, but the other pod may be able to use it. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
+	       /* A takeover that makes no progress for this long has failed. */
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
@@ -228,8 +230,9 @@ static bool defers_to_remote_drain(struct td_core *core)
  * TiCDC does that while any capture in the cluster runs an older version (docs/ticdc.md). */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
-	/* Wait longer if the capture with the older version may exit soon, or if there is no hurry.
-	 * TiCDC's own drain is worth the wait, because TiCDC soon reverses moves by the sidecar. */
+	/* Decide how long to wait before the sidecar moves the tables itself. Such moves are a poor
+	 * substitute for a drain, because TiCDC soon reverses them. So wait longer if there is no
+	 * hurry, or if a capture is about to exit: it may be the old one that blocks the drain. */
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
 			 !core->desired.hook_waits;
 	int64_t span_ms = is_read_with_work(core) && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
@@ -272,9 +275,11 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if only maintainers are left on the capture, and TiCDC has reported "0 remaining" for
- * UNMOVABLE_MS. Waiting longer is useless: TiCDC does not count these maintainers, and the sidecar
- * cannot move them. The metric that shows them may even be wrong. */
+/* True if only maintainers are left on the capture, yet TiCDC has reported "0 remaining" for
+ * UNMOVABLE_MS.
+ *
+ * TiCDC's drain overlooks some changefeeds, and will never move their maintainers. The sidecar
+ * cannot move them either, so waiting longer is useless. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -294,12 +299,12 @@ static void move_leftovers(struct td_core *core)
 		td_core_become(core, TD_STATE_UNDRAINABLE);
 }
 
-/* True if TiCDC's coordinator now runs an older version that cannot drain. The coordinator can
- * change during a long drain, so this detects its drain API again from time to time. */
+/* True if TiCDC's coordinator now runs an older version that cannot drain. */
 static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
 		return core->family == TD_FAMILY_UNDRAINABLE;
+	/* The coordinator can change during a long drain, so check its drain API periodically. */
 	td_poll_every(core, TD_REQUEST_CAPTURES, LIST_DELAY_MS);
 	if (td_elapsed(core, core->entered_ms, FAMILY_POLL_MS))
 		td_poll_every(core, TD_REQUEST_FAMILY, FAMILY_POLL_MS);
@@ -317,8 +322,8 @@ static void poll_progress(struct td_core *core)
 		is_last_batch || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
 	bool is_urgent = may_finish && !td_core_is_failing(core, TD_REQUEST_DRAIN);
 
-	/* A drain that needs several batches of moves cannot finish within BATCH_MS, so do not ask
-	 * before then. */
+	/* If several batches of moves remain, the drain cannot finish soon. Begin to poll its
+	 * progress only after the time for the first batch (BATCH_MS). */
 	if (is_last_batch || td_elapsed(core, core->entered_ms, BATCH_MS))
 		td_poll_every(core, TD_REQUEST_DRAIN, is_urgent ? POLL_FAST_MS : POLL_MEDIUM_MS);
 	if (is_last_batch && core->remaining <= 1)
@@ -356,11 +361,12 @@ static void moving(struct td_core *core)
 	}
 }
 
-/* Asks the emptied capture to resign as TiCDC's coordinator, and returns true while the drain must
- * wait for that. This applies only if the sidecars move the work themselves (TD_FAMILY_MANAGED).
- * Resigning earlier would disturb the drains of other pods. */
+/* Asks the emptied capture to resign as TiCDC's coordinator, so that the cluster is not left
+ * without one when the pod stops. Returns true while the drain must wait for that. */
 static bool resign_before_stopping(struct td_core *core)
 {
+	/* This is only for a TiCDC without a drain API (TD_FAMILY_MANAGED). There, an election
+	 * before the capture is empty would disturb the drains of other pods. */
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
 		return false;
 	if (!core->peers.available || td_elapsed(core, core->entered_ms, GIVE_UP_MS))

@@ -7,7 +7,7 @@
 
 /* ---- poll intervals ---- */
 
-/* The poll interval of a request that needs to succeed only once, or is not urgent. */
+/* The interval for retrying a failed request, and for polls that are not urgent. */
 #define RETRY_MS (2 * SECOND)
 /* The interval between two TD_REQUEST_MOVE requests. Each of them asks TiCDC to move the capture's
  * remaining tables one by one. */
@@ -44,7 +44,8 @@
 #define SLOT_FREE_MS (10 * SECOND)
 /* TiCDC acts on a drain request within this time. */
 #define TAKE_EFFECT_MS (10 * SECOND)
-/* TiCDC's list of captures shows within this time that a capture has started or exited. */
+/* The longest delay between a capture's start or exit and the update of TiCDC's list of
+ * captures. */
 #define LIST_DELAY_MS (15 * SECOND)
 
 /* ---- timeouts and limits of the sidecar ---- */
@@ -54,8 +55,9 @@
 #define HEAD_START_MS (2 * SECOND)
 /* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* How long the sidecar may delay the drains of other pods while it verifies that its capture is
- * empty. TiCDC refreshes all metrics that are needed within this time. */
+/* The time allowed for verifying that a drained capture is empty. The verification sends drain
+ * requests, which delay other pods, because TiCDC drains one capture at a time. This is long enough
+ * for TiCDC to refresh its metrics. */
 #define FIRST_PROOF_MS (8 * SECOND)
 /* How long an optional request, such as listing the captures, may keep failing before the drain
  * continues without its result. */
@@ -64,8 +66,8 @@
 #define SUCCESSOR_MS (10 * SECOND)
 /* After this long without progress, the sidecar lists TiCDC's captures to find the cause. */
 #define SLOW_MS (10 * SECOND)
-/* TiCDC drains nothing while any capture in the cluster runs an older version. After this long in
- * that situation, the sidecar moves the tables itself. */
+/* In a cluster of mixed versions, one capture that is too old for the drain API makes TiCDC ignore
+ * all drain requests. After this long, the sidecar moves the tables itself. */
 #define OLDER_BUILD_MS (11 * SECOND)
 /* How long the sidecar waits for something that should be quick, such as a response from TiCDC or a
  * resignation, before it gives up. */
@@ -80,8 +82,8 @@
 #define STANDSTILL_MS (60 * SECOND)
 /* If TiCDC cannot drain, the sidecar moves the tables itself, for at most this long. */
 #define HAND_OFF_MS (60 * SECOND)
-/* If a pod's sidecar is down, the pod stops within this time of its deletion. Its preStop hook
- * tries to reach the sidecar for a minute, and then gives up. */
+/* How long a deleted pod takes to stop if its sidecar is down. TiCDC's preStop hook tries to reach
+ * the sidecar for 60 s, and the rest is a margin. */
 #define HOOK_RETRIES_MS (75 * SECOND)
 /* The time that a drain reserves for moving its own work, when it decides whether to wait longer
  * for other pods to stop. */

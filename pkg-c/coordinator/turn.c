@@ -5,9 +5,8 @@
 #include "coordinator/polling.h"
 #include "coordinator/timing.h"
 
-/* True if the capture has just become empty, and TiCDC has yet to confirm that. The confirmation
- * comes as the response to a drain request. So drain requests must go on for now, even if they
- * delay the drains of other pods. */
+/* True if the capture has just become empty, and TiCDC has yet to confirm that in a drain
+ * response. */
 static bool awaits_first_proof(const struct td_core *core)
 {
 	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
@@ -20,22 +19,23 @@ bool td_core_yields_slot(const struct td_core *core)
 {
 	bool is_empty = core->state == TD_STATE_DRAINED && !td_work_counts_nonzero(&core->counts);
 
+	/* Drain requests must go on until TiCDC has confirmed that the capture is empty. */
 	if (awaits_first_proof(core))
 		return false;
 	return core->peers.has_terminating && core->status.liveness == TD_STOPPING &&
 	       (!core->desired.pod_terminating || is_empty);
 }
 
-/* True if this drain has waited as long as its deadline allows for other terminating pods to exit.
- * The wait keeps work from moving to a pod that is about to stop. */
+/* True if the deadline is too near to keep waiting for other terminating pods to exit. (A drain
+ * waits for them so that its work does not move to a pod that is about to stop.) */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
 	int64_t total_ms = desired->deadline_ms - desired->since_ms;
 	int64_t wait_ms = total_ms / 2;
 
-	/* A pod whose sidecar is down takes up to HOOK_RETRIES_MS to exit. Wait that long if enough
-	 * time then remains for the local drain. */
+	/* Another terminating pod takes up to HOOK_RETRIES_MS to exit if its preStop hook keeps
+	 * retrying a dead sidecar. Wait that long if it leaves enough time for the local drain. */
 	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
@@ -57,12 +57,11 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 	return peers->has_draining || (peers->has_drained && !is_short_of_time(core));
 }
 
-/* True if TiCDC has queued this drain behind another capture's drain.
- *
- * TiCDC then responds "1 remaining", but a running drain can also begin with that response. To tell
- * them apart, this waits until the capture's status has been read again. */
+/* True if TiCDC has queued this drain behind another capture's drain. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
+	/* TiCDC's response for a queued drain looks like that for a drain that is just beginning.
+	 * So return true only after the capture's status has been read once more. */
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }

@@ -16,23 +16,25 @@ bool td_core_yields_slot(const struct td_core *core);
  * deadline allows. */
 bool td_turn_may_resign(struct td_core *core);
 
-/* True if asking TiCDC's coordinator to resign must wait, because an election would undo the drain
- * of another terminating pod. To avoid a deadlock, the pod with the earliest deadline waits at most
- * STANDSTILL_MS. */
+/* True if the sidecar must not ask TiCDC's coordinator to resign yet, because an election would
+ * undo the drain of another terminating pod.
+ *
+ * Two terminating pods could wait for each other forever. So the pod with the earliest deadline
+ * stops waiting after STANDSTILL_MS. */
 bool td_turn_spares_terminating_pod(struct td_core *core);
 
-/* Returns the interval at which to repeat the drain request until TiCDC begins the drain. TiCDC
- * begins a queued drain about 6 s after the previously drained capture exits, so the interval is
- * shortest then. */
+/* Returns how often to repeat the drain request until TiCDC accepts it. TiCDC accepts the next
+ * drain about 6 s after the last drained capture has exited, so polling is fastest around that
+ * time. */
 int64_t td_turn_drain_interval_ms(struct td_core *core);
 
-/* True if the drain request must wait until another pod, B, has exited. B is drained and
- * terminating. If TiCDC has elected a new coordinator since B's drain, it would move tables to B
- * again. */
+/* True if the local drain must wait until another pod, B, has exited. B is terminating and already
+ * drained. But a newly elected coordinator would not know that, and would move the local capture's
+ * tables to B. */
 bool td_turn_would_refill_another_pod(struct td_core *core);
 
-/* True if TiCDC should have begun the drain by now. A queued drain is overdue only SLOT_FREE_MS
- * after the pod ahead of it is gone. */
+/* True if TiCDC should have begun the drain by now. If the drain is queued behind another pod,
+ * TiCDC gets SLOT_FREE_MS after that pod has exited. */
 bool td_turn_is_overdue(struct td_core *core, int64_t start_ms);
 
 #endif

@@ -73,9 +73,9 @@ enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 struct td_capture_load {
 	struct td_capture_status status;
 	struct td_work_counts counts;
-	/* The changefeeds that have a maintainer in this process, and the changefeeds that have
-	 * tables in it. Both are sorted lists of "keyspace/name". Names beyond 4 MiB are left
-	 * out. */
+	/* Two sorted lists of changefeeds ("keyspace/name"), indexed by enum td_work_kind: those
+	 * with a maintainer in this process, and those with tables in it. Each list is cut off at 4
+	 * MiB. */
 	const char *const *changefeeds[TD_WORK_COUNT];
 	size_t changefeed_counts[TD_WORK_COUNT];
 };

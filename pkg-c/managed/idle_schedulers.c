@@ -1,7 +1,9 @@
-/* Repairs and rebalances the TiCDC cluster between drains. One such run is a "job". Every few
- * seconds the job lists the changefeeds and the captures, to find changefeeds without a maintainer
- * and to compare the captures' loads. It acquires the Lease when it finds something to move, and
- * releases the Lease when nothing is left. */
+/* Does two things while no pod is terminating: it restarts the maintainers of changefeeds that have
+ * none, and it moves work to the local capture if that is empty.
+ *
+ * A run of these tasks (a "job") starts some time after a rollout. It checks the cluster every few
+ * seconds, and ends when nothing is left to do. The job holds the Lease while it moves work, so
+ * that only one sidecar does so at a time. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
@@ -24,16 +26,16 @@ struct td_idle_schedulers {
 	const struct td_managed_options *options;
 	struct td_lease *lease;
 	char capture[TD_ID_MAX];
-	/* True if the cluster must be checked for repair and rebalancing, because a pod has
-	 * terminated or the local TiCDC has started since the last check. */
+	/* True if the cluster must be checked for missing maintainers and uneven load. It is set
+	 * when a pod terminates or the local TiCDC starts. */
 	bool is_due;
-	/* True if the local capture was found empty, so work is moved to it until the load is
-	 * balanced. */
+	/* True if the local capture had no work, as after a restart, and has yet to receive its
+	 * share of the cluster's work. */
 	bool is_share_due;
-	/* Since when no pod has been terminating. */
+	/* When a terminating pod was last seen, or the local TiCDC last started. */
 	int64_t quiet_ms;
-	/* When the current repair or rebalancing began. Time spent waiting for the Lease moves this
-	 * forward. */
+	/* The start of the timeout JOB_MS. It is reset while another pod holds the Lease, so that
+	 * waiting does not use up the timeout. */
 	int64_t begun_ms;
 	/* When the changefeeds and the captures were last requested from TiCDC. */
 	int64_t round_ms;
@@ -46,8 +48,8 @@ struct td_idle_schedulers {
 	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
-	/* When rebalancing, the address of the capture that gives up work. It is "" while missing
-	 * maintainers are being started. */
+	/* The address of the capture that gives up work during rebalancing. It is "" if the
+	 * executor is restarting maintainers instead. */
 	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
@@ -78,8 +80,10 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 		idle->executor = td_executor_free(idle->executor);
 }
 
-/* Creates the executor that moves work off the capture `from`. With a NULL `from`, the executor
- * starts missing maintainers instead. The caller names them with td_executor_observe(). */
+/* Creates the executor that moves work off the capture `from`.
+ *
+ * If `from` is NULL, the executor restarts the maintainers of changefeeds that have none. The
+ * caller passes those changefeeds to td_executor_observe(). */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -102,9 +106,8 @@ static bool contains(const struct td_strv *sorted, const char *name)
 	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
 }
 
-/* Starts the maintainers that were missing in two checks in a row. One check is not enough, because
- * a maintainer is also missing briefly while it moves. Returns true if any maintainer is missing
- * now. */
+/* Asks TiCDC to start a maintainer for each running changefeed that has none. Returns true if there
+ * is such a changefeed. */
 static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
 	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
@@ -117,6 +120,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 		if (contains(maintained, name))
 			continue;
 		td_strv_add(&missing, &name, 1);
+		/* Act only if the last check agrees. A maintainer also vanishes briefly while it
+		 * moves. */
 		if (contains(&idle->missing, name))
 			absent[load.counts.maintainers++] = name;
 	}
@@ -134,8 +139,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 	return missing.count > 0;
 }
 
-/* Rebalances the cluster after the local capture was found empty, by moving work to it from the
- * busiest capture. Returns true while the local capture has less than its fair share. */
+/* Moves work from the busiest capture to the local capture, if that was empty, as it is after a
+ * restart. Returns true while the local capture has less than its fair share. */
 static bool take_share(struct td_idle_schedulers *idle)
 {
 	const struct td_nodes *nodes = idle->options->nodes;
@@ -197,7 +202,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 
 	idle->listing = NULL;
 	if (err->http_status >= 400 && err->http_status < 500)
-		/* TiCDC refuses to list its changefeeds, so give up repairing and rebalancing. */
+		/* TiCDC refuses to list its changefeeds. Missing maintainers cannot be found
+		 * without that list, so give up. */
 		idle->is_due = false;
 	if (err->code != TD_OK)
 		return;
@@ -208,15 +214,17 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True if the next check of the cluster must wait for a listing of the changefeeds, or for
- * rebalancing, to finish. Checks go on while missing maintainers are being started, to see when
- * they run. */
+/* True if the next check of the cluster must wait, because the changefeeds are being listed or work
+ * is being rebalanced.
+ *
+ * Restarting maintainers does not count as busy: only further checks show that they are up. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);
 }
 
-/* Stops repairing and rebalancing, and releases the Lease if this pod holds it. */
+/* Stops restarting maintainers and rebalancing. If this pod holds the Lease that permits those
+ * moves, releases it. */
 static void abandon_job(struct td_idle_schedulers *idle)
 {
 	td_idle_schedulers_stop(idle);

@@ -1,12 +1,11 @@
-/* Repairs and rebalances the TiCDC cluster while no pod is terminating. This is needed only where
- * the sidecars request each move themselves (TD_FAMILY_MANAGED).
+/* Repairs and rebalances the TiCDC cluster while no pod is terminating. An interrupted drain can
+ * leave a changefeed without a maintainer, and this module restarts such maintainers. It also gives
+ * an empty capture its share of the work.
  *
- * An interrupted drain can leave a changefeed without a maintainer. This module starts such
- * maintainers, and removes the drain from the Lease. It also gives an empty capture its share of
- * the work.
+ * This is needed only if TiCDC has no working drain API (TD_FAMILY_MANAGED). The sidecars then
+ * record their drains in a Lease, and this module removes outdated entries from it.
  *
- * Other clusters have no Lease. There the module only looks for the Lease once after each
- * rollout. */
+ * After each rollout the module checks whether that Lease exists. If not, it does nothing. */
 #ifndef TD_MANAGED_IDLE_SCHEDULERS_H
 #define TD_MANAGED_IDLE_SCHEDULERS_H
 
@@ -31,7 +30,8 @@ void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *captur
  * or is NULL if some capture has not responded. */
 void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
-/* Stops repairing and rebalancing at once, so that a drain can begin. The Lease is not released. */
+/* Stops restarting maintainers and rebalancing at once, so that a drain can begin. The Lease is not
+ * released. */
 void td_idle_schedulers_stop(struct td_idle_schedulers *idle);
 
 #endif

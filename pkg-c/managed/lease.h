@@ -1,11 +1,12 @@
-/* The Lease that lets one pod at a time move its work, if TiCDC has no working drain API. The Lease
- * only puts the drains in order: a pod may move work without it.
+/* The Lease with which pods take turns to move their work, if TiCDC has no working drain API. It is
+ * best effort: a pod that has waited too long goes ahead without it.
  *
  * An annotation of the Lease records which captures are draining or drained
  * (managed/drain_state.h). If the Lease is deleted, each sidecar remembers that record.
  *
- * The holder, "<pod>_<uid>", renews the Lease while it moves work. The other sidecars time the
- * renewals with their own clocks. While no work moves, the Lease is neither read nor written. */
+ * The holder, "<pod>_<uid>", renews the Lease while it moves work. Each other sidecar uses its own
+ * clock to decide when the Lease has expired, so clock skew does not matter. While no work moves,
+ * the Lease is neither read nor written. */
 #ifndef TD_MANAGED_LEASE_H
 #define TD_MANAGED_LEASE_H
 

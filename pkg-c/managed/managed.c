@@ -51,9 +51,10 @@ struct td_managed {
 	/* When the current step began. */
 	int64_t entered_ms;
 
-	/* The local capture's ID. */
+	/* The ID of the capture that this sidecar drains. */
 	char capture[TD_ID_MAX];
-	/* The local capture's liveness. It advances even if the Lease cannot be written. */
+	/* How far the local capture's drain has got: Alive, Draining or Stopping (drained). The
+	 * Lease records this too, but writing the Lease can fail. */
 	enum td_liveness liveness;
 
 	/* The capture that the move requests are sent to. */
@@ -155,8 +156,9 @@ static void report_lease_holder(const struct td_managed *managed, struct td_peer
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* No capture can take work. Keep slot_pod: it names the drained pod that the user
-		 * could restart to make room for the work. */
+		/* No capture can take work. peers->slot_pod may name a pod that was drained
+		 * earlier. Keep that name for the user: after a restart, that pod could take work
+		 * again. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
@@ -223,8 +225,9 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		/* The Lease shows an unfinished drain of another capture. Only one capture can be
-		 * Draining, so record that capture as Stopping. */
+		/* The Lease still shows an unfinished drain of another capture, and has room for
+		 * only one. Close that drain: mark its capture as Stopping, so that it gets no new
+		 * work. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),
@@ -282,14 +285,15 @@ static void wait_for_lease(struct td_managed *managed)
 
 	if (!is_fresh)
 		td_lease_read(managed->lease);
-	/* The capture was drained before this sidecar started. */
+	/* The capture is empty, and the Lease already records it as drained (Stopping). So an
+	 * earlier sidecar process has finished this drain. */
 	if (is_fresh && td_core_looks_empty(managed->core) && recorded == TD_STOPPING) {
 		managed->liveness = TD_STOPPING;
 		become_idle(managed);
 		return;
 	}
-	/* The list of captures takes each capture's liveness from the Lease. So request the list
-	 * only after reading the Lease has succeeded or failed. */
+	/* Only the Lease tells which captures are draining. So list the captures only after the
+	 * read of the Lease has finished, even if with an error. */
 	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))

@@ -13,7 +13,7 @@
 #include "moves/planner.h"
 #include "api/context.h"
 
-/* The timeout for reading the work of all captures during a drain. */
+/* The timeout for fetching each capture's table and maintainer counts during a drain. */
 #define TD_LOADS_MS 2000
 
 struct td_managed;
@@ -46,11 +46,11 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture);
  * `through` is the capture to send the move requests to. Its strings are borrowed. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* Processes a new list of all captures. `maintained` names the changefeeds that have a maintainer,
- * or is NULL if some capture has not responded.
+/* Call this after options.nodes has been filled with a new list of captures. `maintained` names the
+ * changefeeds that have a maintainer, or is NULL if some capture has not responded.
  *
- * Also updates `peers` with the holder of the Lease, and with any drained captures that must take
- * work as a last resort. */
+ * It updates `peers` with the pod that holds the Lease. If no other capture can take work, it also
+ * counts the drained captures as available again. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The shortest pause between two reads of the source capture's metrics. */
+/* The shortest pause between two reads of the metrics of the capture that work is moved off. */
 #define READ_MS 250
-/* The most moves that TiCDC is given in one go, if the executor does not wait for them to finish
- * (options.pass_finished is set). More could overload TiCDC, which does not report its backlog. */
+/* If the executor does not wait for moves to finish (options.pass_finished is set), it stops after
+ * TiCDC has accepted this many. More could overload TiCDC, which does not report its backlog. */
 #define ACCEPTED_MAX 200
 
 struct td_executor {

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define MOVE_TIMEOUT_MS 5000
-/* A failed move counts as in progress for this much longer. That delays the next move, and so
- * limits the rate of failing requests. */
+/* After a move fails, it still counts as in progress for this long. That delays the next move, and
+ * so limits the rate of failing requests. */
 #define FAILURE_PAUSE_MS 1000
 /* The shortest time between the starts of two passes through all changefeeds. */
 #define PASS_MS 1000
@@ -142,8 +142,7 @@ static void expire_moves(struct td_planner *planner, int64_t now_ms)
 	}
 }
 
-/* Removes the finished moves from planner->moves. A move has certainly finished if its changefeed
- * has no work of that kind left on the source capture. */
+/* Removes the finished moves from planner->moves. */
 static void end_finished_moves(struct td_planner *planner, const struct td_capture_load *load)
 {
 	uint32_t before = planner->counts[TD_WORK_DISPATCHERS];
@@ -153,6 +152,8 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 	for (size_t i = planner->move_count; i-- > 0;) {
 		enum td_work_kind work = planner->moves[i].work;
 
+		/* A maintainer's move has finished if the maintainer is gone from the source
+		 * capture. A table's move has finished if all tables of its changefeed are gone. */
 		if (td_strv_contains(load->changefeeds[work], load->changefeed_counts[work],
 				     planner->moves[i].changefeed))
 			continue;
@@ -160,8 +161,9 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 		if (work == TD_WORK_DISPATCHERS && finished)
 			finished--;
 	}
-	/* The metrics show how many other tables have left, but not which. Assume that the oldest
-	 * moves have finished. */
+	/* The source capture's table count may have dropped by more than the loop above explains.
+	 * The metrics do not say which tables have moved, so assume that the oldest moves have
+	 * finished. */
 	for (size_t i = 0; finished && i < planner->move_count;) {
 		if (planner->moves[i].work == TD_WORK_DISPATCHERS) {
 			end_move(planner, i);
@@ -248,8 +250,9 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 		else
 			waits = true;
 	}
-	/* `unused` is always a free list here. If every list had tables waiting, the limit of
-	 * TD_BATCH_MAX moves would be reached, and this function would not have been called. */
+	/* At least one entry of planner->lists is empty here, and `unused` points to it. If all
+	 * were in use, TD_BATCH_MAX moves would be in progress, and td_planner_next() would have
+	 * returned early. */
 	if (!planner->listing && next_changefeed(planner))
 		return plan_list(planner, unused, ret);
 	planner->pass_is_over = !waits;

@@ -6,8 +6,10 @@
  * first, and then their tables, in batches like those of TiCDC's own drain. A move that hangs times
  * out, and the next pass retries it.
  *
- * A drain moves all work off the source. Rebalancing leaves the source its fair share. To start
- * missing maintainers, the caller reports them as the work of a source that does not exist. */
+ * A drain moves all work off the source. Rebalancing leaves the source its fair share.
+ *
+ * The planner also serves to restart maintainers that run nowhere, because asking TiCDC to move
+ * such a maintainer starts it. The caller reports them as the work of a dummy source. */
 #ifndef TD_MOVES_PLANNER_H
 #define TD_MOVES_PLANNER_H
 
@@ -54,9 +56,9 @@ struct td_move {
 };
 
 struct td_planner_action {
-	/* If true, the planner needs to know which tables move.changefeed has on the source
-	 * capture. The caller lists them and calls td_planner_listed(), instead of moving anything.
-	 * Only one such action is pending at a time. */
+	/* True if this action is not a move, but a request to list the tables of move.changefeed.
+	 * The caller passes the result to td_planner_listed(). Only one listing is pending at a
+	 * time. */
 	bool list;
 	struct td_move move;
 };
@@ -92,7 +94,7 @@ struct td_planner {
 		struct td_table *tables;
 		size_t count, next;
 	} lists[TD_LISTS_MAX];
-	/* The entry of `lists` that the next call of td_planner_listed() fills, or NULL. */
+	/* The table list that is being fetched from TiCDC, or NULL. It points into `lists`. */
 	struct td_list *listing;
 };
 
@@ -121,8 +123,8 @@ void td_planner_move_failed(struct td_planner *planner, const struct td_move *mo
 /* Stops tracking a move, without waiting for it to finish. */
 void td_planner_forget(struct td_planner *planner, const struct td_move *move);
 
-/* True if the source capture holds no more work than it should keep, and all moves have
- * finished. */
+/* True if all moves have finished, and the capture that gives up work has reached its goal: no work
+ * after a drain, or its fair share after rebalancing. */
 bool td_planner_is_done(const struct td_planner *planner);
 
 #endif

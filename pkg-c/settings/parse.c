@@ -15,8 +15,8 @@
 static enum td_error_code describe_syntax_error(const yaml_parser_t *parser, const char *text,
 						struct td_error *err)
 {
-	/* libyaml notices an unterminated construct only at the next token. The context has the
-	 * line in which the construct began. */
+	/* libyaml notices an error such as an unclosed quote only further down, so report the line
+	 * where the construct began (context_mark). A stray tab is reported at its own line. */
 	bool began_earlier = parser->context && !strstr(parser->problem, "tab character");
 	size_t line = began_earlier ? parser->context_mark.line : parser->problem_mark.line;
 

@@ -16,14 +16,16 @@ struct td_settings_text {
 	char text[TD_FILE_MAX + 1];
 };
 
-/* Sets *ret to the options, overridden by the settings file, and stores the file's text in
- * *in_use. If the file is invalid, the text in *in_use applies instead. That is not reported
- * here, but by td_settings_file_new(). */
+/* Sets *ret to the command-line options, overridden by the settings file.
+ *
+ * *in_use holds the text of the last valid settings file. A valid file replaces that text. If the
+ * file is invalid, the saved text is used instead, and td_settings_file_new() reports the error
+ * later. */
 void td_settings_load(struct td_config *ret, const struct td_config *options,
 		      struct td_settings_text *in_use);
 
-/* Sets *ret to the options, overridden by a text that was in use before. If that text is
- * invalid, *ret has the options alone. */
+/* Sets *ret to the command-line options, overridden by `text`, the saved content of the last valid
+ * settings file. If `text` is invalid, *ret gets the options alone. */
 void td_settings_restore(struct td_config *ret, const struct td_config *options,
 			 const struct td_settings_text *text);
 
@@ -45,7 +47,7 @@ struct td_settings_file_options {
 /* Checks the settings file in the event loop's next iteration, and again after each change. */
 struct td_settings_file *td_settings_file_new(const struct td_settings_file_options *options);
 
-/* Accepts NULL, and returns NULL. */
+/* Frees `file`, which may be NULL. Always returns NULL. */
 struct td_settings_file *td_settings_file_free(struct td_settings_file *file);
 
 /* True unless the file's current content was rejected. */

@@ -50,7 +50,8 @@ static enum td_error_code check_address(const char *flag, const char *value, str
 			    flag, value);
 }
 
-/* Checks and frees the content of a file. `text` is NULL if the read has failed and set *err. */
+/* Checks that a file could be read and is not empty, and frees its content, `text`. If the read
+ * failed, `text` is NULL and *err is already set. */
 static enum td_error_code check_file(const char *flag, const char *path, char *text,
 				     struct td_error *err)
 {
