@@ -327,7 +327,7 @@ static void store_moves(struct td_core *core, const struct td_response *response
 		core->moved_ms = core->now_ms;
 	if (core->state == TD_STATE_HANDING_OFF && response->covers_all) {
 		core->hand_off.rounds++;
-		core->hand_off.began_ms = core->polls[TD_REQUEST_MOVE].sent_ms;
+		core->hand_off.last_request_ms = core->polls[TD_REQUEST_MOVE].sent_ms;
 		core->hand_off.ended_ms = core->now_ms;
 	}
 }

@@ -248,7 +248,7 @@ struct td_peer_loss {
 	 * captures became unreachable. A new low shows that some capture still takes work. */
 	uint32_t least_work;
 	/* When work last moved off the local capture while the other captures were unreachable. */
-	int64_t work_left_ms;
+	int64_t work_moved_ms;
 };
 
 /* The progress of a hand-off, in which the sidecar itself moves the tables of a capture that TiCDC
@@ -262,7 +262,7 @@ struct td_hand_off {
 	/* How many rounds of table moves the sidecar has completed. */
 	unsigned rounds;
 	/* When the sidecar sent the last request of the latest complete round of table moves. */
-	int64_t began_ms;
+	int64_t last_request_ms;
 	/* When the latest complete round of table moves ended. TiCDC may still be carrying out its
 	 * moves. */
 	int64_t ended_ms;

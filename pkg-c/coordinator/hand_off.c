@@ -11,8 +11,8 @@ static bool is_refilling(const struct td_core *core)
 	const struct td_hand_off *hand_off = &core->hand_off;
 	/* The requested moves may still be pending. If no table has moved off the capture since the
 	 * last request, allow them MOVE_POLL_MS more. */
-	int64_t effect_ms =
-		hand_off->ended_ms + (core->progress_ms > hand_off->began_ms ? 0 : MOVE_POLL_MS);
+	int64_t effect_ms = hand_off->ended_ms +
+			    (core->progress_ms > hand_off->last_request_ms ? 0 : MOVE_POLL_MS);
 
 	return hand_off->rounds && hand_off->returned_ms > effect_ms &&
 	       hand_off->returned_ms > core->progress_ms;

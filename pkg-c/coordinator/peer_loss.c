@@ -20,7 +20,7 @@
 #define PROVING_MS 14000
 /* For this long after work has moved off the local capture, assume that another capture is alive,
  * even if none responds. Some capture must have taken that work. */
-#define WORK_LEFT_MS 5000
+#define WORK_MOVED_MS 5000
 
 void td_peer_loss_reset(struct td_core *core)
 {
@@ -73,7 +73,7 @@ static void observe_counts(struct td_core *core, const struct td_work_counts *co
 	if (total(counts) >= core->peer_loss.least_work)
 		return;
 	core->peer_loss.least_work = total(counts);
-	core->peer_loss.work_left_ms = core->now_ms;
+	core->peer_loss.work_moved_ms = core->now_ms;
 }
 
 /* True if this response shows that another capture is alive. */
@@ -142,5 +142,5 @@ bool td_peer_loss_is_confirmed(struct td_core *core)
 	 * suspended. */
 	if (core->now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
 		return false;
-	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_left_ms, WORK_LEFT_MS);
+	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_moved_ms, WORK_MOVED_MS);
 }

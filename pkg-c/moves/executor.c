@@ -135,7 +135,7 @@ static void run_planner(struct td_executor *executor)
 
 	while (executor->accepted_count < ACCEPTED_MAX &&
 	       td_planner_next(&executor->planner, now(executor), &action)) {
-		if (!action.list) {
+		if (!action.lists_tables) {
 			post_move(executor, &action.move);
 			continue;
 		}

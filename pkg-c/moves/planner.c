@@ -229,7 +229,7 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
 {
 	planner->listing = list;
 	memcpy(list->changefeed, planner->changefeed, sizeof(list->changefeed));
-	*ret = (struct td_planner_action){.list = true};
+	*ret = (struct td_planner_action){.lists_tables = true};
 	memcpy(ret->move.changefeed, planner->changefeed, sizeof(ret->move.changefeed));
 	return true;
 }

@@ -59,7 +59,7 @@ struct td_planner_action {
 	/* True if this action is not a move, but a request to list the tables of move.changefeed.
 	 * The caller passes the result to td_planner_listed(). Only one listing is pending at a
 	 * time. */
-	bool list;
+	bool lists_tables;
 	struct td_move move;
 };
 

@@ -182,7 +182,7 @@ static int64_t run(struct world *world, int source, int64_t at_most_ms)
 				return world->now_ms - start_ms;
 		}
 		while (td_planner_next(&world->planner, world->now_ms, &order)) {
-			if (order.list)
+			if (order.lists_tables)
 				list(world, source, order.move.changefeed);
 			else
 				obey(world, source, &order.move);
@@ -266,7 +266,7 @@ static void maintainers_go_first(void **state)
 	(void)place(&world, 1);
 	see(&world, 1);
 	while (td_planner_next(&world.planner, world.now_ms, &order)) {
-		assert_false(order.list);
+		assert_false(order.lists_tables);
 		assert_int_equal(order.move.work, TD_WORK_MAINTAINERS);
 	}
 	assert_int_equal(world.planner.move_count, count(&world, TD_WORK_MAINTAINERS, 1));
@@ -336,7 +336,7 @@ static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 	(void)place(&world, 0);
 	see(&world, 0);
 	while (td_planner_next(&world.planner, world.now_ms, &order)) {
-		if (order.list) {
+		if (order.lists_tables) {
 			list(&world, 0, order.move.changefeed);
 			continue;
 		}
