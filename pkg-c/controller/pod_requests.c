@@ -203,7 +203,7 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 /* Returns the sidecar's restart count. The controller stores it in an annotation when it patches
  * the sidecar's image, to detect the restart that follows. Returns JSON null if the sidecar is not
  * running. */
-static json_t *renewed_new(const struct td_pod_info *pod)
+static json_t *restart_count_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)
 		return json_null();
@@ -215,7 +215,7 @@ json_t *td_image_patch_new(const struct td_sidecartemplate *template,
 {
 	const struct td_pod_info *info = td_pod_info_of(pod);
 	json_t *annotations = json_pack("{s:o, s:o}", TD_MADE_WITH, made_with_new(template, info),
-					TD_RENEWED, renewed_new(info));
+					TD_RENEWED, restart_count_new(info));
 	json_t *metadata = json_pack("{s:s, s:o}", "uid", pod->uid, "annotations", annotations);
 	json_t *sidecar =
 		json_pack("{s:s, s:s}", "name", TD_SIDECAR_NAME, "image", template->image);

@@ -14,7 +14,7 @@
  *
  * All sidecars share one TiCDC password. If two have failed, the rest will probably fail too, but
  * the controller may still succeed. */
-#define HELPER_RANK_MAX 2
+#define SIDECAR_TURNS_MAX 2
 
 struct process {
 	struct td_daemon daemon;
@@ -41,7 +41,7 @@ static const struct td_daemon_role role = {
 	.pod_size = sizeof(struct td_pod_info),
 	.pod_from_json = td_pod_info_from_json,
 	.readiness = TD_READY_WHEN_PODS_LISTED,
-	.remote_drain = {.needs_ready_pod = false, .rank_max = HELPER_RANK_MAX},
+	.remote_drain = {.needs_ready_pod = false, .rank_max = SIDECAR_TURNS_MAX},
 	.enqueue = enqueue,
 	.add_state = add_state,
 };

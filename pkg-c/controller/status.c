@@ -274,9 +274,9 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 	 * controller of that version should then write the status. */
 	bool is_superseded = !snapshot->is_current && snapshot->is_from_release;
 
-	if (is_foreign && stored->key != writer->foreign_key)
+	if (is_foreign && stored->key != writer->last_read_key)
 		writer->foreign.is_running = false;
-	writer->foreign_key = stored->key;
+	writer->last_read_key = stored->key;
 	td_streak_update(&writer->foreign, is_foreign, clock->now_ms);
 	if (!is_foreign)
 		return false;

@@ -81,7 +81,7 @@ struct td_status_writer {
 	struct td_streak foreign;
 	/* The hash of the SidecarTemplate's status when it was last read. It is used to notice each
 	 * new write by a second controller. */
-	uint64_t foreign_key;
+	uint64_t last_read_key;
 	/* How often in a row this controller has written its unchanged status again, because a
 	 * second controller had overwritten it. */
 	unsigned foreign_writes;
