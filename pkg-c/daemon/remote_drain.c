@@ -24,9 +24,11 @@
 /* When a pod's sidecar fails, the other sidecars and the controller can all take over the drain.
  * They try one after the other, this far apart, in the order of their pod names. */
 #define RANK_DELAY_MS 10000
-/* How long information about another pod is trusted. A pod IP that was read from the API server
- * expires after this time. So does a drain failure that is not yet written to the DrainRequest. */
-#define FRESH_MS 10000
+/* How long a pod IP from the API server is trusted. Later, a new pod may have that IP. */
+#define IP_TRUSTED_MS 10000
+/* If a drain has failed, and the failure cannot be written to the DrainRequest within this time,
+ * the failure is forgotten and the drain starts over. */
+#define UNWRITTEN_FAILURE_MS 10000
 /* The pause before an interrupted drain starts again. A drain is interrupted if, for example, the
  * pod's IP changes or TiCDC restarts. */
 #define RESTART_MS 1000
@@ -419,7 +421,7 @@ static bool has_old_failure(const struct entry *entry)
 	const struct td_core *core = td_target_core(entry->help.target);
 
 	return has_failed(core) && !entry->help.is_failure_written &&
-	       now(entry) - core->entered_ms > FRESH_MS;
+	       now(entry) - core->entered_ms > UNWRITTEN_FAILURE_MS;
 }
 
 /* True if the pod still has the same DrainRequest as when its drain was taken over. */
@@ -451,7 +453,7 @@ static bool pin_process(struct entry *entry)
 	/* This is the first capture ID seen at the IP. Trust it only if the IP was recently read
 	 * from the API server. */
 	memcpy(help->capture, capture, sizeof(help->capture));
-	return now(entry) - help->began_ms < FRESH_MS;
+	return now(entry) - help->began_ms < IP_TRUSTED_MS;
 }
 
 /* Returns why the drain of the entry's pod must stop, or NULL if it may go on. */

@@ -226,10 +226,10 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* ---- pods of other TiCDC clusters ---- */
 
-/* True if the DrainRequest must be kept for the sake of `object`, the pod that the API server has
- * returned for the DrainRequest's pod name. */
-static bool is_about_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
-			 const json_t *object)
+/* True if the DrainRequest must be kept, because it may still apply to an existing pod. `object` is
+ * the pod that the API server has returned for the name in the DrainRequest. */
+static bool must_keep_for_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
+			      const json_t *object)
 {
 	const char *uid = drain->report_of[0] ? drain->report_of : drain->taken_by;
 	int64_t wall_ms = td_loop_wall_ms(gc->context->loop);
@@ -248,10 +248,11 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_request_gc *gc = userdata;
 	const struct td_kube_object *drain = td_informer_get(gc->context->drains, gc->pod_read_for);
-	bool is_other_pod = object && drain && !is_about_pod(gc, td_drainrequest_of(drain), object);
+	bool is_obsolete =
+		object && drain && !must_keep_for_pod(gc, td_drainrequest_of(drain), object);
 
 	gc->call = NULL;
-	if (err->http_status == 404 || is_other_pod)
+	if (err->http_status == 404 || is_obsolete)
 		(void)td_strlcpy_utf8(gc->pod_missing_for, sizeof(gc->pod_missing_for),
 				      gc->pod_read_for);
 	else

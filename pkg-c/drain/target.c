@@ -189,12 +189,12 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	/* The DrainRequest's timeout applies only until the pod is first drained. If TiCDC later
 	 * puts work on the pod again, that work is moved off without a deadline. */
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
-	/* A dry run starts no drain. */
-	if (request->dry_run || (was_drained && !is_identified))
+	if (request->dry_run)
 		return;
-	/* A DrainRequest applies to one TiCDC process only. If TiCDC has restarted, the new process
-	 * is not drained. Only the capture ID shows a restart, which is why a pod that was already
-	 * drained is left alone while its ID is unknown. */
+	/* TiCDC may have restarted since the pod was drained, and an old DrainRequest must not
+	 * drain the new process. Only the capture ID shows a restart, so wait until it is known. */
+	if (was_drained && !is_identified)
+		return;
 	desired->requested = !has_outlived_its_process(target, request);
 }
 

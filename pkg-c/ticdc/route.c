@@ -13,8 +13,8 @@
  *   ".svc"                 TiCDC advertises this form under TiDB Operator v1.
  *   ""                     TiDB Operator v1 and v2 connect to this form,
  *   ".svc.cluster.local"   or to this form if they are given the cluster domain. */
-static const char *const host_endings[] = {".svc", "", ".svc.cluster.local"};
-#define NAME_COUNT (1 + sizeof(host_endings) / sizeof(host_endings[0]))
+static const char *const host_suffixes[] = {".svc", "", ".svc.cluster.local"};
+#define NAME_COUNT (1 + sizeof(host_suffixes) / sizeof(host_suffixes[0]))
 
 void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
 {
@@ -33,7 +33,7 @@ static void use_name(struct td_ticdc_route *route, unsigned index)
 		memcpy(route->name, route->endpoint_name, sizeof(route->name));
 	else
 		td_snprintf_utf8(route->name, sizeof(route->name), "%s%s%s", route->fallbacks.host,
-				 host_endings[index - 1], port);
+				 host_suffixes[index - 1], port);
 }
 
 void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_endpoint *endpoint,
