@@ -68,7 +68,7 @@ class Placed(Rollout):
         return state["coordinator"] and not any(state["absent"].values())
 
 
-@runs(on=("1.34",), when=LAST, seconds=200)
+@runs(on=("1.34",), when=LAST, seconds=120)
 def scenario_pool_upgrade(name):
     """`kubectl drain` of each node, with no flag for our sake. The webhook and the controller move, too."""
     nodes = [node.NODE] + [worker.name for worker in workers.join()]

@@ -61,6 +61,7 @@ def scenario_pods_of_a_statefulset(name):
         return world.finish()
 
 
+@runs(seconds=200)
 def scenario_pods_of_a_controller(name):
     """Pods that no StatefulSet makes, of somebody who writes them again every two seconds: install, rollout, a new version, removal."""
     with World(name, values={"preflight.enabled": "true"}, start=False) as world:
@@ -86,6 +87,7 @@ def scenario_pods_of_a_controller(name):
         return world.finish()
 
 
+@runs(seconds=200)
 def scenario_pods_of_a_tenant(name):
     """Who has the role admin in a namespace, and nothing beyond it, installs, looks, asks, and brings the sidecars in and out."""
     with World(name, install_with=None, start=False) as world:
