@@ -140,12 +140,12 @@ static bool is_refused(const struct td_core *core)
 {
 	bool has_coordinator = core->peers.coordinator[0] &&
 			       core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
-	/* While TiCDC has no coordinator, another pod's requests would fail too. So wait for an
-	 * election before asking another pod to try. */
+	/* Without a coordinator, a drain from another pod would fail too. So allow time for TiCDC
+	 * to elect one. */
 	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
 
-	/* Failing status requests matter only while the capture ID is unknown. With the ID, the
-	 * drain can be requested through other captures. */
+	/* TiCDC's /status endpoint is needed only to learn the capture ID. Once the ID is known,
+	 * the drain can be requested through other captures. */
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||
 	       td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
 	       (!core->status.id[0] && td_core_failing_for(core, TD_REQUEST_STATUS, TRANSIENT_MS));
@@ -315,8 +315,8 @@ static void describe_moving(const struct td_core *core, const char *pod,
 static void describe_drained(const struct td_core *core, const char *pod,
 			     struct td_drain_status *ret)
 {
-	/* If the DrainRequest was deleted during the drain, the sidecar has stopped checking, so
-	 * the message must not claim that the pod is empty. */
+	/* `requested` turns false when the DrainRequest is deleted. The sidecar then no longer
+	 * verifies that the pod is empty, so the message must not claim that it is. */
 	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
 	char initial[64];
 

@@ -42,8 +42,8 @@ struct td_drain_status {
 	/* True if the result deserves a warning, for example because work was left behind that
 	 * other captures could have taken. */
 	bool is_fault;
-	/* True if this sidecar's requests to TiCDC keep failing, so ticdc-drain in another pod
-	 * should take over the drain. */
+	/* True if this sidecar's requests to TiCDC keep failing, so another pod should take over
+	 * the drain. */
 	bool wants_help;
 	enum td_obstacle obstacle;
 	/* What is happening, and what the user can do about it. */

@@ -1,6 +1,6 @@
-/* Reads and writes the JSON of DrainRequests. The schema rejects most invalid input, but another
- * version of the CRD may not. So each field of the spec is validated again, and the first error
- * becomes the object's message. */
+/* Reads and writes the JSON of DrainRequests. The CRD's schema rejects most invalid input, but
+ * another version of the CRD may be installed. So each field of the spec is validated again, and
+ * the first error is reported in status.message. */
 #include "api/drainrequest.h"
 
 #include "base/date.h"
@@ -156,9 +156,9 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* The drain of a terminating pod can resume after it has finished. The DrainRequest then
-	 * loses status.completionTime at once, but keeps its "ended" annotation until a later
-	 * write. So ignore the annotation for such a drain. */
+	/* A finished drain resumes if the capture gets work again before its pod stops. The
+	 * DrainRequest then loses status.completionTime at once, but its "ended" annotation only
+	 * later. So ignore the annotation for the drain of a terminating pod. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -203,8 +203,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
-	/* An unfinished drain is outdated if TiCDC restarted before the pod began to terminate. A
-	 * restart during the termination belongs to the same drain. */
+	/* If TiCDC restarted before the pod was deleted, the unfinished drain is that of an earlier
+	 * process. A restart after the deletion is part of the same drain. */
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 
@@ -406,8 +406,8 @@ static json_t *new_condition(const struct td_drainrequest_status_input *input, c
 		format_date(input, has_begun ? input->core->desired.since_ms : input->now_ms));
 }
 
-/* Builds the status condition Helped, or returns NULL if it does not apply. False asks another pod
- * to take over the drain. True means that a pod has done so, and the message is its name. */
+/* Builds the status condition Helped, or returns NULL if it does not apply. Helped=False asks
+ * another pod to take over the drain. Helped=True has that pod's name as its message. */
 static json_t *helped_condition(const struct td_drainrequest_status_input *input)
 {
 	if (input->status->wants_help)

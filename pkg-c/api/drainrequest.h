@@ -60,7 +60,8 @@ struct td_drainrequest {
 	/* True if the annotation drain.ticdc.dev/ended marks the object as finished. */
 	bool has_finished_annotation;
 	enum td_remote_drain_state help;
-	/* The hash of the name of the pod that has taken over this drain, if any. */
+	/* If another pod runs this drain in place of the pod's own sidecar: the hash of that other
+	 * pod's name. */
 	uint64_t helper;
 	/* status.captureID: the capture that the status describes. */
 	char process[TD_ID_MAX];
@@ -110,8 +111,8 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
  * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if this DrainRequest has a result that may still change. That happens when pod B has drained
- * the terminating pod A. A's capture can get work again until A stops, so B keeps watching it. */
+/* True if the result may still change. That is so when a terminating pod was drained from another
+ * pod, which keeps watching in case the capture gets work again. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
 /* True if the pod named `pod` has taken over this drain, according to the status condition
@@ -127,7 +128,7 @@ const char *td_drainrequest_helper_name(const json_t *object);
 bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 				     const struct td_drainrequest *b);
 
-/* True if a DrainRequest has drained this pod and still keeps it empty. */
+/* True if this pod has a DrainRequest that is in the phase Drained and is still in effect. */
 bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod);
 
 /* Returns when the previous pod with this name began to terminate, according to the DrainRequest
@@ -138,10 +139,11 @@ int64_t td_drainrequest_previous_pod_deleted_wall_ms(const struct td_informer *d
 /* Returns a new DrainRequest that shows the drain of a terminating pod. */
 json_t *td_drainrequest_new_report(const char *name, const char *pod, const char *pod_uid);
 
-/* Returns a new request to drain a capture. */
+/* Returns a new DrainRequest object that drains a capture. */
 json_t *td_drainrequest_new(const char *name, const char *capture);
 
-/* Returns a new dry run for a pod. It is deleted ttl_s after it has ended. */
+/* Returns a new DrainRequest object that only checks whether a pod could be drained. The object is
+ * deleted ttl_s seconds after the check has ended. */
 json_t *td_drainrequest_new_dry_run(const char *name, const char *pod, int ttl_s);
 
 /* Returns a new request to drain a pod before the controller replaces it. */

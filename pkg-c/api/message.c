@@ -1,5 +1,5 @@
-/* Makes text safe to show and to copy. Every message of a status or an Event passes through
- * here. */
+/* Prepares the messages of statuses and Events. It blanks out control characters, and makes the
+ * kubectl commands in a message safe to paste into a shell. */
 #include "api/message.h"
 
 #include "base/buf.h"
@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The size limit of a message after the namespace is inserted. No real message is this long. */
+/* The size limit of a message, including the "-n NAMESPACE" that is added to its kubectl commands.
+ * No real message is this long. */
 #define MESSAGE_MAX 16384
 
 #define DNS_NAME_MAX 253

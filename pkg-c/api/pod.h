@@ -44,7 +44,8 @@ struct td_pod {
 	 * parsed. The value is used to order terminating pods. It is never compared with the local
 	 * clock. */
 	int64_t deletion_deadline_wall_ms;
-	/* The grace period of the deletion, or that of the spec before a deletion. */
+	/* deletionGracePeriodSeconds if the pod is terminating, else
+	 * terminationGracePeriodSeconds. */
 	int64_t grace_ms;
 	/* The restart count of TiCDC's container, or -1 if it is not known. */
 	int64_t restarts;
@@ -64,7 +65,7 @@ struct td_pod {
 	bool is_terminal;
 	/* The restartPolicy is not Always, as in a Job. Such a pod is not a TiCDC server. */
 	bool is_meant_to_end;
-	/* The pod has containers besides TiCDC's and the sidecar. */
+	/* The pod has containers other than the TiCDC container and the sidecar. */
 	bool has_other_containers;
 	/* The deletion granted less time than spec.terminationGracePeriodSeconds. */
 	bool is_grace_cut;
@@ -119,11 +120,11 @@ bool td_pod_has_hook(const json_t *object, const char *containers, const char *w
  * "10.0.0.5:8300". */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
-/* True if the capture that advertises this address ("host:port") runs in this pod. The host must be
- * the pod's IP, its name, or a DNS name that begins with its name. A pod in another namespace or
- * cluster may have the same name, so a DNS name must also have the same domain as `own`. `own` is
- * the local capture's address, or "" if that is unknown. Use this function only for peers: the
- * local capture is never identified by its address. */
+/* True if the peer capture that advertises `address` ("host:port") runs in this pod. The host must
+ * be the pod's IP, its name, or a DNS name that begins with its name.
+ *
+ * A pod in another namespace or cluster may have the same name. So a DNS name must be in the same
+ * domain as `own`, the local capture's address. Pass "" to skip that check. */
 bool td_pod_has_address(const struct td_kube_object *pod, const char *address, const char *own);
 
 /* Returns the pod of the capture with this address, or NULL. See td_pod_has_address(). */

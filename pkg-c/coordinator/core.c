@@ -237,15 +237,16 @@ static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
 		return true;
-	/* This is a remote drain, so the pod's own sidecar may be down. A preStop hook that cannot
-	 * reach its sidecar gives up after a minute, and the pod stops. So wait only briefly. */
+	/* This sidecar is draining another pod, whose own sidecar may be down. That pod's preStop
+	 * hook then gives up after a minute, which leaves little time for waiting. */
 	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
 static void store_peers(struct td_core *core, const struct td_peers *peers)
 {
 	if (strcmp(peers->coordinator, core->peers.coordinator) != 0) {
-		/* A newly elected TiCDC coordinator does not know of earlier drain requests. */
+		/* A newly elected TiCDC coordinator knows nothing of this drain, so forget what the
+		 * old coordinator has reported. */
 		core->has_slot = false;
 		core->first_zero_ms = INT64_MAX;
 	}
@@ -276,8 +277,8 @@ static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
-	/* A running drain would have reported more than 1, because the capture still has several
-	 * maintainers or dispatchers. */
+	/* TiCDC reports "1 remaining", but the capture's metrics show more work than that. So this
+	 * drain is still queued. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
@@ -306,14 +307,13 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	if (is_progress(core, remaining))
 		note_progress(core);
 	else if (remaining > core->remaining)
-		/* TiCDC now reports more remaining work than before, so its drain may have picked
-		 * up the tables that seemed unmovable. */
+		/* TiCDC counts only the work that its drain knows of. The count has risen, so the
+		 * drain may now include the tables that seemed unmovable. */
 		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
-	/* A response to the drain request shows that TiCDC has a coordinator. That does not hold
-	 * for TD_FAMILY_MANAGED: such a TiCDC has no working drain API, so the sidecar emulates the
-	 * response. */
+	/* A response to the drain request shows that TiCDC has a coordinator, unless the sidecar
+	 * itself emulates the drain API (TD_FAMILY_MANAGED). */
 	if (core->family != TD_FAMILY_MANAGED)
 		core->no_coordinator_ms = INT64_MAX;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
@@ -379,8 +379,8 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	}
 }
 
-/* True if a request of this kind may be slow even when all is well. It then gets no short first
- * timeout, and its failure is no reason to switch to another capture. */
+/* True if a request of this kind may be slow even when all is well. Other requests time out after
+ * FIRST_TIMEOUT_MS on their first attempt, and may be retried through another capture. */
 static bool may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
@@ -439,8 +439,8 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 	core->events++;
 	poll->in_flight = false;
 	if (poll->sent_event == 0)
-		/* The response is stale. It belongs to an earlier drain or an earlier TiCDC
-		 * process, or it was delayed by a pause of the VM. */
+		/* The response is stale: since the request was sent, a new drain has begun, TiCDC
+		 * has restarted, or the sidecar was suspended. */
 		return;
 	if (!error && returns_status(response->kind)) {
 		if (!response->status.id[0]) {

@@ -179,8 +179,8 @@ struct td_peers {
 	 * because TiCDC drains one capture at a time. If a capture's pod is unknown, the capture ID
 	 * serves as the name. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if the pod that blocks this drain (slot_pod) is drained but not terminating. That
-	 * pod will not exit, so waiting for it is useless. */
+	/* True if slot_pod is drained but not terminating. TiCDC begins no other drain until that
+	 * pod exits, which it will not do, so waiting is useless. */
 	bool slot_pod_stays;
 };
 
@@ -223,8 +223,8 @@ struct td_response {
 	bool unmovable;
 	/* For TD_REQUEST_MOVE: TiCDC has accepted at least one move. */
 	bool moved;
-	/* For TD_REQUEST_MOVE: all remaining tables were handled. False if the request stopped
-	 * early, at its limit of moves. */
+	/* For TD_REQUEST_MOVE: the sidecar has gone through all tables left on the capture. False
+	 * if it stopped early, at its limit of moves. */
 	bool covers_all;
 	/* The result of TD_REQUEST_PEERS: whether any other capture is alive. */
 	struct td_peer_probe probe;
@@ -247,7 +247,8 @@ struct td_peer_loss {
 	/* The least work (maintainers plus tables) that the local capture has held since the other
 	 * captures became unreachable. A new low shows that some capture still takes work. */
 	uint32_t least_work;
-	/* When work last moved off the local capture while the other captures were unreachable. */
+	/* When work last moved off the local capture while this sidecar could reach no other
+	 * capture. Such a move shows that some other capture is alive after all. */
 	int64_t work_moved_ms;
 };
 
@@ -263,8 +264,8 @@ struct td_hand_off {
 	unsigned rounds;
 	/* When the sidecar sent the last request of the latest complete round of table moves. */
 	int64_t last_request_ms;
-	/* When the latest complete round of table moves ended. TiCDC may still be carrying out its
-	 * moves. */
+	/* When the sidecar last finished requesting moves for all tables. TiCDC may still be
+	 * carrying them out. */
 	int64_t ended_ms;
 	/* How many tables TiCDC has moved back to the local capture after the sidecar began to move
 	 * them away. The true number may be higher, because the metrics show only the net
@@ -279,10 +280,10 @@ struct td_poll {
 	/* The current state wants this request to be sent now. */
 	bool wanted;
 	bool in_flight;
-	/* When the request was last sent, or INT64_MIN. */
+	/* When the request was last sent, or INT64_MIN if it was never sent. */
 	int64_t sent_ms;
-	/* The value of the counter td_core.events when the last request was sent. If this is set to
-	 * 0, the response to that request is ignored. */
+	/* The sequence number (td_core.events) of the last request. Set it to 0 to discard that
+	 * request's response. */
 	uint64_t sent_event;
 	/* The send time and the sequence number (td_core.events) of the last successful request.
 	 * Both are 0 if no request has succeeded. */
@@ -313,8 +314,8 @@ struct td_core {
 	/* A sequence counter, incremented for each request, response and change of state. It shows
 	 * their order even if they happen in the same millisecond. */
 	uint64_t events;
-	/* The value of the counter `events` when the current state began. A request with a higher
-	 * value was sent in the current state. */
+	/* The sequence number at which the current state began. A request with a higher sequence
+	 * number was sent in the current state. */
 	uint64_t entered_event;
 	struct td_poll polls[TD_REQUEST_COUNT];
 	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
@@ -344,8 +345,8 @@ struct td_core {
 
 	struct td_peers peers;
 	enum td_family family;
-	/* The ID of the coordinator on which `family` (the kind of drain API) was detected. A new
-	 * coordinator may run another TiCDC version, so detection is then repeated. */
+	/* The coordinator's ID at the time when `family` (the kind of drain API) was detected. A
+	 * new coordinator may run another TiCDC version, so detection is then repeated. */
 	char family_of[TD_ID_MAX];
 	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
 	int64_t remaining;
@@ -393,13 +394,11 @@ struct td_core {
 	/* Since when the capture's metrics have shown no work, or INT64_MAX if they show work or
 	 * have yet to be read. */
 	int64_t empty_ms;
-	/* True if the number of readers of the capture's event broker has fallen since the capture
-	 * became empty. TiCDC refreshes that metric only every 5 s, so a fall shows that it is
-	 * current. */
+	/* True if counts.brokers has fallen since the capture became empty. TiCDC refreshes that
+	 * metric only every 5 s, and a fall shows that a refresh has happened. */
 	bool broker_fell;
-	/* The value of the counter `events` when the metrics had shown no work for long enough, or
-	 * 0 until then. TiCDC must confirm that the capture is empty, in its response to a drain
-	 * request sent after this point. */
+	/* The sequence number (see `events`) of the read that showed the capture empty for long
+	 * enough, or 0 until then. Only a later drain request can confirm that it is empty. */
 	uint64_t settled_event;
 	/* When TiCDC's current unbroken run of "0 remaining" responses began, or INT64_MAX if there
 	 * is none. An error or a new coordinator ends the run. */

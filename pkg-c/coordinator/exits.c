@@ -22,11 +22,12 @@ bool td_core_has_stopped_listening(const struct td_core *core)
 	       core->responded_ms >= core->desired.since_ms;
 }
 
-/* True if TiCDC has reported "0 remaining" for GIVE_UP_MS, and the table moves that the sidecar
- * requested have had time to finish. */
+/* True if TiCDC's drain API has reported no remaining work for GIVE_UP_MS. That API can overlook
+ * tables, which the sidecar then moves itself, so those moves must have had time to finish, too. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
-	/* If tables are unmovable, leave it to states.c to end the drain, as Undrainable. */
+	/* Return false if some tables cannot be moved: states.c reports that case as
+	 * Undrainable. */
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
@@ -41,12 +42,13 @@ static bool may_use_other_port(const struct td_core *core)
 /* True if the drain should give up because the TiCDC process does not respond. */
 static bool is_unresponsive(struct td_core *core)
 {
-	/* If another pod's TiCDC is silent, the fault may be in this pod's network. Test that. */
+	/* If this sidecar drains another pod and gets no response, its own network may be at fault.
+	 * So check whether the API server is reachable. */
 	if (core->desired.is_remote && td_core_is_failing(core, TD_REQUEST_STATUS))
 		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
 	if (core->desired.drained_remotely || may_use_other_port(core))
 		return false;
-	/* Without the capture ID this sidecar cannot request a drain. Wait twice as long, so that
+	/* Without the capture ID this sidecar cannot request a drain. Double the timeout, so that
 	 * another pod has time to take over. */
 	if (!core->status.id[0])
 		return td_core_failing_for(core, TD_REQUEST_STATUS, 2 * GIVE_UP_MS);
@@ -93,8 +95,9 @@ bool td_exits_check(struct td_core *core)
 	return false;
 }
 
-/* True if this sidecar has given up draining another pod, which is still terminating. The sidecar
- * then keeps reading the pod's metrics, to report how much work was left when the pod stopped. */
+/* True if this sidecar has given up draining another pod, and that pod has not stopped yet. The
+ * sidecar then keeps reading the pod's metrics, to report how much work was left when it
+ * stopped. */
 static bool outlives_remote_drain(const struct td_core *core)
 {
 	bool has_given_up = core->state == TD_STATE_UNDRAINABLE ||
@@ -105,8 +108,8 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* Restarts a remote drain that ended because the pod's capture was not in the TiCDC cluster. The
- * capture may still join and get work while its pod is terminating. */
+/* Restarts the drain of another pod if its capture joins the TiCDC cluster after all. A capture can
+ * join and get work even while its pod is terminating. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

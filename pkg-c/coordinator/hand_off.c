@@ -9,8 +9,8 @@
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
-	/* The requested moves may still be pending. If no table has moved off the capture since the
-	 * last request, allow them MOVE_POLL_MS more. */
+	/* When the requested moves should have taken effect. If no table has left the capture since
+	 * the last request, that is assumed to take MOVE_POLL_MS longer. */
 	int64_t effect_ms = hand_off->ended_ms +
 			    (core->progress_ms > hand_off->last_request_ms ? 0 : MOVE_POLL_MS);
 
@@ -25,8 +25,8 @@ void td_hand_off_move_tables(struct td_core *core)
 	int64_t quiet_ms =
 		core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
-	/* Read the metrics often after a round of table moves. TiCDC soon moves tables back, and
-	 * the pod should stop before that happens. */
+	/* TiCDC's balancer soon moves the tables back. So read the metrics often, to catch the
+	 * moment at which the capture is empty and let the pod stop. */
 	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (hand_off->rounds >= HAND_OFF_ROUNDS)

@@ -1,5 +1,5 @@
-/* Moves the tables off a capture that TiCDC cannot drain, just before its pod stops (a "hand-off").
- * Only coordinator/ includes this file. */
+/* Moves the tables off a capture one by one, just before its pod stops (a "hand-off"). This is the
+ * fallback if TiCDC is too old to drain a capture. Only coordinator/ includes this file. */
 #ifndef TD_COORDINATOR_HAND_OFF_H
 #define TD_COORDINATOR_HAND_OFF_H
 
@@ -10,8 +10,8 @@
  * balancer never stops doing that, so without a limit the rounds could go on forever. */
 void td_hand_off_move_tables(struct td_core *core);
 
-/* True if the sidecar should stop moving the capture's tables, because it has finished or more
- * moves would not help. `resigns_first` is true if the capture still has to resign as TiCDC's
+/* True if the sidecar should stop moving the capture's tables, because none is left or more moves
+ * would not help. With `resigns_first`, it also allows time for the capture to resign as TiCDC's
  * coordinator. */
 bool td_hand_off_is_over(struct td_core *core, bool resigns_first);
 

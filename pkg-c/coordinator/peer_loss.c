@@ -12,8 +12,8 @@
 /* The drain gives up when all other captures have been unreachable for this long. That is enough
  * time for the kubelet to restart a container, or for a deleted pod's replacement to appear. */
 #define LOST_MS 12000
-/* A shorter timeout that replaces LOST_MS if TiCDC also has no coordinator and the local capture is
- * draining. Nothing replicates then until this pod restarts. */
+/* A drain without reachable peers gives up sooner, after this long, if TiCDC has no coordinator.
+ * The draining capture cannot be elected, so nothing replicates until it restarts. */
 #define LEADERLESS_MS 4000
 /* A drain gives up if all other captures are unreachable, because its work has nowhere to go. If
  * the local capture already looks empty, the drain first gets this much time to verify that. */
@@ -29,8 +29,8 @@ void td_peer_loss_reset(struct td_core *core)
 }
 
 /* True if the local capture must restart before it can become TiCDC's coordinator. TiCDC never
- * elects a capture that it knows to be Draining or Stopping. (With TD_FAMILY_MANAGED, TiCDC does
- * not know of the drain.) */
+ * elects a capture that it knows to be Draining or Stopping. It does not know of a drain that the
+ * sidecar emulates (TD_FAMILY_MANAGED). */
 static bool needs_restart(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
@@ -44,11 +44,12 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* Waiting for a pod that is starting is harmless only if the local capture can replicate
-	 * alone meanwhile. A draining capture cannot, because TiCDC never elects it as
-	 * coordinator. */
+	/* If another TiCDC pod is starting, wait for it instead of giving up. Do not wait if the
+	 * local capture cannot be elected coordinator, because nothing would replicate
+	 * meanwhile. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
-	/* If the local process is unreachable too, this sidecar's network may be at fault. */
+	/* If even the capture being drained is unreachable, the fault may be in this sidecar's
+	 * network, and the other captures may be alive. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
 	bool has_gap = core->now_ms - loss->probed_ms >= TD_STALE_MS;
 
@@ -103,8 +104,7 @@ void td_peer_loss_observe(struct td_core *core, const struct td_response *respon
 		td_peer_loss_reset(core);
 }
 
-/* True if the other captures were still unreachable span_ms after since_ms, according to the last
- * probe. */
+/* True if the last probe of the other captures was sent at least span_ms after since_ms. */
 static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
 {
 	return core->polls[TD_REQUEST_PEERS].fresh_ms - since_ms >= span_ms;

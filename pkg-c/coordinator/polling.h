@@ -38,11 +38,11 @@ bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 /* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
-/* True if TiCDC has been polled for at least span_ms since since_ms, with requests of this `kind`.
- * The time is measured up to the last successful request, which must be recent. Time before the
- * last change of core->state does not count.
+/* True if polls of this `kind` have confirmed a condition for span_ms, such as "TiCDC has reported
+ * no remaining work for 30 s". since_ms is when the condition began.
  *
- * Use it for questions such as "has TiCDC reported 0 remaining for 30 s?" */
+ * Only the time from the last change of core->state to the last successful poll counts, and that
+ * poll must be recent. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

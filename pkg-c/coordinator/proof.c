@@ -5,8 +5,8 @@
 
 /* TiCDC refreshes its count of event broker readers every 5 s. This adds a margin. */
 #define BROKER_REFRESH_MS 5200
-/* A capture whose metrics show no work for this long is empty, whatever else TiCDC reports. TiCDC's
- * count of event broker readers, for example, can stay above 0 forever. */
+/* Treat a capture as empty once its metrics have shown no work for this long, whatever else TiCDC
+ * reports. Other signs can fail: counts.brokers, for example, can stay above 0 forever. */
 #define BY_DURATION_MS 15000
 /* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
@@ -46,8 +46,8 @@ static bool is_settled(const struct td_core *core, bool is_first)
 	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. */
 	if (core->counts.brokers != 0)
 		return false;
-	/* The event broker's metric shows no readers, but TiCDC refreshes it only every 5 s. Trust
-	 * it if it has dropped since the capture became empty, or after a refresh. */
+	/* counts.brokers is 0, but may be outdated: TiCDC refreshes it only every 5 s. Trust it if
+	 * it has changed since the capture became empty, or once a refresh must have happened. */
 	return core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS);
 }
 
@@ -70,8 +70,9 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* True if TiCDC reports the drain as finished, by the liveness Stopping. For TiCDC's classic
- * architecture this check is skipped: there, a capture that had no work never becomes Stopping. */
+/* True if TiCDC reports the capture as Stopping, which means that its drain has finished. Always
+ * true for TiCDC's classic architecture, where a capture that had no work never becomes
+ * Stopping. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
@@ -79,8 +80,8 @@ static bool is_reported_drained(const struct td_core *core)
 
 /* True if the capture may have just received tables that its metrics do not show yet.
  *
- * A newly elected coordinator responds "0 remaining" too early, just before it assigns all tables.
- * The local capture can get some of them, unless it is Draining or Stopping. */
+ * A newly elected coordinator answers a drain request with "0 remaining" before it has scheduled
+ * the tables. It may then give some to the local capture, unless that is Draining or Stopping. */
 static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)

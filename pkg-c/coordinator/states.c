@@ -3,8 +3,8 @@
  * states share, such as the deadline.
  *
  * A state relies only on requests that were sent after it began. Any function with a non-const
- * `core` may schedule a request or a wake-up. A predicate changes the state only if its comment
- * says so. */
+ * `core` may schedule a request or a wake-up. A function that returns bool does not change
+ * core->state unless its comment says so. */
 #include "coordinator/states.h"
 
 #include "coordinator/exits.h"
@@ -16,13 +16,14 @@
 
 #include <string.h>
 
-/* True if the capture's metrics were read recently, in the current state, and showed work. */
+/* True if a recent read of the capture's metrics showed work. Reads from before the last change of
+ * core->state do not count. */
 static bool is_read_with_work(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts);
 }
 
-/* True if the capture's metrics were read recently, in the current state, and showed no work. */
+/* True if a recent read of the capture's metrics showed no work. */
 static bool is_read_as_empty(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts);
@@ -65,8 +66,8 @@ static bool check_destination(struct td_core *core)
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
 	if (!peers->coordinator[0]) {
-		/* TiCDC has no coordinator, so allow time for one election. Waiting longer could do
-		 * harm: TiCDC may be unable to recover until this pod restarts. */
+		/* TiCDC has no coordinator, so allow time for one election, but no more. A draining
+		 * capture cannot be elected, so there may be no candidate until it restarts. */
 		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
@@ -171,13 +172,13 @@ static void moving_ownership(struct td_core *core)
 {
 	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
-	/* Keep reading the metrics. Until the capture has resigned as TiCDC's coordinator, it can
-	 * still receive work from other terminating pods. */
+	/* The coordinator cannot be drained until it has resigned, so its capture can still receive
+	 * work from other terminating pods. Keep its work counts up to date. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
-		/* The capture has resigned. The new coordinator may run another TiCDC version, so
-		 * detect its drain API. */
+		/* The local capture no longer needs to resign. Detect the drain API again, because
+		 * a new coordinator may run another TiCDC version. */
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (check_destination(core) && td_turn_may_resign(core))
 		request_resignation(core, RETRY_MS);
@@ -207,9 +208,9 @@ static void diagnose_wait(struct td_core *core)
 		free_the_slot(core);
 }
 
-/* True if TiCDC's response to the drain request shows that the drain has begun. A classic TiCDC
- * shows that by any successful response. A newer TiCDC must report more than "1 remaining", because
- * 1 can also mean that the drain is queued. */
+/* True if TiCDC's response to the drain request shows that the drain has begun. In TiCDC's classic
+ * architecture, any successful response does. In the new architecture, the count of remaining work
+ * must be above 1, because a queued drain also reports 1. */
 static bool has_begun(const struct td_core *core)
 {
 	return td_core_is_fresh(core, TD_REQUEST_DRAIN) &&
@@ -217,12 +218,13 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if this sidecar should leave the tables to another pod that has taken over the drain. This
- * sidecar could not detect TiCDC's drain API, but the other pod may be able to use it. */
+/* True if this sidecar should not move the tables itself, because another pod has taken over the
+ * drain. This sidecar's requests to detect TiCDC's drain API have failed, but that pod's may
+ * work. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
-	       /* A takeover that makes no progress for this long has failed. */
+	       /* Stop relying on the other pod if its drain makes no progress for this long. */
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
@@ -230,9 +232,9 @@ static bool defers_to_remote_drain(struct td_core *core)
  * TiCDC does that while any capture in the cluster runs an older version (docs/ticdc.md). */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
-	/* Decide how long to wait before the sidecar moves the tables itself. Such moves are a poor
-	 * substitute for a drain, because TiCDC soon reverses them. So wait longer if there is no
-	 * hurry, or if a capture is about to exit: it may be the old one that blocks the drain. */
+	/* The fallback, moving the tables one by one, is poor because TiCDC soon moves them back.
+	 * So wait longer if no preStop hook is waiting. Also wait longer if another capture is
+	 * about to exit: if it is the one with the older version, the drain can then begin. */
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
 			 !core->desired.hook_waits;
 	int64_t span_ms = is_read_with_work(core) && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
@@ -304,7 +306,8 @@ static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
 		return core->family == TD_FAMILY_UNDRAINABLE;
-	/* The coordinator can change during a long drain, so check its drain API periodically. */
+	/* A new coordinator may be elected during a long drain, and may run another TiCDC
+	 * version. */
 	td_poll_every(core, TD_REQUEST_CAPTURES, LIST_DELAY_MS);
 	if (td_elapsed(core, core->entered_ms, FAMILY_POLL_MS))
 		td_poll_every(core, TD_REQUEST_FAMILY, FAMILY_POLL_MS);
@@ -322,8 +325,8 @@ static void poll_progress(struct td_core *core)
 		is_last_batch || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
 	bool is_urgent = may_finish && !td_core_is_failing(core, TD_REQUEST_DRAIN);
 
-	/* If several batches of moves remain, the drain cannot finish soon. Begin to poll its
-	 * progress only after the time for the first batch (BATCH_MS). */
+	/* TiCDC moves work in batches, each of which takes about BATCH_MS. If several batches
+	 * remain, there is no point in polling before the first is done. */
 	if (is_last_batch || td_elapsed(core, core->entered_ms, BATCH_MS))
 		td_poll_every(core, TD_REQUEST_DRAIN, is_urgent ? POLL_FAST_MS : POLL_MEDIUM_MS);
 	if (is_last_batch && core->remaining <= 1)
@@ -365,8 +368,8 @@ static void moving(struct td_core *core)
  * without one when the pod stops. Returns true while the drain must wait for that. */
 static bool resign_before_stopping(struct td_core *core)
 {
-	/* This is only for a TiCDC without a drain API (TD_FAMILY_MANAGED). There, an election
-	 * before the capture is empty would disturb the drains of other pods. */
+	/* Only a drain that the sidecar emulates (TD_FAMILY_MANAGED) resigns this late. There, an
+	 * earlier election would interrupt the moves of other pods. */
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
 		return false;
 	if (!core->peers.available || td_elapsed(core, core->entered_ms, GIVE_UP_MS))
@@ -416,7 +419,8 @@ static void drained(struct td_core *core)
 /* The state HandingOff: TiCDC cannot drain the capture, so the sidecar moves the tables itself. It
  * does so just before the pod stops, because TiCDC moves tables back within seconds.
  *
- * If a new coordinator is elected that can drain, a normal drain begins instead. */
+ * If a capture with a newer TiCDC version becomes the coordinator, a normal drain may begin
+ * instead. */
 static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);

@@ -55,9 +55,8 @@
 #define HEAD_START_MS (2 * SECOND)
 /* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* The time allowed for verifying that a drained capture is empty. The verification sends drain
- * requests, which delay other pods, because TiCDC drains one capture at a time. This is long enough
- * for TiCDC to refresh its metrics. */
+/* How long a drain may keep other pods waiting while it verifies that its capture is empty. (TiCDC
+ * drains one capture at a time.) The time is just enough for TiCDC to refresh its metrics. */
 #define FIRST_PROOF_MS (8 * SECOND)
 /* How long an optional request, such as listing the captures, may keep failing before the drain
  * continues without its result. */
@@ -85,13 +84,14 @@
 /* How long a deleted pod takes to stop if its sidecar is down. TiCDC's preStop hook tries to reach
  * the sidecar for 60 s, and the rest is a margin. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-/* The time that a drain reserves for moving its own work, when it decides whether to wait longer
- * for other pods to stop. */
+/* The time reserved for emptying the local capture. A long wait for other terminating pods to exit
+ * must leave this much time before the deadline. */
 #define OWN_DRAIN_MS (40 * SECOND)
 
-/* TiCDC moves this many maintainers, or tables of a changefeed, at a time. */
+/* TiCDC moves this many maintainers at a time. The same limit applies to each changefeed's
+ * tables. */
 #define BATCH_SIZE 10
-/* The backoff between two resignations doubles at most this many times. */
+/* The backoff between requests that TiCDC's coordinator resign doubles at most this many times. */
 #define BACKOFF_STEPS_MAX 6
 /* If TiCDC cannot drain, the sidecar moves the tables itself. It moves each table at most this many
  * times. */

@@ -19,23 +19,24 @@ bool td_core_yields_slot(const struct td_core *core)
 {
 	bool is_empty = core->state == TD_STATE_DRAINED && !td_work_counts_nonzero(&core->counts);
 
-	/* Drain requests must go on until TiCDC has confirmed that the capture is empty. */
+	/* Do not stop calling TiCDC's drain API until it has confirmed that the capture is
+	 * empty. */
 	if (awaits_first_proof(core))
 		return false;
 	return core->peers.has_terminating && core->status.liveness == TD_STOPPING &&
 	       (!core->desired.pod_terminating || is_empty);
 }
 
-/* True if the deadline is too near to keep waiting for other terminating pods to exit. (A drain
- * waits for them so that its work does not move to a pod that is about to stop.) */
+/* True if too little time is left to wait for other terminating pods to exit. (A drain waits for
+ * them so that its work does not move to a pod that is about to stop.) */
 static bool is_short_of_time(struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
 	int64_t total_ms = desired->deadline_ms - desired->since_ms;
 	int64_t wait_ms = total_ms / 2;
 
-	/* Another terminating pod takes up to HOOK_RETRIES_MS to exit if its preStop hook keeps
-	 * retrying a dead sidecar. Wait that long if it leaves enough time for the local drain. */
+	/* A terminating pod whose sidecar is down needs up to HOOK_RETRIES_MS to exit. Wait that
+	 * long for such a pod, if enough time is then left for the local drain. */
 	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
@@ -60,8 +61,9 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 /* True if TiCDC has queued this drain behind another capture's drain. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
-	/* TiCDC's response for a queued drain looks like that for a drain that is just beginning.
-	 * So return true only after the capture's status has been read once more. */
+	/* TiCDC responds alike to a queued drain and to one that is just beginning. So call the
+	 * drain queued only if the response has stayed the same until a later read of the capture's
+	 * status. */
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }

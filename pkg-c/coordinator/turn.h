@@ -6,7 +6,8 @@
 #include "coordinator/core.h"
 
 /* True if the sidecar should stop repeating the drain request for its already drained capture.
- * TiCDC drains one capture at a time, so the request would block the drain of a terminating pod. */
+ * Repeating it keeps the capture empty, but blocks the drain of a terminating pod, because TiCDC
+ * drains one capture at a time. */
 bool td_core_yields_slot(const struct td_core *core);
 
 /* True if the local capture may now resign as TiCDC's coordinator.
@@ -28,13 +29,13 @@ bool td_turn_spares_terminating_pod(struct td_core *core);
  * time. */
 int64_t td_turn_drain_interval_ms(struct td_core *core);
 
-/* True if the local drain must wait until another pod, B, has exited. B is terminating and already
- * drained. But a newly elected coordinator would not know that, and would move the local capture's
- * tables to B. */
+/* True if the local drain must wait until another pod, which is terminating and already drained,
+ * has exited. A coordinator that was elected after that pod's drain would move tables back to
+ * it. */
 bool td_turn_would_refill_another_pod(struct td_core *core);
 
-/* True if TiCDC should have begun the drain by now. If the drain is queued behind another pod,
- * TiCDC gets SLOT_FREE_MS after that pod has exited. */
+/* True if TiCDC should have begun the drain by now. A drain that is queued behind another pod
+ * should begin within SLOT_FREE_MS after that pod has exited. */
 bool td_turn_is_overdue(struct td_core *core, int64_t start_ms);
 
 #endif

@@ -60,8 +60,8 @@ struct td_work_counts {
 	uint32_t dispatchers;
 	/* The number of dispatchers for schema changes. They move with their maintainer. */
 	uint32_t triggers;
-	/* The number of dispatchers that read change events from this capture's event broker. TiCDC
-	 * refreshes this metric every 5 s. */
+	/* The number of dispatchers, on any capture, that read change events from this capture
+	 * (from its "event broker"). TiCDC refreshes this metric every 5 s. */
 	uint32_t brokers;
 };
 

@@ -1,5 +1,5 @@
-/* Does two things while no pod is terminating: it restarts the maintainers of changefeeds that have
- * none, and it moves work to the local capture if that is empty.
+/* Does two things while no pod is terminating. It starts a new maintainer for each changefeed that
+ * has lost its own. And it moves work to the local capture if that capture has none.
  *
  * A run of these tasks (a "job") starts some time after a rollout. It checks the cluster every few
  * seconds, and ends when nothing is left to do. The job holds the Lease while it moves work, so
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Repairing and rebalancing begin only after no pod has been terminating for this long. */
+/* Repairing and rebalancing begin only once this long has passed without any terminating pod. */
 #define QUIET_MS 30000
 #define ROUND_MS 3000
 /* Repairing and rebalancing are abandoned after this long, and the Lease is released. */
@@ -29,27 +29,27 @@ struct td_idle_schedulers {
 	/* True if the cluster must be checked for missing maintainers and uneven load. It is set
 	 * when a pod terminates or the local TiCDC starts. */
 	bool is_due;
-	/* True if the local capture had no work, as after a restart, and has yet to receive its
-	 * share of the cluster's work. */
+	/* Set when the local capture is found empty, as after a restart. It stays set until
+	 * rebalancing has given the capture its share of the work. */
 	bool is_share_due;
 	/* When a terminating pod was last seen, or the local TiCDC last started. */
 	int64_t quiet_ms;
-	/* The start of the timeout JOB_MS. It is reset while another pod holds the Lease, so that
-	 * waiting does not use up the timeout. */
+	/* When repairing and rebalancing began. They are abandoned JOB_MS later. The time is reset
+	 * while another pod holds the Lease, so that waiting does not count. */
 	int64_t begun_ms;
 	/* When the changefeeds and the captures were last requested from TiCDC. */
 	int64_t round_ms;
 
 	struct td_ticdc_call *listing;
-	/* The sorted changefeeds that should have a maintainer. */
+	/* The names of the running changefeeds, sorted. Each needs a maintainer. */
 	struct td_strv running;
 	/* The sorted changefeeds that had no maintainer when the captures were last listed. */
 	struct td_strv missing;
 	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
-	/* The address of the capture that gives up work during rebalancing. It is "" if the
-	 * executor is restarting maintainers instead. */
+	/* The address of the capture that `executor` takes work from. It is "" if the executor is
+	 * not rebalancing, but replacing lost maintainers. */
 	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
@@ -80,10 +80,8 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 		idle->executor = td_executor_free(idle->executor);
 }
 
-/* Creates the executor that moves work off the capture `from`.
- *
- * If `from` is NULL, the executor restarts the maintainers of changefeeds that have none. The
- * caller passes those changefeeds to td_executor_observe(). */
+/* Creates the executor for one of two tasks. With `from`, it moves work off that capture. With
+ * NULL, it starts a new maintainer for each changefeed passed to td_executor_observe(). */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -120,8 +118,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 		if (contains(maintained, name))
 			continue;
 		td_strv_add(&missing, &name, 1);
-		/* Act only if the last check agrees. A maintainer also vanishes briefly while it
-		 * moves. */
+		/* Replace a maintainer only if it was missing in the previous check too, because a
+		 * maintainer vanishes briefly while it moves. */
 		if (contains(&idle->missing, name))
 			absent[load.counts.maintainers++] = name;
 	}
@@ -139,7 +137,7 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 	return missing.count > 0;
 }
 
-/* Moves work from the busiest capture to the local capture, if that was empty, as it is after a
+/* Moves work from the busiest capture to a local capture that was found empty, for example after a
  * restart. Returns true while the local capture has less than its fair share. */
 static bool take_share(struct td_idle_schedulers *idle)
 {
@@ -217,14 +215,13 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 /* True if the next check of the cluster must wait, because the changefeeds are being listed or work
  * is being rebalanced.
  *
- * Restarting maintainers does not count as busy: only further checks show that they are up. */
+ * Checks must go on while lost maintainers are being replaced: they detect when that is done. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);
 }
 
-/* Stops restarting maintainers and rebalancing. If this pod holds the Lease that permits those
- * moves, releases it. */
+/* Stops all repairs and rebalancing, and releases the Lease if this pod holds it. */
 static void abandon_job(struct td_idle_schedulers *idle)
 {
 	td_idle_schedulers_stop(idle);

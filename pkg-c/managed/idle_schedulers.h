@@ -1,11 +1,10 @@
 /* Repairs and rebalances the TiCDC cluster while no pod is terminating. An interrupted drain can
- * leave a changefeed without a maintainer, and this module restarts such maintainers. It also gives
- * an empty capture its share of the work.
+ * leave a changefeed without a maintainer, and this module starts a new one. It also gives an empty
+ * capture its share of the work.
  *
  * This is needed only if TiCDC has no working drain API (TD_FAMILY_MANAGED). The sidecars then
- * record their drains in a Lease, and this module removes outdated entries from it.
- *
- * After each rollout the module checks whether that Lease exists. If not, it does nothing. */
+ * record their drains in a Lease, and this module removes outdated entries from it. If that Lease
+ * does not exist after a rollout, no such drain has run, and the module does nothing. */
 #ifndef TD_MANAGED_IDLE_SCHEDULERS_H
 #define TD_MANAGED_IDLE_SCHEDULERS_H
 
@@ -30,8 +29,8 @@ void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *captur
  * or is NULL if some capture has not responded. */
 void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
-/* Stops restarting maintainers and rebalancing at once, so that a drain can begin. The Lease is not
- * released. */
+/* Immediately stops all repairs and rebalancing, so that a drain can begin. If this pod holds the
+ * Lease that permits moving work, it keeps it. */
 void td_idle_schedulers_stop(struct td_idle_schedulers *idle);
 
 #endif

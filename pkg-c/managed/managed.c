@@ -32,8 +32,8 @@
 /* How long a terminating pod waits for the Lease if the holder's drain makes no progress. After
  * that, the waiting pod drains without the Lease. */
 #define STUCK_HOLDER_MS (5 * SECOND)
-/* When the Lease becomes free, the pod of TiCDC's coordinator waits this long before it takes the
- * Lease, so that other terminating pods are drained first. */
+/* Pods take turns to drain by holding a Lease. The pod of TiCDC's coordinator waits this long
+ * before it takes a free Lease, because its drain causes an election and is best done last. */
 #define COORDINATOR_YIELD_MS (3 * POLL_MS)
 /* The interval for listing the captures while work moves. */
 #define PROBE_MS (10 * SECOND)
@@ -156,9 +156,8 @@ static void report_lease_holder(const struct td_managed *managed, struct td_peer
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* No capture can take work. peers->slot_pod may name a pod that was drained
-		 * earlier. Keep that name for the user: after a restart, that pod could take work
-		 * again. */
+		/* No capture can take work. Keep peers->slot_pod, which may name an already drained
+		 * pod, so that the status message can suggest restarting that pod. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
@@ -225,9 +224,9 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		/* The Lease still shows an unfinished drain of another capture, and has room for
-		 * only one. Close that drain: mark its capture as Stopping, so that it gets no new
-		 * work. */
+		/* The previous holder of the Lease has not finished its drain, and only one drain
+		 * can be recorded. Mark that holder's capture as Stopping, so that it still gets no
+		 * new work. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),
@@ -263,8 +262,8 @@ static bool can_overtake_holder(const struct td_managed *managed, const struct t
 	return now(managed) - managed->progress_ms >= timeout_ms;
 }
 
-/* True if this pod should leave the free Lease to other terminating pods for a moment, because its
- * capture is TiCDC's coordinator and is best drained last. */
+/* True if this pod should delay taking the free Lease, so that other terminating pods drain first.
+ * Its capture is TiCDC's coordinator, which is best drained last. */
 static bool yields_free_lease(const struct td_managed *managed)
 {
 	const struct td_core *core = managed->core;
@@ -292,8 +291,8 @@ static void wait_for_lease(struct td_managed *managed)
 		become_idle(managed);
 		return;
 	}
-	/* Only the Lease tells which captures are draining. So list the captures only after the
-	 * read of the Lease has finished, even if with an error. */
+	/* The Lease records which captures are draining, so read it before listing the captures. If
+	 * that read fails, list them anyway. */
 	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))

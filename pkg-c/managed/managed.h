@@ -49,8 +49,8 @@ int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpo
 /* Call this after options.nodes has been filled with a new list of captures. `maintained` names the
  * changefeeds that have a maintainer, or is NULL if some capture has not responded.
  *
- * It updates `peers` with the pod that holds the Lease. If no other capture can take work, it also
- * counts the drained captures as available again. */
+ * It sets peers->slot_pod to the pod whose turn it is to drain (the holder of the Lease). If no
+ * capture can take work, it counts drained captures in peers->available, as a last resort. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

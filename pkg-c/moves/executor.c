@@ -1,4 +1,4 @@
-/* Sends the moves that the planner has chosen to TiCDC. It does not poll each move: one read of the
+/* Asks TiCDC for the moves that the planner has chosen. It does not poll each move: one read of the
  * source capture's metrics shows which moves have finished. */
 #include "moves/executor.h"
 
@@ -25,7 +25,7 @@ struct td_executor {
 	int64_t read_ms;
 	/* The request in flight that lists a changefeed's tables. */
 	struct td_ticdc_call *listing;
-	/* The number of changefeeds whose tables were requested, and how many of them had no
+	/* For how many changefeeds the list of tables was requested, and how many of them had no
 	 * maintainer. */
 	size_t listed_count;
 	size_t unmaintained;

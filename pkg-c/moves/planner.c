@@ -161,9 +161,8 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 		if (work == TD_WORK_DISPATCHERS && finished)
 			finished--;
 	}
-	/* The source capture's table count may have dropped by more than the loop above explains.
-	 * The metrics do not say which tables have moved, so assume that the oldest moves have
-	 * finished. */
+	/* More tables may have left the source capture than the loop above has matched to moves.
+	 * The metrics do not say which tables, so assume that the oldest moves have finished. */
 	for (size_t i = 0; finished && i < planner->move_count;) {
 		if (planner->moves[i].work == TD_WORK_DISPATCHERS) {
 			end_move(planner, i);
@@ -250,9 +249,9 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 		else
 			waits = true;
 	}
-	/* At least one entry of planner->lists is empty here, and `unused` points to it. If all
-	 * were in use, TD_BATCH_MAX moves would be in progress, and td_planner_next() would have
-	 * returned early. */
+	/* `unused` points to an empty list here. Each list that is in use has TD_BATCH_PART moves
+	 * in progress. If all were in use, that would make TD_BATCH_MAX moves, and
+	 * td_planner_next() would have returned early. */
 	if (!planner->listing && next_changefeed(planner))
 		return plan_list(planner, unused, ret);
 	planner->pass_is_over = !waits;

@@ -27,8 +27,9 @@
 struct td_node {
 	char id[TD_ID_MAX], address[TD_ADDRESS_MAX];
 	enum td_liveness liveness;
-	/* The liveness that the capture itself reported. In contrast, td_node.liveness also takes
-	 * the state of the capture's pod into account. */
+	/* Alive, Draining or Stopping, as the capture itself reported. The field `liveness` can
+	 * differ: for example, it is Stopping if the capture's pod will stop before the local
+	 * pod. */
 	enum td_liveness reported;
 	/* The capture's pod is terminating. */
 	bool terminating;
@@ -64,7 +65,8 @@ struct td_planner_action {
 };
 
 struct td_planner {
-	/* How many maintainers and tables stay on the capture that work is taken from. */
+	/* How many maintainers and tables to leave on the source capture: 0 for a drain, more for
+	 * rebalancing. */
 	uint32_t keep[TD_WORK_COUNT];
 
 	struct td_node destinations[TD_DESTINATIONS_MAX];

@@ -38,7 +38,8 @@ static enum td_error_code read_text(struct td_settings_text *ret, const char *pa
 	text = path[0] ? td_file_read(path, TD_FILE_MAX, err) : NULL;
 	if (err->sys_errno == ENOENT)
 		td_error_clear(err);
-	/* A file within the limit can exceed it after its conversion to UTF-8. */
+	/* A UTF-16 file is converted to UTF-8 when read, which can make it larger than the
+	 * limit. */
 	if (!td_strlcpy_utf8(ret->text, sizeof(ret->text), text))
 		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %d bytes", path,
 				   TD_FILE_MAX);
@@ -93,7 +94,8 @@ static void check_file(void *userdata)
 
 	td_file_watch_free(file->watch);
 	file->watch = td_file_watch_new(options->loop, options->config->settings, on_change, file);
-	/* Treat a read error's text as the file's content, so that it is reported only once. */
+	/* Only a change of content is reported. So treat a read error's text as the content, to
+	 * report that error only once. */
 	if (read_text(&current, options->config->settings, &err) != TD_OK)
 		current.len = (size_t)snprintf(current.text, sizeof(current.text), "%s", err.text);
 	if (!file->watch || err.code != TD_OK)

@@ -39,7 +39,7 @@ struct td_settings_file_options {
 	const struct td_settings_text *in_use;
 	/* Called when the file is valid and differs from the text in use. */
 	void (*changed)(void *userdata);
-	/* Called once for each invalid content of the file. */
+	/* Called once each time the file changes to something invalid. */
 	void (*refused)(const struct td_error *err, void *userdata);
 	void *userdata;
 };
