@@ -38,6 +38,9 @@ package_chart() { # NAME
   cp -RL "charts/$1" "$chart"
   rm -rf "$chart/crds"
   cp LICENSE "$chart/"
+  if [ "$1" = ticdc-drain ]; then # it brings the manual, and the files that the manual links to
+    cp -R --parents docs manifests/*.yaml cmd/kubectl-ticdc_drain cmd/*.sh SECURITY.md CHANGELOG.md "$chart/"
+  fi
   sed "s|^  repository: ticdc-drain\$|  repository: \"$repository\"|" "charts/$1/values.yaml" >"$chart/values.yaml"
   grep -qF "\"$repository\"" "$chart/values.yaml" || fail "charts/$1/values.yaml lacks the line \"  repository: ticdc-drain\""
   for field in version appVersion; do

@@ -402,7 +402,7 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 	append(message, "%s still has the sidecar: ", facts->pod->name);
 	if (facts->pod->is_merged)
 		append(message, "it is a part of the owner's pod template. Take it out there "
-				"(docs/merge.md)");
+				"(docs/older-ways.md)");
 	else
 		append(message, "rolloutOnly names another owner. Clear that value");
 }

@@ -49,6 +49,10 @@ class Publish(unittest.TestCase):
             with tarfile.open(chart) as files:
                 self.assertIn(f"{name}/LICENSE", files.getnames())
 
+        with tarfile.open(self.out / f"ticdc-drain-{VERSION}.tgz") as files:
+            for path in "docs/install.md", "cmd/kubectl-ticdc_drain", "cmd/ticdc-drain-merge.sh":
+                self.assertIn(f"ticdc-drain/{path}", files.getnames())
+
     def test_nothing_is_pushed_after_a_failure(self):
         for position, destination in enumerate(PUSHES):
             done, pushed = self.publish(refuse=destination)

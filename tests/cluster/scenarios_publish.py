@@ -1,4 +1,4 @@
-"""What `make publish` delivers: README.md's two commands install it, and scanners find all that its image contains."""
+"""What `make publish` delivers: README.md's two commands install it, and its image has a record of all it contains."""
 
 import hashlib
 import json

@@ -105,7 +105,7 @@ def scenario_released_rollout(name):
             assert ticdc(world.pods()) == runs, (runs, ticdc(world.pods()))
             now = world.sidecars()
             assert all(image == "latest" for pod, (image, _) in now.items() if pod != "merged-0"), now
-            # Only the plugin changes a StatefulSet that has the text, and its pods with it: docs/merge.md.
+            # Only the plugin changes a StatefulSet that has the text, and its pods with it: docs/older-ways.md.
             assert now["merged-0"] == sidecars["merged-0"] or (world is ways[0][0] and now["merged-0"][0] == "latest"), (sidecars, now)
             rows += world.finish()
     finally:

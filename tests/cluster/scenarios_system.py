@@ -197,6 +197,7 @@ def scenario_takeover(name):
                 change_to_webhook_and_back()
             else:
                 expect_crd_changed_last()
+                run_documented("--take-ownership")  # a repetition must keep the old release's values
                 expect_old_values_and_add_pods()
 
         helm("upgrade", "ticdc-drain", CHART, "-n", name, "--reset-then-reuse-values", "--set=image.tag=latest")

@@ -347,7 +347,7 @@ static void the_status_is_true_now(void **state)
 		{"and a webhook that is away", ALL, "- | -", "was-ready no-webhook", "Refused!", WAIT, "no-webhook"},
 		{"which Remove does not need", REMOVE, "- | -", "quota conflict", "Complete+", WAIT, "no pod has the sidecar"},
 		{"unless it is too old to stop", REMOVE, "- | -", "old-webhook", "TooOld!", WAIT, ""},
-		{"a merged sidecar stays", REMOVE, "- | merged", "", "NotRemoved!", WAIT, "docs/merge.md"},
+		{"a merged sidecar stays", REMOVE, "- | merged", "", "NotRemoved!", WAIT, "docs/older-ways.md"},
 		{"so does an excluded pod's", REMOVE, "- | old excluded", "only", "NotRemoved!", WAIT, "rolloutOnly"},
 		{"old pods stay with NewPods", NEW, "bare | -", "", "OnlyNewPods+", WAIT, "AllPods"},
 		{"and outside rolloutOnly", ALL, "old excluded | -", "only", "OnlyNewPods+", WAIT, "zone-a"},
