@@ -1,5 +1,6 @@
-/* Puts the shared parts of a daemon together. Every change of a pod or a DrainRequest is passed to
- * all parts, and each part reconciles by itself. So nothing depends on which event came first. */
+/* Sets up the components that the sidecar and the controller both run. Each component is told of
+ * every change of a pod or a DrainRequest, and reconciles by itself. So the order of events does
+ * not matter. */
 #include "daemon/daemon.h"
 
 #include "api/drainrequest.h"
@@ -13,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A part that could not start is retried at this interval. */
+/* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
 #define PREVIOUS_SETTINGS_STAY "the previous settings stay in use"
@@ -145,8 +146,9 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(daemon->args.loop),
 		.kube_failures = daemon->kube_failures,
 		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
-	/* A part that has failed to start is probably the root cause of any other problem. So
-	 * report its error in place of the other reasons. A Ready pod stays Ready. */
+	/* If a component such as the HTTP server has failed to start, that is probably the root
+	 * cause. So report its error as the reason for "not drainable" and "not ready". A Ready pod
+	 * stays Ready. */
 	if (failure)
 		ret->not_drainable = failure;
 	if (failure && ret->not_ready)

@@ -1,9 +1,9 @@
-/* The part that the sidecar and the controller have in common: the clients and caches, the settings
- * file, the HTTP endpoints, and the tasks that every daemon does for other pods.
+/* The code that the sidecar and the controller have in common: the clients and caches, the settings
+ * file, the HTTP endpoints, and the draining of pods whose own sidecar has failed.
  *
- * The sidecar and the controller are the two "roles". Each embeds a struct td_daemon, and describes
- * its own behavior in a struct td_daemon_role. A daemon is never freed, because it lives as long as
- * the process. */
+ * A daemon has one of two "roles": sidecar or controller. Each embeds a struct td_daemon, and
+ * describes its own behavior in a struct td_daemon_role. A daemon is never freed, because it lives
+ * as long as the process. */
 #ifndef TD_DAEMON_DAEMON_H
 #define TD_DAEMON_DAEMON_H
 
@@ -29,8 +29,8 @@ struct td_shared_state {
 	struct td_core_snapshot process;
 	/* The last valid settings file. */
 	struct td_settings_text settings;
-	/* The last settings file whose connection settings have worked. If it is empty, the
-	 * connection settings are those of the options. */
+	/* The last settings file with which TiCDC could be reached. If it is empty, the
+	 * command-line options say how to connect. */
 	struct td_settings_text connection_settings;
 	/* The pod's namespace, or "" if it was never read. */
 	char namespace_[TD_NAMESPACE_MAX];
@@ -61,7 +61,7 @@ struct td_daemon_role {
 	struct td_remote_drain_options remote_drain;
 	/* Is called when a pod or a DrainRequest has changed. */
 	void (*enqueue)(void *userdata);
-	/* Adds the role's own values to what the endpoints report. */
+	/* Adds sidecar- or controller-specific data to the health and metrics responses. */
 	void (*add_state)(struct td_endpoints_state *state, void *userdata);
 	/* Opens the port that the role needs. It is retried until it succeeds. NULL if the role
 	 * needs no port. */
@@ -101,9 +101,11 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 		    const struct td_config *config, const struct td_daemon_role *role,
 		    void *userdata, struct td_error *err);
 
-/* Opens the ports and starts the heartbeat. Returns false only if the role's port cannot be opened
- * and no daemon has run in this container before. Any other failure is retried in the
- * background. */
+/* Opens the ports, and starts the heartbeat that the watchdog monitors. What fails to start is
+ * retried in the background.
+ *
+ * Returns false if role->listen() fails on the first start in this container. After a restart of
+ * the daemon, that failure is retried too. */
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
 /* Returns a second td_context, for trying out the TiCDC address, TLS files and user in `config`. It

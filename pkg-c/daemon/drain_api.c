@@ -1,7 +1,10 @@
-/* Serves the drain API. A PUT has three steps. First, a dry run of creating the DrainRequest checks
- * the caller's permission, so that an unauthorized caller gets 401 or 403 and not 404. Second,
- * TiCDC is asked whether the capture exists. Third, the DrainRequest is created. If it already
- * exists, its status is returned, so a capture is drained only once.
+/* Serves the HTTP API that drains a capture by creating a DrainRequest. A PUT has three steps:
+ *
+ * 1. Check the caller's permission, with a dry run of creating the DrainRequest.
+ * 2. Ask TiCDC whether the capture exists, and respond with 404 if it does not.
+ * 3. Create the DrainRequest, or return its status if it already exists.
+ *
+ * Step 1 comes first so that an unauthorized caller gets 401 or 403, never 404.
  *
  * Errors have TiCDC's own form: {"error_msg": ..., "error_code": ...}. */
 #include "daemon/drain_api.h"

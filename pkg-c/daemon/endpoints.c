@@ -84,12 +84,13 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
-/* Statistics about the pods that have stopped, grouped by the phase and reason of their
- * DrainRequests. The array has room for all reasons that ticdc-drain writes. If other clients write
- * more reasons than fit, those are left out. */
+/* Metrics about the pods that have stopped, with one row for each phase and reason of their
+ * DrainRequests. Rows that do not fit are dropped. That takes more reasons than ticdc-drain itself
+ * writes. */
 struct stops {
 	struct {
-		/* The first DrainRequest of this group. Its phase and reason become the labels. */
+		/* The first DrainRequest counted in this row. Its phase and reason are the row's
+		 * Prometheus labels. */
 		const struct td_drainrequest *first;
 		int64_t figures[FIGURES];
 	} rows[32];

@@ -39,9 +39,9 @@ struct td_help_input {
 	 * DrainRequest names no such pod, or if the named pod was not found. */
 	const struct td_pod *helper;
 	enum td_sidecar_port port;
-	/* True if the pod's own sidecar has written the status again after a takeover. That proves
-	 * the sidecar alive, even if the node looks lost or the sidecar's port was never
-	 * reached. */
+	/* True if another pod took over the drain, but the pod's own sidecar has since written the
+	 * DrainRequest's status again. The sidecar is then alive, even if its node looks lost or
+	 * its port was never reached. */
 	bool has_taken_back;
 };
 

@@ -8,7 +8,8 @@
 
 #include <jansson.h>
 
-/* Checks whether TiCDC's container is down. A container that is only starting is no problem. */
+/* Returns true, with a message in `into`, if TiCDC's container is down. A container that is still
+ * starting does not count as down. */
 bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX]);
 
 /* Checks whether the pod's grace period is too short to leave TiCDC reserve_seconds for its own

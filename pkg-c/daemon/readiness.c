@@ -31,16 +31,18 @@
 #define FEW_CHANGEFEEDS 500
 #define SIDECAR_HOOK "ticdc-drain-sidecar"
 /* How long the readiness checks wait for TiCDC to join its cluster and to say whether it can be
- * drained. After this time the pod becomes ready anyway. Otherwise some TiCDC upgrades would hang:
- * a process of TiCDC's new architecture joins only after all classic processes have left. */
+ * drained. After this time the pod becomes Ready anyway.
+ *
+ * Otherwise an upgrade to TiCDC's new architecture would deadlock: the new TiCDC cannot join until
+ * the old pods are gone, and the rollout keeps them until the new pod is Ready. */
 #define TICDC_TIMEOUT_MS 60000
 /* The length of the startup period. Failed checks are normal in this time, because all containers
  * start together. They are retried quickly, and no Event is recorded. */
 #define STARTUP_MS 10000
 #define STARTUP_RETRY_MS 300
 #define PROBE_NAME "ticdc-drain-probe"
-/* The readiness checks look up when the previous pod of the same name terminated. They ignore that
- * pod if it terminated longer ago than this. */
+/* The check of the replication lag skips changefeeds that were already behind when the previous pod
+ * of this name was deleted. A deletion older than this is ignored. */
 #define PREDECESSOR_MS (60 * 60 * 1000)
 
 enum step {
@@ -307,8 +309,8 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 	struct td_readiness *readiness = userdata;
 	char text[TD_TEXT_MAX];
 
-	/* An error needs no handling. `object` is then NULL, which selects the message "has not
-	 * started" below. */
+	/* If the GET of the pod has failed, `object` is NULL, and the general message below is good
+	 * enough. */
 	(void)err;
 	readiness->kube_call = NULL;
 	retry(readiness, "%s",

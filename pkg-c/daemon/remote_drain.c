@@ -77,8 +77,8 @@ struct entry {
 	/* Why the pod's sidecar seems to have failed. `cached` is the reason according to the
 	 * informer caches. `live` is the reason according to the last GET from the API server. */
 	struct suspicion cached, live;
-	/* When the latest problem with the pod's sidecar was first seen, or when the pod stopped.
-	 * The wait before a takeover is counted from this time. */
+	/* The start of the current wait. While the pod runs, this is when its sidecar's latest
+	 * problem was first seen. Afterwards, it is when the pod stopped. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -92,11 +92,11 @@ struct entry {
 	/* A direct read from the API server has found the pod gone, although the cache may still
 	 * have it. */
 	bool is_gone;
-	/* True if the result of the pod's drain must be recorded in a DrainRequest. That is
-	 * required if TiCDC was still running when the pod began to terminate. */
+	/* True if a DrainRequest must report how the pod's drain ended. If TiCDC was already down
+	 * when the pod began to terminate, there is no drain to report. */
 	bool needs_report;
 	bool has_report;
-	/* True if the pod's sidecar seemed to have failed, but has since taken its drain back. */
+	/* True if this process took over the drain, and the pod's own sidecar later resumed it. */
 	bool has_taken_back;
 	/* When the pod was first seen terminating, or 0. */
 	int64_t terminating_ms;
@@ -157,8 +157,9 @@ static int64_t rank_delay_ms(const struct td_remote_drain *remote)
 
 /* ---- detecting a failed sidecar in the informer caches ---- */
 
-/* Returns the pod's DrainRequest from the cache, or NULL. A terminating pod has a DrainRequest that
- * records its termination. For a running pod, the result is an unfinished request to drain it. */
+/* Returns the pod's DrainRequest from the cache, or NULL. For a terminating pod, this is the
+ * DrainRequest that ticdc-drain creates to report the drain. For a running pod, it is an unfinished
+ * DrainRequest that asks for a drain. */
 static const struct td_kube_object *cached_object(const struct entry *entry)
 {
 	const struct td_informer *drains = entry->remote->context->drains;
@@ -240,8 +241,8 @@ static void start_probe_if_due(struct entry *entry)
 		entry->terminating_ms = now(entry);
 	if (!can_help(entry->remote))
 		return;
-	/* Every sidecar in the cluster runs this code. They start 10 s apart, so that a pod that
-	 * stops quickly gets few probes. */
+	/* All other sidecars run this code for the same pod. Each waits 10 s longer than the
+	 * previous sidecar, so a pod that stops quickly is probed by only a few. */
 	if (elapsed_or_requeue(entry, entry->terminating_ms + rank_delay_ms(entry->remote)))
 		entry->probe = td_sidecar_probe_new(context, pod, on_changed, entry->remote);
 }
@@ -287,8 +288,8 @@ static struct td_core_snapshot recall(const struct entry *entry,
 	return memory;
 }
 
-/* Sets up the drain of the entry's pod in help->target. `object` is the DrainRequest whose status
- * is taken over, or NULL. */
+/* Creates help->target, which drains the pod in place of its failed sidecar. It continues the
+ * status of the DrainRequest `object`, which may be NULL. */
 static void create_target(struct entry *entry, const struct td_kube_object *object)
 {
 	struct help *help = &entry->help;
@@ -342,11 +343,11 @@ static bool matches_caches(const struct entry *entry, const struct td_live_objec
 	       strcmp(object->uid, live->request->uid) == 0;
 }
 
-/* True if a fresh read from the API server confirms that the pod's sidecar has failed. Stores the
- * problem in entry->live.
+/* True if `live`, the objects just fetched from the API server, confirm that the pod's sidecar has
+ * failed. Stores the problem in entry->live.
  *
- * A definite problem, such as a missing sidecar, counts at once. A problem that may be temporary
- * counts only if the caches or the previous read show it too. */
+ * A definite problem, such as a missing sidecar, counts at once. A closed port or a similar problem
+ * may be temporary. It must have been seen before, in the caches or in the last fetch. */
 static bool confirm(struct entry *entry, const struct td_live_objects *live)
 {
 	struct suspicion suspicion =
@@ -413,9 +414,9 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if the drain has failed a while ago, and the failure is still not written to the
- * DrainRequest. The failure may be stale by now: the local network may have been down while TiCDC
- * completed the drain. */
+/* True if the drain failed a while ago, and the failure is still not written to the DrainRequest.
+ * Such a failure may be false: this process may have lost its network while TiCDC went on and
+ * finished the drain. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -450,8 +451,8 @@ static bool pin_process(struct entry *entry)
 		memcpy(entry->ended_capture, help->capture, sizeof(entry->ended_capture));
 		return false;
 	}
-	/* This is the first capture ID seen at the IP. Trust it only if the IP was recently read
-	 * from the API server. */
+	/* This is the first capture ID seen at the IP. Trust it only if the IP was fetched
+	 * recently, because a new pod may have reused the IP since. */
 	memcpy(help->capture, capture, sizeof(help->capture));
 	return now(entry) - help->began_ms < IP_TRUSTED_MS;
 }
@@ -518,8 +519,8 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* True when it is time to write the final status for a pod that has stopped. Sets up
- * entry->help.target for that write. */
+/* True if the pod has stopped without a final status, and it is now this process's turn to write
+ * that status. Sets up entry->help.target for the write. */
 static bool adopt_orphan(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);

@@ -7,12 +7,12 @@
  * DrainRequests. If pod A terminates, the helper keeps it empty until it is gone. The helper cannot
  * release pod A's preStop hook, which keeps retrying pod A's sidecar.
  *
- * The sidecars of Ready pods try to become the helper one after the other, 10 s apart, in the order
- * of their pod names. The controller tries after at most 20 s.
+ * Once pod A's sidecar has failed, the sidecars of Ready pods take turns to try, 10 s apart, in the
+ * order of their pod names. The controller's turn comes within 20 s.
  *
- * The caches may be stale, so the helper first confirms the failure with a GET. From then on the
- * drain works without the API server. The helper stops when another sidecar or the controller takes
- * over the DrainRequest's status (drain/write_policy.h). */
+ * The caches may be stale, so the helper first confirms the failure with a GET of pod A and its
+ * DrainRequest. From then on the drain works without the API server. The helper stops when another
+ * sidecar or the controller takes over the DrainRequest's status (drain/write_policy.h). */
 #ifndef TD_DAEMON_REMOTE_DRAIN_H
 #define TD_DAEMON_REMOTE_DRAIN_H
 
@@ -23,9 +23,8 @@ struct td_remote_drain;
 struct td_remote_drain_options {
 	/* If true, other pods are drained only while the local pod is Ready and not terminating. */
 	bool needs_ready_pod;
-	/* Limits the wait before taking over another pod's drain. So that the pods do not all act
-	 * at once, each waits 10 s times its rank, which is its position in order of name. A higher
-	 * rank is lowered to this value. */
+	/* A pod waits 10 s * min(rank, rank_max) before it takes over another pod's drain, so that
+	 * the pods do not all act at once. Its rank is its position in order of name. */
 	unsigned rank_max;
 };
 

@@ -35,8 +35,8 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 /* Ends the current lap and starts the next. A "lap" lasts until the slowest changefeed has
  * replicated the backlog that it had at the lap's start.
  *
- * Returns true if the changefeed has stopped catching up: this lap took at least 75 % as long as
- * the previous lap. So small a gain may be noise. */
+ * Returns true if the changefeed has stopped catching up. Laps get shorter while it catches up, but
+ * a gain of 25 % or less counts as noise. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;

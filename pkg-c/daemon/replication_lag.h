@@ -15,8 +15,8 @@
 #include "ticdc/client.h"
 
 struct td_replication_lag {
-	/* When the previous pod of this name began to terminate. If there was no such pod recently,
-	 * the start time of this pod is used instead. */
+	/* Changefeeds that were already behind at this time are ignored. It is when the previous
+	 * pod of this name was deleted or, without such a recent pod, when this pod started. */
 	int64_t predecessor_wall_ms;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
@@ -28,8 +28,7 @@ struct td_replication_lag {
 	 * 12:00 is replicated. Shorter and shorter laps show that the changefeeds are catching
 	 * up. */
 	int64_t lap_ms;
-	/* How long the previous lap took, or INT64_MAX during the first lap. A "lap" lasts until
-	 * all changes made before its start are replicated. */
+	/* How long the previous lap (see lap_ms) took, or INT64_MAX during the first lap. */
 	int64_t last_lap_ms;
 };
 

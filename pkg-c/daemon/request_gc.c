@@ -26,13 +26,13 @@
 /* The garbage collector ignores a new DrainRequest for this long, so that a sidecar has time to
  * write the first status. */
 #define FIRST_STATUS_MS 10000
-/* How long to wait before failing a DrainRequest that names a pod outside this TiCDC cluster. The
- * pod may belong to a second TiCDC cluster in the namespace, which needs time to respond. */
+/* How long to wait before failing a DrainRequest for a pod outside this TiCDC cluster. The
+ * namespace may have a second TiCDC cluster, whose sidecars need time to pick it up. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* The garbage collector makes a provisional status Drained final only if the status is younger than
- * this. A status is provisional if another pod's sidecar or the controller wrote it while the
- * drained pod was still running. */
+/* A Drained status is provisional if it was written from another pod while the drained pod still
+ * ran. Once the drained pod is gone, the garbage collector marks the status as final, unless the
+ * status is older than this. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -44,8 +44,7 @@ struct td_request_gc {
 	 * in order of name, so the next reconcile continues after this name. "" starts a new
 	 * pass. */
 	char last_tried[TD_NAME_MAX];
-	/* The name of the DrainRequest for which the collector last sent a GET of the pod, or
-	 * "". */
+	/* The name of the DrainRequest whose pod was last looked up in the API server, or "". */
 	char pod_read_for[TD_NAME_MAX];
 	/* The name of the DrainRequest whose pod the API server has confirmed to be gone, or "". */
 	char pod_missing_for[TD_NAME_MAX];
@@ -93,16 +92,15 @@ static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_d
 	       drain->selector == td_hash_string(gc->context->config->pod_selector);
 }
 
-/* True if the DrainRequest still needs its final status.
- *
- * If pod B drains pod A, B writes a provisional status Drained, and makes it final when A has
- * stopped. B may die in between, so a provisional status is unfinished too. */
+/* True if the DrainRequest is still in progress, or is only provisionally Drained. A sidecar that
+ * drains another pod writes Drained provisionally, and confirms it when that pod has stopped. The
+ * sidecar may die before it confirms. */
 static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
 
-	/* Earlier releases of ticdc-drain never made a provisional status final. So treat it as
-	 * final once it is older than PROVISIONAL_MS. */
+	/* Earlier releases of ticdc-drain leave Drained unconfirmed forever. So after
+	 * PROVISIONAL_MS, treat it as final. */
 	return !drain->is_finished || (td_drainrequest_is_provisional(drain) && drain->is_drained &&
 				       age_ms < PROVISIONAL_MS);
 }
@@ -237,9 +235,9 @@ static bool must_keep_for_pod(const struct td_request_gc *gc, const struct td_dr
 	if (uid[0])
 		return td_json_string_equals(object, "metadata.uid", uid) &&
 		       !td_pod_is_terminal(object);
-	/* No sidecar has accepted the DrainRequest yet, but the pod may belong to another TiCDC
-	 * cluster. If the pod has a sidecar, leave the DrainRequest to it. Otherwise give that
-	 * cluster some time to respond. */
+	/* No sidecar has accepted the DrainRequest yet. The pod may belong to another TiCDC
+	 * cluster, whose sidecars may still accept it. Keep it if the pod has a sidecar, and
+	 * otherwise for OTHER_CLUSTER_MS. */
 	return td_pod_find_sidecar(object) ||
 	       wall_ms < drain->created_wall_ms + gc->clock_ahead_ms + OTHER_CLUSTER_MS;
 }
@@ -321,11 +319,11 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 	gc->call = td_kube_start(gc->context->kube, &request, on_written, gc);
 }
 
-/* True if it is this pod's turn to clean up the DrainRequest. Otherwise arms the timer. Every pod
- * runs a garbage collector, and the pods take turns RANK_DELAY_MS apart, in order of name.
+/* True if it is this collector's turn to clean up the DrainRequest. Otherwise arms the timer. Every
+ * pod runs a collector. To avoid duplicate writes, they take turns RANK_DELAY_MS apart.
  *
- * If another pod has taken over the drain, every collector waits one extra RANK_DELAY_MS. That
- * leaves the other pod time to write the drain's result. */
+ * If the drain was taken over from the pod's own sidecar, all collectors wait one extra turn, so
+ * that the process that took over can write the result first. */
 static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *name,
 					  const struct td_drainrequest *drain)
 {
@@ -388,8 +386,8 @@ static void reconcile(void *userdata)
 		if (action.due_wall_ms < next_ms)
 			next_ms = action.due_wall_ms;
 	}
-	/* Schedule the next pass over the DrainRequests. If a cleanup was skipped because the pod
-	 * may still exist, pause first, so that the pod is not read in a tight loop. */
+	/* Schedule the next pass over the DrainRequests. If this pass has fetched a pod from the
+	 * API server, pause first. Otherwise the same pod could be fetched in a tight loop. */
 	if (next_ms <= wall_ms)
 		td_timer_arm(gc->timer, gc->pod_read_for[0] ? RETRY_MS : 0);
 	else if (next_ms != NEVER)

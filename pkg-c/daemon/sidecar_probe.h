@@ -9,8 +9,8 @@
 struct td_sidecar_probe;
 
 enum td_sidecar_port {
-	/* The port has not refused the last probe. This includes a timeout, which does not prove
-	 * that the sidecar is dead. */
+	/* Only a refused connection counts as closed. After a timeout the port still counts as
+	 * open, because the sidecar may be alive. */
 	TD_PORT_OPEN,
 	TD_PORT_CLOSED,
 	/* The port refuses connections, and no probe has ever reached it. */

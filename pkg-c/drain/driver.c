@@ -57,11 +57,11 @@ struct td_driver {
 	 * the current positions in `nodes` and in the pod cache. */
 	size_t node_cursor;
 	unsigned pod_cursor;
-	/* The storage for the endpoint that pick_peer() returned last: peer_address if that is a
-	 * capture from TiCDC's list, and peer_endpoint if it is a pod. */
+	/* pick_peer() stores its result here: in peer_address for a capture from TiCDC's list, and
+	 * in peer_endpoint for a pod from the cache. */
 	char peer_address[TD_ADDRESS_MAX];
 	struct td_pod_endpoint peer_endpoint;
-	/* The changefeeds that had tables in the TiCDC process when the process was last read. */
+	/* The changefeeds with tables on this capture, according to its latest metrics. */
 	struct td_strv changefeeds;
 };
 
@@ -104,8 +104,8 @@ static void on_response(const struct td_response *response, const struct td_erro
 
 	adjusted.no_leader = td_ticdc_is_no_leader(err);
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
-	/* Ignore the error "unknown capture" if the drain request was forwarded by another pod's
-	 * TiCDC, which may belong to a different TiCDC cluster. */
+	/* Ignore "unknown capture" if the drain request went through another pod. That pod may be
+	 * in a different TiCDC cluster, so the error does not prove that our capture is gone. */
 	adjusted.unknown_capture =
 		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (adjusted.family == TD_FAMILY_MANAGED)
@@ -218,17 +218,16 @@ static const struct td_node *next_available_node(struct td_driver *driver)
 	return NULL;
 }
 
-/* True if a request to TiCDC can be sent through `pod`. The pod that is being drained is
- * excluded. */
+/* True if the TiCDC in `pod` can be used to forward a request to the coordinator. The pod that is
+ * being drained is excluded. */
 static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
 {
 	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end &&
 	       strcmp(pod->uid, driver->context->pod_uid) != 0;
 }
 
-/* Chooses another TiCDC server to send a request through. It prefers a capture from TiCDC's list,
- * then TiCDC's port in any other pod. If there is neither, it returns the drained pod's own
- * TiCDC. */
+/* Chooses the TiCDC that is to forward a request to the coordinator: a capture from TiCDC's list,
+ * else the TiCDC of any other pod in the cache, else the drained pod's own TiCDC. */
 static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 {
 	const struct td_ticdc_endpoint *local = &driver->context->process;
@@ -329,8 +328,8 @@ static void check_network(struct td_driver *driver)
 		td_kube_start(driver->context->kube, &get, on_network_checked, driver);
 }
 
-/* Requests a fresh list of TiCDC's captures for driver->managed, unless such a request is already
- * in flight. */
+/* Fetches the list of captures, unless a fetch is already in flight. driver->managed calls this
+ * when it moves the work itself, in place of TiCDC's drain API. */
 static void on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;

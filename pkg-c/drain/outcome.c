@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-/* A drained capture is polled every 3 s to verify that it stays empty. When its pod has stopped,
- * the last successful poll must be at most this old. Otherwise the capture may have received work
- * unnoticed. */
+/* A drained capture is polled every 3 s to verify that it stays empty. If the last successful poll
+ * is older than this when the pod stops, the status says only that the pod "was empty at its last
+ * report". */
 #define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
@@ -149,8 +149,8 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
  * the old process's work, so the status must not say Drained, even if the new process is empty. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
-	/* If the new process stops undrained too, show its capture ID and its remaining work.
-	 * Otherwise keep showing the old capture ID. */
+	/* Two TiCDC processes have run in the pod. The status shows the capture ID of the first,
+	 * unless the second has also ended with work left. */
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
 		return;
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
@@ -181,9 +181,9 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
 }
 
-/* Advises the user to delete a pod that blocks this drain. TiCDC drains one capture at a time, so a
- * drained pod that keeps running is in the way. The advice is given only if a DrainRequest keeps
- * the blocking pod empty, which makes the deletion safe. */
+/* Advises the user to delete the pod that blocks this drain. TiCDC starts no new drain until the
+ * previously drained capture has exited. The advice is given only if an open DrainRequest shows
+ * that pod as Drained, so that deleting it is safe. */
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_was_requested)

@@ -17,7 +17,9 @@ struct td_outcome_input {
 	const struct td_drainrequest *previous;
 	/* The changefeeds that have tables in the pod, NULL-terminated. */
 	const char *const *changefeeds;
-	/* All containers of the pod have ended. */
+	/* TiCDC drains one capture at a time. The "slot pod" is the pod whose turn it is, and which
+	 * so blocks this drain. True if an open DrainRequest shows the slot pod as Drained, which
+	 * makes it safe to delete. */
 	bool is_gone;
 	/* True if the pod that blocks this drain is safe to delete, because an open DrainRequest
 	 * keeps it empty. TiCDC drains one capture at a time, and the "slot pod" is the pod whose
@@ -27,8 +29,8 @@ struct td_outcome_input {
 };
 
 struct td_outcome {
-	/* A copy of the drain's state machine, with the values that the DrainRequest is to show.
-	 * For example, after a resumed drain it has the original amount of work. */
+	/* The drain's state, adjusted for display in the DrainRequest. For example, after a restart
+	 * of the sidecar, the initial amount of work comes from the earlier status. */
 	struct td_core core;
 	struct td_drain_status status;
 };

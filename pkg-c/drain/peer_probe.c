@@ -52,8 +52,9 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* All other captures are drained, but can take work again once a user restarts them. Report
-	 * them as if they were starting, which makes the drain wait instead of giving up. */
+	/* All other captures have been drained, and their pods still run. Restarting such a pod
+	 * lets it take work again. So count them as starting: the drain then waits, and does not
+	 * give up. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);

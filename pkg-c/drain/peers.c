@@ -65,8 +65,8 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	if (node->liveness > TD_ALIVE) {
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
-		/* TiCDC drains one capture at a time, so this capture may block the local drain.
-		 * Remember its pod for the status message. Prefer a drained pod that is not
+		/* TiCDC starts no new drain until this capture has exited. Remember its pod for the
+		 * status message. If several pods block the drain, name a drained pod that is not
 		 * terminating, because it will not go away by itself. */
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),

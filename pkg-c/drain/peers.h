@@ -9,8 +9,8 @@
 #include "api/context.h"
 #include "ticdc/captures.h"
 
-/* Summarizes TiCDC's list of captures (`probed`) into *ret. `capture` is the local capture's ID, or
- * "" if the ID is not known.
+/* Summarizes TiCDC's captures into *ret. `probed` (with `count` entries) and `err` are the result
+ * of fetching the captures. `capture` is the local capture's ID, or "" if the ID is not known.
  *
  * ret_nodes receives the captures that are not down, and must have room for `count` entries. A
  * capture in ret_nodes may be given work only if its liveness is TD_ALIVE.

@@ -31,7 +31,7 @@ struct content {
 	int64_t deadline_ms;
 };
 
-/* The writer's state for the DrainRequest that it currently writes. */
+/* The selected DrainRequest, and the progress of writing its status. */
 struct selection {
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	bool is_report;
@@ -52,7 +52,7 @@ struct selection {
 	bool has_written;
 	bool owes_mark;
 
-	/* Whether the status that is to be written is in progress, provisional or final. */
+	/* Whether the status to write is final, or may still change. */
 	enum td_finality finality;
 	/* The API request that is in flight, or is to be sent next. */
 	enum step step;

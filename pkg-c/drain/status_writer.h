@@ -22,8 +22,8 @@ struct td_status_update {
 	bool is_new_process;
 };
 
-/* Whether a status still has to be written to the API server. The values are ordered from worst to
- * best. */
+/* How far the write of a status has got. The values are ordered so that the minimum over several
+ * writers is their overall state. */
 enum td_flush {
 	TD_FLUSH_PENDING,
 	/* The write has failed so often that a stopping pod should not wait for it. */
@@ -42,11 +42,11 @@ struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 /* Selects the DrainRequest that the writer works on, and refreshes the writer's copy from the
  * informer's cache. If `name` is "", nothing is selected.
  *
- * A terminating pod gets a DrainRequest of its own, which shows the drain's status. Pass NULL as
- * `uid` to select that object. The writer creates it if it is missing.
+ * If `uid` is NULL, `name` is the DrainRequest that reports the drain of a terminating pod. The
+ * writer creates it if it is missing.
  *
  * After a final status, the writer needs one more write, to annotate the DrainRequest as finished.
- * Until then this function returns false and changes nothing. */
+ * While that write is pending, the selection cannot change, and this function returns false. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
 /* Gives the writer a copy of the selected DrainRequest that was read elsewhere. The writer keeps
@@ -65,7 +65,7 @@ const char *td_status_writer_version(const struct td_status_writer *writer);
  * NULL, no status is sent, but that annotation still is. */
 void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
 
-/* Returns whether writes are still pending, as of the last td_status_writer_sync(). */
+/* Returns how far the writes have got, as of the last td_status_writer_sync(). It sends nothing. */
 enum td_flush td_status_writer_flush(const struct td_status_writer *writer);
 
 /* True if this writer has written a status to its current DrainRequest. */

@@ -2,12 +2,11 @@
  * the status, write_policy.c decides whether it may be written, and status_writer.c sends it.
  *
  * A pod can have several DrainRequests. Users create them to ask for a drain. When the pod
- * terminates, ticdc-drain adds a DrainRequest that shows the status of that last drain (the
- * "report").
+ * terminates, ticdc-drain creates one more, the "report", to show how the drain goes.
  *
- * Normally the pod's own sidecar writes the status of them all. Another sidecar or the controller
- * can take over. It first claims the report, or the user's current DrainRequest if the pod is not
- * terminating, and then writes the others too. */
+ * Normally the pod's own sidecar writes their status. Another sidecar or the controller can take
+ * over, by writing its own name into the status. It does so first in the report if the pod is
+ * terminating, and otherwise in the user's current DrainRequest. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -21,13 +20,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The extra time for a DrainRequest that has already timed out when work on it starts or resumes.
- * The pod may be empty by now, and this time is enough to verify that. */
+/* A DrainRequest may already be past its deadline when the sidecar picks it up. The sidecar then
+ * gets this long to check whether the pod is empty anyway. */
 #define LATE_PROOF_MS 10000
 
 /* The DrainRequest that is currently being carried out for the pod. */
 struct active_request {
-	/* The request's name and uid are "" if there is no request. */
+	/* The DrainRequest's name and uid, or "" if there is none. */
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	/* When the drain for this DrainRequest first began. Resuming the drain, even from another
 	 * pod, does not reset this time. */
@@ -164,9 +163,9 @@ static bool is_report_outdated(const struct td_target *target)
 	return td_drainrequest_is_outdated(report, &target->pod);
 }
 
-/* Returns the DrainRequest that holds the last written status of this drain, or NULL. For a running
- * pod, that is the user's DrainRequest. For a terminating pod, it is the DrainRequest that records
- * the termination, unless TiCDC has restarted since it was written. */
+/* Returns the DrainRequest that holds the last written status of this drain, or NULL. A running
+ * pod's status is in the user's DrainRequest. A terminating pod's status is in the DrainRequest
+ * that ticdc-drain creates. If TiCDC has restarted since that was written, returns NULL. */
 static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
 	if (!target->termination.is_terminating)
@@ -200,8 +199,8 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 
 /* True if the pod is terminating, and its status says that TiCDC's container has exited.
  *
- * The pod's status may be stale, so it is ignored if TiCDC has responded after the reported exit.
- * If no exit time is reported, the start of the pod's termination is used instead. */
+ * The status may be stale, so it is ignored if TiCDC has responded since the exit. An exit without
+ * a timestamp is taken to be at the start of the termination. */
 static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -220,8 +219,8 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 /* Works out whether TiCDC is down in a terminating pod, and sets is_down and has_ended in *desired.
  *
  * The pod's status is not enough, because the kubelet stops updating it until all containers have
- * ended. So the preStop hooks are used too. A hook dies with its container: if only the sidecar's
- * hook keeps waiting, TiCDC's container must be down. */
+ * ended. The preStop hooks fill the gap. Both containers have a hook that stays connected to the
+ * sidecar. If only the sidecar's own hook is connected, TiCDC's container is down. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {
@@ -232,9 +231,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* has_ended makes the status say that TiCDC died during the drain. That is wrong if
-		 * TiCDC exited before the pod was deleted: other captures have already taken over
-		 * its work. */
+		/* TiCDC died during the drain only if it exited after the pod's deletion. Add 1 s,
+		 * because the exit time is rounded down to a second. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
@@ -354,8 +352,8 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
-	/* After a takeover, TD_ACCESS_UNKNOWN holds back the status until TiCDC has had time to
-	 * respond. Users should learn of a lost node at once, so return TD_ACCESS_UNPROVEN, which
+	/* When this process drains another pod, it writes no status while the access is
+	 * TD_ACCESS_UNKNOWN. But users should learn of a lost node at once, so return a value that
 	 * allows the write. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
@@ -396,8 +394,8 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* pod_terminating is false here if the pod had already stopped before a drain could start.
-	 * There are then no details about the capture to include. */
+	/* Include the capture's details only if a drain has run for this termination. The drain
+	 * sets pod_terminating, so the flag is false if the pod stopped before that. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
@@ -412,7 +410,7 @@ static bool has_news_for_request(const struct td_target *target)
 		/* The drain has not started, for example because the capture's ID is not known
 		 * yet. */
 		return false;
-	/* A pod that is already drained is checked once more when it terminates. Write nothing
+	/* When a drained pod terminates, the sidecar verifies that it is still empty. Return false
 	 * during that check, so that the user's DrainRequest keeps showing Drained. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
@@ -424,8 +422,9 @@ static bool closes_request(const struct td_target *target)
 
 	if (!target->termination.is_terminating)
 		return has_core_ended;
-	/* After a takeover from the pod's own sidecar, the phase Drained is only provisional. TiCDC
-	 * keeps running, and may give the capture new work until the pod has stopped. */
+	/* A drain that is run from another pod has only provisional results until the drained pod
+	 * stops. A provisional Drained leaves the DrainRequest open, because the capture may still
+	 * get new work. Any other result closes it. */
 	return target->finality == TD_FINAL ||
 	       (target->finality == TD_PROVISIONAL && has_core_ended);
 }
@@ -515,11 +514,10 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* True if a terminating pod's status may now be copied to a user's DrainRequest. The status is
- * written first to the "report", the DrainRequest that ticdc-drain creates for the terminating pod.
+/* True if a terminating pod's status may now be copied to a user's DrainRequest.
  *
- * The pod's own sidecar may always copy it. Any other sidecar must wait until its write to the
- * report has ended, because several may compete for the drain and that write picks the winner. */
+ * The pod's own sidecar may always copy it. Other sidecars may compete for the drain: the first to
+ * write the pod's termination report wins. So they must wait for the result of that write. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||

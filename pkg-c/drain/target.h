@@ -63,8 +63,8 @@ bool td_target_is_written_by_sidecar(const struct td_target *target);
 /* Stops the drain, so that no more requests are sent to TiCDC. Do not call td_target_reconcile()
  * afterwards.
  *
- * This function may be called repeatedly, and each call advances any unfinished status write. Call
- * it after each `changed` callback while td_target_flush() returns TD_FLUSH_PENDING. */
+ * A status write may still be pending. To finish it, call this function again after each `changed`
+ * callback, while td_target_flush() returns TD_FLUSH_PENDING. */
 void td_target_stop(struct td_target *target);
 
 /* Ends the drain of a pod whose containers have all stopped, and writes the final status. `pod` is

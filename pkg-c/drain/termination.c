@@ -37,12 +37,13 @@ static bool is_terminating(const struct observed *observed)
 		return true;
 	if (!waits(observed->ticdc_hook_ms))
 		return false;
-	/* The kubelet runs the preStop hooks of both TiCDC and the sidecar only if it stops the
-	 * whole pod. */
+	/* If the sidecar's own preStop hook is waiting too, the whole pod is stopping. A restart of
+	 * TiCDC's container runs only TiCDC's hook. */
 	if (waits(observed->sidecar_hook_ms))
 		return true;
-	/* Only TiCDC's hook waits. If the pod is missing from the cache, a deletion cannot be ruled
-	 * out, so assume one after a while. */
+	/* TiCDC's preStop hook has arrived, but the sidecar's has not. This may be just a container
+	 * restart. If the pod is not in the cache, there is no way to tell, so assume a deletion
+	 * after a while. */
 	return !observed->pod && observed->now_ms - observed->ticdc_hook_ms >= TD_HOOK_ALONE_MS;
 }
 

@@ -24,8 +24,8 @@ struct td_termination {
 	bool is_terminating;
 	/* The grace period was shortened during the termination. */
 	bool is_grace_shortened;
-	/* True if TiCDC's preStop hook is not released at the deadline, because of
-	 * --on-timeout=Hold. It becomes false if the grace period is shortened. */
+	/* True if the sidecar keeps blocking TiCDC's preStop hook after the drain's deadline
+	 * (--on-timeout=Hold). Shortening the pod's grace period cancels this. */
 	bool holds_gate;
 	/* True if the termination is a guess: TiCDC's preStop hook is waiting, but the pod could
 	 * not be read from the API server. */

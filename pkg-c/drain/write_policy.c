@@ -1,8 +1,9 @@
 /* Decides who writes a DrainRequest's status. Normally the drained pod's own sidecar does. If that
  * sidecar fails, a "helper" takes over: the sidecar of another pod, or the controller.
  *
- * The pod's own sidecar has priority whenever TiCDC accepts its requests. A helper takes over only
- * if the current writer is gone, or has reported that TiCDC rejects it. */
+ * The process that writes the status also runs the drain, so TiCDC must accept its requests. If
+ * TiCDC does, the pod's own sidecar has priority. A helper takes over only if the current writer is
+ * gone, or has reported that TiCDC refuses its requests. */
 #include "drain/write_policy.h"
 
 /* How long a drain waits for TiCDC's first response, before it reports the silence in the
@@ -49,11 +50,11 @@ static bool is_closed(const struct td_write_input *input)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The pod's own sidecar has written the final status, and may revise it: TiCDC may restart,
-	 * or another pod may have overwritten the status.
+	/* The pod's own sidecar is allowed to revise its final status, for example after TiCDC has
+	 * restarted or another pod has overwritten the status.
 	 *
-	 * Once the pod object is deleted, the new status must be final too. daemon/request_gc.c
-	 * would overwrite an unfinished status, because the pod is gone. */
+	 * Once the pod object is deleted, write only final statuses. The garbage collector
+	 * (daemon/request_gc.c) would overwrite any other. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -64,9 +65,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* Sidecar A has written in the status that TiCDC refuses A's requests. Decides whether this process
- * takes over from A. It does so only if its own requests to TiCDC work, or if the drain has
- * ended. */
+/* Another process has asked for help, because TiCDC refuses its requests. Take over if TiCDC
+ * accepts ours, or if the drain is over and only its result is left to write. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)
@@ -89,7 +89,7 @@ static enum td_write decide_for_sidecar(const struct td_write_input *input, enum
 	if (input->access != TD_ACCESS_WORKS)
 		return TD_WRITE_NOTHING;
 	/* Another sidecar or the controller has already written Drained. The pod's own sidecar must
-	 * not overwrite that with a status in progress while it checks the capture again. */
+	 * not move the phase back while it verifies that the capture is still empty. */
 	if (reports_empty_pod(input) && input->finality != TD_FINAL)
 		return TD_WRITE_NOTHING;
 	return TD_WRITE_STATUS;

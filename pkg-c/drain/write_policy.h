@@ -5,11 +5,12 @@
  *
  *	absent	the pod's own sidecar
  *	True	the pod that is named in the condition's message
- *	False	a new writer is wanted, because TiCDC rejects the last writer
+ *	False	a new writer is wanted, because TiCDC refuses the last writer's requests
  *
- * A condition is used because every released version of the CRD stores conditions. Every write sets
- * or removes it, so an ordinary write is enough to take over. Each write has a resourceVersion
- * precondition. If two pods try to take over at once, the API server accepts only the first. */
+ * A condition is used because every released version of the CRD stores conditions. Every status
+ * write also updates this condition, so taking over needs no separate write. Each write has a
+ * resourceVersion precondition. If two pods try to take over at once, the API server accepts only
+ * the first. */
 #ifndef TD_DRAIN_WRITE_POLICY_H
 #define TD_DRAIN_WRITE_POLICY_H
 
@@ -29,8 +30,8 @@ enum td_access {
 	/* The first requests to TiCDC have only just been sent, so there is nothing to report
 	 * yet. */
 	TD_ACCESS_UNKNOWN,
-	/* TiCDC has not accepted the drain's requests so far, or they are failing now. Unlike with
-	 * TD_ACCESS_UNKNOWN, the DrainRequest's status may be written. */
+	/* The requests to TiCDC are failing, or are still without a response after a while. That is
+	 * worth reporting, so the DrainRequest's status may be written. */
 	TD_ACCESS_UNPROVEN,
 	TD_ACCESS_WORKS,
 	/* TiCDC keeps refusing the requests. Another pod may have the right port or password. */
@@ -58,7 +59,7 @@ struct td_write_input {
 
 enum td_write {
 	TD_WRITE_NOTHING,
-	/* Write the status, and name the caller in it as the current writer. */
+	/* Write the status, and record in it that this process runs the drain. */
 	TD_WRITE_STATUS,
 	/* Write the status, and say in it that TiCDC refuses this sidecar's requests, for example
 	 * because of a wrong password. This asks another pod to take over the drain. */

@@ -164,8 +164,8 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	return false;
 }
 
-/* True if the list's "items" is empty or null, as it should be. Every valid item was removed while
- * the response was streamed, so any item that is left is malformed. */
+/* True if the list's "items" is empty or null. The streaming parser has already taken out each
+ * valid item, so any item that is left is malformed. */
 static bool has_no_items_left(const json_t *list)
 {
 	const json_t *items = json_object_get(list, "items");

@@ -6,11 +6,12 @@
  * which a watch ends decides the next step:
  *
  *   no connection, or 429                  resume the watch after a backoff
- *   closed, broken or timed out
- *     and the cache is stale               list after a backoff
- *     else, within a second of its start   resume the watch after a backoff
- *     else                                 resume the watch at once
+ *   closed, with a stale cache             list after a backoff
+ *   closed within a second of its start    resume the watch after a backoff
+ *   closed later                           resume the watch at once
  *   410, or any other error                list after a backoff
+ *
+ * "Closed" includes a broken connection and a timeout. The first row that matches applies.
  *
  * Unlike client-go, this reflector lists again when the cache is stale. That keeps the cache
  * current behind a proxy that swallows all events and bookmarks.
@@ -21,7 +22,7 @@
  * The backoff starts at 0.8 s and doubles. With up to 100 % of jitter it reaches at most 30 s. It
  * is reset after 2 minutes without a backoff. A longer Retry-After takes precedence.
  *
- * The stored resourceVersion is always that of data which the caller has applied. */
+ * The resourceVersion advances only after the caller has stored the list or the event. */
 #include "kube/reflector.h"
 
 #include "base/text.h"

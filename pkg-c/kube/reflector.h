@@ -57,7 +57,7 @@ enum td_reflector_action_kind {
 
 struct td_reflector_action {
 	enum td_reflector_action_kind kind;
-	/* The end of a wait. INT64_MAX while a list or a watch is in flight. */
+	/* When the next list or watch is due. INT64_MAX while a list or a watch is in flight. */
 	int64_t until_ms;
 	/* The resourceVersion at which a watch starts. It is valid until the reflector changes. */
 	const char *version;

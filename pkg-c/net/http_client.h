@@ -42,11 +42,12 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* NULL allows any server. Otherwise the server must be in this pod: pass the pod's IP, or
-	 * "" if it is unknown. The string must stay valid until the request has ended.
+	/* Restricts the request to a server in this pod. For any other server, nothing is sent, and
+	 * the request fails with TD_ERR_CONNECT. Pass the pod's IP, "" if it is unknown, or NULL
+	 * for no restriction. The string must outlive the request.
 	 *
-	 * A server is in this pod if it has that IP, or the connection's own source IP. For any
-	 * other server, nothing is sent, and the request fails with TD_ERR_CONNECT. */
+	 * A server also counts as local if the connection's source and destination IPs are
+	 * equal. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */

@@ -15,11 +15,11 @@
  * watch shows none in this time, probably only TiCDC's container is restarting. */
 #define PROBABLY_ALONE_MS 1000
 
-/* The amount of work that a restart of TiCDC's container interrupts. A container restart is not
- * preceded by a drain, so the Event RestartedUndrained reports this amount. */
+/* The work that the capture still holds when TiCDC's container restarts without a drain. It is
+ * reported in the Event RestartedUndrained. */
 struct restart {
-	/* When TiCDC's preStop hook arrived to announce this container restart. The sidecar asks
-	 * TiCDC for `counts` once per restart, and a different time means a new restart. */
+	/* When TiCDC's preStop hook arrived. This time identifies the restart, so that the amount
+	 * of work is fetched only once for each restart. */
 	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;

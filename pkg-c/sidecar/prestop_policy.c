@@ -75,7 +75,7 @@ static void finish(struct td_prestop *prestop, const struct td_prestop_input *in
 	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
-/* True if a finished drain must start again, because TiCDC's preStop hook is waiting again, or a
+/* True if a finished drain must start again: TiCDC's preStop hook has connected a second time, or a
  * new TiCDC process runs in the pod. */
 static bool begins_again(const struct td_prestop *prestop, const struct td_prestop_input *input)
 {
@@ -85,8 +85,9 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* Stops waiting for TiCDC's preStop hook, if the drain has ended and the hook will not come.
- * Returns when to call this function again, or INT64_MAX. */
+/* Handles a drain that has ended although TiCDC's preStop hook has not connected. Finishes without
+ * the hook once it can no longer be expected. Returns when to call this function again, or
+ * INT64_MAX. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;
@@ -95,8 +96,8 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 	if (prestop->is_finished ||
 	    (core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state)))
 		return INT64_MAX;
-	/* TiCDC's hook will not come if its container is down. Nor will it come long after the
-	 * sidecar's own hook, because the kubelet starts both hooks together. */
+	/* Stop expecting TiCDC's hook if its container is down, or if the sidecar's own hook
+	 * connected long ago. The kubelet starts both hooks together. */
 	if (!core->desired.is_down && !alone.release)
 		return alone.wake_ms;
 	finish(prestop, input, false);

@@ -4,14 +4,15 @@
  * GET /stop is for TiCDC's container: curl, with the options in manifests/statefulset.yaml.
  * GET /stop/sidecar is for the sidecar's own container: `ticdc-drain-sidecar wait`.
  *
- * The response streams a line of progress every 2 s. To "release" a hook, the gate ends the
- * response on all of the hook's connections. The hook then exits, and its container may stop. A
- * hook that arrives later waits again. If the gate shuts down first, it aborts the connections, so
- * that the hook retries.
+ * The response streams a line of progress every 2 s. To "release" a hook, the gate ends every open
+ * response for that hook's path. The hook then exits, and its container may stop. A hook that
+ * arrives later waits again. If the gate shuts down first, it aborts the connections, so that the
+ * hook retries.
  *
  * A hook sends the header "Pod: NAMESPACE/NAME". On the host network a hook can reach another pod's
- * gate, so the gate rejects a wrong name. On the pod network the gate ignores the name: it is
- * written into the hook's command, so a copied or restored pod still sends its old name. */
+ * gate, so the gate rejects a wrong name. On the pod network this cannot happen, and the name is
+ * not checked. The check would reject a copied or restored pod, whose hook command still has the
+ * old name. */
 #ifndef TD_SIDECAR_PRESTOP_SERVER_H
 #define TD_SIDECAR_PRESTOP_SERVER_H
 
@@ -30,8 +31,8 @@ struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const 
 			    const enum td_network *network, void (*changed)(void *userdata),
 			    void *userdata);
 
-/* Starts to accept hooks. Returns false and sets *err on failure, for example if the port is in
- * use. The caller may then try again. */
+/* Starts to listen for the HTTP requests of the preStop hooks. Returns false and sets *err on
+ * failure, for example if the port is in use. The caller may then try again. */
 bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
 
 /* Aborts the waiting preStop hooks and frees their server. Accepts NULL, and returns NULL. */

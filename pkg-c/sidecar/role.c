@@ -19,8 +19,8 @@ struct sidecar {
 	struct td_config candidate;
 	struct td_context candidate_context;
 	struct td_pod_endpoint candidate_endpoint;
-	/* Why the probe of the candidate settings has failed. The code is TD_OK if no failure is
-	 * known. */
+	/* New settings are tested against TiCDC before they are used. This is the test's error, or
+	 * TD_OK if no failure is known. */
 	struct td_error candidate_error;
 	struct td_gate *gate;
 	struct td_local_drain *local_drain;

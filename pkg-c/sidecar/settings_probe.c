@@ -34,7 +34,8 @@ static void finish(struct td_settings_probe *probe, const struct td_error *err)
 /* ---- TiCDC's user ---- */
 
 /* If TiCDC has rejected the credentials (401), reports that to the `done` callback and returns
- * true. Other errors are expected, because the test requests name a capture that does not exist. */
+ * true. Other errors are expected, because the probe deliberately asks about a capture that does
+ * not exist. */
 static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct td_error *err)
 {
 	struct td_error wrapped = *err;
@@ -66,8 +67,8 @@ static void on_family(const struct td_response *response, const struct td_error 
 
 	if (finish_if_unauthorized(probe, err))
 		return;
-	/* Give up only if TiCDC did not respond at all. An HTTP error can be normal here, for
-	 * example in a cluster of one capture. */
+	/* td_ticdc_detect_family() can get an HTTP error even with the right settings, for example
+	 * in a cluster of one capture. So give up only if TiCDC did not respond at all. */
 	if (err->code != TD_OK && !err->http_status)
 		finish(probe, err);
 	else

@@ -202,7 +202,7 @@ static bool read_credentials(const struct td_ticdc_options *options, char **ret_
 }
 
 /* Builds the "METHOD URL" prefix of the call's errors. It shows the address that is dialled,
- * because the endpoint's name may be used only for the certificate check. */
+ * because the endpoint's name is sometimes just the name for the TLS check. */
 static void set_error_prefix(struct td_ticdc_call *call, const char *scheme, const char *path)
 {
 	const struct td_ticdc_route *route = &call->route;

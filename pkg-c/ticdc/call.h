@@ -70,8 +70,8 @@ struct td_ticdc_request {
 	td_http_data_fn on_data;
 };
 
-/* Allocates a zeroed operation of `size` bytes. `release` frees what the operation owns, and may be
- * NULL. */
+/* Allocates a zeroed struct of `size` bytes, whose first member is a td_ticdc_call. `release` frees
+ * what the other members own, and may be NULL. */
 void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 			size_t size, td_ticdc_deliver_fn deliver,
 			void (*release)(struct td_ticdc_call *call), void *userdata);
@@ -81,9 +81,8 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 				    const struct td_ticdc_request *request, td_ticdc_step_fn step);
 
-/* Starts a call that needs no struct of its own, because its result is a td_response. Sends
- * `request`. The handler `step` fills in call->result, and may send further requests. The callback
- * `done` gets the result. */
+/* Starts a call whose whole result fits in call->result. Sends `request`. The handler `step` fills
+ * in call->result, and may send further requests. The callback `done` gets the result. */
 struct td_ticdc_call *
 td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 		     enum td_request_kind kind, const struct td_ticdc_request *request,

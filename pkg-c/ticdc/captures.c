@@ -1,5 +1,5 @@
-/* Probes all captures concurrently, so that an unreachable capture does not delay the drains of
- * the other captures. */
+/* Probes all captures concurrently. A drain waits for the result, so the timeouts of unreachable
+ * captures must not add up. */
 #include "ticdc/captures.h"
 
 #include "base/memory.h"

@@ -13,7 +13,7 @@ struct td_probed_capture {
 	enum {
 		/* The process gave no valid response in time, or was not probed. */
 		TD_PROBED_SILENT,
-		/* The port refuses connections, or another process listens on it. */
+		/* The port refuses connections, or a TiCDC with another capture ID responds. */
 		TD_PROBED_DOWN,
 		TD_PROBED_ALIVE
 	} reachability;
@@ -28,7 +28,7 @@ struct td_captures_probe_options {
 	struct td_loop *loop;
 	/* The process from which the list of captures is requested. */
 	const struct td_ticdc_endpoint *through;
-	/* The ID of a capture that is not probed, or "". It is borrowed until the probe ends. */
+	/* The ID of a capture to skip, or "" to probe all. It is borrowed until the probe ends. */
 	const char *except;
 	/* If true, the probe also reads what work each capture holds. */
 	bool loads;

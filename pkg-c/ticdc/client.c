@@ -211,7 +211,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 		.method = "POST", .path = is_valid ? path : NULL, .changefeed = changefeed};
 
 	if (is_classic) {
-		/* TiCDC accepts this request even if it cannot make the move. */
+		/* A success from move_table does not mean that the table will move. */
 		request.body = body;
 		(void)snprintf(path, sizeof(path), "/api/v1/changefeeds/$N/tables/move_table");
 		(void)snprintf(body, sizeof(body),

@@ -68,11 +68,12 @@ struct td_ticdc_endpoint {
 	const char *name;
 	/* The "host:port" to dial in place of `name`, or NULL. */
 	const char *connect_to;
-	/* If set, the request is sent only to an address of this pod, so that another pod cannot be
-	 * mistaken for the local capture. NULL for other captures. See the field of the same name
-	 * in td_http_request. */
+	/* Restricts the request to the pod in which this process runs, so that another pod's TiCDC
+	 * is not mistaken for the local capture. It holds that pod's IP, or NULL for no
+	 * restriction. See the same field in td_http_request. */
 	const char *require_local_ip;
-	/* May be NULL. Fallbacks are used only together with `connect_to`. */
+	/* Another port and other TLS names to try if `connect_to` fails, or NULL. Ignored without
+	 * `connect_to`. */
 	const struct td_ticdc_fallbacks *fallbacks;
 };
 
@@ -118,8 +119,9 @@ struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client,
 					     td_ticdc_response_fn done, void *userdata);
 
 /* Requests the drain of a capture from TiCDC's coordinator. The caller repeats this to follow the
- * drain. The response's `remaining` is TiCDC's own count, unchecked. With an error,
- * `unknown_capture` is true if TiCDC knows no capture with this ID. */
+ * drain. The response's `remaining` is the work left as TiCDC reports it, not verified against the
+ * capture's metrics. If the call fails, `unknown_capture` is true if TiCDC knows no capture with
+ * this ID. */
 struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client,
 					 const struct td_ticdc_endpoint *endpoint,
 					 const char *capture, td_ticdc_response_fn done,
@@ -180,8 +182,8 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint, const char *id,
 					td_ticdc_load_fn done, void *userdata);
 
-/* With an error, no_maintainer is true if the changefeed has no maintainer. Its tables can then be
- * neither listed nor moved. */
+/* Receives a changefeed's tables. On failure, no_maintainer tells whether the cause is that the
+ * changefeed has no maintainer. Its tables can then be neither listed nor moved. */
 typedef void (*td_ticdc_tables_fn)(const struct td_table *tables, size_t count, bool no_maintainer,
 				   const struct td_error *err, void *userdata);
 

@@ -8,10 +8,10 @@
  *   ticdc_owner_ownership_counter                                  in every TiCDC
  *   ticdc_dispatcher_event_collector_registered_dispatcher_count   in the new architecture
  *
- * Metrics are exported in order of name. In the new architecture, the first marker therefore comes
- * after all metrics that count work. In the classic architecture, the table count
- * (ticdc_processor_num_of_tables) comes later still, so only HTTP's framing shows that none of it
- * was cut off.
+ * Metrics are exported in order of name, so seeing a late metric proves that no earlier metric was
+ * cut off. In the new architecture, ticdc_owner_ownership_counter follows all metrics that count
+ * work. In the classic architecture, no marker follows the table count
+ * (ticdc_processor_num_of_tables). There, only an incomplete HTTP body reveals a cut.
  *
  * A scrape is also rejected if a count is negative, fractional or no number, if a line of a needed
  * metric is too long, or if a classic process exports metrics of the new architecture.
@@ -210,8 +210,8 @@ static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_
 		add_name(metrics, known[index].series, &labels);
 }
 
-/* Buffers a piece of a line that arrives in several pieces. If the line gets too long, its
- * metric's name decides whether it may be skipped. */
+/* Buffers a piece of a line that arrives in several pieces. A line that gets too long is skipped.
+ * If it belongs to a needed metric, the scrape becomes invalid. */
 static void buffer_piece(struct td_ticdc_metrics *metrics, const char *bytes, size_t len)
 {
 	size_t room = metrics->line.max - metrics->line.len;
@@ -275,8 +275,8 @@ const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool
 				    struct td_work_counts *ret)
 {
 	const char *error = find_error(metrics, is_classic);
-	/* TD_SERIES_BROKERS counts the dispatchers that read change events from this process. TiCDC
-	 * first exports it up to 5 s after a dispatcher connects. While it is missing, use a safe
+	/* `brokers` is the number of dispatchers that read change events from this process. Its
+	 * metric appears up to 5 s after the first dispatcher connects. Until then, use a safe
 	 * upper bound: the number of dispatchers ever registered. */
 	enum td_ticdc_series brokers =
 		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;

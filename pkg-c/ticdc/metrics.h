@@ -43,9 +43,9 @@ struct td_ticdc_metrics {
 	char error[160];
 	bool seen[TD_SERIES_COUNT];
 	int64_t sum[TD_SERIES_COUNT];
-	/* Two lists of changefeeds, each as "keyspace/name" and a NUL: those with a maintainer on
-	 * this TiCDC process, and those with tables on it. A name can occur twice, because the
-	 * tasks for the redo log have a sample of their own. */
+	/* Two lists of changefeeds: those with a maintainer on this TiCDC process, and those with
+	 * tables on it. The entries are NUL-terminated "keyspace/name" strings. A name can occur
+	 * twice, because the redo log has a separate Prometheus series. */
 	struct td_buf names[TD_WORK_COUNT];
 	size_t name_counts[TD_WORK_COUNT];
 };
@@ -55,9 +55,9 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics);
 
 void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, size_t len);
 
-/* Computes the counts after the last piece. Returns NULL on success, or the reason why the scrape
- * proves nothing: it is incomplete, malformed or of the other architecture. The tables of a classic
- * process are counted as dispatchers. */
+/* Computes the counts, once the whole /metrics response has been fed in. Returns NULL, or why the
+ * counts cannot be trusted: the response is incomplete, malformed, or does not match is_classic.
+ * The tables of a classic process are counted as dispatchers. */
 const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool is_classic,
 				    struct td_work_counts *ret);
 

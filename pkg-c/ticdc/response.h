@@ -1,4 +1,4 @@
-/* Checks and parses TiCDC's HTTP responses, for use inside this folder. It is pure.
+/* Checks and parses TiCDC's HTTP responses, for use inside this folder. This module does no I/O.
  *
  * A function that takes `err` sets it whenever it returns false or NULL. `err` must not be NULL. */
 #ifndef TD_TICDC_RESPONSE_H

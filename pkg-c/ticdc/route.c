@@ -10,9 +10,9 @@
 /* The suffixes to append to the pod's name HOSTNAME.SUBDOMAIN.NAMESPACE, in search of a name that
  * TiCDC's certificate contains:
  *
- *   ".svc"                 TiCDC advertises this form under TiDB Operator v1.
- *   ""                     TiDB Operator v1 and v2 connect to this form,
- *   ".svc.cluster.local"   or to this form if they are given the cluster domain. */
+ *   ".svc"                 the name that TiCDC advertises under TiDB Operator v1
+ *   ""                     the name that TiDB Operator v1 and v2 connect to by default
+ *   ".svc.cluster.local"   the name that TiDB Operator uses if a cluster domain is set */
 static const char *const host_suffixes[] = {".svc", "", ".svc.cluster.local"};
 #define NAME_COUNT (1 + sizeof(host_suffixes) / sizeof(host_suffixes[0]))
 

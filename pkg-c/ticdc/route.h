@@ -11,8 +11,8 @@ struct td_ticdc_route {
 	char name[TD_ADDRESS_MAX];
 	/* The "host:port" to connect to, or "" to connect to the host in the URL. */
 	char connect_to[TD_ADDRESS_MAX];
-	/* Which TLS name is in use: 0 for the endpoint's name, higher for a form of the pod's DNS
-	 * name. */
+	/* Which TLS name is in use. 0 is the endpoint's name. 1 and up are the fallback names, such
+	 * as HOSTNAME.SUBDOMAIN.NAMESPACE.svc. */
 	unsigned name_index;
 
 	unsigned rejected_names;
@@ -20,8 +20,8 @@ struct td_ticdc_route {
 	struct td_ticdc_fallbacks fallbacks;
 };
 
-/* Starts a route at the TLS name with this index, if the endpoint has fallback names. The caller
- * passes the index that worked last, which saves a failed handshake for each request. */
+/* Initializes *route for the endpoint. name_index chooses the TLS name to try first, if the
+ * endpoint has several. Pass the index that worked last, to save a failed handshake. */
 void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_endpoint *endpoint,
 			 unsigned name_index);
 

@@ -77,9 +77,8 @@ static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 	return json_is_array(ids);
 }
 
-/* Parses TiCDC's list of tables, which has an item for each capture that holds tables of the
- * changefeed. An empty list is invalid, because the changefeed's dispatcher for schema changes
- * always runs somewhere. */
+/* Parses a changefeed's tables, which TiCDC groups by capture. An empty list is invalid: TiCDC
+ * lists the dispatcher for schema changes as a table, and that dispatcher always runs somewhere. */
 static bool parse_nodes(struct tables_call *op, const json_t *root)
 {
 	const json_t *items = json_object_get(root, "items");
@@ -152,8 +151,9 @@ static bool is_this_changefeed(const struct tables_call *op, const char *id, siz
 	return strlen(id) == id_len && strcmp(id, name) == 0;
 }
 
-/* Reads from the changefeed's detail whether it has a maintainer and a redo log, and then requests
- * its tables. TiCDC omits empty members of the detail, so only the ID is required. */
+/* Handles the response to the GET of a changefeed: notes whether it has a maintainer and a redo
+ * log, and then requests its tables. TiCDC omits empty fields, so only a missing "id" is a parse
+ * error. */
 static void handle_detail(struct td_ticdc_call *call, const struct td_http_response *response,
 			  struct td_error *err)
 {
