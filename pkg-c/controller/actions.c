@@ -106,8 +106,8 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	actions->repeats = is_repeat ? actions->repeats + 1 : 1;
 	(void)td_strlcpy_utf8(actions->pod_name, sizeof(actions->pod_name), plan->pod->name);
 	(void)td_strlcpy_utf8(actions->pod_uid, sizeof(actions->pod_uid), plan->pod->uid);
-	/* Record that the pod is being replaced now, and not when the response arrives. The API
-	 * server may carry out the request even if its response is lost. */
+	/* Record the replacement before sending the request. The API server may carry out the
+	 * request even if its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
 	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);

@@ -19,8 +19,8 @@ struct td_alarm {
 	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* is_lost is true if new pods would get no sidecar, and lost_cause says why. Both survive a
-	 * change of the SidecarTemplate, so that the same problem is not reported twice. */
+	/* is_lost is true if new pods would get no sidecar, and lost_cause says why. Neither is
+	 * reset when the SidecarTemplate changes, so that a problem is not reported twice. */
 	bool is_lost;
 	enum td_cause lost_cause;
 

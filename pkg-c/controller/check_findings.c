@@ -3,8 +3,8 @@
 
 #include "base/json.h"
 
-/* The time that an admission policy or the webhook may need to see a changed SidecarTemplate. Until
- * then, a dry run with the wrong sidecar is repeated and not reported. */
+/* Admission may need this long to see a changed SidecarTemplate. If a dry-run pod gets the wrong
+ * sidecar within this time, the dry run is repeated and no error is reported. */
 #define PROPAGATION_MS 10000
 
 void td_checks_evaluate_owners(struct td_prechecks *prechecks)
@@ -65,12 +65,13 @@ static bool needs_confirmation(const struct td_prechecks *prechecks,
 
 	if (admitted->status != TD_STATUS_FALSE)
 		return false;
-	/* The sidecar is blamed if a dry run fails with it, and then succeeds without it. But an
-	 * unrelated problem may have been fixed between the two dry runs. */
+	/* The pod was rejected with the sidecar, and then accepted without it. An unrelated problem
+	 * may have been fixed in between, so require the same result a second time. */
 	if (admitted->cause == TD_CAUSE_SIDECAR_REFUSED)
 		return !prechecks->sidecar_refusals.is_running ||
 		       sent_ms <= prechecks->sidecar_refusals.since_ms;
-	/* Just after the SidecarTemplate has changed, admission may still use its old spec. */
+	/* The pod was admitted, but without the right sidecar. Try again if the SidecarTemplate has
+	 * just changed, because admission may still use the old spec. */
 	return check->answer.kept && sent_ms < prechecks->spec_since_ms + PROPAGATION_MS;
 }
 

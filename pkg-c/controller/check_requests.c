@@ -38,8 +38,8 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-/* True if the user needs no warning that this pod will lose its sidecar. Either a SidecarTemplate
- * still selects the pod, or the pod is already terminating. */
+/* True if the pod is not at risk of losing its sidecar: a SidecarTemplate still selects it, or it
+ * is terminating anyway. */
 static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
 {
 	if (pod->pod.deletion_deadline_wall_ms ||
@@ -83,10 +83,12 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* The rollout can continue without TiDB Operator's Cluster object or the pods' owners if
-	 * RBAC denies reading them. After a transient error it waits for a retry. */
+	/* Reading TiDB Operator's Cluster object is optional if RBAC denies it. After a transient
+	 * error, the rollout waits for a retry. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
+	/* The same goes for listing workloads. A kind that had no TiCDC workload in the last LIST
+	 * is optional after any error. */
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
@@ -123,8 +125,7 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
-	/* Assume that the pod watch lags until the next reconcile has compared it with this
-	 * LIST. */
+	/* Treat the pod watch as stale for now. The next reconcile compares it with this LIST. */
 	if (check->id == TD_CHECK_PODS)
 		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)
@@ -274,8 +275,8 @@ static void send_request(struct check *check)
 		list(check, &td_workload_resources[kind_of(check->id)], NULL, on_workload);
 		break;
 	case TD_CHECK_NAMESPACE:
-		/* The LIST of all pods in the namespace can be slow. It is skipped while a drained
-		 * pod waits for its eviction. */
+		/* Listing all pods in the namespace can be slow. Skip it if a drained pod is
+		 * waiting, so that the eviction is not delayed. */
 		if (!prechecks->pod_is_drained)
 			list(check, &td_pods, NULL, on_any_pod);
 		break;
@@ -330,9 +331,8 @@ void td_check_start(struct check *check, struct td_clock *clock)
 	if (td_queue_is_busy(&check->call))
 		return;
 	if (!answers_locally) {
-		/* No request was sent, so store the check as skipped. Keep the last count of pods
-		 * that have a sidecar but do not match the selector (stray_pods). Otherwise the
-		 * warning about those pods would disappear. */
+		/* No request was sent, so mark the check as skipped. Carry over stray_pods, so that
+		 * the status keeps its warning about pods that the selector misses. */
 		check->incoming.stray_pods = check->answer.stray_pods;
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =

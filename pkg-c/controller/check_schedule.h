@@ -47,8 +47,7 @@ struct td_check_result {
 	/* Since when the check has been finding a problem, such as a PodDisruptionBudget that
 	 * forbids the eviction. During a rollout, such a check is repeated sooner. */
 	struct td_streak refusals;
-	/* Since when the requests have ended in transient errors. error_ms is the time of the last
-	 * error. */
+	/* The current run of transient errors, and the time of the latest one. */
 	struct td_streak errors;
 	int64_t error_ms;
 };
@@ -58,9 +57,9 @@ struct td_check_demand {
 	/* When the controller last updated, drained or evicted a pod. Checks that started before
 	 * this time must be repeated before the next such action. */
 	int64_t action_ms;
-	/* Set only if the check lists the pods' possible owners: the number of kinds (StatefulSet,
-	 * Deployment, TiCDCGroup) to list. With more kinds, an idle controller lists each kind less
-	 * often. */
+	/* For a check that lists workloads: how many kinds (StatefulSet, Deployment, TiCDCGroup)
+	 * are listed. Otherwise 0. The idle polling period is multiplied by this number, to keep
+	 * the request rate constant. */
 	unsigned owner_kinds;
 };
 
@@ -80,8 +79,10 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
 			  const struct td_check_demand *demand);
 
 /* Returns how long this error must persist before the check is reported as failed, or 0 to report
- * it at once. A 401 or an RBAC denial must persist, too, because a starting API server returns
- * those for a while. Set is_urgent if a drained pod is waiting for the check. */
+ * it at once. Even a 401 or an RBAC denial is not reported at once, because a starting API server
+ * returns those.
+ *
+ * Set is_urgent if a drained pod is waiting. That shortens the wait for a failing webhook. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

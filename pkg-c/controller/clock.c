@@ -38,8 +38,8 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* Date the response by its arrival, but no later than it was expected. The expected time
-	 * includes the previous latency, so that a server that is always slow still gives fresh
+	/* A delayed response may hold old data, so cap its timestamp at the expected arrival time.
+	 * Allow for the previous latency, or a server that is always slow would never give fresh
 	 * data. */
 	int64_t latest_ms = sent_ms + USUAL_LATENCY_MS + time->latency_ms;
 

@@ -1,6 +1,6 @@
-/* Computes the SidecarTemplate's conditions, in one section for each. If a condition is False, its
- * message ends with a suggested fix. The functions of cure.h keep unsafe text from Kubernetes
- * objects out of that fix. */
+/* Computes the SidecarTemplate's conditions. The message of a False condition ends with a suggested
+ * fix, often a shell command. The functions of cure.h leave out values that are unsafe in a
+ * shell. */
 #include "controller/conditions.h"
 
 #include "api/pod_endpoint.h"
@@ -187,9 +187,9 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	return pod;
 }
 
-/* Computes PodAdmitted when the dry run has exceeded a ResourceQuota only because the old pod still
- * exists. The API server reports just the first exceeded quota, so the other quotas are checked
- * here. */
+/* Computes PodAdmitted when a ResourceQuota has rejected the dry-run pod, but would have room for
+ * it once the old pod is gone. The API server reports just the first exceeded quota, so the other
+ * quotas are checked here. */
 static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	json_t *pod = injected_pod_new(dry_run);
@@ -262,12 +262,12 @@ static bool has_default_label(const json_t *pod)
 	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
 }
 
-/* True if the dry run can be repeated with an extra pod label: the label that the webhook selects
- * by default. */
+/* A dry-run pod may get no sidecar because it lacks the label that the webhook selects by default.
+ * True if a second dry run with that label can test this. */
 static bool can_try_default_label(const struct td_dry_run *dry_run)
 {
-	/* If podSelector uses the label's key, overwriting the label would make the SidecarTemplate
-	 * miss the pod. */
+	/* Do not overwrite a label that podSelector uses. The SidecarTemplate would no longer
+	 * select the pod. */
 	return !has_default_label(dry_run->request) &&
 	       !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
 }
@@ -313,8 +313,8 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 /* Computes PodAdmitted for a new pod that would opt out of the sidecar. */
 static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
-	/* A new opt-out blocks the rollout. Otherwise the old pod would be replaced to add a
-	 * sidecar that the new pod refuses. */
+	/* Block the rollout if the new pod opts out but the old pod does not. Replacing the old pod
+	 * could not add the sidecar. */
 	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
 
 	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
@@ -350,8 +350,8 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations",
 						 "drain.ticdc.dev/rollout");
 
-	/* In a dry run, injection copies spec.rollout into an annotation. Older versions of
-	 * ticdc-drain's webhook and admission policies do not. */
+	/* Current webhooks and admission policies copy spec.rollout into this annotation of a
+	 * dry-run pod. If it is missing, an older version is installed. */
 	if (!mode) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "TooOld",
@@ -625,7 +625,8 @@ static int64_t find_other_port(const struct td_pods_found_input *input)
 	return number;
 }
 
-/* Returns the last port that a sidecar tries for the pod's TiCDC. */
+/* Returns the TiCDC port to name in a message. A sidecar may try a first port and then a fallback
+ * port. If there is a fallback port, that one is returned. */
 static unsigned tried_port(const struct td_pods_found_input *input)
 {
 	const struct td_ticdc_hints hints = read_hints(input);
@@ -673,7 +674,8 @@ static void suggest_second_replica(struct td_condition *condition,
 
 	td_snprintf_utf8(command, sizeof(command), "kubectl patch %s",
 			 td_workload_resources[workloads->first_kind].plural);
-	/* TiDB Operator v1 would undo a change of its StatefulSet. */
+	/* With TiDB Operator v1, suggest patching the TidbCluster. The operator would undo a patch
+	 * of the StatefulSet. */
 	if (tidb_cluster)
 		td_cure_command(condition, "kubectl patch tidbcluster",
 				td_json_get_string(tidb_cluster, "name"),
@@ -713,8 +715,9 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 				 "none until it restarts: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
-		/* The user may have just changed ticdc.port to a wrong port. Running sidecars then
-		 * stay on the previous port and keep working, but a new pod would fail. */
+		/* ticdc.port may have just been set to a wrong port. Running sidecars would hide
+		 * that mistake, because they keep using the port that works. A new pod would
+		 * fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "TiCDC's container does not name port %u. If TiCDC does not "
 				 "listen there, new pods do not become Ready",

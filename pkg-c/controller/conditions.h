@@ -1,5 +1,5 @@
 /* Turns responses of the API server into the conditions of a SidecarTemplate. A condition's message
- * says what is wrong and how to fix it. It does no I/O. Every function overwrites *ret. */
+ * says what is wrong and how to fix it. This module does no I/O. Every function overwrites *ret. */
 #ifndef TD_CONTROLLER_CONDITIONS_H
 #define TD_CONTROLLER_CONDITIONS_H
 
@@ -19,8 +19,8 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 /* The dry run of a replacement pod. All members are borrowed. */
 struct td_dry_run {
 	const struct td_sidecartemplate *template;
-	/* The pod that would be replaced. NULL if the new pod fills a vacancy, so that no old pod
-	 * is deleted. */
+	/* The pod that would be replaced. NULL if the dry run simulates the creation of a missing
+	 * replica. */
 	const json_t *old_pod;
 	/* The pod that was sent in the dry-run create. */
 	const json_t *request;
@@ -44,9 +44,9 @@ struct td_dry_run {
  * control_response or control_err. */
 enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
 
-/* Computes the condition PodAdmitted. Its cause can be any enum td_cause except TD_CAUSE_PAUSED.
- * Its status is Unknown if a ResourceQuota has room for the new pod only after the old pod is
- * evicted. */
+/* Computes the condition PodAdmitted: whether a dry-run create of the replacement pod succeeds,
+ * with the right sidecar. It is Unknown if a ResourceQuota has no room until the old pod is
+ * gone. */
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run);
 
 /* These functions compute two warnings, which never block a rollout. TiCDCUnchanged is False if
@@ -58,7 +58,7 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_
 				  const json_t *owner);
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run);
 
-/* EvictionAllowed, from the result of an eviction or of its dry run. */
+/* Computes the condition EvictionAllowed from the result of a real or dry-run eviction. */
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err);
 
 /* Computes the condition PeersFound. service is the Service that gives the pods their DNS names. If

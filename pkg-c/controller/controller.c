@@ -3,10 +3,10 @@
  *   observe.c    makes a snapshot, from the watches, the results of earlier requests, and the clock
  *   plan.c       decides, with the rules of rules.c
  *   status.c     reports the decision
- *   actions.c    carries it out, but only after the status says so
+ *   actions.c    carries it out, once the decision is written to the status
  *   prechecks.c, ticdc_probe.c    ask what the next reconcile needs to know
  *
- * No response does anything but store its result and queue the next reconcile. */
+ * Response callbacks only store the result and queue the next reconcile. */
 #include "controller/controller.h"
 
 #include "base/log.h"

@@ -18,11 +18,12 @@ struct td_controller;
 /* Creates the controller. All arguments are borrowed. The context's pod informer must store a
  * struct td_pod_info for each pod.
  *
- * `made_with` names the sidecar version that this controller may roll out. The controller runs the
- * same image as that version, so an image that cannot start is never rolled out. With "", the
- * controller rolls out nothing, and only previews drains.
+ * `made_with` is the only sidecar version that this controller rolls out: the version of its own
+ * image. A broken image is thus never rolled out, because its controller would not start. With "",
+ * the controller only previews drains.
  *
- * `token_file` has the sidecars' token, or is "" if the token is not mounted. */
+ * `token_file` is the path of the sidecars' ServiceAccount token, or "" if it is not mounted. The
+ * controller tests whether the API server accepts that token. */
 struct td_controller *td_controller_new(const struct td_context *context, const char *made_with,
 					const char *token_file);
 struct td_controller *td_controller_free(struct td_controller *controller);
@@ -30,7 +31,7 @@ struct td_controller *td_controller_free(struct td_controller *controller);
 /* Queues a reconcile. Call it when a pod or a DrainRequest has changed. */
 void td_controller_enqueue(struct td_controller *controller);
 
-/* True if a new TiCDC pod should get a sidecar, and would get none. */
+/* True if a TiCDC pod that is created now would wrongly get no sidecar. */
 bool td_controller_protection_lost(const struct td_controller *controller);
 
 #endif

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define CURE_MAX 512
-/* The characters of labels, names and quantities, and the separators of helm's --set. */
+/* The characters that are allowed in the --set argument of a suggested helm command. */
 #define VALUE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._/=,\\"
 
 const char *td_name_for_command(const char *name)

@@ -1,4 +1,5 @@
-/* Finds the first dry-run DrainRequest that is missing or outdated, and creates or deletes it. */
+/* Maintains the DrainRequests with spec.dryRun that test whether a pod could be drained. Each
+ * reconcile creates one missing request, or deletes one outdated request. */
 #include "controller/dry_runs.h"
 
 #include "base/log.h"

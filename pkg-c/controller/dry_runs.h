@@ -25,7 +25,7 @@ struct td_dry_runs {
 	/* A new controller recreates the dry-run DrainRequests, because its settings may differ. It
 	 * goes through the pods by name, and this is the last name that it has reached. */
 	char renewed_through[TD_NAME_MAX];
-	/* The last pod that has got the Event NoSidecar. */
+	/* The uid of the last pod for which the Event NoSidecar was recorded, to avoid a repeat. */
 	char warned_uid[TD_UID_MAX];
 };
 

@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "controller/sidecartemplate.h"
 
-/* The argument of helm's --set-string. To initialize it, set prefix and zero the other members. */
+/* The argument of helm's --set-string. Initialize `prefix`, and leave the rest zeroed. */
 struct td_helm_values {
 	/* The prefix for each key in --set-string. For example, it is "ticdc-drain." if this chart
 	 * is a subchart. */

@@ -34,8 +34,8 @@
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
 
-/* How often in a row a request to update, drain or evict a pod must fail before the status reports
- * the error. Three rejections take about 3 s, and six transient errors about 25 s. */
+/* The status reports a failing update, drain or eviction only after this many failures in a row: 3
+ * rejections by the API server (about 3 s), or 6 transient errors (about 25 s). */
 #define REFUSALS_THAT_COUNT 3
 #define ERRORS_THAT_COUNT 6
 

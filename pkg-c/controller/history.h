@@ -42,8 +42,8 @@ struct td_pod_history {
 	unsigned drain_failures;
 	struct td_streak drain_unconfirmed;
 
-	/* How the pod's last dry-run DrainRequest has ended, or TD_DRY_DRAIN_NOT_NEEDED if none has
-	 * ended yet. */
+	/* The result of the pod's last dry-run DrainRequest. Until there is a result, this keeps
+	 * its initial value, TD_DRY_DRAIN_NOT_NEEDED. */
 	enum td_dry_drain dry_drain;
 	struct td_streak dry_drain_pending;
 

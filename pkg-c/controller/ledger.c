@@ -1,6 +1,6 @@
-/* Follows the pod that is being replaced (the "target") from its drain until its replacement
- * exists. If the new pod does not match the SidecarTemplate either, the replacement is counted as
- * "futile", and the new pod becomes the next target. */
+/* Tracks the outdated pod that is being replaced (the "target") until its replacement exists. If
+ * the new pod is outdated as well, the attempt counts as "futile", and the new pod becomes the
+ * target. */
 #include "controller/ledger.h"
 
 #include "base/text.h"
@@ -15,9 +15,9 @@
  * controller assumes a scale-in and stops waiting. */
 #define SCALED_IN_MS 30000
 #define FIRST_RETRY_MS 30000
-/* A new pod that does not match the SidecarTemplate is replaced again. This is the wait before the
- * last such attempt. It is long so that one short outage of the webhook cannot use up all
- * attempts. */
+/* A pod that is created during a webhook outage gets no sidecar, and is replaced again. The number
+ * of attempts is limited. The wait before the last one is long, so that a short outage cannot use
+ * them all up. */
 #define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
@@ -88,8 +88,8 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 }
 
 /* Returns the new pod that has replaced the old pod (ledger->target), or NULL if there is none yet.
- * A StatefulSet reuses the old pod's name. For other owners, the newest pod is taken once all
- * replicas exist. */
+ * A StatefulSet reuses the old pod's name. A Deployment does not, so its newest pod counts as the
+ * replacement, but only when no replica is missing. */
 static const struct td_pod_snapshot *find_replacement(const struct td_ledger *ledger,
 						      const struct td_snapshot *snapshot,
 						      bool all_are_there)
@@ -119,9 +119,8 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-/* Guesses which pod must be replaced again, and picks the newest. A restarted controller needs this
- * when the stored status says that a new pod did not match the SidecarTemplate, but does not name
- * the pod. */
+/* After a controller restart, the stored status may say that a new pod did not match the
+ * SidecarTemplate, without naming the pod. Assume that it is the newest pod. */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -142,9 +141,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* The rollout checks that changefeeds keep advancing after each drain, so it needs the
-	 * drain's time. A pod whose TiCDC was down is evicted without a drain. For such a pod, use
-	 * the current time. */
+	/* A pod whose TiCDC was down is evicted without a drain, so it has no drain timestamp. Use
+	 * the current time: the check for stuck changefeeds needs a timestamp. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
 	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.
@@ -167,7 +165,8 @@ static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td
 {
 	bool owes_pod = ledger->target.evicted && ledger->target.has_left;
 
-	/* If a pod stays missing, assume a scale-in, unless the controller has evicted the pod. */
+	/* If a pod stays missing, assume a scale-in and lower the expected count. The exception is
+	 * a pod that the controller has evicted, which must come back. */
 	if (!owes_pod && td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock))
 		ledger->most_pods = count;
 	return ledger->most_pods;

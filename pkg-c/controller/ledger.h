@@ -2,9 +2,9 @@
  * SidecarTemplate. It says which pod is being replaced (the "target"), how many new pods did not
  * match the template, and how many pods there should be.
  *
- * The record is saved in the SidecarTemplate's status before each change to a pod. A restarted
- * controller reads it back, so a restart does not reset the limit on attempts. This module does no
- * I/O. */
+ * The rollout stops after too many new pods that do not match. So that this count survives a
+ * controller restart, the record is saved in the SidecarTemplate's status before each change to a
+ * pod. This module does no I/O. */
 #ifndef TD_CONTROLLER_LEDGER_H
 #define TD_CONTROLLER_LEDGER_H
 
@@ -16,14 +16,14 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* The creationTimestamp of the newest pod when the replacement began. A pod of another name
-	 * counts as the old pod's successor only if it was created later. */
+	/* A Deployment's replacement pod has a new name, and is recognized by being created after
+	 * this time. It is the newest creationTimestamp of any pod when the replacement began. */
 	int64_t after_wall_ms;
 	/* When this pod's DrainRequest was created, or 0 if the pod has none. */
 	int64_t drain_wall_ms;
-	/* Copies of two counters of td_ledger, taken when this replacement began. At its end, the
-	 * controller sets replaced = replaced_before + 1. That is idempotent, in case two
-	 * controllers both do it. */
+	/* The ledger's counters `replaced` and `futile` before this replacement. The new counts are
+	 * computed from these copies, so that two controllers cannot count one replacement
+	 * twice. */
 	int64_t replaced_before;
 	unsigned futile_before;
 	/* Whether the controller has requested this pod's drain, and its eviction. */

@@ -95,8 +95,9 @@ static void name_request(char into[TD_NAME_MAX], const char *pod, const char *ui
 
 /* True if the controller, and not a user, has created the DrainRequest.
  *
- * Only the name's prefix is compared, and not the pod uid in the name. A request can end up
- * draining a recreated pod with a new uid, and the controller must finish that drain, too. */
+ * The controller's requests are named <prefix><pod name>-<pod uid>, but only the prefix is
+ * compared. If the pod is recreated under the same name, the request may drain the new pod, and the
+ * controller must finish that drain, too. */
 static bool is_own_request(const struct td_kube_object *request)
 {
 	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
@@ -307,9 +308,9 @@ static bool is_current(const struct td_observer *observer,
 {
 	if (strcmp(template->made_with, observer->made_with) != 0)
 		return false;
-	/* The version string in spec.madeWith does not cover the pod selector. So compare the
-	 * selector, too, if the kubectl plugin has created the template: `helm upgrade` does not
-	 * update such a template. */
+	/* `helm upgrade` does not update a template that the kubectl plugin has created. Such a
+	 * template may have an old selector, which spec.madeWith does not show. So it is current
+	 * only if its selector equals the controller's. */
 	return template->is_from_release ||
 	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
 }
@@ -391,8 +392,8 @@ static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
 	return false;
 }
 
-/* True if TiCDC has no other capture that could take over a drained pod's work. `destination` says
- * whether TiCDC has reported such a capture. */
+/* True if TiCDC has a single usable capture, so that a drain has nowhere to move the work.
+ * `destination` says whether TiCDC has reported a second one. */
 static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destination destination)
 {
 	bool pods_are_settled =
@@ -400,8 +401,8 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 
 	if (destination == TD_DESTINATION_FOUND)
 		return false;
-	/* Trust TiCDC's report that there is no other capture only if all pods are available. A
-	 * missing or starting pod may soon add a capture. */
+	/* TiCDC may report a single capture only because a pod is missing or starting. So believe
+	 * that report only when all pods are available. */
 	return td_count_pods(snapshot) == 1 ||
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }

@@ -46,7 +46,8 @@ struct td_observer {
 void td_observe(struct td_observer *observer, const struct td_kube_object *template,
 		const struct td_stored_status *stored, struct td_clock *clock);
 
-/* Returns a pod that is not terminating and has an open DrainRequest of the controller, or NULL. */
+/* Returns a non-terminating pod with an unfinished DrainRequest that the controller has created, or
+ * NULL. */
 const struct td_kube_object *td_find_drained_pod(const struct td_context *context);
 
 void td_observer_done(struct td_observer *observer);

@@ -11,9 +11,9 @@
 enum priority {
 	PRIORITY_NONE,
 	PRIORITY_OUTDATED,
-	/* The controller has tried to replace this pod before, but the drain failed or the new pod
-	 * was outdated, too. This pod is retried first, so that the failure does not spread to the
-	 * other pods. */
+	/* An earlier attempt has failed: either this pod's drain failed, or this pod is a
+	 * replacement that still does not match the SidecarTemplate. It is retried first, so that
+	 * the failure does not spread to other pods. */
 	PRIORITY_TARGET,
 	/* A user has asked to drain the pod. Replacing it first costs little, because its work
 	 * moves away anyway. */
@@ -53,8 +53,8 @@ static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_
 
 	if (priority != priority_of(snapshot, b))
 		return priority > priority_of(snapshot, b);
-	/* The highest ordinal goes first, as in a StatefulSet's rolling update. Among pods that are
-	 * not Ready the lowest goes first, because a StatefulSet creates no pod while a lower
+	/* Update pods from the highest ordinal down, like a StatefulSet. Broken pods are the
+	 * exception, and are updated from the lowest up: a StatefulSet creates no pod while a lower
 	 * ordinal is not Ready. */
 	return priority == PRIORITY_BROKEN ? order < 0 : order > 0;
 }
@@ -73,9 +73,9 @@ static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snaps
 	return next;
 }
 
-/* To test whether new pods get a sidecar, the controller creates a copy of an existing pod as a dry
- * run. This enum ranks the pods that could be copied, from worst to best. UNPROTECTED means that
- * the pod has no sidecar. */
+/* To test injection, the controller submits a copy of an existing pod in a dry-run create. This
+ * enum ranks the pods to copy, from worst to best. A pod without a sidecar (UNPROTECTED) is best,
+ * because it is the most likely to reveal a problem. */
 enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
 
 static enum evidence evidence_of(const struct td_pod_snapshot *pod)
@@ -380,15 +380,16 @@ static const struct td_condition *find_injection_fault(const struct td_snapshot 
 
 	if (!admitted || admitted->status != TD_STATUS_FALSE)
 		return NULL;
-	/* While sidecars are being removed, the only problem that matters is a webhook or admission
-	 * policy that is too old to know the mode Remove. */
+	/* With spec.rollout=Remove, only one problem matters: an old webhook or admission policy
+	 * that ignores spec.rollout, and so keeps injecting sidecars. */
 	if (snapshot->mode == TD_ROLLOUT_REMOVE && admitted->cause != TD_CAUSE_TOO_OLD)
 		return NULL;
 	return admitted;
 }
 
-/* Returns a pod that the rollout must wait for before it reports Complete, or NULL. If the rollout
- * has already finished once, only a stuck or terminating pod is returned. */
+/* Returns a pod that the rollout must wait for before it reports Complete, or NULL. Once this
+ * generation has been reported Ready, only a stuck or terminating pod counts. A brief loss of
+ * readiness then does not reopen the rollout. */
 static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *stuck = find_pod(snapshot, is_stuck);

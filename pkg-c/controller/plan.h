@@ -18,9 +18,11 @@ enum td_action {
 /* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
  * situations can share a reason. */
 enum td_situation {
-	/* The next two values mean that the SidecarTemplate and the controller differ in version.
-	 * Either a helm upgrade is still in progress, or the template was not upgraded. */
+	/* The controller and the SidecarTemplate have different versions, because a helm upgrade is
+	 * in progress. */
 	TD_SITUATION_RELEASE_STARTS,
+	/* The versions differ, because the kubectl plugin has created the template, and helm does
+	 * not upgrade it. */
 	TD_SITUATION_TEMPLATE_OUTDATED,
 	/* The SidecarTemplate selects no pods, or the wrong pods. */
 	TD_SITUATION_CONFLICT,
@@ -50,10 +52,11 @@ enum td_situation {
 	TD_SITUATION_EXTERNAL_DRAIN,
 	TD_SITUATION_AWAITING_REPLACEMENT,
 
-	/* The last replacement has not worked: the new pod does not match the template, or
-	 * changefeeds have not advanced since. */
+	/* The last replacement pod still does not match the SidecarTemplate. */
 	TD_SITUATION_FUTILE,
+	/* Some changefeeds have not advanced since the last replacement. */
 	TD_SITUATION_AWAITING_PROGRESS,
+	/* Those changefeeds have now been stuck for too long. */
 	TD_SITUATION_NO_PROGRESS,
 
 	/* The rollout is updating, draining or evicting a pod. */
@@ -67,8 +70,8 @@ enum td_situation {
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_ACTION_REFUSED,
 
-	/* In all remaining situations, the rollout changes no more pods. Either all pods are up to
-	 * date, or the settings forbid updates, as spec.rollout=Look does. */
+	/* With any of the values below, the rollout changes no more pods. Either all pods are up to
+	 * date, or the settings forbid updates. For example, spec.rollout=Look only reports. */
 	TD_SITUATION_LOOKING,
 	TD_SITUATION_NOT_REMOVED,
 	TD_SITUATION_IMAGE_CHANGED,
@@ -78,8 +81,8 @@ enum td_situation {
 	TD_SITUATION_COUNT
 };
 
-/* Says which of the SidecarTemplate's conditions Ready and Stalled is True. PROGRESSING means that
- * both are False. */
+/* The SidecarTemplate's overall state. READY sets the condition Ready=True, and STALLED sets
+ * Stalled=True. With PROGRESSING, both are False. */
 enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
 
 /* The decision of one reconcile. Its pointers are borrowed from the snapshot. */

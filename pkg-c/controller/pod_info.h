@@ -81,7 +81,8 @@ struct td_pod_info {
 	int64_t sidecar_restarts;
 	/* True if the sidecar is a restartable init container. */
 	bool is_init;
-	/* True if the sidecar has got a new image and has not restarted since. */
+	/* True if the pod spec names a new sidecar image, but the container has not restarted
+	 * yet. */
 	bool image_update_pending;
 	/* The hash of the sidecar's image, if a client other than the controller has set that
 	 * image. Otherwise 0. */

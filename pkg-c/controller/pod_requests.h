@@ -26,8 +26,8 @@ enum td_control {
 	/* Repeat the dry run with a pod that opts out of the sidecar. If the API server accepts
 	 * this pod, the sidecar was the cause of the rejection. */
 	TD_CONTROL_OPTED_OUT,
-	/* Repeat the dry run, adding the label that the webhook selects by default. If only this
-	 * pod gets a sidecar, the real pods lack a label that the webhook requires. */
+	/* Repeat the dry run, adding the label that the webhook selects by default. If the label
+	 * makes the sidecar appear, the real pods lack a label that the webhook requires. */
 	TD_CONTROL_DEFAULT_LABEL,
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);

@@ -1,5 +1,5 @@
-/* Decides when each precheck is sent, and copies the results that are still valid into the snapshot
- * from which the rollout decides. */
+/* Schedules the API request of each precheck, and copies the unexpired results into the snapshot
+ * that plan.c reads. */
 #include "controller/prechecks_internal.h"
 
 #include "base/memory.h"
@@ -35,8 +35,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* If the check `id` lists a kind of workload that may own the TiCDC pods, returns how many such
- * kinds there are. For any other check, returns 0. */
+/* Returns the number of workload kinds (StatefulSet, ...) that may own TiCDC pods. Returns 0 unless
+ * `id` is the check that lists one of those kinds. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;

@@ -13,8 +13,8 @@
 
 struct td_prechecks;
 
-/* Creates the prechecks. token_file has the sidecars' token, or is "" if that is not mounted. All
- * arguments are borrowed. */
+/* Creates the prechecks. One of them tests the sidecars' ServiceAccount token. token_file is the
+ * path of that token, or "" if it is not mounted. All arguments are borrowed. */
 struct td_prechecks *td_prechecks_new(struct td_queue *queue, const struct td_informer *templates,
 				      const char *token_file);
 struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks);
@@ -36,7 +36,8 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   uint64_t pod_set_key, int64_t now_ms);
 
 struct td_prechecks_subject {
-	/* The pod to check, which is usually the next to be updated. NULL if there are no pods. */
+	/* True if there are fewer pods than the owner wants. The next pod is then an additional
+	 * one, so it needs free ResourceQuota of its own. */
 	const struct td_pod_snapshot *pod;
 	/* True if there are fewer pods than the owner wants. No old pod is then deleted before the
 	 * next pod is created, so no ResourceQuota is freed for the new pod. */
@@ -53,8 +54,8 @@ struct td_prechecks_subject {
 void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject,
 			 int64_t now_ms, struct td_check_snapshot *ret);
 
-/* Returns the latest conditions for the SidecarTemplate's current generation, including conditions
- * whose checks are being repeated. */
+/* Returns the latest conditions for the SidecarTemplate's current generation. A condition keeps its
+ * previous result while its check runs again. */
 const struct td_condition *td_prechecks_conditions(const struct td_prechecks *prechecks);
 
 /* Sends the requests of the checks that are due. `pace` says how often the checks are repeated. If

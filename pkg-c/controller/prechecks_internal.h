@@ -27,7 +27,7 @@ struct check {
 	 * an answer, too, and is stored in answer_err. */
 	struct payload answer;
 	struct td_error answer_err;
-	/* The error of the last failed request that will be retried, such as a timeout. */
+	/* The last transient error, such as a timeout. The request is retried. */
 	struct td_error err;
 	/* True if the requests have been failing for long enough to report the error. */
 	bool err_lasts;
@@ -38,7 +38,7 @@ struct check {
 	uint64_t sent_key;
 	int64_t sent_ms;
 	/* True if another request to the API server has succeeded since this check began to fail.
-	 * Then this check's errors are not caused by an outage of the whole API server. */
+	 * That rules out an outage of the whole API server. */
 	bool api_server_works;
 	struct payload incoming;
 };

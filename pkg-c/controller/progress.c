@@ -16,8 +16,8 @@
 struct td_progress_entry {
 	char *name;
 	int64_t checkpoint_wall_ms;
-	/* The time of the last poll before the checkpoint's latest advance. TD_NEVER_MS if no
-	 * advance has been seen. */
+	/* A lower bound for when the checkpoint last advanced: the time of the last poll that still
+	 * saw the old checkpoint. TD_NEVER_MS if no advance has been seen. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
 	/* The time of the last poll at which the changefeed did not exist yet. TD_NEVER_MS if the

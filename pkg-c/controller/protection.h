@@ -1,6 +1,7 @@
 /* Computes the condition NewPodsProtected, which predicts whether a new TiCDC pod would get a
- * sidecar. The condition is reported only if a sidecar is wanted: spec.rollout is NewPods or
- * AllPods, or running pods would lose their sidecars. This module does no I/O. */
+ * sidecar. It is reported if spec.rollout is NewPods or AllPods. With spec.rollout=Look, or without
+ * a SidecarTemplate, it is reported only if running pods still have sidecars, which they would lose
+ * when recreated. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 

@@ -16,8 +16,8 @@ struct td_queue {
 	struct td_timer *timer;
 	void (*reconcile)(struct td_clock *clock, void *userdata);
 	void *userdata;
-	/* The state of the rate limit's token bucket, stored as the time at which the bucket will
-	 * be full again. Each request moves this time further out. */
+	/* The time at which the rate limiter's token bucket will be full again. Each request adds
+	 * one refill interval. A time in the past means that the bucket is full. */
 	int64_t full_ms;
 	/* After the rate limit has been reached, no reconcile runs before this time. */
 	int64_t resume_ms;

@@ -166,9 +166,9 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 		double limit = find_amount(after(text, ", limited: "), resource);
 		double freed = pod_usage(old_pod, resource);
 
-		/* The new pod must fit once the old pod's usage (`freed`) is subtracted.
-		 * If `freed` exceeds `used`, the old pod cannot be part of this quota, so its
-		 * eviction would make no room. */
+		/* The new pod must fit once the old pod's usage (`freed`) is subtracted. If `freed`
+		 * exceeds `used`, this quota does not count the old pod. The quota would then still
+		 * be exceeded after the eviction. */
 		if (!is_within(freed, used) || !is_within(used - freed + requested, limit))
 			return false;
 	}
@@ -281,8 +281,8 @@ const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_po
 				       const json_t *new_pod)
 {
 	const char *old_class = td_json_get_string_or(old_pod, "spec.priorityClassName", "");
-	/* A new pod gets the cluster's default PriorityClass only during admission. So if it names
-	 * no class yet, assume that it will get the old pod's. */
+	/* A quota's scope can select pods by PriorityClass. The new pod may have no class yet,
+	 * because admission sets the default. In that case, use the old pod's class. */
 	const char *new_class = td_json_get_string_or(new_pod, "spec.priorityClassName", old_class);
 	bool counts_old_pod = counts_pod(quota, old_pod, old_class);
 	const char *resource;

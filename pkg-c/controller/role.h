@@ -1,5 +1,5 @@
-/* The controller: the role that runs in a Deployment of its own (--preflight), without a TiCDC. It
- * rolls the sidecar out, and drains the pods that no sidecar can drain. */
+/* The controller, which the flag --preflight selects. It runs in a Deployment of its own, without a
+ * TiCDC. It rolls the sidecar out, and drains the pods that no sidecar can drain. */
 #ifndef TD_CONTROLLER_ROLE_H
 #define TD_CONTROLLER_ROLE_H
 

@@ -33,8 +33,8 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
 	/* A user can delete their own DrainRequest at any moment, and the pod may then get work
-	 * again. So the controller relies on a user's request only if the pod has a running
-	 * sidecar, whose preStop hook would drain that new work. */
+	 * again. So a pod that a user has drained is safe to evict only if its sidecar runs: the
+	 * preStop hook would drain the new work. */
 	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
@@ -88,7 +88,7 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
-	/* Without TiCDC's metrics, the pod was judged empty from its status, for example because
+	/* Here the pod counts as empty because of its Kubernetes status, for example because
 	 * TiCDC's container is down. That status comes from the watch, so a LIST must confirm that
 	 * the watch is up to date. */
 	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
@@ -121,8 +121,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
 		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
-	/* The condition PodsFound says whether a drain can begin. Ignore it if this pod's drain has
-	 * already begun, or if TiCDC is down and needs no drain. */
+	/* PodsFound is False if no drain can begin, for example if no other capture could take the
+	 * work. Ignore it if this pod's drain has already begun, or if TiCDC is down and needs no
+	 * drain. */
 	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	return true;
@@ -158,9 +159,9 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* TiCDC does not undo a drain when the DrainRequest fails or is deleted. So the replacement
-	 * also counts as started if the controller once asked for a drain, and TiCDC still reports
-	 * the capture as draining or drained. */
+	/* TiCDC does not undo a drain when the DrainRequest fails or is deleted. So also return
+	 * true if the controller requested a drain earlier, and the capture is still draining or
+	 * drained. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }
 
@@ -239,8 +240,8 @@ bool td_replacing_is_futile(const struct td_snapshot *snapshot)
 
 bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	/* Removing the sidecar or replacing a broken pod does not wait for stuck changefeeds. The
-	 * sidecar or the broken pod may be the reason why they are stuck. */
+	/* Stuck changefeeds normally pause the rollout, but not when it removes the sidecar or
+	 * replaces a broken pod. The sidecar or the broken pod may be why they are stuck. */
 	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || td_pod_is_broken(pod);
 
 	return snapshot->ticdc.stuck_changefeeds[0] && !is_way_out;

@@ -37,8 +37,8 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 /* True if the results of all prechecks are recent enough to update, drain or evict a pod. */
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
-/* True if, according to this failed check, a new pod would still be created but would lack the
- * right sidecar. False for any other failure. */
+/* True if the failed check affects only the injection of the sidecar, and not the creation of the
+ * pod. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
 /* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
@@ -52,9 +52,9 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
  * is replaced. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if TiCDC has no coordinator, and the only capture left is this pod's draining or drained
- * one. Such a capture cannot be elected until it restarts. Only in this case is a pod evicted while
- * it may still have work. */
+/* True if TiCDC has no coordinator, and its only capture runs in this pod and is draining or
+ * drained. Such a capture cannot be elected until it restarts. Only in this case is a pod evicted
+ * while it may still have work. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
@@ -68,8 +68,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
  * yet. */
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
-/* True if the pod has been unready for a while, and can be updated without stopping a running
- * TiCDC. That is the case if TiCDC is already down, or if only the sidecar's image changes. */
+/* True if the pod has been unready for a while, and repairing it stops no running TiCDC. Either
+ * TiCDC is already down, or the repair only patches the sidecar's image. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a recent LIST has confirmed that the pod watch is up to date. */

@@ -191,8 +191,8 @@ bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 
 const char *td_made_with_image(const char *made_with)
 {
-	/* In "my.release/1a2b3c4d.5e6f7a8b", the result is ".5e6f7a8b". The name before the slash
-	 * may contain dots, so search only after the slash. */
+	/* made_with is "<name>/<spec hash>.<image hash>", and the result is ".<image hash>". The
+	 * name may contain dots, so search only after the slash. */
 	const char *slash = strrchr(made_with, '/');
 
 	return slash ? strchrnul(slash, '.') : strchr(made_with, '\0');
@@ -217,8 +217,8 @@ static bool has_other_image(const struct td_sidecartemplate *template,
 
 	if (!image_hash[0])
 		return false;
-	/* After `kubectl set image`, the pod's annotation still describes the injected image. So
-	 * check the container's actual image first, if another client has set it. */
+	/* `kubectl set image` changes the container's image, but not the made-with annotation. So
+	 * if the image was changed that way, compare the image itself first. */
 	if (pod->foreign_image && pod->foreign_image != td_hash_string(template->image))
 		return true;
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;

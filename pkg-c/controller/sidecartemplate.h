@@ -41,8 +41,8 @@ enum td_condition_status { TD_STATUS_UNSET, TD_STATUS_TRUE, TD_STATUS_FALSE, TD_
 /* An internal code for why a condition has its status. The controller branches on the cause, while
  * users see the condition's `reason`.
  *
- * Each reason for NewPodsProtected=False needs a separate cause, because the Event ProtectionLost
- * is repeated only when the cause changes. */
+ * Give each reason for NewPodsProtected=False its own cause. If two reasons shared a cause, a
+ * change from one to the other would record no new ProtectionLost Event. */
 enum td_cause {
 	TD_CAUSE_OTHER,
 	/* TiDB Operator creates no pods, because the Cluster resource is paused or suspended. */
@@ -78,7 +78,7 @@ enum td_cause {
 	TD_CAUSE_NOT_SELECTED,
 };
 
-/* The size of an argument of helm's --set. */
+/* The buffer size for the --set argument of a helm command that is suggested to the user. */
 #define TD_SET_MAX 640
 
 struct td_condition {
@@ -137,8 +137,9 @@ struct td_sidecartemplate {
 	char reason[24];
 	char pod[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
-	/* True if status.sidecarRefusedGeneration is the current generation. New pods then get no
-	 * sidecar, because the API server rejects it or the Helm release lacks a value. */
+	/* True if the controller has turned injection off for the current generation, by setting
+	 * status.sidecarRefusedGeneration. It does so if the API server rejects pods with the
+	 * sidecar, or if the Helm release lacks a value. */
 	bool sidecar_refused;
 
 	/* The status and lastTransitionTime of each condition in the object's status. They are read
@@ -168,7 +169,7 @@ enum td_drift {
 	/* The sidecar's image differs from the template's, and can be changed in the running
 	 * pod. */
 	TD_DRIFT_IMAGE = 1,
-	/* Only a new pod can match the template. */
+	/* The pod differs in fields that cannot be changed in place, so it must be replaced. */
 	TD_DRIFT_SPEC = 2,
 };
 

@@ -52,10 +52,10 @@ struct td_drain_snapshot {
 	/* The ID of the capture that the DrainRequest has drained, or "" if the request has not
 	 * succeeded. */
 	const char *capture;
-	/* True if a user has created the request, and not the controller. */
+	/* True if a user, rather than the controller, has created the DrainRequest. */
 	bool is_external;
-	/* True if the DrainRequest has not finished. It can be open even after the drain has
-	 * succeeded, because a sidecar then keeps new work off the pod. */
+	/* True if the DrainRequest is still active. It can stay active after a successful drain,
+	 * while a sidecar keeps new work off the pod. */
 	bool is_open;
 	/* True if the pod's own sidecar carries out the DrainRequest. False if the drain is run
 	 * from another pod. */
@@ -89,8 +89,8 @@ struct td_pod_snapshot {
 
 	bool terminating;
 	bool ready;
-	/* True if the pod's readiness has not changed for 10 s. Also set for a pod that keeps
-	 * flapping, so that the rollout does not wait forever for it to settle. A flapping pod
+	/* True if the rollout need not wait for the pod's readiness to settle. Either the readiness
+	 * has not changed for 10 s, or it keeps flapping and may never settle. A flapping pod
 	 * counts as not Ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
@@ -142,7 +142,7 @@ struct td_check_snapshot {
 	bool watch_matches;
 	/* True if the LISTs of the pods have disagreed with the watch for 10 s or more. */
 	bool watch_lags;
-	/* The age of the last LIST of the pods. */
+	/* The age of the last LIST of the pods, against which the watch is checked. */
 	int64_t watch_age_ms;
 	/* The number of pods that the podSelector seems to miss, for a warning to the user. These
 	 * are unselected pods with this Helm release's sidecar. If no pod is selected at all, pods
@@ -180,8 +180,8 @@ struct td_snapshot {
 	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	const char *only;
 	const char *selector;
-	/* True if the SidecarTemplate describes the sidecar version that this controller may roll
-	 * out. It can be false during an upgrade. */
+	/* True if the SidecarTemplate's sidecar has the same version as this controller. During an
+	 * upgrade, either one can be ahead of the other. */
 	bool is_current;
 	bool is_from_release;
 	/* The name of a second SidecarTemplate that injects a sidecar into some of the same pods,
@@ -207,7 +207,7 @@ struct td_snapshot {
 	size_t count;
 	/* How many pods there should be. */
 	int64_t expected;
-	/* True if there have been too few pods for a minute. */
+	/* True if there have been fewer pods than `expected` for at least a minute. */
 	bool missing_overdue;
 	/* True if a dry-run DrainRequest has been open for too long. */
 	bool dry_drain_overdue;

@@ -295,11 +295,11 @@ static bool needs_pod_list(const struct td_status_writer *writer, const struct t
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
-	/* No LIST is needed after a failed check or during a drain. The status then rests on recent
-	 * direct requests, and not only on the watch. */
+	/* After a failed check or during a drain, the status comes from fresh responses of the API
+	 * server or TiCDC. No LIST is then needed to rule out a stale pod watch. */
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* A second controller that has overwritten the status may have seen newer pods. So list the
-	 * pods before overwriting its status, as for any change of state. */
+	/* Treat it as a new state, too, if a second controller has overwritten the status. That
+	 * controller may have seen newer pods. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

@@ -76,21 +76,21 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* During an upgrade, a second controller may overwrite the status. This records when that
-	 * was noticed. */
+	/* Since when the status has been the one that a second controller wrote. Two controllers
+	 * can run during an upgrade. */
 	struct td_streak foreign;
 	/* The hash of the SidecarTemplate's status when it was last read. It is used to notice each
 	 * new write by a second controller. */
 	uint64_t last_read_key;
-	/* How often in a row this controller has written its unchanged status again, because a
-	 * second controller had overwritten it. */
+	/* How many times in a row this controller has restored its status after a second controller
+	 * overwrote it. */
 	unsigned foreign_writes;
 
 	/* True if a write has got no definite response, and so may have been stored. */
 	bool may_have_written;
 	unsigned failures;
 	int64_t retry_ms;
-	/* Since when the API server has rejected every write, and the last rejection. */
+	/* The current run of rejected writes, and the time and error of the last one. */
 	struct td_streak rejections;
 	int64_t rejected_ms;
 	struct td_error rejection;

@@ -44,7 +44,7 @@ struct member {
 struct survey {
 	uint64_t key;
 	int64_t sent_ms;
-	/* The processes of this survey, or NULL if it has not been started. */
+	/* The TiCDC processes that this round of requests queries. NULL before the round starts. */
 	struct member *members;
 	size_t member_count;
 	/* TiCDC's list of captures. NULL: that request has failed. */
@@ -66,7 +66,7 @@ struct td_ticdc_probe {
 	struct td_timer *timeout;
 
 	struct survey last;
-	/* When the last survey ended. */
+	/* When the last round of status requests to all TiCDC processes ended. */
 	int64_t survey_ms;
 	struct td_streak leaderless;
 	/* The addresses of captures that run in none of the selected pods. They are kept from the
@@ -152,9 +152,8 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe,
 		if (member && !member->is_subject && !member->is_terminating &&
 		    member->state == TD_PROCESS_ALIVE)
 			return TD_DESTINATION_FOUND;
-		/* TiCDC may reach a capture that the controller cannot reach. So an unreachable
-		 * capture counts as a destination, unless its address is that of the pod to be
-		 * drained. */
+		/* No `member` means that the controller could not reach this capture. TiCDC may
+		 * still reach it and move work to it, unless it runs in the pod to be drained. */
 		if (!member && !td_pod_has_address(pod, capture->address, ""))
 			return TD_DESTINATION_FOUND;
 	}
@@ -266,8 +265,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	count_response(probe);
 }
 
-/* Adds a process to the running survey, and requests its status. peer is NULL if the process has no
- * address. */
+/* Requests the status of a TiCDC process, as part of the current round of requests. peer is NULL if
+ * the process has no address. */
 static struct member *add_member(struct td_ticdc_probe *probe, const struct td_ticdc_endpoint *peer)
 {
 	struct member *member = &probe->running.members[probe->running.member_count++];
@@ -282,9 +281,9 @@ static struct member *add_member(struct td_ticdc_probe *probe, const struct td_t
 	return member;
 }
 
-/* Returns the pod that gets the requests for TiCDC's coordinator, or NULL if no pod is usable. The
- * pod under check (the subject) is preferred, because it is certain to be in the right TiCDC
- * cluster. Otherwise any Ready pod is used. */
+/* Returns the pod through which to query TiCDC's coordinator, or NULL if no pod is usable. Any
+ * TiCDC forwards such requests. The pod being checked (scope->subject) is preferred, because it is
+ * certain to be in the right TiCDC cluster. */
 static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope *scope)
 {
 	if (!scope->subject->ticdc_down && !scope->subject->node_lost)

@@ -35,17 +35,17 @@ struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, con
 void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,
 			 struct td_drain_snapshot *ret);
 
-/* Says which pods' TiCDC processes to query. Its hashes tell the probe when the cached responses
- * from TiCDC have become stale. */
+/* The pods whose TiCDC is queried, and hashes of their state. A changed hash invalidates the cached
+ * responses from TiCDC. */
 struct td_probe_scope {
 	const struct td_snapshot *snapshot;
 	/* The pod that the checks run for, or NULL if there is no pod. */
 	const struct td_pod_snapshot *subject;
-	/* A hash of the set of pods, their readiness, and the DrainRequest of the pod that is
-	 * updated next. When it changes, TiCDC is queried again. */
+	/* A hash of the set of pods, their readiness, and the DrainRequest of the next pod in the
+	 * rollout. When the hash changes, TiCDC is queried again. */
 	uint64_t survey_key;
-	/* A hash of the finished drain of the pod to be evicted, or 0 if there is no such drain.
-	 * When it changes, the controller verifies again that the pod's capture is empty. */
+	/* Identifies the completed drain of the next pod to evict, or is 0 if there is none. When
+	 * it changes, the controller verifies again that the pod's capture is empty. */
 	uint64_t proof_key;
 	bool follows_progress;
 };

@@ -41,8 +41,9 @@ struct td_workload_cache {
 void td_workload_cache_done(struct td_workload_cache *cache);
 
 /* Appends to the array `kept` the workloads in one page of a LIST response that match the filter.
- * The first workload with TiCDC's container is kept even if its labels do not match. The status
- * suggests those labels to a user whose selector matches nothing. */
+ *
+ * It also keeps the first workload with TiCDC's container, whatever its labels. If podSelector
+ * matches nothing, the SidecarTemplate's status can then suggest those labels. */
 void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page,
 		       const struct td_workload_filter *filter);
 
@@ -72,7 +73,8 @@ void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_c
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container);
 
 /* Builds an approximation of the pod template that TiDB Operator uses for a TiCDCGroup. Returns
- * NULL unless the pods' labels are certain to match the selector. */
+ * NULL if `selector` does not match the predicted pod labels, or needs a label that cannot be
+ * predicted. */
 json_t *td_workloads_group_template_new(const json_t *group, const char *selector);
 
 /* Returns the workload whose current pod template would be used to recreate the pod. The result is

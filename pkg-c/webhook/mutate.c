@@ -248,8 +248,8 @@ static void merge_list(json_t *pod, const json_t *template, const char *list)
 static void inject(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
 	annotate(pod, ANNOTATION_MADE_WITH, td_json_get_string_or(template, "spec.madeWith", ""));
-	/* This annotation tells the controller that the webhook knows spec.rollout, which older
-	 * webhooks ignore. The controller reads it from the response to its dry run. */
+	/* Older webhooks ignore the SidecarTemplate's spec.rollout. The controller creates a pod as
+	 * a dry run, and looks for this annotation to learn that the webhook supports the field. */
 	if (request->is_dry_run)
 		annotate(pod, ANNOTATION_ROLLOUT, rollout_mode(template));
 	(void)json_object_del(td_json_get_path(pod, "metadata.annotations"), ANNOTATION_LEFT_OUT);
@@ -272,8 +272,9 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 		if (!template_selects(template, pod) ||
 		    !mode_injects(template, request->is_dry_run))
 			continue;
-		/* A dry run gets the sidecar even while real pods do not, so that the controller
-		 * notices when the API server accepts the sidecar again. */
+		/* The controller turns injection off if the API server rejects pods with the
+		 * sidecar. Dry-run pods still get the sidecar, so that the controller can test
+		 * whether it is accepted again. */
 		if (request->is_dry_run || !is_refused(template)) {
 			inject(pod, template, request);
 			return TD_MUTATION_INJECTED;
@@ -297,8 +298,8 @@ static bool default_probe_grace(json_t *probe, int64_t grace_s)
 	return true;
 }
 
-/* Sets the grace period of the container's liveness and startup probes, unless they have their own.
- * True if a probe has changed. */
+/* Sets terminationGracePeriodSeconds on the container's liveness and startup probes, where it is
+ * unset. It limits how long a restart after a failed probe takes. True if a probe has changed. */
 static bool default_container_probes(json_t *container, int64_t grace_s)
 {
 	bool changed = false;
@@ -339,8 +340,8 @@ static bool give_probes_former_grace(json_t *pod)
 	json_t *container;
 	size_t i;
 
-	/* The original grace period is saved in an annotation. It is needed again if the API server
-	 * calls the webhook a second time, after another webhook has added containers. */
+	/* Injection has already raised the pod's grace period, so read the original from an
+	 * annotation. That also works when the API server reinvokes the webhook. */
 	if (!read_former_grace(pod, &grace_s))
 		return false;
 	if (grace_s < PROBE_GRACE_MIN_S)

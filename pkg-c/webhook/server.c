@@ -1,10 +1,10 @@
 /* The webhook's HTTPS server: queues the reviews, lists the SidecarTemplates that a review needs,
- * and responds. A review that fails gets an HTTP error. The API server then calls the next entry of
- * the webhook configuration, or admits the pod unchanged (failurePolicy: Ignore).
+ * and responds. A review that fails gets an HTTP error. The webhook is registered more than once,
+ * so the API server retries. If every try fails, it admits the pod as is (failurePolicy: Ignore).
  *
  * Any client can send large reviews on many connections. So reviews wait in a queue, the smallest
  * first, and each iteration of the event loop parses a limited number of bytes. Large reviews
- * therefore cannot starve those of real pods, the kubelet's probes or the heartbeat. */
+ * therefore cannot starve those of real pods, the kubelet's probes or the watchdog's timer. */
 #include "webhook/server.h"
 
 #include "base/json.h"
