@@ -12,10 +12,15 @@
 
 #define LOOPBACK "127.0.0.1"
 
+static uint16_t port_of(const char *address)
+{
+	return (uint16_t)strtol(strrchr(address, ':') + 1, NULL, 10);
+}
+
 uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc_hints *hints)
 {
 	if (config->ticdc_address[0])
-		return (uint16_t)strtol(strrchr(config->ticdc_address, ':') + 1, NULL, 10);
+		return port_of(config->ticdc_address);
 	return hints->is_from_operator && hints->port ? hints->port : TD_TICDC_DEFAULT_PORT;
 }
 
@@ -26,11 +31,17 @@ uint16_t td_pod_fallback_port(const struct td_config *config, const struct td_ti
 	return hints->port == td_pod_ticdc_port(config, hints) ? 0 : hints->port;
 }
 
+/* True if the options leave TiCDC's port or TLS name to the pod's spec. */
+static bool needs_pod(const struct td_config *config)
+{
+	return !config->ticdc_address[0] || (config->ticdc_ca[0] && !config->ticdc_server_name[0]);
+}
+
 static void set_fallbacks(const struct td_config *config, const struct td_ticdc_hints *hints,
 			  struct td_ticdc_fallbacks *ret)
 {
 	*ret = (struct td_ticdc_fallbacks){.port = td_pod_fallback_port(config, hints)};
-	ret->port_is_guess = !config->ticdc_address[0] && !hints->is_known;
+	ret->is_guess = !hints->is_known && needs_pod(config);
 	if (!config->ticdc_server_name[0])
 		(void)td_strlcpy_utf8(ret->host, sizeof(ret->host), hints->host);
 }
@@ -51,7 +62,7 @@ static void format_configured_name(const struct td_config *config, const char *p
 	/* The TLS server name is also sent as the Host header, and TiCDC uses that header as the
 	 * address for calls to itself. So replace the chart's default ":8300" with the pod's real
 	 * port. */
-	if (!config->ticdc_address[0] && port != TD_TICDC_DEFAULT_PORT)
+	if (!config->ticdc_address[0] && port_of(name) == TD_TICDC_DEFAULT_PORT)
 		td_ticdc_address_set_port(into, port);
 }
 

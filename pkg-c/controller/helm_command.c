@@ -94,7 +94,7 @@ bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release
 		release->name, chart, namespace_, values->text);
 }
 
-void td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
+bool td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
 			 const char *namespace_, const char *cluster, struct td_helm_values *values)
 {
 	char chart[CHART_ARGUMENTS_MAX];
@@ -105,11 +105,11 @@ void td_helm_append_copy(struct td_buf *message, const struct td_helm_release *r
 		td_helm_values_add(values, "fullnameOverride", "");
 	if (release->values_prefix[0] || !td_is_dns_name(name) ||
 	    !is_safe(release, namespace_, values))
-		return;
+		return false;
 	format_chart(release, chart);
-	(void)td_buf_append_format(message,
-				   " && helm get values %s -n %s -o yaml | helm upgrade --install "
-				   "%s %s -n %s -f - --set-string '%s'",
-				   release->name, namespace_, name, chart, namespace_,
-				   values->text);
+	return td_buf_append_format(message,
+				    " && helm get values %s -n %s -o yaml | helm upgrade --install "
+				    "%s %s -n %s -f - --set-string '%s'",
+				    release->name, namespace_, name, chart, namespace_,
+				    values->text);
 }

@@ -33,9 +33,10 @@ bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release
 			    const char *namespace_, const struct td_helm_values *values);
 
 /* Appends " && " and the command that installs a second release for the named TiDB cluster. That
- * release has the values of the first, overridden by `values`. Appends nothing if this chart is a
- * dependency, because the command would install the parent chart a second time. */
-void td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
+ * release has the values of the first, overridden by `values`. Returns false if nothing was
+ * appended. That is always so if this chart is a dependency, because the command would install the
+ * parent chart a second time. */
+bool td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
 			 const char *namespace_, const char *cluster,
 			 struct td_helm_values *values);
 

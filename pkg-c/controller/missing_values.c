@@ -13,6 +13,8 @@
 
 /* The maximum number of TiDB clusters that one status message lists. */
 #define CLUSTERS_MAX 16
+/* The room that a message keeps for saying that its command leaves clusters out. */
+#define NOTE_MAX 64
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
@@ -27,6 +29,9 @@ struct group {
 	 * TLS settings work. */
 	bool has_working_sidecar;
 	bool has_sidecar;
+	bool was_asked;
+	bool is_unreachable;
+	bool rejects_request;
 	bool is_listed;
 	bool is_included;
 };
@@ -34,9 +39,9 @@ struct group {
 static void add_pod(struct group *group, const struct td_pod_snapshot *pod)
 {
 	/* Does the pod's TLS Secret mean that TiCDC requires TLS? For TiDB Operator's pods it does.
-	 * Other pods may mount a Secret without using it, so assume TLS only if TiCDC is
-	 * unreachable. */
-	bool uses_secret = pod->origin->is_from_operator || pod->process == TD_PROCESS_UNREACHABLE;
+	 * Other pods may mount a Secret without using it, so assume TLS only if TiCDC rejects
+	 * the controller's request. */
+	bool uses_secret = pod->origin->is_from_operator || pod->rejects_request;
 
 	if (!group->tls && pod->origin->tls_secret[0] && uses_secret)
 		group->tls = pod->origin;
@@ -44,12 +49,14 @@ static void add_pod(struct group *group, const struct td_pod_snapshot *pod)
 	group->has_working_sidecar |=
 		pod->sidecar == TD_SIDECAR_RUNS && pod->ready && !(pod->drift & TD_DRIFT_SPEC);
 	group->has_sidecar |= pod->sidecar != TD_SIDECAR_NONE;
+	group->was_asked |= pod->process != TD_PROCESS_NOT_ASKED;
+	group->is_unreachable |= pod->process == TD_PROCESS_UNREACHABLE;
+	group->rejects_request |= pod->rejects_request;
 	group->is_listed |= pod->is_listed;
 	group->is_included |= !pod->excluded;
 }
 
-/* Groups the pods by the label that names their TiDB cluster, and returns the number of groups.
- * Returns 0 if no split is needed, because all groups form one TiCDC cluster. */
+/* Groups the pods by the label that names their TiDB cluster, and returns the number of groups. */
 static size_t group_by_cluster(const struct td_snapshot *snapshot,
 			       struct group groups[CLUSTERS_MAX])
 {
@@ -69,20 +76,16 @@ static size_t group_by_cluster(const struct td_snapshot *snapshot,
 			groups[count++] = (struct group){.origin = pod->origin};
 		add_pod(&groups[at], pod);
 	}
-	/* TidbClusters that share a PD form one TiCDC cluster. TiCDC's list of captures then
-	 * includes pods of every group. */
-	for (size_t i = 0; i < count; i++)
-		if (!groups[i].is_listed)
-			return count;
-	return 0;
+	return count;
 }
 
-size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot)
+static struct group group_all_pods(const struct td_snapshot *snapshot)
 {
-	struct group groups[CLUSTERS_MAX];
-	size_t count = group_by_cluster(snapshot, groups);
+	struct group all = {0};
 
-	return count ? count : 1;
+	for (size_t i = 0; i < snapshot->count; i++)
+		add_pod(&all, &snapshot->pods[i]);
+	return all;
 }
 
 static bool has_tls(const struct td_missing_values_input *input)
@@ -93,6 +96,34 @@ static bool has_tls(const struct td_missing_values_input *input)
 static bool lacks_tls_secret(const struct td_missing_values_input *input, const struct group *group)
 {
 	return group->tls && !has_tls(input) && !group->responds && !group->has_working_sidecar;
+}
+
+/* True if there is evidence that the groups are separate TiCDC clusters. Labels are not enough,
+ * because TidbClusters that share a PD form one TiCDC cluster. The evidence is a running TiCDC
+ * that the list of captures of another group lacks. Without the TLS Secret TiCDC cannot be asked,
+ * and only then the labels decide. */
+static bool are_separate(const struct td_missing_values_input *input, const struct group *groups,
+			 size_t count)
+{
+	bool has_list = group_all_pods(input->snapshot).is_listed;
+
+	for (size_t i = 0; count > 1 && i < count; i++) {
+		bool runs = groups[i].responds || groups[i].rejects_request;
+
+		if ((has_list && runs && !groups[i].is_listed) ||
+		    lacks_tls_secret(input, &groups[i]))
+			return true;
+	}
+	return false;
+}
+
+size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot, const struct td_config *config)
+{
+	const struct td_missing_values_input input = {.snapshot = snapshot, .config = config};
+	struct group groups[CLUSTERS_MAX];
+	size_t count = group_by_cluster(snapshot, groups);
+
+	return are_separate(&input, groups, count) ? count : 1;
 }
 
 /* A Helm release serves only one TiCDC cluster. This function chooses that cluster, and moves it to
@@ -192,20 +223,31 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 }
 
 /* Appends the command line that upgrades this release, and installs a release for each other
- * cluster. A command that does not fit into the message is left out whole. */
+ * cluster. If it does not cover all clusters, a sentence before it says so. */
 static void append_commands(const struct td_missing_values_input *input, const struct group *groups,
 			    size_t count, const struct td_helm_values *own_values,
 			    struct td_buf *text)
 {
-	if (!td_helm_append_upgrade(text, input->release, input->namespace_, own_values))
-		return;
-	for (size_t i = 1; i < count; i++) {
+	size_t room = text->max - text->len;
+	struct td_buf commands;
+	size_t covered;
+
+	td_buf_init(&commands, room > NOTE_MAX ? room - NOTE_MAX : 1);
+	covered = td_helm_append_upgrade(&commands, input->release, input->namespace_, own_values);
+	while (covered > 0 && covered < count) {
 		struct td_helm_values values = {.prefix = ""};
 
-		add_other_values(input, &groups[0], &groups[i], &values);
-		td_helm_append_copy(text, input->release, input->namespace_,
-				    groups[i].origin->cluster, &values);
+		add_other_values(input, &groups[0], &groups[covered], &values);
+		if (!td_helm_append_copy(&commands, input->release, input->namespace_,
+					 groups[covered].origin->cluster, &values))
+			break;
+		covered++;
 	}
+	if (covered > 0 && covered < count)
+		(void)td_buf_append_format(
+			text, " The command covers only the first %zu of these clusters.", covered);
+	(void)td_buf_append_str(text, td_buf_str(&commands));
+	td_buf_done(&commands);
 }
 
 static void describe(const struct td_missing_values_input *input, const struct group *groups,
@@ -227,26 +269,40 @@ static void describe(const struct td_missing_values_input *input, const struct g
 		td_cure_values(ret, "%s", plain_values.text);
 }
 
-bool td_find_missing_values(const struct td_missing_values_input *input, struct td_condition *ret)
+/* True if a release over several TiCDC clusters must be stopped. Older versions of the chart
+ * allowed such a release, and it must keep working if it is in use. It is in use if pods have
+ * sidecars, or if its mode NewPods adds them to future pods. */
+static bool needs_one_cluster(const struct td_missing_values_input *input, const struct group *all)
 {
-	const struct td_snapshot *snapshot = input->snapshot;
-	struct group groups[CLUSTERS_MAX];
-	size_t count = group_by_cluster(snapshot, groups);
-	struct group all = {0};
-
-	if (snapshot->mode == TD_ROLLOUT_REMOVE)
+	if (all->has_sidecar)
 		return false;
-	for (size_t i = 0; i < snapshot->count; i++)
-		add_pod(&all, &snapshot->pods[i]);
-	/* Older versions of the chart let one Helm release serve several TiCDC clusters. To keep
-	 * such installations working, report several clusters only if no pod has a sidecar yet. */
-	if (count > 1 && !all.has_sidecar) {
+	return input->snapshot->mode != TD_ROLLOUT_NEW_PODS || lacks_tls_secret(input, all);
+}
+
+/* True if TiCDC's list of captures is not known, but is likely to arrive with the next request. */
+static bool awaits_capture_list(const struct group *all)
+{
+	return !all->was_asked || (all->responds && !all->is_listed && !all->is_unreachable);
+}
+
+enum td_values td_find_missing_values(const struct td_missing_values_input *input,
+				      struct td_condition *ret)
+{
+	const struct group all = group_all_pods(input->snapshot);
+	struct group groups[CLUSTERS_MAX] = {0};
+	size_t count =
+		needs_one_cluster(input, &all) ? group_by_cluster(input->snapshot, groups) : 0;
+
+	if (input->snapshot->mode == TD_ROLLOUT_REMOVE)
+		return TD_VALUES_COMPLETE;
+	if (are_separate(input, groups, count)) {
 		choose_own_cluster(input, groups, count);
 		describe(input, groups, count, ret);
-		return true;
+	} else if (lacks_tls_secret(input, &all)) {
+		describe(input, &all, 1, ret);
+	} else {
+		return count > 1 && awaits_capture_list(&all) ? TD_VALUES_IN_DOUBT
+							      : TD_VALUES_COMPLETE;
 	}
-	if (!lacks_tls_secret(input, &all))
-		return false;
-	describe(input, &all, 1, ret);
-	return true;
+	return all.was_asked ? TD_VALUES_MISSING : TD_VALUES_IN_DOUBT;
 }

@@ -13,12 +13,20 @@ struct td_missing_values_input {
 	const char *namespace_;
 };
 
-/* Returns true if required Helm values are not set. *ret is then a False condition, whose message
- * lists the missing values and a helm command that sets them. */
-bool td_find_missing_values(const struct td_missing_values_input *input, struct td_condition *ret);
+enum td_values {
+	TD_VALUES_COMPLETE,
+	/* The pods suggest that a value is missing, but TiCDC has not confirmed or refuted that. */
+	TD_VALUES_IN_DOUBT,
+	TD_VALUES_MISSING,
+};
 
-/* Returns how many TiCDC clusters the pods belong to, judged by the pods' labels. Returns 1 if
- * TiCDC itself lists captures from all of them as one cluster. */
-size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot);
+/* Decides whether required Helm values are not set. For TD_VALUES_MISSING, *ret is a False
+ * condition, whose message lists the missing values and a helm command that sets them. */
+enum td_values td_find_missing_values(const struct td_missing_values_input *input,
+				      struct td_condition *ret);
+
+/* Returns how many TiCDC clusters the pods belong to. Pods with different cluster labels count as
+ * one cluster unless there is evidence that they are separate. */
+size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot, const struct td_config *config);
 
 #endif

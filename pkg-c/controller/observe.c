@@ -223,6 +223,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.ticdc_down = !pod->pod.ip[0] || is_reported_down,
 		.process = process.state,
 		.is_listed = process.is_listed,
+		.rejects_request = process.rejects_request,
 		.origin = &pod->origin,
 
 	};
@@ -414,15 +415,15 @@ static void observe_values(struct td_observer *observer, const struct td_sidecar
 						      .config = observer->context->config,
 						      .release = &template->release,
 						      .namespace_ = observer->context->namespace_};
+	enum td_values values;
 
 	/* An outdated controller does not look for missing Helm values. The running `helm upgrade`
 	 * may have just set them, so the warning could be false. */
-	if (!snapshot->is_current || !td_find_missing_values(&input, &observer->missing_values))
+	if (!snapshot->is_current)
 		return;
-	for (size_t i = 0; i < snapshot->count; i++)
-		if (snapshot->pods[i].process != TD_PROCESS_NOT_ASKED)
-			snapshot->missing_values = &observer->missing_values;
-	snapshot->values_are_in_doubt = !snapshot->missing_values;
+	values = td_find_missing_values(&input, &observer->missing_values);
+	snapshot->missing_values = values == TD_VALUES_MISSING ? &observer->missing_values : NULL;
+	snapshot->values_are_in_doubt = values == TD_VALUES_IN_DOUBT;
 }
 
 static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, int64_t now_ms)
@@ -443,7 +444,7 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 		.wanted = td_count_pods(snapshot),
 		.present = (int64_t)snapshot->count,
 		.config = observer->context->config,
-		.cluster_count = td_count_ticdc_clusters(snapshot),
+		.cluster_count = td_count_ticdc_clusters(snapshot, observer->context->config),
 		.no_answer = any_dry_drain_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
 		.has_one_capture = has_one_capture(snapshot, destination),
 		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,

@@ -103,6 +103,9 @@ struct td_pod_snapshot {
 	enum td_process_state process;
 	/* True if the pod's capture was in TiCDC's last list of captures. */
 	bool is_listed;
+	/* True if TiCDC's port is open, but the request failed as it does with wrong TLS settings.
+	 * A timeout does not count. */
+	bool rejects_request;
 	const struct td_pod_origin *origin;
 
 	/* True if the sidecar has got a new image and is expected to restart. */
@@ -199,8 +202,8 @@ struct td_snapshot {
 	/* A status condition that lists the required Helm values that are not set. NULL if all are
 	 * set. */
 	const struct td_condition *missing_values;
-	/* True if a Helm value, such as the TLS Secret, seems to be missing, but the controller has
-	 * not yet tried to connect to TiCDC to confirm that. */
+	/* True if a Helm value, such as the TLS Secret, seems to be missing, but TiCDC's responses
+	 * have neither confirmed nor refuted that yet. */
 	bool values_are_in_doubt;
 
 	const struct td_pod_snapshot *pods;

@@ -38,6 +38,7 @@ struct member {
 	bool is_terminating;
 	struct td_ticdc_call *call;
 	enum td_process_state state;
+	bool rejects_request;
 	struct td_capture_status status;
 };
 
@@ -219,11 +220,22 @@ static void count_response(struct td_ticdc_probe *probe)
 		finish_survey(probe);
 }
 
+/* True if the error came from an open port: the server has closed the connection, sent a response
+ * that is not TiCDC's status, or shown a certificate that is not accepted. */
+static bool is_rejection(const struct td_error *err)
+{
+	if (err->code == TD_ERR_CONNECT)
+		return strstr(err->text, "certificate") != NULL;
+	return err->code == TD_ERR_TRANSPORT || err->code == TD_ERR_HTTP ||
+	       err->code == TD_ERR_PROTOCOL;
+}
+
 static void on_status(const struct td_response *answer, const struct td_error *err, void *userdata)
 {
 	struct member *member = userdata;
 
 	member->call = NULL;
+	member->rejects_request = is_rejection(err);
 	if (err->code == TD_OK) {
 		member->status = answer->status;
 		member->state = answer->status.liveness ? TD_PROCESS_DRAINED : TD_PROCESS_ALIVE;
@@ -406,12 +418,16 @@ struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, con
 		const char *id = member->status.id;
 
 		if (strcmp(member->pod_uid, pod_uid) == 0)
-			return (struct td_process){member->state, id, survey->sent_ms,
-						   td_capture_find(survey->captures,
-								   survey->capture_count,
-								   id) != NULL};
+			return (struct td_process){
+				.state = member->state,
+				.id = id,
+				.asked_ms = survey->sent_ms,
+				.is_listed = td_capture_find(survey->captures,
+							     survey->capture_count, id) != NULL,
+				.rejects_request = member->rejects_request};
 	}
-	return (struct td_process){TD_PROCESS_NOT_ASKED, "", TD_NEVER_MS, false};
+	return (struct td_process){
+		.state = TD_PROCESS_NOT_ASKED, .id = "", .asked_ms = TD_NEVER_MS};
 }
 
 void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,

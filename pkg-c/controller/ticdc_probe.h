@@ -26,6 +26,9 @@ struct td_process {
 	int64_t asked_ms;
 	/* True if TiCDC's list of captures has this ID. */
 	bool is_listed;
+	/* True if TiCDC's port is open, but the request failed as it does with wrong TLS settings.
+	 * A timeout does not count. */
+	bool rejects_request;
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
 

@@ -134,7 +134,8 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->namespace_terminating == b->namespace_terminating && a->is_down == b->is_down &&
 	       a->has_ended == b->has_ended && a->drained_remotely == b->drained_remotely &&
 	       a->since_ms == b->since_ms && a->deadline_ms == b->deadline_ms &&
-	       a->port_is_guess == b->port_is_guess && a->peers_terminating == b->peers_terminating;
+	       a->endpoint_is_guess == b->endpoint_is_guess &&
+	       a->peers_terminating == b->peers_terminating;
 }
 
 /* True if `desired` asks for a drain or a dry run that `old` did not ask for. */
@@ -177,8 +178,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 		/* Assume that each terminating pod still runs a capture, until TiCDC's list of
 		 * captures shows otherwise. */
 		core->peers.has_terminating = desired->peers_terminating;
-	if (old->port_is_guess && !desired->port_is_guess) {
-		/* The failures so far may have come from a port that TiCDC does not use. */
+	if (old->endpoint_is_guess && !desired->endpoint_is_guess) {
+		/* The failures so far may have come from a wrong port or TLS name. */
 		core->polls[TD_REQUEST_STATUS].failing_ms = INT64_MAX;
 		core->refused_ms = INT64_MIN;
 	}

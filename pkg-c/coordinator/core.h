@@ -97,9 +97,9 @@ struct td_desired {
 	/* True if this sidecar is draining the capture of another pod (a "remote drain").
 	 * drain/driver.c sets the value, and it never changes. */
 	bool is_remote;
-	/* TiCDC's port comes from the pod's spec, and the pod has not been read yet. Requests go to
-	 * the default port meanwhile. */
-	bool port_is_guess;
+	/* TiCDC's port or TLS name comes from the pod's spec, and the pod has not been read yet.
+	 * Requests use port 8300 and the name 127.0.0.1 meanwhile. */
+	bool endpoint_is_guess;
 	/* When the drain or the dry run was requested. */
 	int64_t since_ms;
 	/* When the drain times out, or 0 for never. */

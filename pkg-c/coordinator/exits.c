@@ -32,11 +32,11 @@ static bool has_nothing_left_to_move(struct td_core *core)
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
 
-/* True if the default port refuses connections while the pod's real port is still unknown. TiCDC
- * may be running and holding work at another port, so the refusal must not end the drain. */
-static bool may_use_other_port(const struct td_core *core)
+/* True if TiCDC has never responded, and the sidecar only guesses its port or TLS name. TiCDC may
+ * be running and holding work, so failed requests must not end the drain. */
+static bool may_be_misaddressed(const struct td_core *core)
 {
-	return core->desired.port_is_guess && !core->status.id[0] && core->refused_ms != INT64_MIN;
+	return core->desired.endpoint_is_guess && !core->status.id[0];
 }
 
 /* True if the drain should give up because the TiCDC process does not respond. */
@@ -46,7 +46,7 @@ static bool is_unresponsive(struct td_core *core)
 	 * So check whether the API server is reachable. */
 	if (core->desired.is_remote && td_core_is_failing(core, TD_REQUEST_STATUS))
 		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
-	if (core->desired.drained_remotely || may_use_other_port(core))
+	if (core->desired.drained_remotely || may_be_misaddressed(core))
 		return false;
 	/* Without the capture ID this sidecar cannot request a drain. Double the timeout, so that
 	 * another pod has time to take over. */
@@ -65,7 +65,7 @@ static bool is_unresponsive(struct td_core *core)
  * has refused a connection during this drain and has not responded since. */
 static bool is_process_down(const struct td_core *core)
 {
-	if (may_use_other_port(core))
+	if (may_be_misaddressed(core))
 		return false;
 	return core->desired.is_down && core->refused_ms >= core->desired.since_ms &&
 	       core->refused_ms > core->responded_ms;

@@ -265,7 +265,7 @@ static void set_desired(struct td_target *target, bool hook_waits)
 		.hook_waits = target->termination.is_terminating && hook_waits,
 		.namespace_terminating = td_status_writer_namespace_terminating(target->report),
 		.drained_remotely = has_helper && !context->is_remote,
-		.port_is_guess = fallbacks && fallbacks->port_is_guess,
+		.endpoint_is_guess = fallbacks && fallbacks->is_guess,
 		.since_ms = target->termination.since_ms,
 		.deadline_ms = target->termination.until_ms,
 		.peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};

@@ -54,9 +54,9 @@ struct td_ticdc_fallbacks {
 	/* The pod's DNS name, as HOSTNAME.SUBDOMAIN.NAMESPACE, or "". It is tried if TiCDC's
 	 * certificate is not valid for the endpoint's name. */
 	char host[TD_POD_HOST_MAX];
-	/* True if the port will come from the pod's spec, but the pod has not been read yet. A
-	 * refused connection then does not show that TiCDC is down. */
-	bool port_is_guess;
+	/* True if the port or the TLS name will come from the pod's spec, but the pod has not been
+	 * read yet. A failed connection then does not show that TiCDC is down. */
+	bool is_guess;
 };
 
 /* The TiCDC process that receives a request. A call copies every field except `require_local_ip`,

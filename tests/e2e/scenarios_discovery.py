@@ -97,8 +97,8 @@ class OfOperator(Rollout):
     """A StatefulSet as TiDB Operator v1 creates it, with port 8301. secret: the pods require TLS, and mount this
     Secret. The controller has neither the port nor a certificate among its options."""
 
-    def __init__(self, family, secret=None, **options):
-        self.secret = secret
+    def __init__(self, family, secret=None, labels=OPERATOR, **options):
+        self.secret, self.labels = secret, labels
         super().__init__(family, tls=bool(secret), changefeeds=6, tables=30, **options)
 
     def containers(self, name, port, app="ticdc"):
@@ -114,7 +114,7 @@ class OfOperator(Rollout):
 
     def _create_maker(self, app):
         volumes = [{"name": "tls", "secret": {"secretName": self.secret}}] if self.secret else []
-        template = {"metadata": {"labels": {"app": app, **OPERATOR}},
+        template = {"metadata": {"labels": {"app": app, **self.labels}},
                     "spec": {"volumes": volumes, "containers": [self._parts()[0]]}}
         self.kube("POST", STATEFULSETS, {"metadata": {"name": "ticdc"}, "spec": {
             "replicas": self.count, "selector": {"matchLabels": {"app": app}}, "template": template}})
@@ -128,11 +128,13 @@ def scenario_controller_takes_the_port_from_the_pod():
 
 
 def scenario_no_pod_is_touched_while_the_tls_secret_is_missing():
-    with cluster_of("N1", kind=OfOperator, secret="basic-ticdc-cluster-secret", early_allowed=True) as cluster:
+    """The pods lack the operator's labels, so only TiCDC's rejection of plain HTTP shows that the Secret is needed."""
+    secret = "basic-ticdc-cluster-secret"
+    with cluster_of("N1", kind=OfOperator, secret=secret, labels={}, early_allowed=True) as cluster:
         with untouched(cluster, 3):
             cluster.release(rollout="AllPods")
             status = cluster.wait_reason("Refused", 20)
-        assert status["message"].endswith("--set-string 'ticdc.tls.secretName=basic-ticdc-cluster-secret'"), status
+        assert status["message"].endswith(f"--set-string 'ticdc.tls.secretName={secret}'"), status
         assert condition(status, "PodsFound")[0] == condition(status, "NewPodsProtected")[0] == "False", status
 
         old = cluster.uids()["ticdc-1"]

@@ -33,6 +33,7 @@ static const struct row {
 	{V1, "'hostname':'a/b','subdomain':'peer',", NAMED(8301), "", "", "127.0.0.1:8301 10.0.0.7:8301 0 "},
 	{V1, DNS, NAMED(8301), "", "cdc-0.own:8300", "cdc-1.own:8301 10.0.0.7:8301 0 "},
 	{V1, DNS, NAMED(8301), "127.0.0.1:8301", "all.own:443", "all.own:443 10.0.0.7:8301 0 "},
+	{V1, DNS, NAMED(8301), "", "all.own:443", "all.own:443 10.0.0.7:8301 0 "},
 	{"", DNS, "", "", "all.own:443", "all.own:443 10.0.0.7:8300 0 "},
 };
 
@@ -42,6 +43,7 @@ static struct td_config config_of(const char *address, const char *name)
 
 	return (struct td_config){.pod_name = (char *)"cdc-0",
 				  .pod_ip = (char *)"",
+				  .ticdc_ca = (char *)"",
 				  .ticdc_address = strcpy(kept_address, address),
 				  .ticdc_server_name = strcpy(kept_name, name)};
 }
@@ -67,7 +69,7 @@ static void another_pod_is_reached_as_its_spec_and_the_options_say(void **state)
 		(void)snprintf(got, sizeof(got), "%s %s %u %s", endpoint.name, endpoint.connect_to, endpoint.fallbacks->port,
 			       endpoint.fallbacks->host);
 		assert_string_equal(got, rows[i].wanted);
-		assert_false(endpoint.fallbacks->port_is_guess);
+		assert_false(endpoint.fallbacks->is_guess);
 		json_decref(json);
 	}
 }
@@ -83,16 +85,21 @@ static void the_local_port_is_a_guess_until_the_pod_is_read(void **state)
 	(void)state;
 	assert_string_equal(endpoint.connect_to, "127.0.0.1:8300");
 	assert_non_null(endpoint.require_local_ip);
-	assert_true(endpoint.fallbacks->port_is_guess);
+	assert_true(endpoint.fallbacks->is_guess);
 
 	(void)td_local_endpoint(&config, &known, &storage);
 	assert_string_equal(endpoint.connect_to, "127.0.0.1:8301");
 	assert_string_equal(endpoint.name, "127.0.0.1:8301");
-	assert_false(endpoint.fallbacks->port_is_guess);
+	assert_false(endpoint.fallbacks->is_guess);
 
 	config = config_of("127.0.0.1:8300", "");
 	(void)td_local_endpoint(&config, &unknown, &storage);
-	assert_false(endpoint.fallbacks->port_is_guess);
+	assert_false(endpoint.fallbacks->is_guess);
+
+	/* With TLS, the name may still have to come from the pod. */
+	config.ticdc_ca = (char *)"ca.crt";
+	(void)td_local_endpoint(&config, &unknown, &storage);
+	assert_true(endpoint.fallbacks->is_guess);
 }
 
 int main(void)

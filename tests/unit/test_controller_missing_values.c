@@ -11,6 +11,7 @@
 #define SOURCE(name, key) "{'secret':{'name':'" name "','items':[{'key':'" key "'}]}}"
 #define TWO_SECRETS ",'projected':{'sources':[" SOURCE("ca", "ca.crt") "," SOURCE("pair", "tls.crt") "]}"
 #define PLAIN ""
+#define PODS_MAX 6
 
 #define CHART "\"${CHART:-oci://$REGISTRY/charts/ticdc-drain}\" --version 0.4.0 -n db"
 #define UPGRADE(values) "helm upgrade ticdc-drain " CHART " --reset-then-reuse-values --set-string '" values "'"
@@ -20,18 +21,21 @@
 #define SELECT(cluster) "podSelector=c=ticdc\\,app.kubernetes.io/instance=" cluster
 
 /* The state of a pod, as letters. a: its TiCDC answers. l: TiCDC lists it. u: its port is open, but gives no answer.
+ * t: requests time out.
  * s: it has a Ready sidecar. o: that sidecar has older values. x: rolloutOnly excludes it. */
 struct pod {
 	const char *labels, *volume, *state;
 };
 
 static const struct row {
-	struct pod pods[3];
+	struct pod pods[PODS_MAX];
 	/* The end of the message. NULL: no value is missing. */
 	const char *wanted;
 	bool has_tls;
 	const char *prefix;
-	enum td_rollout_mode mode;
+	enum td_rollout_mode mode; /* AllPods, unless another is named or is_new_pods is set */
+	bool is_new_pods;
+	enum td_values otherwise; /* the result if no message is wanted */
 } rows[] = {
 	{.pods = {{V1("a"), PLAIN, "al"}, {V1("a"), PLAIN, ""}}},
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .wanted = "to a-tls. Run: " UPGRADE("ticdc.tls.secretName=a-tls")},
@@ -43,6 +47,7 @@ static const struct row {
 	{.pods = {{OWN("a"), SECRET("a-tls"), "a"}, {OWN("a"), SECRET("a-tls"), "u"}}},
 	{.pods = {{OWN("a"), SECRET("a-tls"), "us"}}},
 	{.pods = {{OWN("a"), SECRET("a-tls"), ""}}},
+	{.pods = {{OWN("a"), SECRET("a-tls"), "tso"}}},
 	/* An upgrade has dropped the value, and the running sidecars still have it. */
 	{{{OWN("a"), SECRET("a-tls"), "uso"}}, .wanted = UPGRADE("ticdc.tls.secretName=a-tls")},
 
@@ -61,7 +66,12 @@ static const struct row {
 		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
 	/* Two TidbClusters with the same PD are one TiCDC cluster. */
 	{.pods = {{V1("a"), PLAIN, "al"}, {V1("b"), PLAIN, "al"}, {V1("b"), PLAIN, ""}}},
+	/* Silence is no evidence for a second cluster. */
+	{.pods = {{V1("a"), PLAIN, "al"}, {V1("b"), PLAIN, ""}}},
+	{.pods = {{V1("a"), SECRET("a-tls"), "al"}, {V1("b"), SECRET("b-tls"), "t"}}, .has_tls = true},
+	{.pods = {{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "a"}}, .otherwise = TD_VALUES_IN_DOUBT},
 	/* A release that already serves two clusters goes on. */
+	{.pods = {{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "al"}}, .is_new_pods = true},
 	{.pods = {{V1("a"), PLAIN, "aso"}, {V1("b"), PLAIN, "al"}}},
 
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "a"}},
@@ -82,6 +92,7 @@ static void make_pod(const struct pod *pod, struct td_pod_info *info, struct td_
 	td_pod_info_from_json(json, info);
 	json_decref(json);
 	*ret = (struct td_pod_snapshot){.origin = &info->origin,
+					.rejects_request = strchr(pod->state, 'u') != NULL,
 					.process = TD_PROCESS_ABSENT,
 					.ready = true,
 					.is_listed = strchr(pod->state, 'l') != NULL,
@@ -90,15 +101,16 @@ static void make_pod(const struct pod *pod, struct td_pod_info *info, struct td_
 					.drift = strchr(pod->state, 'o') ? TD_DRIFT_SPEC : TD_DRIFT_NONE};
 	if (strchr(pod->state, 'a'))
 		ret->process = TD_PROCESS_ALIVE;
-	if (strchr(pod->state, 'u'))
+	if (strpbrk(pod->state, "ut"))
 		ret->process = TD_PROCESS_UNREACHABLE;
 }
 
-static bool find(const struct row *row, struct td_condition *ret)
+static enum td_values find(const struct row *row, struct td_condition *ret)
 {
-	struct td_pod_info infos[3] = {0};
-	struct td_pod_snapshot pods[3];
-	struct td_snapshot snapshot = {.mode = row->mode, .only = "", .selector = "c=ticdc", .pods = pods};
+	struct td_pod_info infos[PODS_MAX] = {0};
+	struct td_pod_snapshot pods[PODS_MAX];
+	struct td_snapshot snapshot = {
+		.mode = row->mode ? row->mode : TD_ROLLOUT_ALL_PODS, .only = "", .selector = "c=ticdc", .pods = pods};
 	const struct td_config config = {.cluster = (char *)"ticdc",
 					 .ticdc_ca = (char *)(row->has_tls ? "ca.crt" : ""),
 					 .ticdc_server_name = (char *)""};
@@ -108,6 +120,8 @@ static bool find(const struct row *row, struct td_condition *ret)
 			     row->prefix ? row->prefix : "");
 	struct td_sidecartemplate template = {0};
 
+	if (row->is_new_pods)
+		snapshot.mode = TD_ROLLOUT_NEW_PODS;
 	td_sidecartemplate_from_json(json, &template);
 	json_decref(json);
 	for (; snapshot.count < COUNT(pods) && row->pods[snapshot.count].labels; snapshot.count++)
@@ -123,7 +137,7 @@ static void all_missing_values_are_in_one_command(void **state)
 		const char *wanted = rows[i].wanted;
 		const char *found;
 
-		if (find(&rows[i], &condition) != (wanted != NULL))
+		if (find(&rows[i], &condition) != (wanted ? TD_VALUES_MISSING : rows[i].otherwise))
 			fail_msg("row %zu: \"%s\"", i, condition.message);
 		if (!wanted)
 			continue;
@@ -140,8 +154,25 @@ static void the_field_set_has_the_values_without_a_prefix(void **state)
 	struct td_condition condition;
 
 	(void)state;
-	assert_true(find(&row, &condition));
+	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_string_equal(condition.set, SELECT("a") ",ticdc.tls.secretName=a-tls");
+}
+
+static void the_message_says_which_clusters_its_command_covers(void **state)
+{
+	const struct row row = {.pods = {{V1("a"), SECRET("a-tls"), "u"},
+					 {V1("b"), SECRET("b-tls"), "u"},
+					 {V1("c"), SECRET("c-tls"), "u"},
+					 {V1("d"), SECRET("d-tls"), "u"},
+					 {V1("e"), SECRET("e-tls"), "u"},
+					 {V1("f"), SECRET("f-tls"), "u"}}};
+	struct td_condition condition;
+
+	(void)state;
+	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
+	assert_non_null(strstr(condition.message, "(a, b, c, d, e, f)"));
+	assert_non_null(strstr(condition.message, "covers only the first 4 of these clusters. Run: helm "));
+	assert_string_equal(strrchr(condition.message, '='), "=d-tls'");
 }
 
 static void derived_names_are_short_and_differ(void **state)
@@ -179,6 +210,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(all_missing_values_are_in_one_command),
 		cmocka_unit_test(the_field_set_has_the_values_without_a_prefix),
+		cmocka_unit_test(the_message_says_which_clusters_its_command_covers),
 		cmocka_unit_test(derived_names_are_short_and_differ),
 		cmocka_unit_test(a_command_that_does_not_fit_is_left_out_whole),
 	};

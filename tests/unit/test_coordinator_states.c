@@ -697,14 +697,14 @@ static void a_guessed_port_that_refuses_ends_no_drain(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.refuses = s.goal.port_is_guess = s.goal.is_down = true;
+	s.refuses = s.goal.endpoint_is_guess = s.goal.is_down = true;
 	s.answers[TD_REQUEST_STATUS].error = "connection refused"; /* script_begin() has already asked */
 	script_delete(&s);
 	script_pass(&s, 120000);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
 
 	/* The pod is read, and TiCDC responds at its port. The earlier refusals no longer count. */
-	s.refuses = s.goal.port_is_guess = false;
+	s.refuses = s.goal.endpoint_is_guess = false;
 	script_want(&s);
 	script_until(&s, TD_STATE_MOVING, 10000);
 }
