@@ -1,7 +1,7 @@
 """What the chart leaves to the sidecar to find in its pod, and the Secrets for TiCDC's TLS."""
 import unittest
 
-from rendering import fragment, named, template, values
+from rendering import fragment, named, pod_of, render, template, values
 
 
 def spec(*settings):
@@ -19,6 +19,15 @@ class Discovery(unittest.TestCase):
         self.assertEqual(addresses(), (None, None))
         self.assertEqual(addresses("ticdc.port=8300"), ("127.0.0.1:8300",) * 2)
         self.assertEqual(addresses("fragment.for=tidb-operator-v1"), ("127.0.0.1:8301",) * 2)
+
+    def test_the_controller_finds_the_port_too(self):
+        pod = render(*values("sidecarTemplate.rollout=Look"))["Deployment"]["spec"]["template"]["spec"]
+        self.assertNotIn("--ticdc-address", " ".join(pod["containers"][0]["args"]))
+
+    def test_merged_text_keeps_the_arguments_of_earlier_versions(self):
+        """It is a part of the user's pod template, so any change restarts TiCDC."""
+        self.assertEqual(named(pod_of(fragment())["initContainers"], "ticdc-drain")["args"], [
+            "--cluster=ticdc", "--pod-selector=app.kubernetes.io/component=ticdc", "--ticdc-address=127.0.0.1:8300"])
 
     def test_the_ca_may_have_a_secret_of_its_own(self):
         found = spec("ticdc.tls.secretName=pair", "ticdc.tls.caSecretName=authority")

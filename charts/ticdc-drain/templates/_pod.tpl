@@ -73,7 +73,12 @@ log-level: {{ .Values.logLevel }}
   volumeMounts:
     {{- include "ticdc-drain.volumeMounts" . | trim | nindent 4 }}
   args: # some of these are in the settings file, too, which overrides them. They are here for images that do not read that file
-    {{- range $option, $value := pick (include "ticdc-drain.settings" . | fromYaml) "cluster" "pod-selector" "ticdc-address" }}
+    {{- $options := pick (include "ticdc-drain.settings" . | fromYaml) "cluster" "pod-selector" "ticdc-address" }}
+    {{- /* Text that users merge into their own pod template always has the address: without that line, an upgrade would restart their pods. */}}
+    {{- if not .findsPort }}
+    {{- $_ := set $options "ticdc-address" (printf "127.0.0.1:%s" (include "ticdc-drain.ticdcPort" .)) }}
+    {{- end }}
+    {{- range $option, $value := $options }}
     - --{{ $option }}={{ $value }}
     {{- end }}
 {{- if .Values.ticdc.tls.secretName }}

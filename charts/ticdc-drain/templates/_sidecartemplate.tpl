@@ -94,7 +94,7 @@ yes
 
 {{- define "ticdc-drain.sidecarTemplateSpec" -}}
 {{- $values := mustMergeOverwrite (deepCopy .Values) (dict "sidecar" (dict "style" "plain") "serviceAccount" (dict "projectedToken" "secret")) -}}
-{{- $root := dict "Values" $values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities -}}
+{{- $root := dict "Values" $values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "findsPort" true -}}
 containerName: {{ .Values.ticdc.containerName }}
 {{- $hook := (include "ticdc-drain.lifecycle" . | fromYaml).preStop.exec.command }}
 hook: {{ .Values.ticdc.hook | default (concat $hook (list "--header" "Pod: $(POD)")) | toJson }} # $(POD): the policy writes NAMESPACE/NAME there

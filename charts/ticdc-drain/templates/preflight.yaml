@@ -1,6 +1,6 @@
 {{- if include "ticdc-drain.hasPreflight" . }}
 {{- $rollout := include "ticdc-drain.rolloutAccount" . }}
-{{- $root := dict "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "isRollout" $rollout }}
+{{- $root := dict "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "isRollout" $rollout "findsPort" true }}
 # Says what a drain would move off pods that have no sidecar yet, drains them on request, and brings the pods to what the SidecarTemplate says.
 apiVersion: apps/v1
 kind: Deployment
