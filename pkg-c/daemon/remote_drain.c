@@ -521,7 +521,7 @@ static void begin_closing(struct entry *entry)
 
 /* True if the pod has stopped without a final status, and it is now this process's turn to write
  * that status. Sets up entry->help.target for the write. */
-static bool adopt_orphan(struct entry *entry)
+static bool prepare_final_status(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);
 	bool has_helper = report && td_drainrequest_of(report)->help == TD_HELP_GIVEN;
@@ -545,7 +545,7 @@ static bool adopt_orphan(struct entry *entry)
 
 static void close_report(struct entry *entry)
 {
-	if (!entry->help.target && !adopt_orphan(entry))
+	if (!entry->help.target && !prepare_final_status(entry))
 		return;
 	td_target_close(entry->help.target, &entry->pod);
 	if (td_target_flush(entry->help.target) != TD_FLUSH_DONE &&

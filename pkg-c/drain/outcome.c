@@ -186,7 +186,7 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
  * that pod as Drained, so that deleting it is safe. */
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
-	if (input->slot_pod_was_requested)
+	if (input->slot_pod_is_safe_to_delete)
 		append(status, ": kubectl delete pod %s (it is empty)",
 		       td_message_argument(input->core->peers.slot_pod, "POD"));
 }

@@ -24,7 +24,7 @@ struct td_outcome_input {
 	/* True if the pod that blocks this drain is safe to delete, because an open DrainRequest
 	 * keeps it empty. TiCDC drains one capture at a time, and the "slot pod" is the pod whose
 	 * turn it is. */
-	bool slot_pod_was_requested;
+	bool slot_pod_is_safe_to_delete;
 	int64_t now_ms;
 };
 

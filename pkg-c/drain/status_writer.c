@@ -379,7 +379,7 @@ const char *td_status_writer_version(const struct td_status_writer *writer)
 	return writer->selected.version;
 }
 
-enum td_flush td_status_writer_flush(const struct td_status_writer *writer)
+enum td_flush td_status_writer_flush_state(const struct td_status_writer *writer)
 {
 	if (writer->selected.step == STEP_NONE)
 		return TD_FLUSH_DONE;

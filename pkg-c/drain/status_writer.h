@@ -66,7 +66,7 @@ const char *td_status_writer_version(const struct td_status_writer *writer);
 void td_status_writer_sync(struct td_status_writer *writer, const struct td_status_update *update);
 
 /* Returns how far the writes have got, as of the last td_status_writer_sync(). It sends nothing. */
-enum td_flush td_status_writer_flush(const struct td_status_writer *writer);
+enum td_flush td_status_writer_flush_state(const struct td_status_writer *writer);
 
 /* True if this writer has written a status to its current DrainRequest. */
 bool td_status_writer_has_written(const struct td_status_writer *writer);

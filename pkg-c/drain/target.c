@@ -294,7 +294,7 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 		.changefeeds =
 			target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
 		.is_gone = is_gone,
-		.slot_pod_was_requested =
+		.slot_pod_is_safe_to_delete =
 			core->peers.slot_pod_stays &&
 			td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
 		.now_ms = td_loop_now_ms(context->loop)};
@@ -521,7 +521,7 @@ static void record_end(struct td_target *target)
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||
-	       td_status_writer_flush(target->report) != TD_FLUSH_PENDING;
+	       td_status_writer_flush_state(target->report) != TD_FLUSH_PENDING;
 }
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
@@ -554,8 +554,8 @@ enum td_flush td_target_flush(const struct td_target *target)
 	enum td_flush worst = TD_FLUSH_DONE;
 
 	for (size_t i = 0; i < sizeof(writers) / sizeof(writers[0]); i++)
-		if (td_status_writer_flush(writers[i]) < worst)
-			worst = td_status_writer_flush(writers[i]);
+		if (td_status_writer_flush_state(writers[i]) < worst)
+			worst = td_status_writer_flush_state(writers[i]);
 	return worst;
 }
 

@@ -182,7 +182,7 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	start(&test, TD_STATE_ASKING);
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
 	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs");
-	test.input.slot_pod_was_requested = true;
+	test.input.slot_pod_is_safe_to_delete = true;
 	assert_ends_with(&test, "still runs: kubectl delete pod ticdc-0 (it is empty)");
 	(void)strcpy(test.core.peers.slot_pod, "a; reboot");
 	assert_ends_with(&test, "still runs: kubectl delete pod POD (it is empty)");

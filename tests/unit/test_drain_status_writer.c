@@ -77,9 +77,9 @@ static void a_phase_is_written_at_once_and_progress_once_a_second(void **state)
 	show(&test, TD_PHASE_DRAINING, "1 left", TD_IN_PROGRESS);
 	assert_written(&test, 5000, "Draining 1 left; ");
 	show(&test, TD_PHASE_DRAINED, "done", TD_FINAL);
-	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_PENDING);
+	assert_int_equal(td_status_writer_flush_state(test.writer), TD_FLUSH_PENDING);
 	assert_written(&test, 100, "Drained done, over; mark Drained; ");
-	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_DONE);
+	assert_int_equal(td_status_writer_flush_state(test.writer), TD_FLUSH_DONE);
 	assert_int_equal(requests_in(&test, 15000), 0);
 	stop(&test);
 }
@@ -139,7 +139,7 @@ static void after_a_conflict_the_owner_decides_on_the_real_object(void **state)
 			    OBJECT("r", "'phase':'Drained','completionTime':'2026-01-01T00:00:00Z'"));
 		show(&test, TD_PHASE_UNDRAINED, "late", TD_FINAL);
 		assert_written(&test, 100, yields ? "" : "Undrained late, over; mark Undrained; ");
-		assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_DONE);
+		assert_int_equal(td_status_writer_flush_state(test.writer), TD_FLUSH_DONE);
 		stop(&test);
 	}
 }
@@ -154,9 +154,9 @@ static void a_final_status_is_retried_until_it_is_written(void **state)
 	show(&test, TD_PHASE_DRAINING, "3 left", TD_IN_PROGRESS);
 	assert_int_equal(requests_in(&test, 10500), 11);
 	show(&test, TD_PHASE_DRAINED, "done", TD_FINAL);
-	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_PENDING);
+	assert_int_equal(td_status_writer_flush_state(test.writer), TD_FLUSH_PENDING);
 	assert_int_equal(requests_in(&test, 5000), 5);
-	assert_int_equal(td_status_writer_flush(test.writer), TD_FLUSH_FAILING);
+	assert_int_equal(td_status_writer_flush_state(test.writer), TD_FLUSH_FAILING);
 	assert_int_equal(requests_in(&test, 10000), 1);
 	test.cluster.api_status = 0;
 	assert_written(&test, 10000, "Drained done, over; mark Drained; ");
