@@ -100,9 +100,9 @@ def scenario_released_rollout(name):
             "ticdc" in kind.get("categories", []) for kind in node.read("/apis/drain.ticdc.dev/v1alpha1")["resources"]), 30)
         with concurrent.futures.ThreadPoolExecutor(len(ways)) as pool:
             list(pool.map(lambda way: way[1](), ways))
-        for (world, _), (runs, sidecars) in zip(ways, had):
+        for (world, _), (running, sidecars) in zip(ways, had):
             world.wait_settled()
-            assert ticdc(world.pods()) == runs, (runs, ticdc(world.pods()))
+            assert ticdc(world.pods()) == running, (running, ticdc(world.pods()))
             now = world.sidecars()
             assert all(image == "latest" for pod, (image, _) in now.items() if pod != "merged-0"), now
             # Only the plugin changes a StatefulSet that has the text, and its pods with it: docs/older-ways.md.
