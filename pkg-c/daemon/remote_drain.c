@@ -489,7 +489,7 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 	    (core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state)))
 		finality = TD_PROVISIONAL;
 	td_target_sync_status(target, finality);
-	if (has_failed(core) && td_target_flush(target) == TD_FLUSH_DONE)
+	if (has_failed(core) && td_target_flush_state(target) == TD_FLUSH_DONE)
 		entry->help.is_failure_written = true;
 	if (!td_target_must_step_back(target))
 		return;
@@ -501,7 +501,7 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 static void finish_stopping(struct entry *entry)
 {
 	td_target_stop(entry->help.target);
-	if (td_target_flush(entry->help.target) == TD_FLUSH_PENDING)
+	if (td_target_flush_state(entry->help.target) == TD_FLUSH_PENDING)
 		return;
 	free_target(entry);
 	entry->state = WATCHING;
@@ -548,7 +548,7 @@ static void close_report(struct entry *entry)
 	if (!entry->help.target && !prepare_final_status(entry))
 		return;
 	td_target_close(entry->help.target, &entry->pod);
-	if (td_target_flush(entry->help.target) != TD_FLUSH_DONE &&
+	if (td_target_flush_state(entry->help.target) != TD_FLUSH_DONE &&
 	    !elapsed_or_requeue(entry, entry->since_ms + CLOSING_MS))
 		return;
 	free_target(entry);

@@ -547,7 +547,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 	target->must_step_back = decision == TD_WRITE_STEP_BACK;
 }
 
-enum td_flush td_target_flush(const struct td_target *target)
+enum td_flush td_target_flush_state(const struct td_target *target)
 {
 	const struct td_status_writer *const writers[] = {target->report, target->request,
 							  target->duplicate};

@@ -35,7 +35,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality);
 
 /* Returns the state of the status writes (pending, failing or done), as of the last
  * td_target_sync_status() or td_target_stop(). It writes nothing. */
-enum td_flush td_target_flush(const struct td_target *target);
+enum td_flush td_target_flush_state(const struct td_target *target);
 
 /* Enables managed mode: the sidecar moves TiCDC's work itself, because TiCDC has no working drain
  * API. See td_driver_enable_managed(). */
@@ -64,12 +64,12 @@ bool td_target_is_written_by_sidecar(const struct td_target *target);
  * afterwards.
  *
  * A status write may still be pending. To finish it, call this function again after each `changed`
- * callback, while td_target_flush() returns TD_FLUSH_PENDING. */
+ * callback, while td_target_flush_state() returns TD_FLUSH_PENDING. */
 void td_target_stop(struct td_target *target);
 
 /* Ends the drain of a pod whose containers have all stopped, and writes the final status. `pod` is
  * the pod as it was last seen. Call this function again after each `changed` callback until
- * td_target_flush() returns TD_FLUSH_DONE. */
+ * td_target_flush_state() returns TD_FLUSH_DONE. */
 void td_target_close(struct td_target *target, const struct td_pod *pod);
 
 #endif

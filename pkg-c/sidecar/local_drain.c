@@ -122,8 +122,8 @@ static int64_t release_hooks_and_report(struct td_local_drain *drain,
 	td_target_sync_status(drain->target, td_prestop_is_final(&drain->prestop, input)
 						     ? TD_FINAL
 						     : TD_IN_PROGRESS);
-	sidecar = td_prestop_decide_sidecar(&drain->prestop, input,
-					    td_target_flush(drain->target) != TD_FLUSH_PENDING);
+	sidecar = td_prestop_decide_sidecar(
+		&drain->prestop, input, td_target_flush_state(drain->target) != TD_FLUSH_PENDING);
 	if (sidecar.release)
 		td_gate_release(drain->options.gate, TD_HOOK_SIDECAR,
 				input->termination->is_terminating ? "the drain is over"

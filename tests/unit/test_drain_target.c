@@ -83,7 +83,7 @@ static void a_final_status_stays_while_ticdc_shuts_down(void **state)
 	reconcile(&test);
 	assert_non_null(strstr(cluster_run(&test.cluster, 100), ", over; mark "));
 	assert_string_equal(cluster_run(&test.cluster, 60000), "");
-	assert_int_equal(td_target_flush(test.target), TD_FLUSH_DONE);
+	assert_int_equal(td_target_flush_state(test.target), TD_FLUSH_DONE);
 	stop(&test);
 }
 
