@@ -122,7 +122,7 @@ static void on_settings_invalid(const struct td_error *err, void *userdata)
 
 /* ---- parts that may fail to start ---- */
 
-/* Returns the error of the first part that has not started, or NULL. */
+/* Returns the first startup error, such as a port that could not be opened, or NULL. */
 static const char *first_failure(const struct td_daemon *daemon)
 {
 	for (int i = 0; i < TD_PART_COUNT; i++)
@@ -146,9 +146,8 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(daemon->args.loop),
 		.kube_failures = daemon->kube_failures,
 		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
-	/* If a component such as the HTTP server has failed to start, that is probably the root
-	 * cause. So report its error as the reason for "not drainable" and "not ready". A Ready pod
-	 * stays Ready. */
+	/* A startup error, such as a port in use, is the likely cause of other problems, so show it
+	 * in their place. It never makes a Ready pod unready. */
 	if (failure)
 		ret->not_drainable = failure;
 	if (failure && ret->not_ready)

@@ -35,8 +35,8 @@ struct td_shared_state {
 	/* The pod's namespace, or "" if it was never read. */
 	char namespace_[TD_NAMESPACE_MAX];
 	enum td_network network;
-	/* The port and DNS name in the spec of the daemon's own pod. They are kept here so that a
-	 * restarted daemon finds TiCDC while the API server is down. */
+	/* The port and DNS name from this pod's spec. This struct is in shared memory, so a
+	 * restarted daemon can find TiCDC even while the API server is down. */
 	struct td_ticdc_hints ticdc_hints;
 };
 
@@ -49,7 +49,7 @@ struct td_daemon_args {
 	struct td_shared_state *shared;
 };
 
-/* Sets a role up on the loop. Returns false with *err set if the role cannot start. */
+/* Starts the sidecar or the controller. Returns false with *err set on failure. */
 typedef bool (*td_daemon_start_fn)(const struct td_daemon_args *args, struct td_error *err);
 
 struct td_daemon_role {
@@ -89,7 +89,7 @@ struct td_daemon {
 	struct td_still_running *still_running;
 	struct td_endpoints endpoints;
 	struct td_timer *heartbeat_timer, *retry_timer;
-	/* Why each part has not started. The code is TD_OK once it has. */
+	/* The startup error of each component, such as the HTTP server. TD_OK if it is running. */
 	struct td_error failures[TD_PART_COUNT];
 	uint64_t kube_failures;
 	bool is_synced;
@@ -104,12 +104,12 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 /* Opens the ports, and starts the heartbeat that the watchdog monitors. What fails to start is
  * retried in the background.
  *
- * Returns false if role->listen() fails on the first start in this container. After a restart of
- * the daemon, that failure is retried too. */
+ * The exception: if role->listen() fails and the daemon has never run in this container, returns
+ * false. */
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
-/* Returns a second td_context, for trying out the TiCDC address, TLS files and user in `config`. It
- * has no informers. It points into *storage, which must outlive it. */
+/* Returns a td_context for testing the reloaded settings in `config` before they are applied. The
+ * context has no informers. *storage must outlive it. */
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 					const struct td_config *config,
 					struct td_pod_endpoint *storage);

@@ -85,8 +85,8 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
 /* Metrics about the pods that have stopped, with one row for each phase and reason of their
- * DrainRequests. Rows that do not fit are dropped. That takes more reasons than ticdc-drain itself
- * writes. */
+ * DrainRequests. There is room for every reason that ticdc-drain writes. Further rows are
+ * dropped. */
 struct stops {
 	struct {
 		/* The first DrainRequest counted in this row. Its phase and reason are the row's

@@ -16,10 +16,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX]);
  * shutdown after the drain. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX]);
 
-/* Finds a preStop hook that sends the wrong pod name in its HTTP header "Pod".
- *
- * This matters only on the host network. There a hook can reach another pod's sidecar, so each
- * sidecar rejects hooks that name another pod. */
+/* True if the pod is on the host network, and its preStop hook sends another pod's name in the HTTP
+ * header "Pod". The sidecar would reject that hook. */
 bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX]);
 
 #endif

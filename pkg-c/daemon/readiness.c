@@ -41,8 +41,8 @@
 #define STARTUP_MS 10000
 #define STARTUP_RETRY_MS 300
 #define PROBE_NAME "ticdc-drain-probe"
-/* The check of the replication lag skips changefeeds that were already behind when the previous pod
- * of this name was deleted. A deletion older than this is ignored. */
+/* If the previous pod of this name was deleted longer ago than this, the replication lag check
+ * treats this pod as new, not as a replacement. */
 #define PREDECESSOR_MS (60 * 60 * 1000)
 
 enum step {
@@ -132,7 +132,7 @@ static void retry(struct td_readiness *readiness, const char *format, ...)
 					       : retry_delay_ms(readiness, RETRY_MS));
 }
 
-/* Marks the pod ready, and schedules a periodic check of TiCDC's credentials. Without that check, a
+/* Marks the pod ready, and keeps checking that TiCDC accepts the sidecar's credentials. Otherwise a
  * changed password would be noticed only when a drain fails. */
 static void become_ready(struct td_readiness *readiness)
 {
@@ -309,8 +309,7 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 	struct td_readiness *readiness = userdata;
 	char text[TD_TEXT_MAX];
 
-	/* If the GET of the pod has failed, `object` is NULL, and the general message below is good
-	 * enough. */
+	/* `err` is ignored: the pod was read only to give a more detailed message. */
 	(void)err;
 	readiness->kube_call = NULL;
 	retry(readiness, "%s",
@@ -353,7 +352,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 {
 	struct td_readiness *readiness = userdata;
 
-	/* The error needs no handling: count is then 0, which is treated as "not joined yet". */
+	/* On an error, `captures` is empty, so the local TiCDC counts as not yet in its cluster. */
 	(void)err;
 	readiness->ticdc_call = NULL;
 	if (td_capture_find(captures, count, readiness->capture)) {

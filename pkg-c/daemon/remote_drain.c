@@ -77,8 +77,8 @@ struct entry {
 	/* Why the pod's sidecar seems to have failed. `cached` is the reason according to the
 	 * informer caches. `live` is the reason according to the last GET from the API server. */
 	struct suspicion cached, live;
-	/* The start of the current wait. While the pod runs, this is when its sidecar's latest
-	 * problem was first seen. Afterwards, it is when the pod stopped. */
+	/* When the pod's sidecar began to look broken. Once the pod has stopped, when it
+	 * stopped. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -288,8 +288,8 @@ static struct td_core_snapshot recall(const struct entry *entry,
 	return memory;
 }
 
-/* Creates help->target, which drains the pod in place of its failed sidecar. It continues the
- * status of the DrainRequest `object`, which may be NULL. */
+/* Sets up the drain of a pod whose own sidecar has failed. If the DrainRequest `object` is not
+ * NULL, the drain resumes from its status. */
 static void create_target(struct entry *entry, const struct td_kube_object *object)
 {
 	struct help *help = &entry->help;
@@ -414,9 +414,9 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if the drain failed a while ago, and the failure is still not written to the DrainRequest.
- * Such a failure may be false: this process may have lost its network while TiCDC went on and
- * finished the drain. */
+/* True if the drain failed a while ago, and this process has still not managed to write that
+ * status. Then this process may be cut off from the network, and the failure may be a false
+ * alarm. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -519,8 +519,8 @@ static void begin_closing(struct entry *entry)
 	entry->state = CLOSING;
 }
 
-/* True if the pod has stopped without a final status, and it is now this process's turn to write
- * that status. Sets up entry->help.target for the write. */
+/* Prepares to write the final status to a stopped pod's DrainRequest. Returns false if no write is
+ * needed, or not yet: each sidecar waits a different time, to avoid duplicate writes. */
 static bool prepare_final_status(struct entry *entry)
 {
 	const struct td_kube_object *report = cached_object(entry);

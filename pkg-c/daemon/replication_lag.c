@@ -1,4 +1,4 @@
-/* Applies the rules of replication_lag.h to one list of changefeeds. */
+/* Decides from the changefeeds' checkpoints whether replication has caught up. */
 #include "daemon/replication_lag.h"
 
 #include "base/text.h"
@@ -9,7 +9,7 @@
 struct laggards {
 	size_t count;
 	/* The changefeed with the oldest checkpoint, or NULL. Changefeeds that were already lagging
-	 * before the pod was replaced are ignored. */
+	 * before this pod replaced its predecessor are ignored. */
 	const struct td_changefeed *slowest;
 };
 
@@ -32,11 +32,9 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	return found;
 }
 
-/* Ends the current lap and starts the next. A "lap" lasts until the slowest changefeed has
- * replicated the backlog that it had at the lap's start.
- *
- * Returns true if the changefeed has stopped catching up. Laps get shorter while it catches up, but
- * a gain of 25 % or less counts as noise. */
+/* Called when the slowest changefeed has worked off one backlog, and starts timing the next.
+ * Returns true if the lag is no longer shrinking: this backlog took at least 75 % as long as the
+ * previous one. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;

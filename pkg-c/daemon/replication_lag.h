@@ -15,8 +15,8 @@
 #include "ticdc/client.h"
 
 struct td_replication_lag {
-	/* Changefeeds that were already behind at this time are ignored. It is when the previous
-	 * pod of this name was deleted or, without such a recent pod, when this pod started. */
+	/* When the previous pod of this name was deleted. Defaults to this pod's start. Changefeeds
+	 * that were already behind at that time are ignored. */
 	int64_t predecessor_wall_ms;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
@@ -24,11 +24,11 @@ struct td_replication_lag {
 	int64_t started_ms;
 	/* When the pod stops waiting for the changefeeds, even if they have not caught up. */
 	int64_t until_ms;
-	/* When the current "lap" began. A lap that begins at 12:00 ends when every change up to
-	 * 12:00 is replicated. Shorter and shorter laps show that the changefeeds are catching
-	 * up. */
+	/* When the current measurement ("lap") began. It measures how long the slowest checkpoint
+	 * takes to reach this point in time. */
 	int64_t lap_ms;
-	/* How long the previous lap (see lap_ms) took, or INT64_MAX during the first lap. */
+	/* How long the slowest changefeed took to work off its previous backlog. Initially
+	 * INT64_MAX. */
 	int64_t last_lap_ms;
 };
 

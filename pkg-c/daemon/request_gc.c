@@ -30,9 +30,8 @@
  * namespace may have a second TiCDC cluster, whose sidecars need time to pick it up. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* A Drained status is provisional if it was written from another pod while the drained pod still
- * ran. Once the drained pod is gone, the garbage collector marks the status as final, unless the
- * status is older than this. */
+/* A provisional Drained status, written while the pod was still running, counts as final after this
+ * long. Older releases never finalize it. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -46,7 +45,8 @@ struct td_request_gc {
 	char last_tried[TD_NAME_MAX];
 	/* The name of the DrainRequest whose pod was last looked up in the API server, or "". */
 	char pod_read_for[TD_NAME_MAX];
-	/* The name of the DrainRequest whose pod the API server has confirmed to be gone, or "". */
+	/* The name of the DrainRequest being cleaned up, once a GET has shown that its pod is gone.
+	 * Otherwise "". */
 	char pod_missing_for[TD_NAME_MAX];
 	/* The name of the DrainRequest that is to be cleaned up next. Every pod runs a collector,
 	 * and each waits a different time first, so that they do not all send the same write. */
@@ -63,9 +63,8 @@ struct td_request_gc {
 struct action {
 	/* When the action is due, or NEVER. */
 	int64_t due_wall_ms;
-	/* True if a GET must first confirm that the DrainRequest's pod is gone. The cache cannot
-	 * tell, because it holds only the pods of this TiCDC cluster, and the namespace may have a
-	 * second cluster. */
+	/* True if a GET must first confirm that the DrainRequest's pod is gone. A pod that is
+	 * missing from the cache may just belong to another TiCDC cluster in the namespace. */
 	bool must_read_pod;
 	bool deletes;
 	/* The final status to write. Unused if `deletes` is true. */
@@ -99,8 +98,8 @@ static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainr
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
 
-	/* Earlier releases of ticdc-drain leave Drained unconfirmed forever. So after
-	 * PROVISIONAL_MS, treat it as final. */
+	/* Older releases never turn a provisional Drained status into a final one. So treat it as
+	 * final after PROVISIONAL_MS. */
 	return !drain->is_finished || (td_drainrequest_is_provisional(drain) && drain->is_drained &&
 				       age_ms < PROVISIONAL_MS);
 }
@@ -194,8 +193,9 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		set_message(ret, "spec.podName \"%s\": no TiCDC pod has this name", drain->pod);
 		return;
 	}
-	/* The DrainRequest names a capture ID, which only the sidecar in the capture's pod can
-	 * recognize. That sidecar may be hung, so give its watchdog time to restart it. */
+	/* Wait longer before failing a request that names a capture ID. Only the capture's own
+	 * sidecar recognizes the ID, and that sidecar may be hung until its watchdog restarts
+	 * it. */
 	ret->due_wall_ms += TD_WATCHDOG_TIMEOUT_MS;
 	set_message(ret, "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture",
 		    drain->capture);
@@ -235,9 +235,9 @@ static bool must_keep_for_pod(const struct td_request_gc *gc, const struct td_dr
 	if (uid[0])
 		return td_json_string_equals(object, "metadata.uid", uid) &&
 		       !td_pod_is_terminal(object);
-	/* No sidecar has accepted the DrainRequest yet. The pod may belong to another TiCDC
-	 * cluster, whose sidecars may still accept it. Keep it if the pod has a sidecar, and
-	 * otherwise for OTHER_CLUSTER_MS. */
+	/* No sidecar has accepted the DrainRequest, but one from another TiCDC cluster still may.
+	 * Keep the request if its pod has a sidecar, or if the request is younger than
+	 * OTHER_CLUSTER_MS. */
 	return td_pod_find_sidecar(object) ||
 	       wall_ms < drain->created_wall_ms + gc->clock_ahead_ms + OTHER_CLUSTER_MS;
 }
@@ -319,17 +319,15 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 	gc->call = td_kube_start(gc->context->kube, &request, on_written, gc);
 }
 
-/* True if it is this collector's turn to clean up the DrainRequest. Otherwise arms the timer. Every
- * pod runs a collector. To avoid duplicate writes, they take turns RANK_DELAY_MS apart.
- *
- * If the drain was taken over from the pod's own sidecar, all collectors wait one extra turn, so
- * that the process that took over can write the result first. */
+/* True if it is this pod's turn to clean up the DrainRequest. Otherwise arms the timer. The pods
+ * take turns RANK_DELAY_MS apart, to avoid duplicate writes. */
 static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *name,
 					  const struct td_drainrequest *drain)
 {
 	const struct td_context *context = gc->context;
 	int64_t now_ms = td_loop_now_ms(context->loop);
 	int64_t remaining_ms;
+	/* If another pod runs the drain, wait one extra turn, so that it can write the result. */
 	bool awaits_helper = is_unfinished(gc, drain) && drain->help != TD_HELP_NONE;
 	int64_t rank = td_pod_rank(context->pods, context->pod_name) + awaits_helper;
 

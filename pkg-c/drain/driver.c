@@ -129,11 +129,10 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	deliver(driver, &response);
 }
 
-/* If a capture did not respond, reuses the liveness (alive, draining, stopping) that it last
- * reported. That is safe, because TiCDC never undoes a drain.
+/* If a capture did not respond, reuses the liveness that it last reported. A draining or stopping
+ * capture never becomes alive again.
  *
- * Does nothing if TiCDC has no working drain API. Such a TiCDC does not know that it is being
- * drained, so its reported liveness says nothing. */
+ * Skipped if the sidecar moves the work itself: TiCDC's liveness does not reflect such a drain. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =
@@ -328,8 +327,8 @@ static void check_network(struct td_driver *driver)
 		td_kube_start(driver->context->kube, &get, on_network_checked, driver);
 }
 
-/* Fetches the list of captures, unless a fetch is already in flight. driver->managed calls this
- * when it moves the work itself, in place of TiCDC's drain API. */
+/* Fetches the list of captures, unless a fetch is already in flight. The code that emulates TiCDC's
+ * drain API calls this to find destinations for the work. */
 static void on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;

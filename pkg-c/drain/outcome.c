@@ -64,9 +64,8 @@ static bool was_replaced(const struct td_outcome_input *input)
 	return strcmp(input->previous->process, input->core->status.id) != 0;
 }
 
-/* True if the capture has probably left the TiCDC cluster while it still had work. The capture left
- * before its work could be counted, so this is a guess. The guess is "yes" if the node is lost, or
- * if an earlier status shows work. */
+/* True if the capture left the TiCDC cluster before its work could be counted, and probably still
+ * had work. That is assumed if its node was lost, or if an earlier status shows work. */
 static bool has_vanished(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->state != TD_STATE_GONE ||
@@ -75,8 +74,8 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if a drained pod is gone, and its capture was last seen empty more than OLD_PROOF_MS ago.
- * The capture may have received new work since then. */
+/* True if a drained pod has stopped, and the last check that it was empty is older than
+ * OLD_PROOF_MS. It may have received work between that check and its stop. */
 static bool has_old_proof(const struct td_outcome_input *input)
 {
 	const struct td_core *core = input->core;
@@ -149,8 +148,8 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
  * the old process's work, so the status must not say Drained, even if the new process is empty. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
-	/* Two TiCDC processes have run in the pod. The status shows the capture ID of the first,
-	 * unless the second has also ended with work left. */
+	/* Show the capture ID of the TiCDC process that lost work. That is the old process, unless
+	 * the new one has ended with work left, too. */
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
 		return;
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));

@@ -17,13 +17,10 @@ struct td_outcome_input {
 	const struct td_drainrequest *previous;
 	/* The changefeeds that have tables in the pod, NULL-terminated. */
 	const char *const *changefeeds;
-	/* TiCDC drains one capture at a time. The "slot pod" is the pod whose turn it is, and which
-	 * so blocks this drain. True if an open DrainRequest shows the slot pod as Drained, which
-	 * makes it safe to delete. */
+	/* True if all containers of the pod have ended. */
 	bool is_gone;
-	/* True if the pod that blocks this drain is safe to delete, because an open DrainRequest
-	 * keeps it empty. TiCDC drains one capture at a time, and the "slot pod" is the pod whose
-	 * turn it is. */
+	/* TiCDC drains one capture at a time, so another pod (the "slot pod") can block this drain.
+	 * True if an open DrainRequest shows that pod as Drained. */
 	bool slot_pod_is_safe_to_delete;
 	int64_t now_ms;
 };

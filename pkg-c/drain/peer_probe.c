@@ -52,9 +52,8 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* All other captures have been drained, and their pods still run. Restarting such a pod
-	 * lets it take work again. So count them as starting: the drain then waits, and does not
-	 * give up. */
+	/* The other captures are drained, but their pods still run. A user can restart those pods,
+	 * and they then take work again. So report them as starting, which makes the drain wait. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);

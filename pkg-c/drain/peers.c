@@ -65,9 +65,9 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	if (node->liveness > TD_ALIVE) {
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
-		/* TiCDC starts no new drain until this capture has exited. Remember its pod for the
-		 * status message. If several pods block the drain, name a drained pod that is not
-		 * terminating, because it will not go away by itself. */
+		/* This peer blocks our drain: TiCDC drains one capture at a time. Remember its pod
+		 * for the status message. Prefer a drained pod that keeps running, because a user
+		 * has to delete it. */
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),
 					      pod ? pod->name : probed->capture.id);
@@ -75,7 +75,7 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	}
 	if (stops_first)
 		node->liveness = TD_STOPPING;
-	/* A capture that cannot take work now will be restarted or replaced. Count it as starting,
+	/* A draining or down capture is expected to come back as a fresh one. Count it as starting,
 	 * so that the drain waits for it. */
 	if (node->liveness > TD_ALIVE || is_down)
 		peers->starting++;

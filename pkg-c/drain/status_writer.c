@@ -31,7 +31,7 @@ struct content {
 	int64_t deadline_ms;
 };
 
-/* The selected DrainRequest, and the progress of writing its status. */
+/* The DrainRequest that the writer currently writes to, and the progress of that write. */
 struct selection {
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	bool is_report;
@@ -106,9 +106,8 @@ static void observe_cache(struct td_status_writer *writer)
 	const struct td_kube_object *cached =
 		td_informer_get(writer->context->drains, selected->name);
 
-	/* Look at each cached version only once. After a restore of etcd, a stale cached object can
-	 * have a higher resourceVersion than the real object. It would look newer every time, and
-	 * keep replacing the correct copy. */
+	/* Skip a cached resourceVersion that was seen before. After an etcd restore, a stale cached
+	 * object can look newer than the real one, and would replace it on every call. */
 	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
 		return;
 	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version),

@@ -22,8 +22,8 @@ struct td_status_update {
 	bool is_new_process;
 };
 
-/* How far the write of a status has got. The values are ordered so that the minimum over several
- * writers is their overall state. */
+/* The progress of a status write, ordered from least to most finished. Callers rely on the
+ * order. */
 enum td_flush {
 	TD_FLUSH_PENDING,
 	/* The write has failed so often that a stopping pod should not wait for it. */
@@ -39,18 +39,17 @@ struct td_status_writer *td_status_writer_new(const struct td_context *context,
 /* Cancels the API request in flight, frees the writer, and returns NULL. */
 struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 
-/* Selects the DrainRequest that the writer works on, and refreshes the writer's copy from the
- * informer's cache. If `name` is "", nothing is selected.
+/* Sets the DrainRequest to write to, and refreshes the writer's copy from the informer's cache.
+ * Pass "" as `name` for none.
  *
- * If `uid` is NULL, `name` is the DrainRequest that reports the drain of a terminating pod. The
- * writer creates it if it is missing.
+ * `uid` is the DrainRequest's uid. Pass NULL for a terminating pod's DrainRequest, which the writer
+ * creates if it is missing.
  *
- * After a final status, the writer needs one more write, to annotate the DrainRequest as finished.
- * While that write is pending, the selection cannot change, and this function returns false. */
+ * Returns false, and keeps the previous DrainRequest, if that one still has to be annotated as
+ * finished. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
-/* Gives the writer a copy of the selected DrainRequest that was read elsewhere. The writer keeps
- * the newer of the two copies. */
+/* Updates the writer's copy of its DrainRequest, if `object` is a newer version of it. */
 void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object);
 
 /* These two functions return the newest known copy of the selected DrainRequest, and its

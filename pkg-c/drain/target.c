@@ -5,8 +5,8 @@
  * terminates, ticdc-drain creates one more, the "report", to show how the drain goes.
  *
  * Normally the pod's own sidecar writes their status. Another sidecar or the controller can take
- * over, by writing its own name into the status. It does so first in the report if the pod is
- * terminating, and otherwise in the user's current DrainRequest. */
+ * over, by writing its own name into the status. For a terminating pod, the write to the report
+ * decides the takeover. For a running pod, the write to the user's DrainRequest does. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -31,7 +31,7 @@ struct active_request {
 	/* When the drain for this DrainRequest first began. Resuming the drain, even from another
 	 * pod, does not reset this time. */
 	int64_t since_ms;
-	/* When the request times out, or 0 if it has no timeout. */
+	/* When the DrainRequest times out, or 0 if it has no timeout. */
 	int64_t deadline_ms;
 	/* The capture ID of the TiCDC process that the request has drained, or "" if there is none
 	 * yet. */
@@ -163,9 +163,8 @@ static bool is_report_outdated(const struct td_target *target)
 	return td_drainrequest_is_outdated(report, &target->pod);
 }
 
-/* Returns the DrainRequest that holds the last written status of this drain, or NULL. A running
- * pod's status is in the user's DrainRequest. A terminating pod's status is in the DrainRequest
- * that ticdc-drain creates. If TiCDC has restarted since that was written, returns NULL. */
+/* Returns the DrainRequest that holds the last written status of this drain. Returns NULL if there
+ * is none, or if the pod is terminating and TiCDC has restarted since that write. */
 static const struct td_drainrequest *previous_status(const struct td_target *target)
 {
 	if (!target->termination.is_terminating)
@@ -190,8 +189,8 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
 	if (request->dry_run)
 		return;
-	/* TiCDC may have restarted since the pod was drained, and an old DrainRequest must not
-	 * drain the new process. Only the capture ID shows a restart, so wait until it is known. */
+	/* Do not resume the drain until TiCDC's capture ID is known. TiCDC may have restarted, and
+	 * the DrainRequest applies only to the process that it has already drained. */
 	if (was_drained && !is_identified)
 		return;
 	desired->requested = !has_outlived_its_process(target, request);
@@ -231,8 +230,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* TiCDC died during the drain only if it exited after the pod's deletion. Add 1 s,
-		 * because the exit time is rounded down to a second. */
+		/* Count the exit as part of the drain only if it came after the pod was deleted.
+		 * Add 1 s, because the exit time is rounded down to a second. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {
@@ -352,9 +351,8 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
-	/* When this process drains another pod, it writes no status while the access is
-	 * TD_ACCESS_UNKNOWN. But users should learn of a lost node at once, so return a value that
-	 * allows the write. */
+	/* Report a lost node at once, without waiting for TiCDC to respond. TD_ACCESS_UNKNOWN would
+	 * hold back the status write, and TD_ACCESS_UNPROVEN does not. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
@@ -394,8 +392,8 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* Include the capture's details only if a drain has run for this termination. The drain
-	 * sets pod_terminating, so the flag is false if the pod stopped before that. */
+	/* Include the capture's details only if a drain has run for this termination.
+	 * pod_terminating is set when that drain starts. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
@@ -410,8 +408,8 @@ static bool has_news_for_request(const struct td_target *target)
 		/* The drain has not started, for example because the capture's ID is not known
 		 * yet. */
 		return false;
-	/* When a drained pod terminates, the sidecar verifies that it is still empty. Return false
-	 * during that check, so that the user's DrainRequest keeps showing Drained. */
+	/* A drained pod is checked again when it terminates. Write nothing during that check, so
+	 * that the user's DrainRequest keeps showing Drained. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
@@ -422,9 +420,8 @@ static bool closes_request(const struct td_target *target)
 
 	if (!target->termination.is_terminating)
 		return has_core_ended;
-	/* A drain that is run from another pod has only provisional results until the drained pod
-	 * stops. A provisional Drained leaves the DrainRequest open, because the capture may still
-	 * get new work. Any other result closes it. */
+	/* When another pod runs the drain, a failure finishes the DrainRequest at once. Success
+	 * does so only when the drained pod stops, because it may get new work until then. */
 	return target->finality == TD_FINAL ||
 	       (target->finality == TD_PROVISIONAL && has_core_ended);
 }
@@ -467,8 +464,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
-	/* While TiCDC may be restarting, do not reject a second DrainRequest for this pod as a
-	 * duplicate. It may be meant for the new TiCDC process. */
+	/* Report no duplicate while TiCDC may be restarting. The second DrainRequest may be meant
+	 * for the new TiCDC process. */
 	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
 	    target->pod.is_down)
 		return NULL;
@@ -514,10 +511,10 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* True if a terminating pod's status may now be copied to a user's DrainRequest.
+/* True if the drain's status may now be copied to the user's DrainRequest.
  *
- * The pod's own sidecar may always copy it. Other sidecars may compete for the drain: the first to
- * write the pod's termination report wins. So they must wait for the result of that write. */
+ * Other pods compete to take over a drain by writing to the DrainRequest that ticdc-drain creates
+ * for a terminating pod. They must first see whether that write has won. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||

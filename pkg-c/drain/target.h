@@ -48,9 +48,8 @@ const struct td_drain_status *td_target_status(const struct td_target *target);
 
 /* ---- only for a drain that is taken over from another pod's sidecar ---- */
 
-/* Takes over the DrainRequest `object` from a writer that seems dead, so that its status may be
- * overwritten. If the DrainRequest changes before the first write, the old writer is alive after
- * all, and the takeover is abandoned. */
+/* Takes over the DrainRequest `object` from a sidecar or controller that seems dead. The takeover
+ * is abandoned if the DrainRequest changes before our first write. */
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object);
 
 /* True if the caller must give up a drain that it has taken over. Either another pod now writes the

@@ -104,9 +104,9 @@ static void follow_grace_period(struct td_termination *termination, const struct
 	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
 }
 
-/* Extends the drain's deadline if TiCDC's preStop hook arrives late, for example because the
- * kubelet was down. The drain needs a moment to verify that the capture is empty. The extension is
- * safe, because the kubelet starts a new grace period for a late hook. */
+/* If TiCDC's preStop hook arrives near or after the deadline, allows a few more seconds to check
+ * whether the capture is empty. That is safe: the kubelet starts a new grace period for a late
+ * hook. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
 	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);

@@ -30,8 +30,8 @@ struct td_termination {
 	/* True if the termination is a guess: TiCDC's preStop hook is waiting, but the pod could
 	 * not be read from the API server. */
 	bool is_assumed;
-	/* Since when the sidecar's preStop hook has been waiting while TiCDC's hook is not, or 0. A
-	 * hook dies with its container, so this suggests that TiCDC's container is down. */
+	/* When the sidecar's preStop hook became the only one waiting, or 0 if it is not. A missing
+	 * TiCDC hook suggests that TiCDC's container is down. */
 	int64_t sidecar_hook_alone_ms;
 	/* When the termination was first noticed. */
 	int64_t since_ms;

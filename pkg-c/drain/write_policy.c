@@ -1,9 +1,6 @@
-/* Decides who writes a DrainRequest's status. Normally the drained pod's own sidecar does. If that
- * sidecar fails, a "helper" takes over: the sidecar of another pod, or the controller.
- *
- * The process that writes the status also runs the drain, so TiCDC must accept its requests. If
- * TiCDC does, the pod's own sidecar has priority. A helper takes over only if the current writer is
- * gone, or has reported that TiCDC refuses its requests. */
+/* Decides who runs a drain and writes its DrainRequest's status. The pod's own sidecar has
+ * priority. If it is gone, or TiCDC refuses its requests, a "helper" takes over: the sidecar of
+ * another pod, or the controller. */
 #include "drain/write_policy.h"
 
 /* How long a drain waits for TiCDC's first response, before it reports the silence in the
@@ -11,8 +8,8 @@
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
-	/* There is no current writer: the DrainRequest has no status, or only a status from before
-	 * TiCDC restarted. */
+	/* No process owns the status: there is no status, or it describes an earlier TiCDC
+	 * process. */
 	WRITER_NONE,
 	WRITER_SIDECAR,
 	WRITER_WANTED,
@@ -50,11 +47,9 @@ static bool is_closed(const struct td_write_input *input)
 		return input->helper && object->has_finished_annotation;
 	if (input->helper || !input->has_written)
 		return true;
-	/* The pod's own sidecar is allowed to revise its final status, for example after TiCDC has
-	 * restarted or another pod has overwritten the status.
-	 *
-	 * Once the pod object is deleted, write only final statuses. The garbage collector
-	 * (daemon/request_gc.c) would overwrite any other. */
+	/* The pod's own sidecar may revise its final status, for example after TiCDC has restarted.
+	 * It is blocked only if the pod is gone and the new status is not final: the garbage
+	 * collector would overwrite that status. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -65,8 +60,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* Another process has asked for help, because TiCDC refuses its requests. Take over if TiCDC
- * accepts ours, or if the drain is over and only its result is left to write. */
+/* TiCDC refuses the process that ran the drain so far. Take over the drain if TiCDC accepts our
+ * requests, or if only the drain's result is left to write. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)

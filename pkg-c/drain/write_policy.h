@@ -18,8 +18,8 @@
 
 enum td_finality {
 	TD_IN_PROGRESS,
-	/* The drain was done from another pod, and has ended. The result may still change, because
-	 * the drained pod is still running and may get work again. */
+	/* The drain has a result, but the pod is still running and may get work again. Used only
+	 * when another pod runs the drain. */
 	TD_PROVISIONAL,
 	/* The status will not change again for this TiCDC process. */
 	TD_FINAL,
@@ -27,14 +27,14 @@ enum td_finality {
 
 /* Whether TiCDC accepts the requests of this sidecar or controller. */
 enum td_access {
-	/* The first requests to TiCDC have only just been sent, so there is nothing to report
-	 * yet. */
+	/* Not known yet: the first requests to TiCDC have only just been sent. */
 	TD_ACCESS_UNKNOWN,
-	/* The requests to TiCDC are failing, or are still without a response after a while. That is
-	 * worth reporting, so the DrainRequest's status may be written. */
+	/* Requests to TiCDC are failing, or the first one has had no response for
+	 * FIRST_CONTACT_MS. */
 	TD_ACCESS_UNPROVEN,
 	TD_ACCESS_WORKS,
-	/* TiCDC keeps refusing the requests. Another pod may have the right port or password. */
+	/* TiCDC keeps refusing our requests. Another pod should take over the drain, because it may
+	 * have the right port or password. */
 	TD_ACCESS_REFUSED,
 };
 

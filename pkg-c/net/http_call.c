@@ -36,9 +36,8 @@ static int response_status(CURL *easy)
 	return (int)status;
 }
 
-/* True if the request may be sent to the server at remote_ip. A request with require_local_ip may
- * go only to a server in this pod. The server's IP must then equal require_local_ip or the
- * connection's source IP. */
+/* True if the request may be sent to remote_ip. If call->require_local_ip holds this pod's IP, the
+ * server must be in this pod. Equal source and destination IPs also prove that. */
 static bool is_allowed_peer(const struct td_http_call *call, const char *remote_ip,
 			    const char *local_ip)
 {

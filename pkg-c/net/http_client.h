@@ -42,12 +42,11 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* Restricts the request to a server in this pod. For any other server, nothing is sent, and
-	 * the request fails with TD_ERR_CONNECT. Pass the pod's IP, "" if it is unknown, or NULL
-	 * for no restriction. The string must outlive the request.
+	/* This pod's IP, "" if it is unknown, or NULL. The string must outlive the request.
 	 *
-	 * A server also counts as local if the connection's source and destination IPs are
-	 * equal. */
+	 * Unless it is NULL, the server must be in this pod: its IP must be this one, or the
+	 * connection's source IP. Otherwise nothing is sent, and the request fails with
+	 * TD_ERR_CONNECT. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */

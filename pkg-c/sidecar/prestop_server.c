@@ -97,9 +97,8 @@ static bool names_this_pod(const struct td_http_exchange *exchange, const struct
 			(pod[len + 1] == '\0' || strcmp(pod + len + 1, gate->pod_name) == 0));
 }
 
-/* Returns whether the pod uses its own network or the host's. Until the pod has been read from the
- * API server, the host name decides. A host name that equals the pod's name means the pod's own
- * network. Any other host name gives TD_NETWORK_UNKNOWN. */
+/* Returns the pod's network mode. Until the pod has been read from the API server, the mode is
+ * unknown, unless the host name equals the pod's name. That rules out the host network. */
 static enum td_network find_network(const struct td_gate *gate)
 {
 	char host[HOST_NAME_MAX + 1] = "";

@@ -30,8 +30,8 @@ static void enqueue(void *userdata)
 {
 	struct sidecar *sidecar = userdata;
 
-	/* TiCDC's port can come from the pod's spec, which may have arrived only now. So recompute
-	 * the address that is used to test new connection settings (`candidate`). */
+	/* TiCDC's port can come from the pod's spec, which may have just been read for the first
+	 * time. So recompute TiCDC's address for the settings under test. */
 	(void)td_local_endpoint(&sidecar->candidate, &sidecar->daemon.args.shared->ticdc_hints,
 				&sidecar->candidate_endpoint);
 	td_local_drain_enqueue(sidecar->local_drain);
@@ -64,11 +64,9 @@ static const struct td_daemon_role role = {
 	.listen = listen_at_gate,
 };
 
-/* Loads sidecar->config and sidecar->candidate. They differ only in the settings for the connection
- * to TiCDC. `candidate` gets the newest values, and `config` gets the last values that have worked.
- *
- * After a container restart, no values are known to have worked. `config` then gets those of the
- * command line, because the settings file may be wrong. */
+/* Loads the settings in use (`config`) and the settings under test (`candidate`). To connect to
+ * TiCDC, `config` keeps the last values that worked. After a container restart, it falls back to
+ * the command-line options. */
 static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
 {
 	td_settings_load(&sidecar->config, args->options, &args->shared->settings);

@@ -1,5 +1,5 @@
-/* Probes the pod selector, TiCDC's address and TiCDC's user, in this order. The selector and the
- * user are probed only if they have changed. */
+/* Tests reloaded settings before they are applied: first the pod selector, then TiCDC's address,
+ * then the credentials. */
 #include "sidecar/settings_probe.h"
 
 #include "base/json.h"
@@ -57,8 +57,8 @@ static void on_moved(const struct td_response *response, const struct td_error *
 		finish(probe, &(struct td_error){.code = TD_OK});
 }
 
-/* Tests the credentials a second time, with a request to move a table. Some TiCDC versions accept a
- * drain request without credentials, but check them for a move. */
+/* Handles the response to a trial drain request, and goes on with a trial table move. Some TiCDC
+ * versions check the credentials only for a move. */
 static void on_family(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {

@@ -11,9 +11,9 @@ struct td_settings_probe;
 /* Tests the new settings in context->config against the API server and TiCDC, and retries until
  * they work. The context needs no informers.
  *
- * `in_use` holds the current settings. The pod selector and the user are tested only if they differ
- * from it. The callback `done` runs after each attempt. On failure, its error names the wrong
- * setting. */
+ * `in_use` holds the current settings. An unchanged pod selector or TiCDC user name is not tested.
+ *
+ * The callback `done` runs after each attempt. On failure, its error names the wrong setting. */
 struct td_settings_probe *
 td_settings_probe_new(const struct td_context *context, const struct td_config *in_use,
 		      void (*done)(const struct td_error *err, void *userdata), void *userdata);

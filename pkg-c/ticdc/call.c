@@ -1,8 +1,8 @@
-/* Owns the client, and sends each request of a call over HTTP, with timeouts and size limits. It
- * does not interpret responses.
+/* Sends HTTP requests to TiCDC, with timeouts and size limits. It does not interpret responses. A
+ * "call" is a sequence of requests with one result.
  *
- * A call leaves its client's list before its result is delivered, because the receiver may free
- * the client. */
+ * A call is unlinked from its client before its callback runs, because the callback may free the
+ * client. */
 #include "ticdc/call.h"
 
 #include "base/buf.h"

@@ -53,8 +53,7 @@ struct td_ticdc_call {
 };
 
 struct td_ticdc_request {
-	/* A string constant. Every method but GET is sent with the credentials, because TiCDC may
-	 * demand them. */
+	/* The HTTP method, as a string literal. Non-GET requests carry the credentials. */
 	const char *method;
 	/* The path with its query. $K and $N stand for the changefeed's keyspace and name. A NULL
 	 * path ends the call with TD_ERR_INVALID. */
@@ -81,8 +80,8 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 				    const struct td_ticdc_request *request, td_ticdc_step_fn step);
 
-/* Starts a call whose whole result fits in call->result. Sends `request`. The handler `step` fills
- * in call->result, and may send further requests. The callback `done` gets the result. */
+/* Starts a call that needs no state besides call->result. The callback `step` handles the response
+ * to `request`. The callback `done` gets the final result. */
 struct td_ticdc_call *
 td_ticdc_call_simple(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 		     enum td_request_kind kind, const struct td_ticdc_request *request,

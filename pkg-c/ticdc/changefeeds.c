@@ -1,6 +1,5 @@
-/* Lists the changefeeds and their checkpoints, as TiCDC's coordinator has recorded them. TiCDC
- * has no list across keyspaces, so only the keyspace "default" is listed. It is the only
- * keyspace of TiDB's classic kernel. */
+/* Lists the changefeeds and their checkpoints. TiCDC lists one keyspace (tenant) at a time. Only
+ * "default" is listed here, which is the only keyspace of an ordinary TiDB cluster. */
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/text.h"

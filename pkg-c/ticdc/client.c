@@ -202,7 +202,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       void *userdata)
 {
 	bool is_classic = family == TD_FAMILY_CLASSIC;
-	/* TiCDC's classic architecture moves tables only in the namespace "default". */
+	/* TiCDC's classic architecture can move tables only for changefeeds named "default/...". */
 	bool has_movable_keyspace = !is_classic || strncmp(changefeed, "default/", 8) == 0;
 	bool is_valid = td_ticdc_is_id(to_capture) && has_movable_keyspace;
 	char path[256];
@@ -211,7 +211,6 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 		.method = "POST", .path = is_valid ? path : NULL, .changefeed = changefeed};
 
 	if (is_classic) {
-		/* A success from move_table does not mean that the table will move. */
 		request.body = body;
 		(void)snprintf(path, sizeof(path), "/api/v1/changefeeds/$N/tables/move_table");
 		(void)snprintf(body, sizeof(body),

@@ -68,9 +68,8 @@ struct td_ticdc_endpoint {
 	const char *name;
 	/* The "host:port" to dial in place of `name`, or NULL. */
 	const char *connect_to;
-	/* Restricts the request to the pod in which this process runs, so that another pod's TiCDC
-	 * is not mistaken for the local capture. It holds that pod's IP, or NULL for no
-	 * restriction. See the same field in td_http_request. */
+	/* This pod's IP, or NULL. If set, the request fails unless the server is in this pod. That
+	 * keeps another pod's TiCDC from being mistaken for the local one. */
 	const char *require_local_ip;
 	/* Another port and other TLS names to try if `connect_to` fails, or NULL. Ignored without
 	 * `connect_to`. */
@@ -112,8 +111,8 @@ struct td_ticdc_call *td_ticdc_get_data_sharing(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_response_fn done, void *userdata);
 
-/* Detects TiCDC's family from its behaviour, as family.c describes. An unclear response is an
- * error, never a guess. */
+/* Detects which kind of drain API this TiCDC has, by sending test requests. An unclear response is
+ * an error, never a guess. */
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client,
 					     const struct td_ticdc_endpoint *endpoint,
 					     td_ticdc_response_fn done, void *userdata);
@@ -141,9 +140,8 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata);
 
-/* Asks TiCDC to move a changefeed's maintainer to another capture. The task that replicates the
- * changefeed's schema changes moves with it. Only a TiCDC of TD_FAMILY_MANAGED, which has no
- * working drain API, offers this endpoint. */
+/* Asks TiCDC to move a changefeed's maintainer, with its DDL replication, to another capture. This
+ * is a fallback for versions without a working drain API (TD_FAMILY_MANAGED). */
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,

@@ -11,10 +11,10 @@
  *        a table count, or 404        go on
  *   3. Move the maintainer of a made-up changefeed.
  *        an error in TiCDC's format   TD_FAMILY_MANAGED
- *        404, and 2. gave a count     TD_FAMILY_UNDRAINABLE
+ *        404, if step 2 gave a count  TD_FAMILY_UNDRAINABLE
  *
  * Any other response is an error. The requests change nothing, except that an undrainable TiCDC
- * counts its drain requests. TiCDC's coordinator serves the last two, so in a cluster of mixed
+ * increments a counter. TiCDC's coordinator serves the last two, so in a cluster of mixed
  * versions the result describes the coordinator. */
 #include "ticdc/response.h"
 #include "ticdc/call.h"
@@ -35,8 +35,9 @@ static void handle_move(struct td_ticdc_call *call, const struct td_http_respons
 	else if (call->result.remaining >= 0 && td_ticdc_response_is_unknown_route(response))
 		call->result.family = TD_FAMILY_UNDRAINABLE;
 	else
-		/* A 401 proves nothing, because it may be sent before the path is looked up. A
-		 * success makes no sense for a made-up changefeed. */
+		/* The response does not show whether this TiCDC has the endpoint. A 401 may be sent
+		 * before routing, and a success makes no sense: the requested changefeed does not
+		 * exist. */
 		td_ticdc_response_error(response, err);
 }
 

@@ -46,8 +46,8 @@ static void release(struct td_ticdc_call *call)
 		free(op->names[work]);
 }
 
-/* Returns a new sorted array of the names, without duplicates. A changefeed can occur twice,
- * because ordinary and redo dispatchers have a series each. */
+/* Returns a new sorted array of the changefeed names, without duplicates. The names come from
+ * Prometheus labels, and a changefeed can occur in more than one series. */
 static const char **sort_unique_names(const struct td_buf *packed, size_t packed_count,
 				      size_t *ret_count)
 {

@@ -3,7 +3,7 @@
  *
  * TiCDC omits a metric until its first use, and drops some when a changefeed closes. So a missing
  * metric counts as 0, but only if the scrape is complete. A complete scrape ends at the end of a
- * line, and has these markers, which a process exports from its start:
+ * line, and has these markers, which TiCDC exports from startup on:
  *
  *   ticdc_owner_ownership_counter                                  in every TiCDC
  *   ticdc_dispatcher_event_collector_registered_dispatcher_count   in the new architecture
@@ -11,7 +11,7 @@
  * Metrics are exported in order of name, so seeing a late metric proves that no earlier metric was
  * cut off. In the new architecture, ticdc_owner_ownership_counter follows all metrics that count
  * work. In the classic architecture, no marker follows the table count
- * (ticdc_processor_num_of_tables). There, only an incomplete HTTP body reveals a cut.
+ * (ticdc_processor_num_of_tables). There, only an incomplete HTTP body reveals truncation.
  *
  * A scrape is also rejected if a count is negative, fractional or no number, if a line of a needed
  * metric is too long, or if a classic process exports metrics of the new architecture.
@@ -148,7 +148,8 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 	double sum = value + (double)metrics->sum[series];
 
 	metrics->seen[series] = true;
-	/* This series only shows that the scrape is complete. Its value may be a fraction. */
+	/* Only the presence of this series matters. Skip the checks below, because its value may be
+	 * a fraction. */
 	if (series == TD_SERIES_OWNERSHIP)
 		return;
 	if (value < 0 || value != floor(value))

@@ -21,8 +21,8 @@ enum td_ticdc_series {
 	/* The number of "table trigger" dispatchers, the tasks that replicate schema changes. TiCDC
 	 * has renamed this metric, and both names are read. */
 	TD_SERIES_TRIGGERS,
-	/* The number of dispatchers (replication tasks) that read change events from this process.
-	 * TiCDC's event broker is the component that serves them. */
+	/* The number of dispatchers (replication tasks) that this process's event broker sends
+	 * change events to. */
 	TD_SERIES_BROKERS,
 	/* The number of tables, in TiCDC's classic architecture. */
 	TD_SERIES_TABLES,

@@ -1,5 +1,5 @@
-/* Every TLS name is verified in full against TiCDC's CA. A fallback only changes which name the
- * certificate must contain. */
+/* Chooses another port if TiCDC refuses the connection, or another host name if TiCDC's certificate
+ * does not match. The certificate is always verified in full. */
 #include "ticdc/route.h"
 
 #include "base/text.h"

@@ -25,8 +25,8 @@ struct td_ticdc_route {
 void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_endpoint *endpoint,
 			 unsigned name_index);
 
-/* Moves to the next port or TLS name that could avoid this error. Returns false if there is none.
- * It never returns true for a request that TiCDC may have received. */
+/* Picks the next port or TLS name for a retry after `err`. Returns false if none is left, or if
+ * TiCDC may have received the request. */
 bool td_ticdc_route_advance(struct td_ticdc_route *route, const struct td_error *err);
 
 #endif
