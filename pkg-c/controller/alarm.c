@@ -12,8 +12,8 @@
 #define TEMPLATE_ABSENT_MS 30000
 #define SEARCH_PERIOD_MS 60000
 
-/* True if the pod depends on this Helm release for its injected sidecar: no other release's
- * SidecarTemplate has injected that sidecar, or would inject a new one. */
+/* True if the pod would lose its sidecar when recreated, unless this Helm release injects one. Pods
+ * that another release's SidecarTemplate covers do not count. */
 static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *pod)
 {
 	const struct td_kube_object *own = td_informer_get(alarm->templates, alarm->template_name);

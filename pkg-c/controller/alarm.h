@@ -19,8 +19,9 @@ struct td_alarm {
 	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* is_lost is true if new pods would get no sidecar, and lost_cause says why. Neither is
-	 * reset when the SidecarTemplate changes, so that a problem is not reported twice. */
+	/* Whether new pods would get no sidecar, and why, as of the last check. The Event
+	 * ProtectionLost is recorded only when these change, so they are not reset when the
+	 * SidecarTemplate is edited. */
 	bool is_lost;
 	enum td_cause lost_cause;
 
@@ -29,9 +30,9 @@ struct td_alarm {
 	 * deleted. */
 	enum td_rollout_mode last_mode;
 
-	/* The number of pods that would lose their sidecar when recreated, counted from a LIST of
-	 * the whole namespace. This count is used only if the pod selector matches no pod, for
-	 * example after `helm upgrade` has reset the selector to its default. */
+	/* The number of pods that would lose their sidecar when recreated. If podSelector matches
+	 * nothing (say, `helm upgrade` has reset it), the pod cache is empty, so this count comes
+	 * from a LIST of the whole namespace. */
 	size_t stray_sidecars;
 	size_t strays_so_far;
 	struct td_queue_call call;

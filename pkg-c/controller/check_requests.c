@@ -83,12 +83,12 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* Reading TiDB Operator's Cluster object is optional if RBAC denies it. After a transient
-	 * error, the rollout waits for a retry. */
+	/* If reading TiDB Operator's Cluster object is denied, the rollout goes on without it.
+	 * After a transient error, it waits for a retry. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
-	/* The same goes for listing workloads. A kind that had no TiCDC workload in the last LIST
-	 * is optional after any error. */
+	/* Ignore a failed LIST of workloads if it was denied, or if the previous LIST of that kind
+	 * found no TiCDC workload. */
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
@@ -125,7 +125,8 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
-	/* Treat the pod watch as stale for now. The next reconcile compares it with this LIST. */
+	/* Start the timer for a lagging pod watch. The next reconcile stops the timer if the watch
+	 * matches this LIST. */
 	if (check->id == TD_CHECK_PODS)
 		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)
@@ -331,8 +332,9 @@ void td_check_start(struct check *check, struct td_clock *clock)
 	if (td_queue_is_busy(&check->call))
 		return;
 	if (!answers_locally) {
-		/* No request was sent, so mark the check as skipped. Carry over stray_pods, so that
-		 * the status keeps its warning about pods that the selector misses. */
+		/* No request was needed (for example, there is no pod to evict). Clear the old
+		 * answer and mark the check as skipped. Keep stray_pods, so that the status still
+		 * warns about pods that podSelector misses. */
 		check->incoming.stray_pods = check->answer.stray_pods;
 		store_answer(check, &(struct td_error){.code = TD_OK}, clock->now_ms);
 		check->result =

@@ -44,8 +44,8 @@ struct td_check_result {
 	struct td_query_time time;
 	/* After this time the result is too old to be reported. */
 	int64_t expires_ms;
-	/* Since when the check has been finding a problem, such as a PodDisruptionBudget that
-	 * forbids the eviction. During a rollout, such a check is repeated sooner. */
+	/* The current run of negative results, such as evictions that a PodDisruptionBudget
+	 * forbids. While it lasts, a rollout repeats the check sooner. */
 	struct td_streak refusals;
 	/* The current run of transient errors, and the time of the latest one. */
 	struct td_streak errors;
@@ -82,7 +82,8 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
  * it at once. Even a 401 or an RBAC denial is not reported at once, because a starting API server
  * returns those.
  *
- * Set is_urgent if a drained pod is waiting. That shortens the wait for a failing webhook. */
+ * Set is_urgent if a drained pod is waiting to be evicted. A webhook error is then reported
+ * sooner. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

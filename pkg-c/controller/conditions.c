@@ -45,8 +45,8 @@ bool td_error_is_transient(const struct td_error *err)
 	return status >= 500 || status == 408 || status == 409 || status == 429;
 }
 
-/* True if RBAC has denied the controller's request. That 403 does not show whether the pod would be
- * admitted. */
+/* True if RBAC has denied the controller's request. Such a 403 is about the controller, and says
+ * nothing about the pod in a dry-run create. */
 static bool lacks_permission(const struct td_error *err)
 {
 	return err->http_status == 403 && mentions(err, " cannot ") &&
@@ -187,9 +187,9 @@ static json_t *injected_pod_new(const struct td_dry_run *dry_run)
 	return pod;
 }
 
-/* Computes PodAdmitted when a ResourceQuota has rejected the dry-run pod, but would have room for
- * it once the old pod is gone. The API server reports just the first exceeded quota, so the other
- * quotas are checked here. */
+/* Computes PodAdmitted after a ResourceQuota has rejected the dry-run pod only because the old pod
+ * still counts against it. The API server names just the first exceeded quota, so the others are
+ * checked here. */
 static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
 	json_t *pod = injected_pod_new(dry_run);
@@ -262,8 +262,8 @@ static bool has_default_label(const json_t *pod)
 	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
 }
 
-/* A dry-run pod may get no sidecar because it lacks the label that the webhook selects by default.
- * True if a second dry run with that label can test this. */
+/* True if the dry run can be repeated with the label that the webhook selects by default. That
+ * tests whether the pod got no sidecar because it lacks the label. */
 static bool can_try_default_label(const struct td_dry_run *dry_run)
 {
 	/* Do not overwrite a label that podSelector uses. The SidecarTemplate would no longer
@@ -350,8 +350,8 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations",
 						 "drain.ticdc.dev/rollout");
 
-	/* Current webhooks and admission policies copy spec.rollout into this annotation of a
-	 * dry-run pod. If it is missing, an older version is installed. */
+	/* The webhook or admission policy copies spec.rollout into the annotation
+	 * drain.ticdc.dev/rollout of a dry-run pod. Old versions do not. */
 	if (!mode) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "TooOld",
@@ -625,8 +625,8 @@ static int64_t find_other_port(const struct td_pods_found_input *input)
 	return number;
 }
 
-/* Returns the TiCDC port to name in a message. A sidecar may try a first port and then a fallback
- * port. If there is a fallback port, that one is returned. */
+/* Returns the TiCDC port to name in a message: the last one that a sidecar tries, which is the
+ * fallback port if there is one. */
 static unsigned tried_port(const struct td_pods_found_input *input)
 {
 	const struct td_ticdc_hints hints = read_hints(input);
@@ -715,9 +715,8 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 				 "none until it restarts: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
-		/* ticdc.port may have just been set to a wrong port. Running sidecars would hide
-		 * that mistake, because they keep using the port that works. A new pod would
-		 * fail. */
+		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong
+		 * port, running sidecars still use the old one, and only new pods fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "TiCDC's container does not name port %u. If TiCDC does not "
 				 "listen there, new pods do not become Ready",

@@ -40,8 +40,8 @@ struct td_dry_run {
 	const char *selector;
 };
 
-/* Returns which second dry run is needed to explain the result of the first. It does not read
- * control_response or control_err. */
+/* Decides whether to repeat the dry run with one change, such as no sidecar, to find the cause of a
+ * problem. control_response and control_err, the results of that repeat, need not be set yet. */
 enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
 
 /* Computes the condition PodAdmitted: whether a dry-run create of the replacement pod succeeds,

@@ -38,8 +38,8 @@ struct td_controller {
 	struct td_actions actions;
 	struct td_alarm alarm;
 
-	/* Since when the API server has denied every list and watch of the SidecarTemplates.
-	 * denied_ms is the time of the last denial. */
+	/* The current run of denied lists and watches of the SidecarTemplates, and the time and
+	 * error of the last one. */
 	struct td_streak denials;
 	int64_t denied_ms;
 	struct td_error denial;

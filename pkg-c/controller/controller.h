@@ -18,9 +18,9 @@ struct td_controller;
 /* Creates the controller. All arguments are borrowed. The context's pod informer must store a
  * struct td_pod_info for each pod.
  *
- * `made_with` is the only sidecar version that this controller rolls out: the version of its own
- * image. A broken image is thus never rolled out, because its controller would not start. With "",
- * the controller only previews drains.
+ * `made_with` is the only sidecar version that this controller rolls out. Controller and sidecar
+ * share one image, so an image that cannot start is never rolled out. With "", the controller only
+ * runs dry-run drains.
  *
  * `token_file` is the path of the sidecars' ServiceAccount token, or "" if it is not mounted. The
  * controller tests whether the API server accepts that token. */

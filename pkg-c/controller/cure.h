@@ -2,8 +2,9 @@
  * value that fixes it.
  *
  * Users paste commands into a shell, and the API server does not validate every name (those in
- * ownerReferences, for example). So text from an object gets into a command or a value only through
- * these functions, which pass nothing that a shell or helm would interpret. They do no I/O. */
+ * ownerReferences, for example). So names and Helm values must enter a command through these
+ * functions. They replace an unsafe name with "NAME", and drop unsafe Helm values. They do no
+ * I/O. */
 #ifndef TD_CONTROLLER_CURE_H
 #define TD_CONTROLLER_CURE_H
 

@@ -118,9 +118,8 @@ static void create_request(struct td_dry_runs *dry_runs, const char *name,
 
 /* ---- what is outdated ---- */
 
-/* Returns a dry-run DrainRequest that can be deleted, because its pod is gone or needs no dry run
- * any more. Only this Helm release's finished requests are considered. Returns NULL if there is
- * none. */
+/* Returns one of this Helm release's finished dry-run DrainRequests whose pod is gone or no longer
+ * needs a dry run. Returns NULL if there is none. */
 static const struct td_kube_object *find_orphan(const struct td_context *context)
 {
 	const struct td_kube_object *object;

@@ -22,8 +22,8 @@ struct td_dry_runs {
 	uint64_t request_key;
 	unsigned repeats;
 	int64_t repeat_ms;
-	/* A new controller recreates the dry-run DrainRequests, because its settings may differ. It
-	 * goes through the pods by name, and this is the last name that it has reached. */
+	/* The last pod, in name order, whose dry-run DrainRequest has been recreated since startup.
+	 * Each is recreated once, because the controller's settings may have changed. */
 	char renewed_through[TD_NAME_MAX];
 	/* The uid of the last pod for which the Event NoSidecar was recorded, to avoid a repeat. */
 	char warned_uid[TD_UID_MAX];

@@ -20,8 +20,8 @@ struct td_helm_values {
 /* Appends "name=value", with the commas in the value escaped. */
 void td_helm_values_add(struct td_helm_values *values, const char *name, const char *value);
 
-/* Turns prefix and a label's value into a valid name for a Helm release or for the chart value
- * `cluster`. The result differs from the name `taken`. */
+/* Builds a valid Helm release name: the prefix "drain" and the label "My_DB" give "drain-my-db". If
+ * the name is too long or equals `taken`, it ends in a hash. */
 void td_helm_derive_name(char into[TD_LABEL_MAX], const char *prefix, const char *label,
 			 const char *taken);
 
@@ -32,10 +32,10 @@ void td_helm_derive_name(char into[TD_LABEL_MAX], const char *prefix, const char
 bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release *release,
 			    const char *namespace_, const struct td_helm_values *values);
 
-/* Appends " && " and the command that installs a second release for the named TiDB cluster. That
- * release has the values of the first, overridden by `values`. Returns false if nothing was
- * appended. That is always so if this chart is a dependency, because the command would install the
- * parent chart a second time. */
+/* Appends " && " and a command that installs a copy of this Helm release for another TiDB cluster,
+ * with `values` as overrides. Returns false if nothing was appended.
+ *
+ * A subchart gets no command, because that would install its parent chart a second time. */
 bool td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
 			 const char *namespace_, const char *cluster,
 			 struct td_helm_values *values);

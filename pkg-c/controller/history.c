@@ -225,8 +225,8 @@ void td_history_follow_dry_drain(struct td_pod_history *history,
 	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating &&
 			 !ret->opted_out;
 
-	/* Remember how the dry-run DrainRequest has ended. The request is recreated from time to
-	 * time, and this result is reported until the new request ends. */
+	/* Remember whether the finished dry run found TiCDC unresponsive, so that the result can
+	 * still be reported while the next dry run is in progress. */
 	if (has_ended)
 		history->dry_drain =
 			request->is_unresponsive ? TD_DRY_DRAIN_UNRESPONSIVE : TD_DRY_DRAIN_ENDED;

@@ -15,9 +15,8 @@
  * controller assumes a scale-in and stops waiting. */
 #define SCALED_IN_MS 30000
 #define FIRST_RETRY_MS 30000
-/* A pod that is created during a webhook outage gets no sidecar, and is replaced again. The number
- * of attempts is limited. The wait before the last one is long, so that a short outage cannot use
- * them all up. */
+/* The wait before the controller's last attempt to replace a pod that keeps coming back outdated.
+ * It is long, so that a short webhook outage cannot use up all attempts. */
 #define LAST_RETRY_MS 600000
 
 static void set_target(struct td_ledger *ledger, const char *name, const char *uid)
@@ -119,8 +118,8 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-/* After a controller restart, the stored status may say that a new pod did not match the
- * SidecarTemplate, without naming the pod. Assume that it is the newest pod. */
+/* After a controller restart, the stored status may say that a replacement pod was still outdated,
+ * but not which pod. Assume that it was the newest pod. */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -141,8 +140,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* A pod whose TiCDC was down is evicted without a drain, so it has no drain timestamp. Use
-	 * the current time: the check for stuck changefeeds needs a timestamp. */
+	/* The check for stuck changefeeds compares their checkpoints with the time of the drain. A
+	 * pod whose TiCDC was down is evicted without a drain, so use the current time. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
 	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.

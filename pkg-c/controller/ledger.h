@@ -16,13 +16,13 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* A Deployment's replacement pod has a new name, and is recognized by being created after
-	 * this time. It is the newest creationTimestamp of any pod when the replacement began. */
+	/* The newest creationTimestamp among the pods when the controller last acted on this pod. A
+	 * Deployment's replacement pod has a new name, so it is recognized by being newer. */
 	int64_t after_wall_ms;
 	/* When this pod's DrainRequest was created, or 0 if the pod has none. */
 	int64_t drain_wall_ms;
-	/* The ledger's counters `replaced` and `futile` before this replacement. The new counts are
-	 * computed from these copies, so that two controllers cannot count one replacement
+	/* The values of td_ledger's counters before this replacement. A counter is set to this
+	 * value plus 1, not incremented, so that two controllers cannot count one replacement
 	 * twice. */
 	int64_t replaced_before;
 	unsigned futile_before;

@@ -11,15 +11,15 @@
 
 #include <string.h>
 
-/* The maximum number of TiDB clusters that one status message lists. */
+/* The status message about missing Helm values lists at most this many TiDB clusters. */
 #define CLUSTERS_MAX 16
-/* The room that a message keeps for saying that its command leaves clusters out. */
+/* Bytes reserved in the status message for a note that the suggested helm command does not cover
+ * every cluster. */
 #define NOTE_MAX 64
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
-	/* Identifies the TiDB cluster. It is taken from the cluster's first pod. NULL if this
-	 * struct stands for all selected pods. */
+	/* The TiDB cluster that the pods belong to. NULL for the group of all selected pods. */
 	const struct td_pod_origin *origin;
 	/* The TLS Secrets of a pod that seems to require TLS, or NULL if there is no such pod. */
 	const struct td_pod_origin *tls;
@@ -98,10 +98,11 @@ static bool lacks_tls_secret(const struct td_missing_values_input *input, const 
 	return group->tls && !has_tls(input) && !group->responds && !group->has_working_sidecar;
 }
 
-/* True if there is evidence that the groups are separate TiCDC clusters. Labels are not enough,
- * because TidbClusters that share a PD form one TiCDC cluster. The evidence is a running TiCDC
- * that the list of captures of another group lacks. Without the TLS Secret TiCDC cannot be asked,
- * and only then the labels decide. */
+/* True if the selected pods belong to more than one TiCDC cluster. Different labels do not prove
+ * that, because TidbClusters that share a PD form one TiCDC cluster.
+ *
+ * The proof is a running TiCDC that is missing from the capture list. Only if TiCDC cannot be
+ * queried, for lack of the TLS Secret, do the labels decide. */
 static bool are_separate(const struct td_missing_values_input *input, const struct group *groups,
 			 size_t count)
 {
@@ -167,9 +168,8 @@ static void add_own_values(const struct td_missing_values_input *input, const st
 		td_helm_values_add(values, "ticdc.tls.caSecretName", own->tls->ca_secret);
 }
 
-/* Adds the Helm values to suggest for a second release, which would serve the cluster `other`. That
- * release starts as a copy of the current one, so the TLS values of the cluster `own` must be
- * overridden. */
+/* Adds the Helm values to suggest for a second release, which would serve the cluster `other`. The
+ * suggested command reuses this release's values, so it must override the TLS Secrets. */
 static void add_other_values(const struct td_missing_values_input *input, const struct group *own,
 			     const struct group *other, struct td_helm_values *values)
 {
@@ -222,8 +222,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 	(void)td_buf_append_str(text, ".");
 }
 
-/* Appends the command line that upgrades this release, and installs a release for each other
- * cluster. If it does not cover all clusters, a sentence before it says so. */
+/* Appends the suggested helm commands: an upgrade of this release, and an install for each other
+ * cluster. If some clusters are left out, a note precedes the commands. */
 static void append_commands(const struct td_missing_values_input *input, const struct group *groups,
 			    size_t count, const struct td_helm_values *own_values,
 			    struct td_buf *text)
@@ -269,9 +269,9 @@ static void describe(const struct td_missing_values_input *input, const struct g
 		td_cure_values(ret, "%s", plain_values.text);
 }
 
-/* True if a release over several TiCDC clusters must be stopped. Older versions of the chart
- * allowed such a release, and it must keep working if it is in use. It is in use if pods have
- * sidecars, or if its mode NewPods adds them to future pods. */
+/* True if it is an error for podSelector to span several TiCDC clusters. Older charts allowed that,
+ * so a Helm release that is already in use is exempt: its pods have sidecars, or
+ * spec.rollout=NewPods is injecting them. */
 static bool needs_one_cluster(const struct td_missing_values_input *input, const struct group *all)
 {
 	if (all->has_sidecar)

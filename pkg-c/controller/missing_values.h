@@ -15,7 +15,8 @@ struct td_missing_values_input {
 
 enum td_values {
 	TD_VALUES_COMPLETE,
-	/* The pods suggest that a value is missing, but TiCDC has not confirmed or refuted that. */
+	/* A required Helm value, such as the TLS Secret's name, seems to be missing. The requests
+	 * to TiCDC that will settle this have not finished. */
 	TD_VALUES_IN_DOUBT,
 	TD_VALUES_MISSING,
 };

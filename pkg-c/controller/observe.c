@@ -95,9 +95,9 @@ static void name_request(char into[TD_NAME_MAX], const char *pod, const char *ui
 
 /* True if the controller, and not a user, has created the DrainRequest.
  *
- * The controller's requests are named <prefix><pod name>-<pod uid>, but only the prefix is
- * compared. If the pod is recreated under the same name, the request may drain the new pod, and the
- * controller must finish that drain, too. */
+ * Only the name's prefix is compared, not the pod uid at its end. A request selects its pod by
+ * name, so it may drain a recreated pod with another uid. The controller must finish that drain,
+ * too. */
 static bool is_own_request(const struct td_kube_object *request)
 {
 	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
@@ -303,15 +303,15 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 /* ---- the SidecarTemplates ---- */
 
-/* True if the SidecarTemplate describes the sidecar version that this controller may roll out. */
+/* True if the SidecarTemplate has the same version and settings as this controller. */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
 	if (strcmp(template->made_with, observer->made_with) != 0)
 		return false;
-	/* `helm upgrade` does not update a template that the kubectl plugin has created. Such a
-	 * template may have an old selector, which spec.madeWith does not show. So it is current
-	 * only if its selector equals the controller's. */
+	/* `helm upgrade` does not update a template that the kubectl plugin has created, so its
+	 * selector may be old. The hash in spec.madeWith does not cover the selector, so compare
+	 * the selector itself. */
 	return template->is_from_release ||
 	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
 }
@@ -402,8 +402,8 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 
 	if (destination == TD_DESTINATION_FOUND)
 		return false;
-	/* TiCDC may report a single capture only because a pod is missing or starting. So believe
-	 * that report only when all pods are available. */
+	/* With several pods, TiCDC can list a single capture just because another pod is missing or
+	 * starting. So trust that list only when all pods are available. */
 	return td_count_pods(snapshot) == 1 ||
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }
@@ -417,8 +417,8 @@ static void observe_values(struct td_observer *observer, const struct td_sidecar
 						      .namespace_ = observer->context->namespace_};
 	enum td_values values;
 
-	/* An outdated controller does not look for missing Helm values. The running `helm upgrade`
-	 * may have just set them, so the warning could be false. */
+	/* During a `helm upgrade`, the SidecarTemplate can be newer than this controller. The
+	 * controller then has the old Helm values, and could wrongly report one as missing. */
 	if (!snapshot->is_current)
 		return;
 	values = td_find_missing_values(&input, &observer->missing_values);

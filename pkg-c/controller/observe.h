@@ -11,8 +11,8 @@
 #include "controller/status.h"
 #include "controller/ticdc_probe.h"
 
-/* Builds the snapshots, and keeps state between reconciles. To initialize the struct, set its first
- * six members and zero the others. */
+/* Builds the snapshots, and keeps state between reconciles. To initialize it, set the members from
+ * `context` to `made_with`, and zero the rest. */
 struct td_observer {
 	const struct td_context *context;
 	const struct td_informer *templates;

@@ -11,9 +11,8 @@
 enum priority {
 	PRIORITY_NONE,
 	PRIORITY_OUTDATED,
-	/* An earlier attempt has failed: either this pod's drain failed, or this pod is a
-	 * replacement that still does not match the SidecarTemplate. It is retried first, so that
-	 * the failure does not spread to other pods. */
+	/* This pod's drain has failed, or this pod is a replacement that is still outdated. The
+	 * rollout retries this pod before the others, so that the failure does not spread. */
 	PRIORITY_TARGET,
 	/* A user has asked to drain the pod. Replacing it first costs little, because its work
 	 * moves away anyway. */
@@ -380,8 +379,8 @@ static const struct td_condition *find_injection_fault(const struct td_snapshot 
 
 	if (!admitted || admitted->status != TD_STATUS_FALSE)
 		return NULL;
-	/* With spec.rollout=Remove, only one problem matters: an old webhook or admission policy
-	 * that ignores spec.rollout, and so keeps injecting sidecars. */
+	/* While sidecars are being removed, a failed PodAdmitted counts only if an old webhook or
+	 * admission policy keeps injecting them. */
 	if (snapshot->mode == TD_ROLLOUT_REMOVE && admitted->cause != TD_CAUSE_TOO_OLD)
 		return NULL;
 	return admitted;

@@ -21,8 +21,8 @@ enum td_situation {
 	/* The controller and the SidecarTemplate have different versions, because a helm upgrade is
 	 * in progress. */
 	TD_SITUATION_RELEASE_STARTS,
-	/* The versions differ, because the kubectl plugin has created the template, and helm does
-	 * not upgrade it. */
+	/* The SidecarTemplate's version differs from the controller's, because the kubectl plugin
+	 * has created the template, and helm does not upgrade it. */
 	TD_SITUATION_TEMPLATE_OUTDATED,
 	/* The SidecarTemplate selects no pods, or the wrong pods. */
 	TD_SITUATION_CONFLICT,
@@ -56,7 +56,7 @@ enum td_situation {
 	TD_SITUATION_FUTILE,
 	/* Some changefeeds have not advanced since the last replacement. */
 	TD_SITUATION_AWAITING_PROGRESS,
-	/* Those changefeeds have now been stuck for too long. */
+	/* Some changefeeds have been stuck for too long since the last replacement. */
 	TD_SITUATION_NO_PROGRESS,
 
 	/* The rollout is updating, draining or evicting a pod. */
@@ -92,7 +92,7 @@ struct td_plan {
 	const struct td_pod_snapshot *pod;
 	/* The condition of the failed check that blocks the rollout, or NULL. */
 	const struct td_condition *check;
-	/* The change to make to the pod now, or TD_ACTION_NONE. It has passed all safety checks. */
+	/* The change to make to the pod now. TD_ACTION_NONE unless all safety checks pass. */
 	enum td_action action;
 	enum td_pace pace;
 };

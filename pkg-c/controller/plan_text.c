@@ -144,9 +144,9 @@ static void describe_unanswered_check(const struct facts *facts, char *message)
 	       facts->snapshot->checks.error);
 }
 
-/* Appends the message for a failed precheck. If the pod is already drained, it takes no work until
- * it restarts, so the message may suggest `kubectl delete pod`. That advice comes first, because
- * kubectl truncates long messages. */
+/* Appends the message for a failed precheck. A drained pod sits idle until it restarts, so the
+ * message may suggest deleting it to restore capacity. That advice comes first, because kubectl
+ * truncates long messages. */
 static void describe_failed_check(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;

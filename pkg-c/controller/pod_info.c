@@ -232,8 +232,8 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 
 /* ---- the TiDB cluster and its TLS Secrets ---- */
 
-/* Returns the volume that TiCDC's container mounts where both TiDB Operators put its certificate,
- * or NULL. */
+/* Returns the volume that is mounted at TiCDC's certificate path, or NULL. TiDB Operator v1 and v2
+ * use the same path. */
 static const json_t *find_tls_volume(const json_t *object)
 {
 	const json_t *mounts = td_json_get_path(td_pod_find_ticdc_spec(object), "volumeMounts");

@@ -15,7 +15,7 @@
 /* A pod opts out of the sidecar by setting this annotation to "false". */
 #define TD_INJECT "drain.ticdc.dev/inject"
 /* This annotation marks a pod that was created without a sidecar, because the API server rejects
- * the sidecar or the Helm release lacks a value. */
+ * the sidecar or a required Helm value, such as the TLS Secret's name, is not set. */
 #define TD_LEFT_OUT "drain.ticdc.dev/left-out"
 
 #define TD_MADE_WITH_MAX 304

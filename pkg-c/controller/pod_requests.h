@@ -14,8 +14,8 @@
 /* Builds the pod that the owner would submit to the API server to replace `pod`. It is built from
  * the owner's pod template if that is known, and otherwise from `pod` itself.
  *
- * If `pod` is NULL, builds a pod of the first TiCDC workload. Returns NULL if that is not
- * possible. */
+ * If `pod` is NULL, uses the pod template of the first cached workload that matches the filter, and
+ * returns NULL if there is no such template. */
 json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache *cache,
 			       const struct td_workload_filter *filter);
 
@@ -26,8 +26,8 @@ enum td_control {
 	/* Repeat the dry run with a pod that opts out of the sidecar. If the API server accepts
 	 * this pod, the sidecar was the cause of the rejection. */
 	TD_CONTROL_OPTED_OUT,
-	/* Repeat the dry run, adding the label that the webhook selects by default. If the label
-	 * makes the sidecar appear, the real pods lack a label that the webhook requires. */
+	/* Repeat the dry run with the label TD_DEFAULT_LABEL_KEY added. If the sidecar is then
+	 * injected, the real pods lack a label that the webhook requires. */
 	TD_CONTROL_DEFAULT_LABEL,
 };
 json_t *td_control_pod_new(const json_t *replacement, enum td_control control);

@@ -35,8 +35,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* Returns the number of workload kinds (StatefulSet, ...) that may own TiCDC pods. Returns 0 unless
- * `id` is the check that lists one of those kinds. */
+/* Returns how many workload kinds (StatefulSet, ...) may own TiCDC pods, or 0 if check `id` does
+ * not list such a kind. With more kinds, each is polled less often. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;

@@ -36,11 +36,10 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   uint64_t pod_set_key, int64_t now_ms);
 
 struct td_prechecks_subject {
-	/* True if there are fewer pods than the owner wants. The next pod is then an additional
-	 * one, so it needs free ResourceQuota of its own. */
+	/* The pod to check, normally the next one to update. NULL if there are no pods. */
 	const struct td_pod_snapshot *pod;
-	/* True if there are fewer pods than the owner wants. No old pod is then deleted before the
-	 * next pod is created, so no ResourceQuota is freed for the new pod. */
+	/* True if there are fewer pods than the owner wants. The next pod is then an addition, so
+	 * the ResourceQuota check must not subtract an old pod's usage. */
 	bool pod_is_missing;
 	/* The number of Ready pods. A PodDisruptionBudget's decision depends on it. */
 	size_t ready_pods;

@@ -15,7 +15,8 @@ struct payload {
 	/* A hash of the uid and resourceVersion of all listed pods. If the watched pods give the
 	 * same hash, the watch is up to date. */
 	uint64_t versions;
-	/* The number of listed pods that have the sidecar but do not match the selector. */
+	/* The number of pods in the namespace that have the sidecar but do not match
+	 * podSelector. */
 	int64_t stray_pods;
 };
 
@@ -32,8 +33,7 @@ struct check {
 	/* True if the requests have been failing for long enough to report the error. */
 	bool err_lasts;
 
-	/* The request in flight, the hash of the inputs that it was sent with, and when it was
-	 * sent. */
+	/* The request in flight, a hash of its inputs, and its send time. */
 	struct td_queue_call call;
 	uint64_t sent_key;
 	int64_t sent_ms;
@@ -67,8 +67,8 @@ struct td_prechecks {
 	bool pod_is_missing;
 	size_t ready_pods;
 
-	/* The JSON of the pod being checked. The dry run of a new pod is built from it, so it is
-	 * kept even after the pod is gone. */
+	/* The JSON of the pod being checked. It is kept after the pod is gone, because the pod for
+	 * the dry-run create is derived from it. */
 	json_t *pod;
 	/* The pods of the admission dry run. sent_pod is the body of the latest request.
 	 * answered_pod is the body of the latest request that has got a response. */

@@ -26,9 +26,9 @@ void td_progress_done(struct td_progress *progress);
 void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
 			    size_t count, int64_t now_ms, int64_t wall_ms);
 
-/* Writes the names of the stuck changefeeds, or "" if there are none. A changefeed is stuck if it
- * was replicating when the last drain began (drain_wall_ms), but has not advanced since a pod last
- * became Ready (since_ms). */
+/* Writes the names of the changefeeds that the last pod replacement has left stuck, or "". They
+ * were replicating when the old pod's drain began (drain_wall_ms), but have not advanced since the
+ * last change in any pod's readiness (since_ms). */
 void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
 			    int64_t since_ms, char into[TD_TEXT_MAX]);
 

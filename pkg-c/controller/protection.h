@@ -1,7 +1,8 @@
 /* Computes the condition NewPodsProtected, which predicts whether a new TiCDC pod would get a
- * sidecar. It is reported if spec.rollout is NewPods or AllPods. With spec.rollout=Look, or without
- * a SidecarTemplate, it is reported only if running pods still have sidecars, which they would lose
- * when recreated. This module does no I/O. */
+ * sidecar. This module does no I/O.
+ *
+ * If injection is off (spec.rollout=Look, or no SidecarTemplate), the condition is reported only
+ * while running pods still have sidecars to lose. */
 #ifndef TD_CONTROLLER_PROTECTION_H
 #define TD_CONTROLLER_PROTECTION_H
 

@@ -47,7 +47,7 @@ void td_queue_done(struct td_queue *queue);
 void td_queue_add(struct td_queue *queue);
 
 /* True if the rate limit's token bucket is at least half full. Otherwise schedules a reconcile for
- * that time. Requests that can wait are sent only if this is true. */
+ * when it will be. Requests that can wait are sent only if this is true. */
 bool td_queue_has_spare_or_wake(const struct td_queue *queue, struct td_clock *clock);
 
 /* Sends a request like td_kube_start(), and counts it against the rate limit. `call` must have no

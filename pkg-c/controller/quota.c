@@ -167,8 +167,8 @@ bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 		double freed = pod_usage(old_pod, resource);
 
 		/* The new pod must fit once the old pod's usage (`freed`) is subtracted. If `freed`
-		 * exceeds `used`, this quota does not count the old pod. The quota would then still
-		 * be exceeded after the eviction. */
+		 * exceeds `used`, the quota cannot be counting the old pod, so evicting it frees
+		 * nothing. */
 		if (!is_within(freed, used) || !is_within(used - freed + requested, limit))
 			return false;
 	}

@@ -1,6 +1,7 @@
 /* Decides whether the ResourceQuotas have room for a pod's replacement. A dry run cannot answer
- * that, because the quotas still count the old pod. This module does no I/O. In both functions,
- * old_pod is NULL if no pod is deleted first. */
+ * that, because the quotas still count the old pod. This module does no I/O.
+ *
+ * old_pod is NULL if the new pod is an addition, and replaces no running pod. */
 #ifndef TD_CONTROLLER_QUOTA_H
 #define TD_CONTROLLER_QUOTA_H
 

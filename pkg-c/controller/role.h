@@ -1,5 +1,6 @@
-/* The controller, which the flag --preflight selects. It runs in a Deployment of its own, without a
- * TiCDC. It rolls the sidecar out, and drains the pods that no sidecar can drain. */
+/* With the flag --preflight, the program runs as the controller. The controller has a Deployment of
+ * its own, without a TiCDC. It rolls the sidecar out, and drains the pods that no sidecar can
+ * drain. */
 #ifndef TD_CONTROLLER_ROLE_H
 #define TD_CONTROLLER_ROLE_H
 

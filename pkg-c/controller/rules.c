@@ -18,8 +18,8 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
 		return TD_NEED_IMAGE;
 	/* The sidecar's image cannot be updated in place, so only a new pod would help. But if
-	 * another client has overwritten the image, leave the pod alone. That client would
-	 * overwrite the image in the new pod, too. */
+	 * something else has overwritten the image, such as a mutating webhook, leave the pod
+	 * alone. The same would happen to the new pod. */
 	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
 }
 
@@ -159,8 +159,8 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* TiCDC does not undo a drain when the DrainRequest fails or is deleted. So also return
-	 * true if the controller requested a drain earlier, and the capture is still draining or
+	/* The controller's DrainRequest may have failed or been deleted, but TiCDC does not undo a
+	 * drain. The replacement still counts as started while the capture is draining or
 	 * drained. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }

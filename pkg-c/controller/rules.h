@@ -37,8 +37,8 @@ bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod
 /* True if the results of all prechecks are recent enough to update, drain or evict a pod. */
 bool td_checks_are_fresh(const struct td_snapshot *snapshot);
 
-/* True if the failed check affects only the injection of the sidecar, and not the creation of the
- * pod. */
+/* True if, despite the failed check, a new pod would still be created, only without the right
+ * sidecar. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
 /* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
@@ -48,8 +48,8 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 
 /* ---- rule 2: a drain that has begun is finished first ---- */
 
-/* True if the controller's drain of this pod has begun. TiCDC gives the pod no work until the pod
- * is replaced. */
+/* True if the controller has begun to drain this pod. TiCDC then schedules nothing on the pod, so
+ * the replacement must be finished. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
 /* True if TiCDC has no coordinator, and its only capture runs in this pod and is draining or
@@ -68,8 +68,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
  * yet. */
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
-/* True if the pod has been unready for a while, and repairing it stops no running TiCDC. Either
- * TiCDC is already down, or the repair only patches the sidecar's image. */
+/* True if the pod has been unready for a while, and updating it would not stop a running TiCDC.
+ * Either TiCDC is already down, or only the sidecar's image is patched. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a recent LIST has confirmed that the pod watch is up to date. */

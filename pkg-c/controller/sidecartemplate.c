@@ -217,8 +217,8 @@ static bool has_other_image(const struct td_sidecartemplate *template,
 
 	if (!image_hash[0])
 		return false;
-	/* `kubectl set image` changes the container's image, but not the made-with annotation. So
-	 * if the image was changed that way, compare the image itself first. */
+	/* `kubectl set image` leaves the made-with annotation stale. So compare such an image with
+	 * the template's before trusting the annotation. */
 	if (pod->foreign_image && pod->foreign_image != td_hash_string(template->image))
 		return true;
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;

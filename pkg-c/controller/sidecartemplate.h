@@ -113,9 +113,9 @@ struct td_sidecartemplate {
 	enum td_rollout_mode mode;
 	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
 	char only[TD_NAME_MAX];
-	/* spec.madeWith, the sidecar's version: "<template name>/<spec hash>.<image hash>". The
-	 * spec hash covers the settings that cannot change without recreating the pod. Version 0.2
-	 * wrote no image hash. */
+	/* spec.madeWith, the sidecar's fingerprint: "<template name>/<spec hash>.<image hash>". The
+	 * spec hash covers the settings that cannot change without recreating the pod. ticdc-drain
+	 * 0.2 wrote no image hash. */
 	char made_with[TD_MADE_WITH_MAX];
 	char image[512];
 	/* The name of TiCDC's container. */
@@ -139,7 +139,7 @@ struct td_sidecartemplate {
 	char pod_uid[TD_UID_MAX];
 	/* True if the controller has turned injection off for the current generation, by setting
 	 * status.sidecarRefusedGeneration. It does so if the API server rejects pods with the
-	 * sidecar, or if the Helm release lacks a value. */
+	 * sidecar, or if a required Helm value, such as the TLS Secret's name, is not set. */
 	bool sidecar_refused;
 
 	/* The status and lastTransitionTime of each condition in the object's status. They are read

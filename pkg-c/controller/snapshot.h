@@ -89,9 +89,8 @@ struct td_pod_snapshot {
 
 	bool terminating;
 	bool ready;
-	/* True if the rollout need not wait for the pod's readiness to settle. Either the readiness
-	 * has not changed for 10 s, or it keeps flapping and may never settle. A flapping pod
-	 * counts as not Ready. */
+	/* True if the wait for the pod's readiness to settle is over: it has not changed for 10 s.
+	 * Also true for a flapping pod, which may never settle, and counts as not Ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
 	bool min_ready;
@@ -138,14 +137,14 @@ struct td_check_snapshot {
 	const struct td_condition *conditions[TD_CONDITION_COUNT];
 	/* True if every check has a valid result. */
 	bool complete;
-	/* The age of the oldest check result that an update, drain or eviction depends on. A result
-	 * from before the controller's last change to a pod counts as infinitely old. */
+	/* The age of the oldest precheck result that is needed before changing a pod. A result from
+	 * before the controller's last change to a pod counts as infinitely old. */
 	int64_t age_ms;
 	/* True if the last LIST of the pods has returned the same pods as the watch has. */
 	bool watch_matches;
 	/* True if the LISTs of the pods have disagreed with the watch for 10 s or more. */
 	bool watch_lags;
-	/* The age of the last LIST of the pods, against which the watch is checked. */
+	/* The time since the pods were last listed to detect a stale watch. */
 	int64_t watch_age_ms;
 	/* The number of pods that the podSelector seems to miss, for a warning to the user. These
 	 * are unselected pods with this Helm release's sidecar. If no pod is selected at all, pods
@@ -246,8 +245,7 @@ enum td_pace {
 
 /* The maximum age of a check's result when the controller updates, drains or evicts a pod. */
 #define TD_FRESH_CHECK_MS 5000
-/* The maximum age of the TiCDC metrics that show a pod to be empty, when the controller evicts the
- * pod. */
+/* A pod is evicted only if the TiCDC metrics that show it to be empty are at most this old. */
 #define TD_FRESH_LOAD_MS 2000
 
 #endif

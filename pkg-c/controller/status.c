@@ -103,8 +103,8 @@ const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 
 /* ---- building the new status ---- */
 
-/* True if new pods must be created without a sidecar: the API server rejects pods that have it, or
- * the Helm release lacks a value. While that is not known yet, returns what the stored status
+/* True if new pods must be created without a sidecar, because the API server rejects it or a
+ * required Helm value is not set. Until the checks have run, returns what the stored status
  * says. */
 static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 			       const struct td_stored_status *stored)
@@ -114,9 +114,9 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
-	/* Inject no sidecar while Helm values are missing. Without the TLS Secret, the new pod
-	 * would never become Ready. With too wide a podSelector, the new pod may belong to another
-	 * TiCDC cluster. */
+	/* Inject no sidecar until the user has set the required Helm values. For example, without
+	 * ticdc.tls.secretName the new pod would never become Ready. Without a narrower
+	 * podSelector, it may belong to another TiCDC cluster. */
 	if (snapshot->missing_values ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;
@@ -152,8 +152,8 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
-	/* While the rollout waits for a replacement, status.pod names the old pod. A restarted
-	 * controller reads from there which pod was being replaced. */
+	/* While the rollout waits for a replacement, status.pod names the old pod, so that a
+	 * restarted controller knows which pod it was replacing. */
 	if (snapshot->replaced_pod[0] && plan->action == TD_ACTION_NONE &&
 	    plan->pace == TD_PACE_WAITING) {
 		ret->pod = snapshot->replaced_pod;
@@ -227,7 +227,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 			writer->may_have_written = true;
 		writer->failures++;
 		writer->retry_ms = now_ms + td_backoff_ms(writer->failures, first_ms, RETRY_MAX_MS);
-		/* The write may have taken effect, so the object's status is not known. */
+		/* A failed write may still have taken effect. Forget the hash of the last write, so
+		 * that the status is written again. */
 		writer->written.key = 0;
 		return;
 	}
@@ -295,11 +296,11 @@ static bool needs_pod_list(const struct td_status_writer *writer, const struct t
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
-	/* After a failed check or during a drain, the status comes from fresh responses of the API
-	 * server or TiCDC. No LIST is then needed to rule out a stale pod watch. */
+	/* If a precheck has found a problem, or a drain is running, the status rests on fresh
+	 * responses from the API server or TiCDC. A stale pod watch then does not matter. */
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* Treat it as a new state, too, if a second controller has overwritten the status. That
-	 * controller may have seen newer pods. */
+	/* A second controller that has overwritten the status may have seen newer pods. Writing
+	 * over its status therefore needs a LIST, just as a change of state does. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

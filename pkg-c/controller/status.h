@@ -76,8 +76,8 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* Since when the status has been the one that a second controller wrote. Two controllers
-	 * can run during an upgrade. */
+	/* How long the stored status has come from a second controller. Two controllers can run
+	 * during an upgrade. */
 	struct td_streak foreign;
 	/* The hash of the SidecarTemplate's status when it was last read. It is used to notice each
 	 * new write by a second controller. */
@@ -97,7 +97,7 @@ struct td_status_writer {
 };
 
 /* Returns the newest known status of the SidecarTemplate: from the watch, or from the response to
- * the last write if that is newer. The result is borrowed until the next response. */
+ * the last write if that is newer. The result is valid until the next status write returns. */
 const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
 						const struct td_kube_object *template);
 

@@ -153,8 +153,8 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe,
 		if (member && !member->is_subject && !member->is_terminating &&
 		    member->state == TD_PROCESS_ALIVE)
 			return TD_DESTINATION_FOUND;
-		/* No `member` means that the controller could not reach this capture. TiCDC may
-		 * still reach it and move work to it, unless it runs in the pod to be drained. */
+		/* The controller could not reach this capture, but the other captures may. Count it
+		 * as a destination, unless it runs in the pod to be drained. */
 		if (!member && !td_pod_has_address(pod, capture->address, ""))
 			return TD_DESTINATION_FOUND;
 	}

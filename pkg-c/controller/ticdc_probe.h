@@ -24,7 +24,7 @@ struct td_process {
 	 * borrowed until the next round of status requests ends. */
 	const char *id;
 	int64_t asked_ms;
-	/* True if TiCDC's list of captures has this ID. */
+	/* True if this process is in TiCDC's list of captures. */
 	bool is_listed;
 	/* True if TiCDC's port is open, but the request failed as it does with wrong TLS settings.
 	 * A timeout does not count. */
@@ -42,13 +42,14 @@ void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key,
  * responses from TiCDC. */
 struct td_probe_scope {
 	const struct td_snapshot *snapshot;
-	/* The pod that the checks run for, or NULL if there is no pod. */
+	/* The pod whose drain is checked, normally the next one to update. NULL if there are no
+	 * pods. */
 	const struct td_pod_snapshot *subject;
 	/* A hash of the set of pods, their readiness, and the DrainRequest of the next pod in the
 	 * rollout. When the hash changes, TiCDC is queried again. */
 	uint64_t survey_key;
-	/* Identifies the completed drain of the next pod to evict, or is 0 if there is none. When
-	 * it changes, the controller verifies again that the pod's capture is empty. */
+	/* A hash that identifies the finished drain of `subject`, or 0 if there is none. When it
+	 * changes, the controller verifies again that the pod's capture is empty. */
 	uint64_t proof_key;
 	bool follows_progress;
 };

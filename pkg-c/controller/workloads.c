@@ -26,8 +26,8 @@ const struct td_kube_resource td_operator_clusters = {"core.pingcap.com", "v1alp
  * matters. */
 enum match {
 	MATCH_NO,
-	/* The selector needs a label that the controller cannot predict, but that TiDB Operator may
-	 * add to the pods, such as the cluster's ID. */
+	/* The selector uses a label that is not in the workload's spec, but that TiDB Operator may
+	 * add when it creates the pods, such as the cluster's ID. */
 	MATCH_MAYBE,
 	MATCH_YES,
 };

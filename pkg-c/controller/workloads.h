@@ -40,10 +40,10 @@ struct td_workload_cache {
 };
 void td_workload_cache_done(struct td_workload_cache *cache);
 
-/* Appends to the array `kept` the workloads in one page of a LIST response that match the filter.
+/* Filters one page of a LIST of workloads, and appends the matches to the array `kept`.
  *
- * It also keeps the first workload with TiCDC's container, whatever its labels. If podSelector
- * matches nothing, the SidecarTemplate's status can then suggest those labels. */
+ * The first workload that has TiCDC's container is kept even if it does not match. If podSelector
+ * matches nothing, the status can then suggest that workload's labels. */
 void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *page,
 		       const struct td_workload_filter *filter);
 

@@ -143,7 +143,7 @@ static bool template_selects(const json_t *template, const json_t *pod)
 }
 
 /* True if the template's status says that new pods must not get the sidecar. The controller writes
- * that if the API server rejects pods with the sidecar, or if the Helm release lacks a value. */
+ * that if the API server rejects pods with the sidecar, or if a required Helm value is not set. */
 static bool is_refused(const json_t *template)
 {
 	return json_equal(td_json_get_path(template, "status.sidecarRefusedGeneration"),

@@ -13,8 +13,8 @@
 
 enum td_mutation {
 	TD_MUTATION_NONE,
-	/* The pod already had the sidecar. The webhook has changed only the preStop hook or the
-	 * grace periods. */
+	/* The pod already had the sidecar: this is a pod update, or the webhook was reinvoked. At
+	 * most the preStop hook and the grace periods were restored. */
 	TD_MUTATION_KEPT,
 	/* The SidecarTemplate's status says that new pods must not get the sidecar. So the pod got
 	 * only the annotation drain.ticdc.dev/left-out. */

@@ -1,6 +1,7 @@
 /* The webhook's HTTPS server: queues the reviews, lists the SidecarTemplates that a review needs,
- * and responds. A review that fails gets an HTTP error. The webhook is registered more than once,
- * so the API server retries. If every try fails, it admits the pod as is (failurePolicy: Ignore).
+ * and responds. A review that fails gets an HTTP error. The webhook configuration lists this
+ * webhook several times, so the next entry acts as a retry. If all entries fail, the API server
+ * admits the pod as is (failurePolicy: Ignore).
  *
  * Any client can send large reviews on many connections. So reviews wait in a queue, the smallest
  * first, and each iteration of the event loop parses a limited number of bytes. Large reviews
