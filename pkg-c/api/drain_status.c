@@ -140,8 +140,8 @@ static bool is_refused(const struct td_core *core)
 {
 	bool has_coordinator = core->peers.coordinator[0] &&
 			       core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
-	/* Without a coordinator, a drain from another pod would fail too. So allow time for TiCDC
-	 * to elect one. */
+	/* How long requests may fail before another pod is asked to take over. No pod can drain
+	 * without a TiCDC coordinator, so allow time for an election. */
 	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
 
 	/* TiCDC's /status endpoint is needed only to learn the capture ID. Once the ID is known,

@@ -156,9 +156,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* A finished drain resumes if the capture gets work again before its pod stops. The
-	 * DrainRequest then loses status.completionTime at once, but its "ended" annotation only
-	 * later. So ignore the annotation for the drain of a terminating pod. */
+	/* A terminating pod's finished drain resumes if its capture gets work again. The annotation
+	 * that marks it finished is then briefly stale, so trust only status.completionTime. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -203,8 +202,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
-	/* If TiCDC restarted before the pod was deleted, the unfinished drain is that of an earlier
-	 * process. A restart after the deletion is part of the same drain. */
+	/* TiCDC has restarted during an unfinished drain. The drain is outdated unless the pod was
+	 * already terminating: then the new process must be drained, too. */
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 

@@ -20,12 +20,12 @@ extern const struct td_kube_resource td_drainrequests;
 
 #define TD_UID_MAX 64
 
-/* If a pod's own sidecar cannot drain it, another pod can take over the drain. The DrainRequest's
- * status condition Helped shows how far that has got:
+/* Whether another pod has taken over a drain that the pod's own sidecar cannot do. The value comes
+ * from the DrainRequest's status condition Helped:
  *
- *  - absent (NONE): no takeover is needed.
- *  - False (WANTED): a takeover is requested.
- *  - True (GIVEN): another pod has taken over. */
+ *  - absent: TD_HELP_NONE, no takeover is needed.
+ *  - False: TD_HELP_WANTED, a takeover is requested.
+ *  - True: TD_HELP_GIVEN, another pod has taken over. */
 enum td_remote_drain_state { TD_HELP_NONE, TD_HELP_WANTED, TD_HELP_GIVEN };
 
 /* What the cache keeps of a DrainRequest. Strings are "" and times are 0 if the field is not
@@ -111,8 +111,8 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
  * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if the result may still change. That is so when a terminating pod was drained from another
- * pod, which keeps watching in case the capture gets work again. */
+/* True if a finished drain may still resume: another pod's sidecar did the drain, and is still
+ * watching whether the capture gets work again. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
 /* True if the pod named `pod` has taken over this drain, according to the status condition

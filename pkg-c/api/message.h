@@ -1,5 +1,5 @@
-/* Makes messages for a status or an Event safe. Text from objects or from TiCDC cannot inject a
- * command or a control character into them. */
+/* Sanitizes the messages of statuses and Events. Users paste kubectl commands from these messages
+ * into a shell, so untrusted text must not add shell syntax or control characters. */
 #ifndef TD_API_MESSAGE_H
 #define TD_API_MESSAGE_H
 

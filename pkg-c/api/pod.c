@@ -227,10 +227,11 @@ static const json_t *find_condition(const json_t *object, const char *type)
 	return td_json_find(td_json_get_path(object, "status.conditions"), "type", type);
 }
 
-/* True if the pod's conditions show that its node is lost. There are two signs. The pod garbage
- * collector has deleted the pod, as it does when a node is gone or out of service. Or Ready is
- * False while ContainersReady is True: the node controller leaves a pod in that state, and a
- * kubelet does so only for a readiness gate. */
+/* True if the pod's conditions show that its node is lost. Either sign is enough:
+ *
+ *  - The pod garbage collector has deleted the pod.
+ *  - Ready is False while ContainersReady is True, and no readiness gate is the cause. The node
+ *    controller sets that when a node stops responding. */
 static bool is_node_lost(const json_t *object)
 {
 	const json_t *ready = find_condition(object, "Ready");

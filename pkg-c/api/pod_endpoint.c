@@ -31,7 +31,7 @@ uint16_t td_pod_fallback_port(const struct td_config *config, const struct td_ti
 	return hints->port == td_pod_ticdc_port(config, hints) ? 0 : hints->port;
 }
 
-/* True if the options leave TiCDC's port or TLS name to the pod's spec. */
+/* True if TiCDC's port or TLS name is not configured, and must be read from the pod's spec. */
 static bool needs_pod(const struct td_config *config)
 {
 	return !config->ticdc_address[0] || (config->ticdc_ca[0] && !config->ticdc_server_name[0]);
@@ -59,9 +59,8 @@ static void format_configured_name(const struct td_config *config, const char *p
 				 pod_name, own_pod + strlen(config->pod_name));
 	else
 		(void)td_strlcpy_utf8(into, TD_ADDRESS_MAX, name);
-	/* The TLS server name is also sent as the Host header, and TiCDC uses that header as the
-	 * address for calls to itself. So replace the chart's default ":8300" with the pod's real
-	 * port. */
+	/* Replace the chart's default ":8300" in the name with the pod's real port. The name is
+	 * sent as the Host header, and TiCDC dials that address to call itself. */
 	if (!config->ticdc_address[0] && port_of(name) == TD_TICDC_DEFAULT_PORT)
 		td_ticdc_address_set_port(into, port);
 }
@@ -109,8 +108,8 @@ struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
 
 	format_local_address(config, port, local_address);
 	td_pod_address(td_pod_of(pod)->ip, local_address, storage->address);
-	/* Choose the name that the pod's certificate must contain. By default that is 127.0.0.1,
-	 * the name that the pod's own sidecar uses. The certificate need not list the pod's IP. */
+	/* Choose the name to verify the certificate against. The default is 127.0.0.1, not the
+	 * pod's IP: the certificate already lists 127.0.0.1 for the pod's own sidecar. */
 	if (config->ticdc_server_name[0])
 		format_configured_name(config, pod->name, port, storage->name);
 	else if (strncmp(local_address, LOOPBACK ":", strlen(LOOPBACK ":")) == 0)

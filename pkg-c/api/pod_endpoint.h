@@ -9,8 +9,7 @@
 /* The port that TiCDC uses by default. */
 #define TD_TICDC_DEFAULT_PORT 8300
 
-/* The memory that a struct td_ticdc_endpoint points to: TiCDC's TLS name, its address, and a second
- * port and name to try if the first ones fail. */
+/* Backing storage for a td_ticdc_endpoint, which holds only pointers. */
 struct td_pod_endpoint {
 	char name[TD_ADDRESS_MAX];
 	char address[TD_ADDRESS_MAX];

@@ -65,8 +65,8 @@ static char *from_utf16(const unsigned char *bytes, size_t len, bool is_little_e
 	return text;
 }
 
-/* Returns the bytes as a string without a byte order mark, or NULL if they are not text. Editors on
- * Windows write that mark, and PowerShell writes UTF-16. */
+/* Returns the bytes as a UTF-8 string, or NULL if they are not text. For files written on Windows,
+ * it converts UTF-16 and strips a byte order mark. */
 static char *decode(const struct td_buf *bytes)
 {
 	const char *text = td_buf_str(bytes);

@@ -18,8 +18,8 @@
 /* If the core runs this much later than its wake-up time, it assumes that the sidecar was
  * suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-/* The longest time that a remote drain waits for other, already drained pods to exit. A remote
- * drain must hurry, because the preStop hook of its pod may give up after a minute. */
+/* When this sidecar drains another pod, it waits at most this long for already drained pods to
+ * exit. See can_wait_for_drained_pod(). */
 #define REMOTE_WAIT_MS 10000
 /* Requests for TiCDC's coordinator can go through the local capture or through another capture. The
  * sidecar switches between the two after this many errors in a row, or after one timeout. */
@@ -179,7 +179,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 		 * captures shows otherwise. */
 		core->peers.has_terminating = desired->peers_terminating;
 	if (old->endpoint_is_guess && !desired->endpoint_is_guess) {
-		/* The failures so far may have come from a wrong port or TLS name. */
+		/* TiCDC's real port and TLS name are now known. Forget the earlier failures, which
+		 * may have come from a wrong guess. */
 		core->polls[TD_REQUEST_STATUS].failing_ms = INT64_MAX;
 		core->refused_ms = INT64_MIN;
 	}
@@ -192,11 +193,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 
 /* ---- responses ---- */
 
-/* Tracks since when a condition has been true. `holds` says whether the newest response shows the
- * condition. *since_ms is INT64_MAX while the condition is false.
- *
- * After a long gap between responses the time starts again, because the condition may have been
- * false during the gap. */
+/* Keeps *since_ms at the time when `holds` became true, or at INT64_MAX while it is false. A long
+ * gap between responses resets *since_ms to now, because `holds` may have been false in the gap. */
 static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
 			bool holds)
 {
@@ -238,8 +236,8 @@ static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
 		return true;
-	/* This sidecar is draining another pod, whose own sidecar may be down. That pod's preStop
-	 * hook then gives up after a minute, which leaves little time for waiting. */
+	/* This sidecar is draining another pod, and must hurry: if that pod's own sidecar is down,
+	 * its preStop hook lets it stop after a minute. */
 	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
@@ -278,8 +276,8 @@ static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
-	/* TiCDC reports "1 remaining", but the capture's metrics show more work than that. So this
-	 * drain is still queued. */
+	/* The metrics show more work than 1, so TiCDC's "1 remaining" is only its placeholder for a
+	 * queued drain. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
@@ -308,8 +306,8 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	if (is_progress(core, remaining))
 		note_progress(core);
 	else if (remaining > core->remaining)
-		/* TiCDC counts only the work that its drain knows of. The count has risen, so the
-		 * drain may now include the tables that seemed unmovable. */
+		/* TiCDC's drain has found more work to move. That may include the tables that the
+		 * sidecar could not move, so stop treating them as unmovable. */
 		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
@@ -422,7 +420,7 @@ static bool returns_status(enum td_request_kind kind)
 	return kind == TD_REQUEST_STATUS || kind == TD_REQUEST_COUNTS;
 }
 
-/* True if TiCDC has rejected a running drain because it does not know the capture. */
+/* True if TiCDC has answered "unknown capture" to a drain request in the middle of a drain. */
 static bool is_unregistered(const struct td_core *core, const struct td_response *response)
 {
 	return response->unknown_capture &&

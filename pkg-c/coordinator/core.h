@@ -12,11 +12,11 @@
  * The progress of a drain can be derived from TiCDC at any time, so a restarted sidecar continues.
  *
  * Invariants:
- *  - A capture counts as empty only after the checks in proof.c, and only for two seconds.
+ *  - A capture counts as empty only after the checks in proof.c. That result expires after 2 s.
  *  - An error, a timeout or an unexpected response never counts as "no work left".
- *  - A condition in TiCDC counts as lasting only while responses keep confirming it. Time that
- *    passes while the VM is paused does not count.
- *  - Nothing learned about one process or in one drain counts for another.
+ *  - How long something has been true in TiCDC is measured by responses that confirm it, not by the
+ *    clock alone: the machine may have been suspended.
+ *  - TiCDC's responses are forgotten when TiCDC restarts or a new drain begins.
  *  - The same inputs give the same requests.
  *
  * Times are milliseconds on the caller's monotonic clock. */
@@ -97,8 +97,8 @@ struct td_desired {
 	/* True if this sidecar is draining the capture of another pod (a "remote drain").
 	 * drain/driver.c sets the value, and it never changes. */
 	bool is_remote;
-	/* TiCDC's port or TLS name comes from the pod's spec, and the pod has not been read yet.
-	 * Requests use port 8300 and the name 127.0.0.1 meanwhile. */
+	/* True while the sidecar has not read the pod's spec, and so has to guess TiCDC's port
+	 * (8300) or the name in its certificate (127.0.0.1). */
 	bool endpoint_is_guess;
 	/* When the drain or the dry run was requested. */
 	int64_t since_ms;
@@ -141,11 +141,11 @@ struct td_request {
 	char capture[TD_ID_MAX];
 	/* Which kind of drain API TiCDC has, or TD_FAMILY_UNKNOWN. */
 	enum td_family family;
-	/* If true, send the request to another capture, because the local process hangs or cannot
+	/* If true, send the request to another capture, because the local capture hangs or cannot
 	 * reach TiCDC's coordinator. */
 	bool via_peer;
-	/* For TD_REQUEST_MOVE: the number of the current round of table moves, or 0 in a normal
-	 * drain. Rounds are used if TiCDC cannot drain. A round moves each table at most once. */
+	/* For TD_REQUEST_MOVE. If TiCDC cannot drain, the sidecar moves all tables itself, in
+	 * rounds numbered from 1. This is the round's number, or 0 in a normal drain. */
 	unsigned round;
 };
 
@@ -175,19 +175,18 @@ struct td_peers {
 	bool has_draining;
 	/* TiCDC has finished draining another capture, whose pod is terminating. */
 	bool has_drained;
-	/* The name of another pod that is draining or drained, or "". It may block the local drain,
-	 * because TiCDC drains one capture at a time. If a capture's pod is unknown, the capture ID
-	 * serves as the name. */
+	/* TiCDC drains one capture at a time. This names the other pod that occupies that slot
+	 * (draining or drained), or is "". If the pod is unknown, this is the capture's ID. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if slot_pod is drained but not terminating. TiCDC begins no other drain until that
-	 * pod exits, which it will not do, so waiting is useless. */
+	/* True if that other pod is drained, but is not being deleted. It then blocks the local
+	 * drain indefinitely, because TiCDC frees the slot only when the capture exits. */
 	bool slot_pod_stays;
 };
 
-/* The result of contacting all other captures directly. If both fields are false, none is alive and
- * none is expected to start. */
+/* The result of contacting all other captures directly. */
 struct td_peer_probe {
-	/* Another capture responds and is not draining, or it is unclear whether it is alive. */
+	/* True if another capture responds and is not draining. Also true if the probe was
+	 * inconclusive. */
 	bool alive;
 	/* Another capture may be available soon: its pod is new, is being replaced, or was drained
 	 * and may restart. */
@@ -260,9 +259,9 @@ struct td_hand_off {
 	int64_t desired_since_ms;
 	/* How many rounds of table moves the sidecar has begun. */
 	unsigned begun;
-	/* How many rounds of table moves the sidecar has completed. */
+	/* How many times the sidecar has finished requesting a move for every table. */
 	unsigned rounds;
-	/* When the sidecar sent the last request of the latest complete round of table moves. */
+	/* When the last completed round sent its final TD_REQUEST_MOVE. */
 	int64_t last_request_ms;
 	/* When the sidecar last finished requesting moves for all tables. TiCDC may still be
 	 * carrying them out. */
@@ -282,8 +281,8 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN if it was never sent. */
 	int64_t sent_ms;
-	/* The sequence number (td_core.events) of the last request. Set it to 0 to discard that
-	 * request's response. */
+	/* The value of the counter td_core.events when the last request was sent. If this is reset
+	 * to 0, td_core_handle_response() discards the response. */
 	uint64_t sent_event;
 	/* The send time and the sequence number (td_core.events) of the last successful request.
 	 * Both are 0 if no request has succeeded. */
@@ -314,8 +313,8 @@ struct td_core {
 	/* A sequence counter, incremented for each request, response and change of state. It shows
 	 * their order even if they happen in the same millisecond. */
 	uint64_t events;
-	/* The sequence number at which the current state began. A request with a higher sequence
-	 * number was sent in the current state. */
+	/* The value of the counter `events` when the current state began. A request with a higher
+	 * sent_event was sent in the current state. */
 	uint64_t entered_event;
 	struct td_poll polls[TD_REQUEST_COUNT];
 	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
@@ -328,7 +327,7 @@ struct td_core {
 
 	struct td_capture_status status;
 	struct td_work_counts counts;
-	/* The most work that the process has held in this drain. */
+	/* The capture's peak work in this drain. Progress is reported against this total. */
 	struct td_work_counts initial;
 	bool initial_known;
 	/* The send time of the last request that the TiCDC process answered, or INT64_MIN for
@@ -350,9 +349,8 @@ struct td_core {
 	char family_of[TD_ID_MAX];
 	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
 	int64_t remaining;
-	/* True if the current coordinator is known to have begun this drain, because it has
-	 * reported more than "1 remaining". For a drain that is still queued, TiCDC always reports
-	 * 1. */
+	/* True if TiCDC's current coordinator has certainly begun this drain. A queued drain always
+	 * reports a remaining work count of 1, so only a higher count proves that. */
 	bool has_slot;
 
 	/* ---- history ---- */
@@ -394,11 +392,12 @@ struct td_core {
 	/* Since when the capture's metrics have shown no work, or INT64_MAX if they show work or
 	 * have yet to be read. */
 	int64_t empty_ms;
-	/* True if counts.brokers has fallen since the capture became empty. TiCDC refreshes that
-	 * metric only every 5 s, and a fall shows that a refresh has happened. */
+	/* True if the number of tables that read events from this capture (counts.brokers) has
+	 * fallen since it became empty. A fall shows that TiCDC has refreshed that metric. */
 	bool broker_fell;
-	/* The sequence number (see `events`) of the read that showed the capture empty for long
-	 * enough, or 0 until then. Only a later drain request can confirm that it is empty. */
+	/* The value of the counter `events` when the metrics had shown no work for long enough, or
+	 * 0 until then. A "0 remaining" from an earlier drain request may be stale, and is
+	 * ignored. */
 	uint64_t settled_event;
 	/* When TiCDC's current unbroken run of "0 remaining" responses began, or INT64_MAX if there
 	 * is none. An error or a new coordinator ends the run. */

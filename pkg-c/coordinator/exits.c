@@ -22,11 +22,11 @@ bool td_core_has_stopped_listening(const struct td_core *core)
 	       core->responded_ms >= core->desired.since_ms;
 }
 
-/* True if TiCDC's drain API has reported no remaining work for GIVE_UP_MS. That API can overlook
- * tables, which the sidecar then moves itself, so those moves must have had time to finish, too. */
+/* True if TiCDC's drain API has been reporting "0 remaining" for at least GIVE_UP_MS, and the
+ * sidecar's own table moves have had time to finish. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
-	/* Return false if some tables cannot be moved: states.c reports that case as
+	/* Unmovable tables count as work that is left. states.c ends such a drain as
 	 * Undrainable. */
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
@@ -48,15 +48,16 @@ static bool is_unresponsive(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_NETWORK, STATUS_POLL_MS);
 	if (core->desired.drained_remotely || may_be_misaddressed(core))
 		return false;
-	/* Without the capture ID this sidecar cannot request a drain. Double the timeout, so that
-	 * another pod has time to take over. */
+	/* Without the capture ID this sidecar cannot request a drain. Wait twice as long before
+	 * giving up, so that another pod's sidecar can take over the drain. */
 	if (!core->status.id[0])
 		return td_core_failing_for(core, TD_REQUEST_STATUS, 2 * GIVE_UP_MS);
 	if (!td_core_failing_for(core, TD_REQUEST_STATUS, GIVE_UP_MS))
 		return false;
 	if (has_nothing_left_to_move(core))
 		return true;
-	/* A hung capture can still be drained. Keep going while work is moving off it. */
+	/* TiCDC's coordinator can move work off a hung capture, so give up only if the drain has
+	 * stalled, too. */
 	return td_core_failing_for(core, TD_REQUEST_STATUS, STANDSTILL_MS) &&
 	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }

@@ -9,8 +9,8 @@
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
-	/* When the requested moves should have taken effect. If no table has left the capture since
-	 * the last request, that is assumed to take MOVE_POLL_MS longer. */
+	/* The time by which the requested moves should show in the metrics. If no table has left
+	 * since the last request, allow an extra MOVE_POLL_MS. */
 	int64_t effect_ms = hand_off->ended_ms +
 			    (core->progress_ms > hand_off->last_request_ms ? 0 : MOVE_POLL_MS);
 

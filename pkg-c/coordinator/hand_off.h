@@ -5,14 +5,13 @@
 
 #include "coordinator/core.h"
 
-/* Moves the tables off a capture that TiCDC cannot drain, in at most two rounds. The first round
- * moves every table. The second moves any that TiCDC's balancer has put back meanwhile. The
- * balancer never stops doing that, so without a limit the rounds could go on forever. */
+/* Moves the tables off the capture one by one, in at most two rounds. The second round moves the
+ * tables that TiCDC's balancer has put back. More rounds would not help: it keeps putting them
+ * back. */
 void td_hand_off_move_tables(struct td_core *core);
 
 /* True if the sidecar should stop moving the capture's tables, because none is left or more moves
- * would not help. With `resigns_first`, it also allows time for the capture to resign as TiCDC's
- * coordinator. */
+ * would not help. `resigns_first` delays that, to let the capture resign as TiCDC's coordinator. */
 bool td_hand_off_is_over(struct td_core *core, bool resigns_first);
 
 #endif

@@ -12,8 +12,8 @@
 /* The drain gives up when all other captures have been unreachable for this long. That is enough
  * time for the kubelet to restart a container, or for a deleted pod's replacement to appear. */
 #define LOST_MS 12000
-/* A drain without reachable peers gives up sooner, after this long, if TiCDC has no coordinator.
- * The draining capture cannot be elected, so nothing replicates until it restarts. */
+/* Replaces LOST_MS if TiCDC also has no coordinator. A draining capture cannot be elected, so
+ * replication is down until its pod restarts, and waiting would prolong the outage. */
 #define LEADERLESS_MS 4000
 /* A drain gives up if all other captures are unreachable, because its work has nowhere to go. If
  * the local capture already looks empty, the drain first gets this much time to verify that. */
@@ -29,8 +29,8 @@ void td_peer_loss_reset(struct td_core *core)
 }
 
 /* True if the local capture must restart before it can become TiCDC's coordinator. TiCDC never
- * elects a capture that it knows to be Draining or Stopping. It does not know of a drain that the
- * sidecar emulates (TD_FAMILY_MANAGED). */
+ * elects a Draining or Stopping capture. With TD_FAMILY_MANAGED only the sidecars know of the
+ * drain, so the capture can still be elected. */
 static bool needs_restart(const struct td_core *core)
 {
 	return core->status.liveness > TD_ALIVE && core->family != TD_FAMILY_MANAGED;
@@ -44,9 +44,9 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* If another TiCDC pod is starting, wait for it instead of giving up. Do not wait if the
-	 * local capture cannot be elected coordinator, because nothing would replicate
-	 * meanwhile. */
+	/* Wait for a TiCDC pod that is starting, unless the local capture cannot be elected
+	 * coordinator. No other capture is left to elect, so replication would be down during the
+	 * wait. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If even the capture being drained is unreachable, the fault may be in this sidecar's
 	 * network, and the other captures may be alive. */
@@ -66,11 +66,12 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	core->via_peer = false;
 }
 
-/* Records when work moves off the local capture. That shows that another capture is alive, even if
- * none responds. */
+/* Records the time at which work last left the local capture. Some other capture took that work,
+ * and so is alive, even if this sidecar cannot reach it. */
 static void observe_counts(struct td_core *core, const struct td_work_counts *counts)
 {
-	/* Look only for a new low. The count also dips when a table is dropped and recreated. */
+	/* Only a count below the lowest so far shows that work has left. A count that goes up and
+	 * down may just be a table being dropped and recreated. */
 	if (total(counts) >= core->peer_loss.least_work)
 		return;
 	core->peer_loss.least_work = total(counts);

@@ -39,10 +39,10 @@ bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
 
 /* True if polls of this `kind` have confirmed a condition for span_ms, such as "TiCDC has reported
- * no remaining work for 30 s". since_ms is when the condition began.
+ * no remaining work for 30 s".
  *
- * Only the time from the last change of core->state to the last successful poll counts, and that
- * poll must be recent. */
+ * The span starts at since_ms or at the last change of core->state, whichever is later. It ends at
+ * the last successful poll, which must be recent. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
 

@@ -3,10 +3,11 @@
 
 #include "coordinator/polling.h"
 
-/* TiCDC refreshes its count of event broker readers every 5 s. This adds a margin. */
+/* How long the metric counts.brokers (the tables that read events from this capture) can be stale.
+ * TiCDC refreshes it every 5 s, and the rest is a margin. */
 #define BROKER_REFRESH_MS 5200
-/* Treat a capture as empty once its metrics have shown no work for this long, whatever else TiCDC
- * reports. Other signs can fail: counts.brokers, for example, can stay above 0 forever. */
+/* Treat a capture as empty once its metrics have shown no work for this long. This limits the wait
+ * for further evidence, which TiCDC sometimes never gives. */
 #define BY_DURATION_MS 15000
 /* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
@@ -46,8 +47,9 @@ static bool is_settled(const struct td_core *core, bool is_first)
 	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. */
 	if (core->counts.brokers != 0)
 		return false;
-	/* counts.brokers is 0, but may be outdated: TiCDC refreshes it only every 5 s. Trust it if
-	 * it has changed since the capture became empty, or once a refresh must have happened. */
+	/* The metric shows no readers, but a table may have begun reading since TiCDC last
+	 * refreshed it. Trust the 0 only after a refresh: the value has fallen, or 5 s have
+	 * passed. */
 	return core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS);
 }
 

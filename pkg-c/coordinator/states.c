@@ -46,8 +46,8 @@ static bool is_coordinator(const struct td_core *core)
 }
 
 /* True if the local capture is TiCDC's coordinator and must be told to resign before its drain. A
- * capture that is already draining resigns by itself. For TD_FAMILY_MANAGED, see
- * resign_before_stopping(). */
+ * capture that is already draining resigns by itself. If the sidecar emulates the drain
+ * (TD_FAMILY_MANAGED), the capture resigns afterwards. */
 static bool must_resign(const struct td_core *core)
 {
 	return is_coordinator(core) && !is_marked(core) && core->family != TD_FAMILY_MANAGED;
@@ -59,15 +59,15 @@ static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
 	int64_t since_ms = core->no_destination_ms;
-	/* How long to wait for a capture that can take the work. With 0, the drain gives up if the
-	 * next list of captures shows none either. */
+	/* How long to wait for a capture that can take the work. 0 means: list the captures once
+	 * more, then give up. */
 	int64_t span_ms = 0;
 
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
 	if (!peers->coordinator[0]) {
-		/* TiCDC has no coordinator, so allow time for one election, but no more. A draining
-		 * capture cannot be elected, so there may be no candidate until it restarts. */
+		/* TiCDC has no coordinator, so wait for one election. Waiting longer is useless: if
+		 * only draining captures are left, none can be elected. */
 		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
@@ -100,9 +100,9 @@ static bool ensure_family(struct td_core *core)
 
 /* The state Idle: no drain is wanted.
  *
- * The sidecar polls TiCDC's status during the first seconds, to learn the capture ID in case TiCDC
- * hangs later. The polls also notice a drain that was requested just before the sidecar
- * restarted. */
+ * On entering this state, the sidecar polls TiCDC's status for a few seconds. It learns the capture
+ * ID, without which it could not drain a hung TiCDC later. It also sees whether the capture is
+ * already draining, as it may be after a restart of the sidecar. */
 static void idle(struct td_core *core)
 {
 	if (td_core_wants_drain(core) || core->desired.dry_run)
@@ -172,8 +172,8 @@ static void moving_ownership(struct td_core *core)
 {
 	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
-	/* The coordinator cannot be drained until it has resigned, so its capture can still receive
-	 * work from other terminating pods. Keep its work counts up to date. */
+	/* Until its drain begins, the local capture can receive work from other terminating pods.
+	 * So read its metrics more often while there are such pods. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
@@ -218,13 +218,12 @@ static bool has_begun(const struct td_core *core)
 		(core->family == TD_FAMILY_NATIVE && core->remaining > 1));
 }
 
-/* True if this sidecar should not move the tables itself, because another pod has taken over the
- * drain. This sidecar's requests to detect TiCDC's drain API have failed, but that pod's may
- * work. */
+/* True if this sidecar should leave the drain to another pod's sidecar, which has taken it over.
+ * That sidecar may reach TiCDC's drain API, while this one could only move tables one by one. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
-	       /* Stop relying on the other pod if its drain makes no progress for this long. */
+	       /* Stop deferring after this long without progress. */
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
@@ -232,9 +231,9 @@ static bool defers_to_remote_drain(struct td_core *core)
  * TiCDC does that while any capture in the cluster runs an older version (docs/ticdc.md). */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
-	/* The fallback, moving the tables one by one, is poor because TiCDC soon moves them back.
-	 * So wait longer if no preStop hook is waiting. Also wait longer if another capture is
-	 * about to exit: if it is the one with the older version, the drain can then begin. */
+	/* Choose how long to wait for TiCDC's drain before moving the tables one by one. Wait
+	 * longer if there is no hurry (no preStop hook waits), or if another capture is about to
+	 * exit: it may be the outdated capture that blocks the drain. */
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
 			 !core->desired.hook_waits;
 	int64_t span_ms = is_read_with_work(core) && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
@@ -277,11 +276,9 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if only maintainers are left on the capture, yet TiCDC has reported "0 remaining" for
- * UNMOVABLE_MS.
- *
- * TiCDC's drain overlooks some changefeeds, and will never move their maintainers. The sidecar
- * cannot move them either, so waiting longer is useless. */
+/* True if only changefeed maintainers are left on the capture, yet TiCDC's drain API has answered
+ * "0 remaining" for UNMOVABLE_MS. TiCDC has then overlooked them, and the sidecar cannot move them
+ * either. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -368,8 +365,9 @@ static void moving(struct td_core *core)
  * without one when the pod stops. Returns true while the drain must wait for that. */
 static bool resign_before_stopping(struct td_core *core)
 {
-	/* Only a drain that the sidecar emulates (TD_FAMILY_MANAGED) resigns this late. There, an
-	 * earlier election would interrupt the moves of other pods. */
+	/* Normally the capture has resigned before its drain. If the sidecars emulate the drain
+	 * (TD_FAMILY_MANAGED), it resigns only now, because an earlier election would interrupt
+	 * other pods' moves. */
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
 		return false;
 	if (!core->peers.available || td_elapsed(core, core->entered_ms, GIVE_UP_MS))

@@ -9,8 +9,8 @@
 
 /* The interval for retrying a failed request, and for polls that are not urgent. */
 #define RETRY_MS (2 * SECOND)
-/* The interval between two TD_REQUEST_MOVE requests. Each of them asks TiCDC to move the capture's
- * remaining tables one by one. */
+/* The interval between two TD_REQUEST_MOVE requests. For each, the sidecar makes one call to TiCDC
+ * per remaining table. */
 #define MOVE_POLL_MS (2 * SECOND)
 /* The poll interval for a terminating pod, which may stop at any moment. */
 #define TERMINATING_POLL_MS (3 * SECOND)
@@ -55,8 +55,8 @@
 #define HEAD_START_MS (2 * SECOND)
 /* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* How long a drain may keep other pods waiting while it verifies that its capture is empty. (TiCDC
- * drains one capture at a time.) The time is just enough for TiCDC to refresh its metrics. */
+/* TiCDC drains one capture at a time. A capture that has just become empty may keep its turn this
+ * long, to verify that it is empty. That is just enough for TiCDC to refresh its metrics. */
 #define FIRST_PROOF_MS (8 * SECOND)
 /* How long an optional request, such as listing the captures, may keep failing before the drain
  * continues without its result. */
@@ -65,13 +65,13 @@
 #define SUCCESSOR_MS (10 * SECOND)
 /* After this long without progress, the sidecar lists TiCDC's captures to find the cause. */
 #define SLOW_MS (10 * SECOND)
-/* In a cluster of mixed versions, one capture that is too old for the drain API makes TiCDC ignore
- * all drain requests. After this long, the sidecar moves the tables itself. */
+/* If TiCDC ignores a drain request for this long, the sidecar moves the tables itself. TiCDC
+ * ignores such requests while any capture is too old for the drain API. */
 #define OLDER_BUILD_MS (11 * SECOND)
 /* How long the sidecar waits for something that should be quick, such as a response from TiCDC or a
  * resignation, before it gives up. */
 #define GIVE_UP_MS (15 * SECOND)
-/* The time that the sidecar allows for a table move that it has requested. */
+/* How long the sidecar waits for a table move that it has requested to finish. */
 #define OWN_MOVE_MS (20 * SECOND)
 /* How long work must seem unmovable before the drain gives up on it. */
 #define UNMOVABLE_MS (30 * SECOND)
@@ -84,14 +84,14 @@
 /* How long a deleted pod takes to stop if its sidecar is down. TiCDC's preStop hook tries to reach
  * the sidecar for 60 s, and the rest is a margin. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-/* The time reserved for emptying the local capture. A long wait for other terminating pods to exit
- * must leave this much time before the deadline. */
+/* The time reserved for emptying the local capture. A drain waits HOOK_RETRIES_MS for another pod
+ * to exit only if this much time is then left before its deadline. */
 #define OWN_DRAIN_MS (40 * SECOND)
 
-/* TiCDC moves this many maintainers at a time. The same limit applies to each changefeed's
- * tables. */
+/* The size of a batch in TiCDC's drain: this many changefeed maintainers, or this many tables per
+ * changefeed. */
 #define BATCH_SIZE 10
-/* The backoff between requests that TiCDC's coordinator resign doubles at most this many times. */
+/* The backoff between resign requests doubles at most this many times. */
 #define BACKOFF_STEPS_MAX 6
 /* If TiCDC cannot drain, the sidecar moves the tables itself. It moves each table at most this many
  * times. */

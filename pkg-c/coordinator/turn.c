@@ -19,8 +19,7 @@ bool td_core_yields_slot(const struct td_core *core)
 {
 	bool is_empty = core->state == TD_STATE_DRAINED && !td_work_counts_nonzero(&core->counts);
 
-	/* Do not stop calling TiCDC's drain API until it has confirmed that the capture is
-	 * empty. */
+	/* Keep sending drain requests until TiCDC has confirmed that the capture is empty. */
 	if (awaits_first_proof(core))
 		return false;
 	return core->peers.has_terminating && core->status.liveness == TD_STOPPING &&
@@ -35,8 +34,8 @@ static bool is_short_of_time(struct td_core *core)
 	int64_t total_ms = desired->deadline_ms - desired->since_ms;
 	int64_t wait_ms = total_ms / 2;
 
-	/* A terminating pod whose sidecar is down needs up to HOOK_RETRIES_MS to exit. Wait that
-	 * long for such a pod, if enough time is then left for the local drain. */
+	/* The other pod's sidecar may be down. Its preStop hook then delays its exit by up to
+	 * HOOK_RETRIES_MS. Wait that long, if enough time remains for the local drain. */
 	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
@@ -61,9 +60,8 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 /* True if TiCDC has queued this drain behind another capture's drain. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
-	/* TiCDC responds alike to a queued drain and to one that is just beginning. So call the
-	 * drain queued only if the response has stayed the same until a later read of the capture's
-	 * status. */
+	/* TiCDC answers "1 remaining" both for a queued drain and for one that is just beginning.
+	 * Treat the drain as queued only if that answer has lasted until a later status poll. */
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }

@@ -24,14 +24,14 @@ bool td_turn_may_resign(struct td_core *core);
  * stops waiting after STANDSTILL_MS. */
 bool td_turn_spares_terminating_pod(struct td_core *core);
 
-/* Returns how often to repeat the drain request until TiCDC accepts it. TiCDC accepts the next
- * drain about 6 s after the last drained capture has exited, so polling is fastest around that
- * time. */
+/* Returns how often to repeat the drain request until TiCDC accepts it. TiCDC drains one capture at
+ * a time, and begins the next drain about 6 s after the previous capture exits. Polling is fastest
+ * around that time. */
 int64_t td_turn_drain_interval_ms(struct td_core *core);
 
-/* True if the local drain must wait until another pod, which is terminating and already drained,
- * has exited. A coordinator that was elected after that pod's drain would move tables back to
- * it. */
+/* True if the local drain must wait for an already drained, terminating pod to exit. A newly
+ * elected TiCDC coordinator does not know that the pod was drained, and would move the local tables
+ * there. */
 bool td_turn_would_refill_another_pod(struct td_core *core);
 
 /* True if TiCDC should have begun the drain by now. A drain that is queued behind another pod

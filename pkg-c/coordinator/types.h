@@ -23,8 +23,8 @@ enum td_family {
 	/* TiCDC's classic architecture, with an owner and processors. Its drain API moves the
 	 * tables. */
 	TD_FAMILY_CLASSIC,
-	/* TiCDC has no working drain API, but can move one maintainer or table on request. The
-	 * sidecars drain a capture by requesting each move. */
+	/* TiCDC has no working drain API, but has an API to move a single table or changefeed
+	 * maintainer. The sidecar emulates a drain by calling that API for each. */
 	TD_FAMILY_MANAGED,
 	/* TiCDC's new architecture, with a drain API that moves nothing. */
 	TD_FAMILY_UNDRAINABLE,

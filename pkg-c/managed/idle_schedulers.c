@@ -1,9 +1,8 @@
-/* Does two things while no pod is terminating. It starts a new maintainer for each changefeed that
- * has lost its own. And it moves work to the local capture if that capture has none.
+/* Schedules work while no pod is terminating. It starts a maintainer for each changefeed that has
+ * none, and moves work to the local capture if that capture is empty.
  *
- * A run of these tasks (a "job") starts some time after a rollout. It checks the cluster every few
- * seconds, and ends when nothing is left to do. The job holds the Lease while it moves work, so
- * that only one sidecar does so at a time. */
+ * One run of these tasks (called a job here) starts some time after a rollout, and ends when
+ * nothing is left to do. A Kubernetes Lease ensures that only one sidecar moves work at a time. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
@@ -15,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Repairing and rebalancing begin only once this long has passed without any terminating pod. */
+/* This module starts its work only after no pod has been terminating for this long. */
 #define QUIET_MS 30000
 #define ROUND_MS 3000
 /* Repairing and rebalancing are abandoned after this long, and the Lease is released. */
@@ -26,13 +25,14 @@ struct td_idle_schedulers {
 	const struct td_managed_options *options;
 	struct td_lease *lease;
 	char capture[TD_ID_MAX];
-	/* True if the cluster must be checked for missing maintainers and uneven load. It is set
-	 * when a pod terminates or the local TiCDC starts. */
+	/* True if the sidecar must check for uneven load and for changefeeds without a maintainer.
+	 * It is set when a pod terminates or the local TiCDC starts. */
 	bool is_due;
 	/* Set when the local capture is found empty, as after a restart. It stays set until
 	 * rebalancing has given the capture its share of the work. */
 	bool is_share_due;
-	/* When a terminating pod was last seen, or the local TiCDC last started. */
+	/* The start of the quiet period (QUIET_MS): when a terminating pod was last seen or the
+	 * local TiCDC started, whichever is later. */
 	int64_t quiet_ms;
 	/* When repairing and rebalancing began. They are abandoned JOB_MS later. The time is reset
 	 * while another pod holds the Lease, so that waiting does not count. */
@@ -43,13 +43,13 @@ struct td_idle_schedulers {
 	struct td_ticdc_call *listing;
 	/* The names of the running changefeeds, sorted. Each needs a maintainer. */
 	struct td_strv running;
-	/* The sorted changefeeds that had no maintainer when the captures were last listed. */
+	/* The sorted names of the changefeeds that had no maintainer in the previous check. */
 	struct td_strv missing;
 	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
-	/* The address of the capture that `executor` takes work from. It is "" if the executor is
-	 * not rebalancing, but replacing lost maintainers. */
+	/* The address of the capture that `executor` takes work from. It is "" while the executor
+	 * only starts missing maintainers, which come from no capture. */
 	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
@@ -80,8 +80,8 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 		idle->executor = td_executor_free(idle->executor);
 }
 
-/* Creates the executor for one of two tasks. With `from`, it moves work off that capture. With
- * NULL, it starts a new maintainer for each changefeed passed to td_executor_observe(). */
+/* Creates idle->executor, which sends move requests to TiCDC. If `from` is set, it moves all but
+ * `keep` of that capture's work away. If `from` is NULL, it starts missing maintainers. */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -160,7 +160,7 @@ static bool take_share(struct td_idle_schedulers *idle)
 	return true;
 }
 
-/* ---- checking the cluster ---- */
+/* ---- checking for missing maintainers and uneven load ---- */
 
 /* Ends the repair and rebalancing. Releases the Lease, and removes from its annotation the captures
  * that TiCDC no longer lists. */
@@ -212,10 +212,9 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True if the next check of the cluster must wait, because the changefeeds are being listed or work
- * is being rebalanced.
- *
- * Checks must go on while lost maintainers are being replaced: they detect when that is done. */
+/* True while the changefeeds are being listed, or work is being moved off a capture. An executor
+ * without a source only starts missing maintainers. It does not count as busy, because only the
+ * next check can tell that it is done. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);

@@ -3,8 +3,8 @@
  * capture its share of the work.
  *
  * This is needed only if TiCDC has no working drain API (TD_FAMILY_MANAGED). The sidecars then
- * record their drains in a Lease, and this module removes outdated entries from it. If that Lease
- * does not exist after a rollout, no such drain has run, and the module does nothing. */
+ * record their drains in a Lease. This module acts only if that Lease exists, and also removes
+ * outdated entries from it. */
 #ifndef TD_MANAGED_IDLE_SCHEDULERS_H
 #define TD_MANAGED_IDLE_SCHEDULERS_H
 
@@ -19,14 +19,14 @@ struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_option
 /* Stops and frees `idle`. Always returns NULL. */
 struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *idle);
 
-/* Advances the repair and rebalancing of the cluster. Call it every second while the local capture
- * is not being drained. `capture` is the local capture's ID, or "" if the ID is unknown or the
- * capture must get no work. */
+/* Runs one step of starting missing maintainers and rebalancing. Call it every second while the
+ * local capture is not being drained. `capture` is the local capture's ID, or "" if the ID is
+ * unknown or the capture must get no work. */
 void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
 			     bool any_terminating, bool lease_is_taken);
 
-/* Processes a new list of all captures. `maintained` names the changefeeds that have a maintainer,
- * or is NULL if some capture has not responded. */
+/* Starts missing maintainers, or else rebalances, after the captures have been polled. `maintained`
+ * names the changefeeds that have a maintainer, or is NULL if some capture has not responded. */
 void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
 /* Immediately stops all repairs and rebalancing, so that a drain can begin. If this pod holds the

@@ -125,8 +125,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	if (object) {
 		update_view(lease, object);
 	} else if (err->http_status == 404) {
-		/* The Lease does not exist. Keep view->state, so that the next write restores
-		 * it. */
+		/* The Lease does not exist. Keep the last known drain state (view->state), so that
+		 * the next write recreates the Lease with it. */
 		view->exists = false;
 		lease->version[0] = '\0';
 	}

@@ -72,8 +72,8 @@ struct td_managed {
 	unsigned peers_terminating;
 	/* When the last list of captures arrived. */
 	int64_t probed_ms;
-	/* The work left on the capture that the Lease records as Draining, and when that amount
-	 * last changed. If it stops changing, that drain is stuck. */
+	/* The remaining work of the capture whose turn it is to drain, and when that amount last
+	 * changed. If it stops changing, that drain is stuck. */
 	uint32_t target_load;
 	int64_t progress_ms;
 	struct td_executor *executor;
@@ -156,8 +156,8 @@ static void report_lease_holder(const struct td_managed *managed, struct td_peer
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* No capture can take work. Keep peers->slot_pod, which may name an already drained
-		 * pod, so that the status message can suggest restarting that pod. */
+		/* No capture can take work. Leave peers->slot_pod unchanged: it may name a drained
+		 * pod, which the user is told to restart so that it takes work again. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
@@ -224,9 +224,8 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		/* The previous holder of the Lease has not finished its drain, and only one drain
-		 * can be recorded. Mark that holder's capture as Stopping, so that it still gets no
-		 * new work. */
+		/* The Lease records only one draining capture, and this write replaces an
+		 * unfinished one. List that capture as Stopping, so that it gets no new work. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),

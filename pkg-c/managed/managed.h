@@ -39,18 +39,18 @@ struct td_managed *td_managed_free(struct td_managed *managed);
  * Lease. */
 int td_managed_liveness(const struct td_managed *managed, const char *capture);
 
-/* Begins or continues the drain, and returns the remaining work. Call it repeatedly, or the drain
- * is abandoned. It returns 0 only when the capture's metrics show no work, all moves have finished,
- * and the capture is marked as Stopping.
+/* Begins or continues the drain. Call it repeatedly, or the drain is abandoned. `through` is the
+ * capture to send the move requests to. Its strings are borrowed.
  *
- * `through` is the capture to send the move requests to. Its strings are borrowed. */
+ * Returns how much work is left. The result is 0 only once the metrics show no work, all moves have
+ * finished, and the Lease records the capture as drained. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* Call this after options.nodes has been filled with a new list of captures. `maintained` names the
- * changefeeds that have a maintainer, or is NULL if some capture has not responded.
+/* Updates the drain and `peers` from a new list of captures in options.nodes. `maintained` names
+ * the changefeeds that have a maintainer, or is NULL if some capture has not responded.
  *
- * It sets peers->slot_pod to the pod whose turn it is to drain (the holder of the Lease). If no
- * capture can take work, it counts drained captures in peers->available, as a last resort. */
+ * Sets peers->slot_pod to the pod whose turn it is to drain. If a terminating pod's work has
+ * nowhere else to go, adds the already drained captures to peers->available. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

@@ -11,8 +11,8 @@
 
 /* The shortest pause between two reads of the metrics of the capture that work is moved off. */
 #define READ_MS 250
-/* If the executor does not wait for moves to finish (options.pass_finished is set), it stops after
- * TiCDC has accepted this many. More could overload TiCDC, which does not report its backlog. */
+/* The most moves to request in one pass, if the executor does not wait for each to finish. More
+ * could overload TiCDC, which does not report its backlog. */
 #define ACCEPTED_MAX 200
 
 struct td_executor {
@@ -162,8 +162,9 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 
 	(void)err;
 	executor->reading = NULL;
-	/* Pause longer after a slow read, to spare TiCDC. Keep the pause short all the same,
-	 * because further moves wait for the next read. */
+	/* Pause before reading the metrics again. To spare a slow TiCDC, the pause grows with the
+	 * time that the read took. It is only a quarter of that time, because further moves wait
+	 * for the next read. */
 	td_timer_arm(executor->timer, took_ms / 4 > READ_MS ? took_ms / 4 : READ_MS);
 	if (load)
 		td_executor_observe(executor, load);

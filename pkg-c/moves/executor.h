@@ -15,8 +15,8 @@ struct td_executor_options {
 	const struct td_context *context;
 	/* The TiCDC process that the requests are sent to. It forwards them to the coordinator. */
 	const struct td_ticdc_endpoint *process;
-	/* The TiCDC process whose metrics show the maintainers and tables to move. If it is NULL,
-	 * the caller passes them to td_executor_observe(). */
+	/* The TiCDC process whose metrics show the work to move. If NULL, the caller supplies that
+	 * work through td_executor_observe(). */
 	const struct td_ticdc_endpoint *source;
 	/* The ID of the capture to take work from, or "" if there is none. */
 	const char *capture;

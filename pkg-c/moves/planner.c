@@ -152,8 +152,8 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 	for (size_t i = planner->move_count; i-- > 0;) {
 		enum td_work_kind work = planner->moves[i].work;
 
-		/* A maintainer's move has finished if the maintainer is gone from the source
-		 * capture. A table's move has finished if all tables of its changefeed are gone. */
+		/* The metrics name only changefeeds, not single tables. So a move has certainly
+		 * finished once its changefeed has no work of that kind left on the source. */
 		if (td_strv_contains(load->changefeeds[work], load->changefeed_counts[work],
 				     planner->moves[i].changefeed))
 			continue;
@@ -249,9 +249,8 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 		else
 			waits = true;
 	}
-	/* `unused` points to an empty list here. Each list that is in use has TD_BATCH_PART moves
-	 * in progress. If all were in use, that would make TD_BATCH_MAX moves, and
-	 * td_planner_next() would have returned early. */
+	/* `unused` always points to a free list here. If all lists were in use, the batch would be
+	 * full, and td_planner_next() would have returned early. */
 	if (!planner->listing && next_changefeed(planner))
 		return plan_list(planner, unused, ret);
 	planner->pass_is_over = !waits;

@@ -8,8 +8,8 @@
  *
  * A drain moves all work off the source. Rebalancing leaves the source its fair share.
  *
- * The planner also serves to restart maintainers that run nowhere, because asking TiCDC to move
- * such a maintainer starts it. The caller reports them as the work of a dummy source. */
+ * The planner can also start a maintainer that is not running on any capture, because a move
+ * request makes TiCDC start it. The caller reports such maintainers as the source's work. */
 #ifndef TD_MOVES_PLANNER_H
 #define TD_MOVES_PLANNER_H
 
@@ -27,9 +27,8 @@
 struct td_node {
 	char id[TD_ID_MAX], address[TD_ADDRESS_MAX];
 	enum td_liveness liveness;
-	/* Alive, Draining or Stopping, as the capture itself reported. The field `liveness` can
-	 * differ: for example, it is Stopping if the capture's pod will stop before the local
-	 * pod. */
+	/* The liveness that the capture itself reported. The sidecar adjusts `liveness` above, for
+	 * example to Stopping to keep work off a pod that will stop before the local pod. */
 	enum td_liveness reported;
 	/* The capture's pod is terminating. */
 	bool terminating;

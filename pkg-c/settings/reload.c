@@ -94,8 +94,8 @@ static void check_file(void *userdata)
 
 	td_file_watch_free(file->watch);
 	file->watch = td_file_watch_new(options->loop, options->config->settings, on_change, file);
-	/* Only a change of content is reported. So treat a read error's text as the content, to
-	 * report that error only once. */
+	/* Report a read error only once: store its message in place of the file's content, so that
+	 * the comparison below finds no change the next time. */
 	if (read_text(&current, options->config->settings, &err) != TD_OK)
 		current.len = (size_t)snprintf(current.text, sizeof(current.text), "%s", err.text);
 	if (!file->watch || err.code != TD_OK)

@@ -9,8 +9,8 @@
 
 #include <stddef.h>
 
-/* The content of a settings file. The text that is in use survives a restart of the daemon, so the
- * new daemon has settings even if the file is invalid by then. {0} means no settings. */
+/* The content of a settings file. {0} means no settings. The process keeps the last valid content
+ * in memory while its daemon restarts, in case the file is invalid by then. */
 struct td_settings_text {
 	size_t len;
 	char text[TD_FILE_MAX + 1];
@@ -18,9 +18,8 @@ struct td_settings_text {
 
 /* Sets *ret to the command-line options, overridden by the settings file.
  *
- * *in_use holds the text of the last valid settings file. A valid file replaces that text. If the
- * file is invalid, the saved text is used instead, and td_settings_file_new() reports the error
- * later. */
+ * If the file is valid, its content is saved in *in_use. If not, the content already in *in_use is
+ * applied instead, and td_settings_file_new() reports the error later. */
 void td_settings_load(struct td_config *ret, const struct td_config *options,
 		      struct td_settings_text *in_use);
 
@@ -34,7 +33,7 @@ struct td_settings_file;
 /* All pointers are borrowed, and must outlive the td_settings_file. */
 struct td_settings_file_options {
 	struct td_loop *loop;
-	/* The command-line options, without any settings. */
+	/* The command-line options, before the settings file is applied. */
 	const struct td_config *config;
 	const struct td_settings_text *in_use;
 	/* Called when the file is valid and differs from the text in use. */

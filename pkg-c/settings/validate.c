@@ -114,7 +114,7 @@ static enum td_error_code check_names(const struct td_config *config, struct td_
 	return TD_OK;
 }
 
-/* True if the first "host:port" of a list is a numeric loopback address. */
+/* True if `address` begins with a numeric loopback address and a colon, such as "127.0.0.1:". */
 static bool is_loopback(const char *address)
 {
 	size_t len = strspn(address, "0123456789.");
