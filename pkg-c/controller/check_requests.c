@@ -83,8 +83,9 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	if (check->id == TD_CHECK_TEMPLATE || check->id == TD_CHECK_PODS ||
 	    check->id == TD_CHECK_NAMESPACE)
 		return false;
-	/* If reading TiDB Operator's Cluster object is denied, the rollout goes on without it.
-	 * After a transient error, it waits for a retry. */
+	/* TiDB Operator's Cluster object shows whether the operator is paused. If reading that
+	 * object is denied, the rollout goes on without it. After a transient error, the rollout
+	 * waits for a retry. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
 	/* Ignore a failed LIST of workloads if it was denied, or if the previous LIST of that kind

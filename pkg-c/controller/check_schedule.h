@@ -57,9 +57,9 @@ struct td_check_demand {
 	/* When the controller last updated, drained or evicted a pod. Checks that started before
 	 * this time must be repeated before the next such action. */
 	int64_t action_ms;
-	/* For a check that lists workloads: how many kinds (StatefulSet, Deployment, TiCDCGroup)
-	 * are listed. Otherwise 0. The idle polling period is multiplied by this number, to keep
-	 * the request rate constant. */
+	/* For a check that lists a kind of workload (StatefulSet, Deployment, TiCDCGroup): how many
+	 * kinds may own TiCDC pods. It is 0 if this kind owns none, and for all other checks. The
+	 * idle polling period is multiplied by this number, to keep the request rate constant. */
 	unsigned owner_kinds;
 };
 

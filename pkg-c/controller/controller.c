@@ -165,7 +165,8 @@ static void reconcile_template(struct td_controller *controller,
 }
 
 /* Reconciles the release's SidecarTemplate, or reports that it is missing or inaccessible. Returns
- * true if new pods should get a sidecar. */
+ * true if a pod without a sidecar deserves a warning: the template injects sidecars, or the
+ * template does not exist. */
 static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
 {
 	const struct td_error *denial = find_lasting_denial(controller, clock->now_ms);

@@ -19,7 +19,8 @@ struct td_ledger_target {
 	/* The newest creationTimestamp among the pods when the controller last acted on this pod. A
 	 * Deployment's replacement pod has a new name, so it is recognized by being newer. */
 	int64_t after_wall_ms;
-	/* When this pod's DrainRequest was created, or 0 if the pod has none. */
+	/* When this pod's DrainRequest was created. For a pod that was evicted without a drain,
+	 * this is when it began to terminate. Otherwise 0. */
 	int64_t drain_wall_ms;
 	/* The values of td_ledger's counters before this replacement. A counter is set to this
 	 * value plus 1, not incremented, so that two controllers cannot count one replacement

@@ -135,8 +135,9 @@ static struct td_plan report_failed_check(const struct td_condition *check,
 	return plan;
 }
 
-/* Plans an action on a pod, such as an eviction. While any data behind the decision is too old, the
- * plan has no action, and only makes the controller refresh the data.
+/* Plans an action on a pod, such as an eviction. Every action must be planned through this
+ * function. While any data behind the decision is too old, the plan has no action, and only makes
+ * the controller refresh the data.
  *
  * evidence_is_fresh says whether the data specific to this action, such as TiCDC's metrics, is
  * recent enough. */

@@ -50,8 +50,8 @@ struct td_container_info {
 	bool is_down;
 };
 
-/* The cached view of a pod. Strings are stored as td_hash_string() hashes (uint64_t). Each array of
- * hashes ends at its first 0. */
+/* The cached view of a pod. Each uint64_t is the td_hash_string() of a string. Each array of hashes
+ * ends at its first 0. */
 struct td_pod_info {
 	/* This must stay the first member, because td_pod_of() casts this struct to a struct
 	 * td_pod. */

@@ -202,7 +202,7 @@ static json_t *made_with_new(const struct td_sidecartemplate *template,
 
 /* Returns the sidecar's restart count. The controller stores it in an annotation when it patches
  * the sidecar's image, to detect the restart that follows. Returns JSON null if the sidecar is not
- * running. */
+ * running, because there is then no restart to wait for. */
 static json_t *restart_count_new(const struct td_pod_info *pod)
 {
 	if (pod->pod.sidecar != TD_SIDECAR_RUNS)

@@ -7,7 +7,7 @@
 #include "controller/workloads.h"
 
 /* By default, the API server calls the webhook only for pods with this label. Users can configure
- * other labels in the `pods` value of the webhook's Helm chart. */
+ * other labels in the `pods` value of the chart ticdc-drain-system. */
 #define TD_DEFAULT_LABEL_KEY "app.kubernetes.io/component"
 #define TD_DEFAULT_LABEL_VALUE "ticdc"
 

@@ -15,8 +15,9 @@ struct payload {
 	/* A hash of the uid and resourceVersion of all listed pods. If the watched pods give the
 	 * same hash, the watch is up to date. */
 	uint64_t versions;
-	/* The number of pods in the namespace that have the sidecar but do not match
-	 * podSelector. */
+	/* The number of pods in the namespace that have this release's sidecar, but that no
+	 * SidecarTemplate selects. If podSelector matches no pod, pods with a TiCDC container
+	 * count, too. */
 	int64_t stray_pods;
 };
 

@@ -75,7 +75,8 @@ void td_progress_add_sample(struct td_progress *progress, const struct td_change
 }
 
 /* True if the changefeed was replicating at the time wall_ms: its checkpoint lagged by at most
- * RECENT_MS, or had recently advanced. */
+ * RECENT_MS, or had recently advanced. A restarted controller has seen no earlier advance, so it
+ * can judge only by the lag. */
 static bool replicated_at(const struct td_progress_entry *entry, int64_t wall_ms)
 {
 	if (entry->absent_wall_ms > wall_ms)

@@ -1,8 +1,8 @@
 /* The rollout's safety rules. The rule numbers refer to the list in docs/ARCHITECTURE.md. */
 #include "controller/rules.h"
 
-/* After TiCDC has had no coordinator for this long, the controller concludes that no capture is
- * left that could be elected. */
+/* A drained pod is evicted before it is empty if, for this long, TiCDC has had no coordinator and
+ * no capture that could be elected. */
 #define LEADERLESS_MS 10000
 
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
@@ -18,8 +18,8 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
 		return TD_NEED_IMAGE;
 	/* The sidecar's image cannot be updated in place, so only a new pod would help. But if
-	 * something else has overwritten the image, such as a mutating webhook, leave the pod
-	 * alone. The same would happen to the new pod. */
+	 * another client keeps overwriting the image, leave the pod alone. That client would
+	 * overwrite the new pod's image, too. */
 	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
 }
 
@@ -112,9 +112,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 {
 	bool only_lacks_sidecar =
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
-	/* It is an emergency if this drained pod has TiCDC's only capture. A drained capture cannot
-	 * become the coordinator until it restarts, so all replication has stopped. The pod is then
-	 * replaced even if the new pod gets no working sidecar. */
+	/* It is an emergency if TiCDC has no coordinator and no capture that could be elected. This
+	 * pod's drained capture can be elected only after a restart. The pod is then replaced even
+	 * if the new pod gets no working sidecar. */
 	bool is_emergency = td_only_restart_helps(snapshot, pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)

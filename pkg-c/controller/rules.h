@@ -52,9 +52,9 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
  * the replacement must be finished. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if TiCDC has no coordinator, and its only capture runs in this pod and is draining or
- * drained. Such a capture cannot be elected until it restarts. Only in this case is a pod evicted
- * while it may still have work. */
+/* True if the controller has drained this pod's capture, fully or partly, and TiCDC now has no
+ * coordinator and no capture that could be elected. A drained capture cannot be elected until it
+ * restarts. Only in this case is a pod evicted while it may still have work. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */

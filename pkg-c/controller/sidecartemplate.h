@@ -173,9 +173,9 @@ enum td_drift {
 	TD_DRIFT_SPEC = 2,
 };
 
-/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. A pod does not
- * count as different if it opts out of the sidecar, or if the user has put the sidecar into the pod
- * template. */
+/* Returns how the pod differs from the SidecarTemplate, as flags of enum td_drift. A pod that opts
+ * out needs no sidecar. A sidecar that the user has put into the pod template is never a
+ * difference, because a new pod would get that sidecar again. */
 unsigned td_sidecartemplate_drift(const struct td_sidecartemplate *template,
 				  const struct td_pod_info *pod);
 

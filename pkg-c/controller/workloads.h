@@ -28,8 +28,8 @@ struct td_workload_filter {
 	const char *container;
 };
 
-/* The workloads that were read from the API server. The struct starts zeroed, and
- * td_workload_cache_done() releases its members. */
+/* The workloads that were read from the API server. The struct starts zeroed. Call
+ * td_workload_cache_done() only on a cache that owns its JSON. The prechecks' cache borrows it. */
 struct td_workload_cache {
 	/* The listed workloads, as one JSON array for each kind. An entry is NULL if that kind
 	 * could not be listed. */

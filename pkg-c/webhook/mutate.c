@@ -260,7 +260,8 @@ static void inject(json_t *pod, const json_t *template, const struct td_mutate_r
 	merge_list(pod, template, "imagePullSecrets");
 }
 
-/* Injects the sidecar of the first SidecarTemplate that selects the pod. */
+/* Injects the sidecar of the first SidecarTemplate that selects the pod and has injection turned
+ * on. */
 static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 					const struct td_mutate_request *request)
 {
@@ -341,7 +342,8 @@ static bool give_probes_former_grace(json_t *pod)
 	size_t i;
 
 	/* Injection has already raised the pod's grace period, so read the original from an
-	 * annotation. That also works when the API server reinvokes the webhook. */
+	 * annotation. A local variable would not do: the API server calls the webhook again if
+	 * other webhooks add containers, and their probes need the original, too. */
 	if (!read_former_grace(pod, &grace_s))
 		return false;
 	if (grace_s < PROBE_GRACE_MIN_S)

@@ -114,7 +114,7 @@ static json_t *encode_patch(const json_t *pod)
 }
 
 /* Returns the warning that the API server passes to the client that creates the pod, or NULL. Keep
- * the text of the dry run's warning as it is, because the kubectl plugin searches for it. */
+ * the text of the dry run's warning as it is, because cmd/ticdc-drain-merge.sh searches for it. */
 static const char *warning_for(const struct td_review *review, enum td_mutation mutation)
 {
 	if (mutation == TD_MUTATION_LEFT_OUT)
