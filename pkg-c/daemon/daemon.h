@@ -108,8 +108,8 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
  * false. */
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
-/* Returns a td_context for testing the reloaded settings in `config` before they are applied. The
- * context has no informers. *storage must outlive it. */
+/* Returns a td_context that connects to TiCDC as `config` says, for example to test new settings.
+ * The context has no informers. *storage must outlive it. */
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 					const struct td_config *config,
 					struct td_pod_endpoint *storage);

@@ -415,8 +415,8 @@ static bool has_failed(const struct td_core *core)
 }
 
 /* True if the drain failed a while ago, and this process has still not managed to write that
- * status. Then this process may be cut off from the network, and the failure may be a false
- * alarm. */
+ * status. The failure must then be dropped: this process may have been cut off from the network
+ * while TiCDC finished the drain. */
 static bool has_old_failure(const struct entry *entry)
 {
 	const struct td_core *core = td_target_core(entry->help.target);
@@ -531,7 +531,7 @@ static bool prepare_final_status(struct entry *entry)
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
 	/* Do not replace a status that was already written, except to record that the pod's node
-	 * was lost. */
+	 * was lost. The garbage collector would finish the DrainRequest without naming the node. */
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {
 		entry->state = CLOSED;
 		return false;

@@ -26,8 +26,9 @@
 /* The garbage collector ignores a new DrainRequest for this long, so that a sidecar has time to
  * write the first status. */
 #define FIRST_STATUS_MS 10000
-/* How long to wait before failing a DrainRequest for a pod outside this TiCDC cluster. The
- * namespace may have a second TiCDC cluster, whose sidecars need time to pick it up. */
+/* How long to wait before failing a DrainRequest for a pod that is outside this TiCDC cluster and
+ * has no sidecar. The pod may belong to a second TiCDC cluster in the namespace, whose sidecars
+ * need time to pick the request up. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
 /* A provisional Drained status, written while the pod was still running, counts as final after this
@@ -54,7 +55,7 @@ struct td_request_gc {
 	int64_t waiting_since_ms;
 	/* True if a pod or a DrainRequest has changed since the collector sent its last write. */
 	bool changed;
-	/* An estimate of how far the local clock is ahead of the API server's. The estimate is the
+	/* An upper bound on how far the local clock is ahead of the API server's. It is the
 	 * smallest difference seen between the local time and a DrainRequest's
 	 * creationTimestamp. */
 	int64_t clock_ahead_ms;

@@ -39,8 +39,8 @@ struct td_driver {
 	 * that (TD_REQUEST_MOVE). NULL at other times. Its requests go to move_endpoint. */
 	struct td_executor *executor;
 	struct td_ticdc_endpoint move_endpoint;
-	/* Drains a TiCDC that has no working drain API, by requesting each move separately. NULL
-	 * for any other TiCDC. */
+	/* Drains a TiCDC that has no working drain API but can move a maintainer
+	 * (TD_FAMILY_MANAGED), by requesting each move separately. NULL for any other TiCDC. */
 	struct td_managed *managed;
 	struct td_prober *prober;
 	struct td_kube_call *network_check;

@@ -21,11 +21,12 @@ void td_driver_set_desired(struct td_driver *driver, const struct td_desired *de
 /* Tells the drain's state machine that TiCDC's container has restarted. */
 void td_driver_capture_restarted(struct td_driver *driver);
 
-/* Enables managed mode (managed/managed.h): the sidecar moves TiCDC's work itself, because TiCDC
- * has no working drain API. A second call does nothing.
+/* Enables managed mode (managed/managed.h): the sidecar moves TiCDC's work itself, for a TiCDC that
+ * has no working drain API but can move a maintainer (TD_FAMILY_MANAGED). A second call does
+ * nothing.
  *
  * A drain enables the mode when it needs it. But the mode also rebalances the cluster between
- * drains, so call this function as soon as TiCDC is known to lack the API. */
+ * drains, so call this function as soon as TiCDC is known to be of that kind. */
 void td_driver_enable_managed(struct td_driver *driver);
 
 const struct td_core *td_driver_core(const struct td_driver *driver);

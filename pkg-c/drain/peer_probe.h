@@ -3,7 +3,8 @@
  * hang, and after a restart of the sidecar.
  *
  * A peer counts as lost only if it refuses the connection, is unreachable, or times out. After any
- * other error a process may be listening there, so the peer counts as alive. */
+ * other error a process may be listening there, so the peer counts as alive. The exception is a
+ * peer whose pod no longer exists: any failure to get a response counts as lost. */
 #ifndef TD_DRAIN_PEER_PROBE_H
 #define TD_DRAIN_PEER_PROBE_H
 

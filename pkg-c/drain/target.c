@@ -150,7 +150,8 @@ static bool has_outlived_its_process(const struct td_target *target,
 }
 
 /* True if TiCDC has restarted since the status was written to the terminating pod's DrainRequest,
- * so that the status describes the old process. */
+ * so that the status describes the old process. Always false once this target has written that
+ * status itself. */
 static bool is_report_outdated(const struct td_target *target)
 {
 	const struct td_drainrequest *report = td_status_writer_object(target->report);
@@ -196,10 +197,10 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	desired->requested = !has_outlived_its_process(target, request);
 }
 
-/* True if the pod is terminating, and its status says that TiCDC's container has exited.
+/* True if the pod is terminating, and its status says that TiCDC's container is not running.
  *
- * The status may be stale, so it is ignored if TiCDC has responded since the exit. An exit without
- * a timestamp is taken to be at the start of the termination. */
+ * The status may be stale, so it is ignored if TiCDC has responded since the exit. If the container
+ * has never run, the status is ignored if TiCDC has responded since the pod began to terminate. */
 static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -231,7 +232,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
 		/* Count the exit as part of the drain only if it came after the pod was deleted.
-		 * Add 1 s, because the exit time is rounded down to a second. */
+		 * After an earlier exit, other captures have already taken over the work. Add 1 s,
+		 * because the exit time is rounded down to a second. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
 		   now_ms - termination->sidecar_hook_alone_ms >= TD_HOOK_ALONE_MS) {

@@ -105,8 +105,8 @@ static void follow_grace_period(struct td_termination *termination, const struct
 }
 
 /* If TiCDC's preStop hook arrives near or after the deadline, allows a few more seconds to check
- * whether the capture is empty. That is safe: the kubelet starts a new grace period for a late
- * hook. */
+ * whether the capture is empty. There is time for that, because a kubelet that was down runs the
+ * hook again with a new grace period. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
 	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);

@@ -3,8 +3,8 @@
  * another pod, or the controller. */
 #include "drain/write_policy.h"
 
-/* How long a drain waits for TiCDC's first response, before it reports the silence in the
- * DrainRequest's status. */
+/* How long the access to TiCDC counts as unknown while TiCDC has not responded yet. A process that
+ * takes over another pod's drain writes no progress during this time. */
 #define FIRST_CONTACT_MS 15000
 
 enum writer {

@@ -29,7 +29,8 @@ enum td_finality {
 enum td_access {
 	/* Not known yet: the first requests to TiCDC have only just been sent. */
 	TD_ACCESS_UNKNOWN,
-	/* Requests to TiCDC are failing, or the first one has had no response for
+	/* There is a status to report, but no sign that TiCDC accepts a drain request. For example,
+	 * that request has failed or is still unanswered, or TiCDC has been silent for
 	 * FIRST_CONTACT_MS. */
 	TD_ACCESS_UNPROVEN,
 	TD_ACCESS_WORKS,

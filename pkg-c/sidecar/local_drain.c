@@ -11,8 +11,8 @@
 #include <stdlib.h>
 
 #define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
-/* How long to wait for the pod's deletionTimestamp after TiCDC's preStop hook has arrived. If the
- * watch shows none in this time, probably only TiCDC's container is restarting. */
+/* If the pod is still not terminating this long after TiCDC's preStop hook has arrived, probably
+ * only TiCDC's container is restarting. The sidecar then reads how much work TiCDC has. */
 #define PROBABLY_ALONE_MS 1000
 
 /* The work that the capture still holds when TiCDC's container restarts without a drain. It is

@@ -65,8 +65,9 @@ static const struct td_daemon_role role = {
 };
 
 /* Loads the settings in use (`config`) and the settings under test (`candidate`). To connect to
- * TiCDC, `config` keeps the last values that worked. After a container restart, it falls back to
- * the command-line options. */
+ * TiCDC, `config` keeps the last values that worked. After a container restart, those values are
+ * forgotten. `config` then uses the command-line options, because the settings file may have become
+ * wrong meanwhile. */
 static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
 {
 	td_settings_load(&sidecar->config, args->options, &args->shared->settings);

@@ -9,8 +9,8 @@
  * field that is used are as documented. After an error the value is NULL, -1 or UNKNOWN, never 0,
  * and the error's text names the request, the address and the response.
  *
- * An ordinary drain uses only routes that every TiCDC since v6.3 has: /metrics, and the v1 routes
- * for status, captures, resign and drain. */
+ * An ordinary drain uses only routes that every TiCDC since v6.3 has: /metrics, /status, and the v1
+ * routes for status, captures, resign and drain. */
 #ifndef TD_TICDC_CLIENT_H
 #define TD_TICDC_CLIENT_H
 
@@ -140,8 +140,9 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata);
 
-/* Asks TiCDC to move a changefeed's maintainer, with its DDL replication, to another capture. This
- * is a fallback for versions without a working drain API (TD_FAMILY_MANAGED). */
+/* Asks TiCDC to move a changefeed's maintainer, with its DDL replication, to another capture. Only
+ * a build that is detected as TD_FAMILY_MANAGED has this route. No released TiCDC is known to have
+ * it. */
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    const char *changefeed, const char *to_capture,
@@ -181,7 +182,8 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 					td_ticdc_load_fn done, void *userdata);
 
 /* Receives a changefeed's tables. On failure, no_maintainer tells whether the cause is that the
- * changefeed has no maintainer. Its tables can then be neither listed nor moved. */
+ * changefeed has no maintainer, does not run or does not exist. Its tables can then be neither
+ * listed nor moved. */
 typedef void (*td_ticdc_tables_fn)(const struct td_table *tables, size_t count, bool no_maintainer,
 				   const struct td_error *err, void *userdata);
 

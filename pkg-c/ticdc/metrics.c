@@ -277,8 +277,9 @@ const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool
 {
 	const char *error = find_error(metrics, is_classic);
 	/* `brokers` is the number of dispatchers that read change events from this process. Its
-	 * metric appears up to 5 s after the first dispatcher connects. Until then, use a safe
-	 * upper bound: the number of dispatchers ever registered. */
+	 * metric appears up to 5 s after the first dispatcher connects. Until then, use the number
+	 * of dispatchers that this process has ever registered, because all of them may still be
+	 * reading. */
 	enum td_ticdc_series brokers =
 		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
 	enum td_ticdc_series dispatchers = is_classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS;

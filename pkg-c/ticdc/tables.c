@@ -78,7 +78,8 @@ static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 }
 
 /* Parses a changefeed's tables, which TiCDC groups by capture. An empty list is invalid: TiCDC
- * lists the dispatcher for schema changes as a table, and that dispatcher always runs somewhere. */
+ * lists the dispatcher for schema changes as table 0, except for a moment while the changefeed's
+ * maintainer moves. */
 static bool parse_nodes(struct tables_call *op, const json_t *root)
 {
 	const json_t *items = json_object_get(root, "items");
