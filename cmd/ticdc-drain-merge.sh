@@ -684,13 +684,19 @@ how_to_unpause() {
 -p '{\"spec\":{\"paused\":false}}'"
 }
 # Sets $its_port, which TiCDC's container declares, and $asked_port, which a sidecar uses. Without
-# the value ticdc.port, a sidecar finds the port named ticdc.
+# the value ticdc.port, a sidecar that the API server adds finds the port named ticdc.
 find_ports() {
   ports=".spec.containers[?(@.name==\"$container\")].ports"
   read_row "$(get "$(fields "<number>${ports}[?(@.name==\"ticdc\")].containerPort" \
     "<number>${ports}[0].containerPort")" pod "$pod")" named_port first_port
   its_port=${named_port:-${first_port:-8300}}
-  asked_port=${port:-${named_port:-8300}}
+  asked_port=${port:-8300}
+  if [ "$policies" ] && [ "$template_text" ]; then
+    case $template_text in
+      *--ticdc-address=*) ;;
+      *) asked_port=${named_port:-8300} ;;
+    esac
+  fi
 }
 
 # Checks that a new pod gets a sidecar. While a webhook is down it gets none, without any error.

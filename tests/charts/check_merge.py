@@ -80,8 +80,7 @@ class Check(Plugin):
 
     def test_the_port_named_ticdc_needs_no_value(self):
         self.install(merged=False)
-        data = self.api.objects["configmaps"][0]["data"]
-        data["pod.yaml"] = re.sub(".*--ticdc-address=.*\n", "", data["pod.yaml"])
+        self.api.policies = True
         self.api.answers = {"ticdc-0:8301", "ticdc-1:8301"}
         for pod, name in zip(self.api.objects["pods"], ("ticdc", "api")):
             pod["spec"]["containers"][0]["ports"] = [{"name": name, "containerPort": 8301}]
