@@ -1,3 +1,4 @@
-# TiCDC pods of a StatefulSet of your own. They have the label app.kubernetes.io/component=ticdc, and a container named ticdc.
-sidecarTemplate:
-  rollout: AllPods
+# TiCDC pods of a StatefulSet of your own. These are the defaults: change them if your pods have another label or container name.
+podSelector: app.kubernetes.io/component=ticdc
+ticdc:
+  containerName: ticdc

@@ -1,4 +1,4 @@
-# The TiCDCGroups of the Cluster "basic" (TiDB Operator v2). If the namespace has no other Cluster, leave out podSelector.
-sidecarTemplate:
-  rollout: AllPods
-podSelector: pingcap.com/component=ticdc,pingcap.com/cluster=basic
+# The TiCDCGroup of cluster "basic" (TiDB Operator v2).
+podSelector: pingcap.com/component=ticdc,pingcap.com/cluster=basic # only if the namespace has several clusters
+fragment:
+  for: tidb-operator-v2 # only for merged text (docs/older-ways.md)

@@ -1,11 +1,10 @@
 # A StatefulSet with TLS everywhere: to TiCDC, which also wants a user, and at the sidecars' port, with the drain API and a PodMonitor.
-sidecarTemplate:
-  rollout: AllPods
 image:
   pullSecrets: [registry]
 ticdc:
   tls:
     secretName: ticdc-client-tls
+    serverName: $(POD_NAME).ticdc-peer
   basicAuth:
     secretName: ticdc-user
 server:
