@@ -120,8 +120,9 @@ bool td_pod_has_hook(const json_t *object, const char *containers, const char *w
  * "10.0.0.5:8300". */
 void td_pod_address(const char *ip, const char *port_of, char into[TD_ADDRESS_MAX]);
 
-/* True if the peer capture that advertises `address` ("host:port") runs in this pod. The host must
- * be the pod's IP, its name, or a DNS name that begins with its name.
+/* True if the capture that advertises `address` ("host:port") runs in this pod. The host must be
+ * the pod's IP, its name, or a DNS name that begins with its name. Use this only for other
+ * captures: the local capture is identified by its ID, never by its address.
  *
  * A pod in another namespace or cluster may have the same name. So a DNS name must be in the same
  * domain as `own`, the local capture's address. Pass "" to skip that check. */

@@ -59,8 +59,8 @@ static void forget_responses(struct td_core *core)
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	/* Keep peer_loss.since_ms. If the other captures were unreachable before this drain, they
-	 * still are. */
+	/* Keep peer_loss.since_ms: a new drain does not make the other captures reachable. The next
+	 * probe corrects an outdated value. */
 	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
@@ -276,8 +276,8 @@ static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
-	/* The metrics show more work than 1, so TiCDC's "1 remaining" is only its placeholder for a
-	 * queued drain. */
+	/* During a real drain, TiCDC reports the number of maintainers or of tables, whichever is
+	 * larger. If the metrics show more than 1 of either, the drain is still queued. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;

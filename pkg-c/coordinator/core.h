@@ -57,7 +57,8 @@ enum td_core_state {
 	TD_STATE_HANDING_OFF,
 
 	/* The states below end the drain. In all of them but DryRun, the preStop hook lets the pod
-	 * stop although its capture may still hold work. */
+	 * stop although its capture may still hold work. --on-timeout=Hold can keep the hook
+	 * waiting instead. */
 
 	/* The dry run has its result. */
 	TD_STATE_DRY_RUN,
@@ -178,8 +179,8 @@ struct td_peers {
 	/* TiCDC drains one capture at a time. This names the other pod that occupies that slot
 	 * (draining or drained), or is "". If the pod is unknown, this is the capture's ID. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if that other pod is drained, but is not being deleted. It then blocks the local
-	 * drain indefinitely, because TiCDC frees the slot only when the capture exits. */
+	/* True if slot_pod is drained, but is not being deleted. It then blocks the local drain
+	 * until its capture exits or TiCDC elects a new coordinator. */
 	bool slot_pod_stays;
 };
 

@@ -62,8 +62,8 @@ static bool is_unresponsive(struct td_core *core)
 	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
-/* True if the TiCDC process is certainly down: Kubernetes shows that it has exited, and its port
- * has refused a connection during this drain and has not responded since. */
+/* True if the TiCDC process is certainly down: the kubelet or the preStop hooks show that it is not
+ * running, and its port has refused a connection during this drain and has not responded since. */
 static bool is_process_down(const struct td_core *core)
 {
 	if (may_be_misaddressed(core))

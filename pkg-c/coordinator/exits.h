@@ -1,5 +1,6 @@
-/* The ways in which a drain can end early, in any state: it is no longer wanted, its deadline has
- * passed, or TiCDC is down. Only coordinator/ includes this file. */
+/* The ways in which a drain can end early, in any state but Idle and Drained: for example, it is no
+ * longer wanted, its deadline has passed, or TiCDC is down. Only coordinator/ includes this
+ * file. */
 #ifndef TD_COORDINATOR_EXITS_H
 #define TD_COORDINATOR_EXITS_H
 

@@ -10,8 +10,9 @@
  * back. */
 void td_hand_off_move_tables(struct td_core *core);
 
-/* True if the sidecar should stop moving the capture's tables, because none is left or more moves
- * would not help. `resigns_first` delays that, to let the capture resign as TiCDC's coordinator. */
+/* True if the sidecar should stop moving the capture's tables: no preStop hook waits, no table is
+ * left, or more moves would not help. `resigns_first` keeps a waiting hook blocked a little longer,
+ * to let the capture resign as TiCDC's coordinator. */
 bool td_hand_off_is_over(struct td_core *core, bool resigns_first);
 
 #endif

@@ -44,7 +44,8 @@ static bool is_settled(const struct td_core *core, bool is_first)
 	if (!core->shares_data || td_proof_by_duration(core))
 		return true;
 	/* With TiCDC's enable_data_sharing, a moved table keeps reading from its old capture's
-	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. */
+	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. TiCDC
+	 * can leak a reader forever, so BY_DURATION_MS limits this wait. */
 	if (core->counts.brokers != 0)
 		return false;
 	/* The metric shows no readers, but a table may have begun reading since TiCDC last
@@ -72,9 +73,10 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* True if TiCDC reports the capture as Stopping, which means that its drain has finished. Always
- * true for TiCDC's classic architecture, where a capture that had no work never becomes
- * Stopping. */
+/* True if the capture reports Stopping, as it does after a finished drain. That alone is no proof:
+ * a capture that loses its etcd session can report Stopping, too.
+ *
+ * Always true for TiCDC's classic architecture, where a capture that had no work stays Alive. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;
@@ -82,8 +84,9 @@ static bool is_reported_drained(const struct td_core *core)
 
 /* True if the capture may have just received tables that its metrics do not show yet.
  *
- * A newly elected coordinator answers a drain request with "0 remaining" before it has scheduled
- * the tables. It may then give some to the local capture, unless that is Draining or Stopping. */
+ * In TiCDC's classic architecture, a newly elected coordinator answers a drain request with
+ * "0 remaining" before it has scheduled the tables. It may then give some to the local capture,
+ * unless that capture is Draining or Stopping. */
 static bool may_be_getting_work(const struct td_core *core)
 {
 	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)

@@ -15,8 +15,8 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 void td_proof_reset(struct td_core *core);
 
 /* True if the capture's metrics have shown no work for 15 s. The capture then counts as empty even
- * if TiCDC still reports remaining work: TiCDC can keep counting a failed changefeed that waits for
- * a retry and runs on no capture. */
+ * if TiCDC still reports remaining work: TiCDC can keep counting a changefeed that waits for a
+ * retry after an error, and runs on no capture. */
 bool td_proof_by_duration(const struct td_core *core);
 
 /* True if the capture is verified to be empty. The time is then stored in core->proof_ms. Otherwise

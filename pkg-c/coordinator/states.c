@@ -100,9 +100,9 @@ static bool ensure_family(struct td_core *core)
 
 /* The state Idle: no drain is wanted.
  *
- * On entering this state, the sidecar polls TiCDC's status for a few seconds. It learns the capture
- * ID, without which it could not drain a hung TiCDC later. It also sees whether the capture is
- * already draining, as it may be after a restart of the sidecar. */
+ * On entering this state, the sidecar reads TiCDC's status to learn the capture ID, without which
+ * it could not drain a hung TiCDC later. It keeps polling for TAKE_EFFECT_MS, because a drain
+ * request from before a restart of the sidecar may still take effect. */
 static void idle(struct td_core *core)
 {
 	if (td_core_wants_drain(core) || core->desired.dry_run)
@@ -223,12 +223,12 @@ static bool has_begun(const struct td_core *core)
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
-	       /* Stop deferring after this long without progress. */
+	       /* The other sidecar may have died, so wait only while work moves. */
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
 /* True if TiCDC ignores the drain request: it keeps responding "0 remaining", but moves nothing.
- * TiCDC does that while any capture in the cluster runs an older version (docs/ticdc.md). */
+ * TiCDC does that while any capture in the cluster lacks a working drain API (docs/ticdc.md). */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
 	/* Choose how long to wait for TiCDC's drain before moving the tables one by one. Wait
@@ -276,9 +276,9 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if only changefeed maintainers are left on the capture, yet TiCDC's drain API has answered
- * "0 remaining" for UNMOVABLE_MS. TiCDC has then overlooked them, and the sidecar cannot move them
- * either. */
+/* True if the metrics show only changefeed maintainers, yet TiCDC's drain API has answered
+ * "0 remaining" for UNMOVABLE_MS. Either TiCDC has overlooked them, and the sidecar cannot move
+ * them, or TiCDC's metric of maintainers is too high. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -286,8 +286,9 @@ static bool has_only_uncounted_maintainers(const struct td_core *core)
 	       td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS);
 }
 
-/* Moves the tables that TiCDC's drain has left behind, one by one. If the remaining work cannot be
- * moved, this ends the drain as Undrainable. */
+/* Moves tables one by one if TiCDC's drain has overlooked them or is stuck. Ends the drain as
+ * Undrainable if the remaining work cannot be moved. For example, the tables of a changefeed
+ * without a maintainer cannot be moved, and replicate nothing anyway. */
 static void move_leftovers(struct td_core *core)
 {
 	if (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, BATCH_PAUSE_MS) ||
@@ -303,8 +304,9 @@ static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
 		return core->family == TD_FAMILY_UNDRAINABLE;
-	/* A new coordinator may be elected during a long drain, and may run another TiCDC
-	 * version. */
+	/* During a long drain, TiCDC may elect a coordinator that runs another version. Such a
+	 * change can happen between two lists of the captures, so also repeat the detection on a
+	 * timer. */
 	td_poll_every(core, TD_REQUEST_CAPTURES, LIST_DELAY_MS);
 	if (td_elapsed(core, core->entered_ms, FAMILY_POLL_MS))
 		td_poll_every(core, TD_REQUEST_FAMILY, FAMILY_POLL_MS);
@@ -312,8 +314,8 @@ static bool has_become_undrainable(struct td_core *core)
 	       core->family == TD_FAMILY_UNDRAINABLE;
 }
 
-/* Polls TiCDC while work is moving. Polling is faster near the end of the drain, because TiCDC
- * notices that a drain is complete only when it gets a drain request. */
+/* Polls TiCDC while work is moving. Polling is faster near the end of the drain, so that the pod
+ * can stop as soon as its capture is empty. */
 static void poll_progress(struct td_core *core)
 {
 	bool is_last_batch = core->remaining <= BATCH_SIZE &&

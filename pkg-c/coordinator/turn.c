@@ -61,7 +61,8 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 bool td_core_waits_for_slot(const struct td_core *core)
 {
 	/* TiCDC answers "1 remaining" both for a queued drain and for one that is just beginning.
-	 * Treat the drain as queued only if that answer has lasted until a later status poll. */
+	 * So wait for a later read of the capture's status, which shows Draining if the drain has
+	 * begun. */
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }

@@ -1,5 +1,6 @@
-/* Decides when a drain must wait for the drain of another pod. TiCDC drains one capture at a time,
- * and a change of its coordinator undoes a drain. Only coordinator/ includes this file. */
+/* Decides when a drain must wait for the drain of another pod. TiCDC drains one capture at a time.
+ * In its new architecture, a change of the coordinator also undoes a drain. Only coordinator/
+ * includes this file. */
 #ifndef TD_COORDINATOR_TURN_H
 #define TD_COORDINATOR_TURN_H
 

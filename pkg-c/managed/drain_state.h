@@ -30,8 +30,8 @@ enum td_liveness td_drain_state_liveness(const struct td_drain_state *state, con
 bool td_drain_state_begin(struct td_drain_state *state, const char *capture, int64_t wall_ms,
 			  const struct td_work_counts *counts);
 
-/* Marks a capture as Stopping, so that it gets no work. This is done when its drain has finished,
- * or when another pod takes the Lease in the middle of that drain. */
+/* Marks a capture as Stopping, so that it gets no work. This is done when its drain has finished or
+ * is abandoned, or when another pod takes the Lease in the middle of that drain. */
 void td_drain_state_mark_stopping(struct td_drain_state *state, const char *capture);
 
 /* Removes the captures that TiCDC no longer lists. If the Draining capture is the only capture

@@ -150,7 +150,8 @@ static void recover_drained(const struct td_managed *managed, struct td_peers *p
 	}
 }
 
-/* Reports the holder of the Lease, in peers->slot_pod, as the pod that this drain must wait for. */
+/* Reports the holder of the Lease, in peers->slot_pod, as the pod that this drain must wait for.
+ * Unlike with TiCDC's own drain API, an already drained capture does not block the next drain. */
 static void report_lease_holder(const struct td_managed *managed, struct td_peers *peers)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);

@@ -36,14 +36,14 @@ struct td_managed *td_managed_new(const struct td_managed_options *options);
 struct td_managed *td_managed_free(struct td_managed *managed);
 
 /* Returns a capture's liveness (an enum td_liveness), as the sidecars have recorded it in the
- * Lease. */
+ * Lease. The local capture's liveness advances even if the Lease cannot be written. */
 int td_managed_liveness(const struct td_managed *managed, const char *capture);
 
 /* Begins or continues the drain. Call it repeatedly, or the drain is abandoned. `through` is the
  * capture to send the move requests to. Its strings are borrowed.
  *
  * Returns how much work is left. The result is 0 only once the metrics show no work, all moves have
- * finished, and the Lease records the capture as drained. */
+ * finished, and the capture is Stopping. A drain that ran without the Lease also reaches 0. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
 /* Updates the drain and `peers` from a new list of captures in options.nodes. `maintained` names

@@ -13,7 +13,8 @@ struct td_executor;
 /* All pointers are borrowed and must outlive the executor, except `capture`, which is copied. */
 struct td_executor_options {
 	const struct td_context *context;
-	/* The TiCDC process that the requests are sent to. It forwards them to the coordinator. */
+	/* The TiCDC process that the requests are sent to. It forwards them to the coordinator or
+	 * to the changefeed's maintainer. */
 	const struct td_ticdc_endpoint *process;
 	/* The TiCDC process whose metrics show the work to move. If NULL, the caller supplies that
 	 * work through td_executor_observe(). */
