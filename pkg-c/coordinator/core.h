@@ -57,8 +57,8 @@ enum td_core_state {
 	TD_STATE_HANDING_OFF,
 
 	/* The states below end the drain. In all of them but DryRun, the preStop hook lets the pod
-	 * stop although its capture may still hold work. --on-timeout=Hold can keep the hook
-	 * waiting instead. */
+	 * stop although its capture may still hold work. The exception is TimedOut with
+	 * --on-timeout=Hold, where the hook keeps waiting. */
 
 	/* The dry run has its result. */
 	TD_STATE_DRY_RUN,
