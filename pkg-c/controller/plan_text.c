@@ -86,7 +86,7 @@ static void describe_wrong_selector(const struct facts *facts, char *message)
 {
 	append(message,
 	       "no pod has the labels %s (podSelector), but other pods have TiCDC's "
-	       "container or the sidecar",
+	       "container or the sidecar. Set the value podSelector to labels of those pods",
 	       facts->snapshot->selector);
 }
 

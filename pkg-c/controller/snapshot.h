@@ -79,10 +79,10 @@ struct td_pod_snapshot {
 	int64_t created_wall_ms;
 	/* How the pod differs from the SidecarTemplate, as flags of enum td_drift. */
 	unsigned drift;
+	enum td_sidecar_state sidecar;
 	/* True if spec.rolloutOnly limits the rollout to a workload that does not own this pod. */
 	bool excluded;
 	bool opted_out;
-	enum td_sidecar_state sidecar;
 	/* True if the sidecar was not injected, but is written into the pod template of the pod's
 	 * owner. */
 	bool is_merged;
@@ -97,9 +97,9 @@ struct td_pod_snapshot {
 	bool node_lost;
 	/* Why the pod does not become Ready, or does not stop. "": no cause is known. */
 	const char *stuck_reason;
+	enum td_process_state process;
 	/* True if Kubernetes says that no TiCDC runs in the pod. */
 	bool ticdc_down;
-	enum td_process_state process;
 	/* True if the pod's capture was in TiCDC's last list of captures. */
 	bool is_listed;
 	/* True if TiCDC's port is open, but the request failed as it does with wrong TLS settings.
@@ -107,11 +107,11 @@ struct td_pod_snapshot {
 	bool rejects_request;
 	const struct td_pod_origin *origin;
 
-	/* True if the sidecar has got a new image and is expected to restart. */
-	bool image_update_pending;
 	/* Why the sidecar's image cannot be changed in the running pod, or "" if no obstacle is
 	 * known. */
 	const char *image_refusal;
+	/* True if the sidecar has got a new image and is expected to restart. */
+	bool image_update_pending;
 	/* True if the pod got its sidecar from the current SidecarTemplate, but the sidecar's image
 	 * was then changed from outside, as by `kubectl set image`. */
 	bool image_was_changed;

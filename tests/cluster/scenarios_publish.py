@@ -26,6 +26,13 @@ def run_readme(address, namespace):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def expect_release_asks_for_system_chart(address, namespace):
+    command = ["helm", "install", "early", f"oci://{address}/charts/ticdc-drain", "-n", namespace,
+               "--set=sidecarTemplate.rollout=AllPods"]
+    done = subprocess.run(command, env=registry.ENVIRONMENT, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode and "install the system chart" in done.stderr, done.stdout + done.stderr
+
+
 def sidecars(world):
     """The status of each sidecar container."""
     statuses = [pod["status"].get(kind, []) for pod in world.pods()
@@ -45,6 +52,7 @@ def install_repeat_upgrade_drain(world):
     version = re.search(r"(?m)^version: (.*)", (ROOT / "charts/ticdc-drain/Chart.yaml").read_text())[1]
     address, pushed_image = registry.publish("readme")
     world.deploy_bare()
+    expect_release_asks_for_system_chart(address, world.namespace)
 
     run_readme(address, world.namespace)
     wait_for_image(world, f"{address}/ticdc-drain:{version}")
