@@ -146,10 +146,11 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 		.wall_ms = td_loop_wall_ms(daemon->args.loop),
 		.kube_failures = daemon->kube_failures,
 		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
-	/* A startup error, such as a port in use, is the likely cause of other problems, so show it
-	 * in their place. It never makes a Ready pod unready. */
+	/* A startup error, such as a port in use, is the likely cause of any other problem, so
+	 * report it instead. */
 	if (failure)
 		ret->not_drainable = failure;
+	/* A Ready pod stays Ready despite the error. */
 	if (failure && ret->not_ready)
 		ret->not_ready = failure;
 	daemon->role->add_state(ret, daemon->userdata);

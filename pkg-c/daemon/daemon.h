@@ -35,8 +35,8 @@ struct td_shared_state {
 	/* The pod's namespace, or "" if it was never read. */
 	char namespace_[TD_NAMESPACE_MAX];
 	enum td_network network;
-	/* The port and DNS name from this pod's spec. This struct is in shared memory, so a
-	 * restarted daemon can find TiCDC even while the API server is down. */
+	/* TiCDC's port and DNS name, from this pod's spec. They are saved so that a restarted
+	 * daemon process can find TiCDC even while the API server is down. */
 	struct td_ticdc_hints ticdc_hints;
 };
 
@@ -63,8 +63,8 @@ struct td_daemon_role {
 	void (*enqueue)(void *userdata);
 	/* Adds sidecar- or controller-specific data to the health and metrics responses. */
 	void (*add_state)(struct td_endpoints_state *state, void *userdata);
-	/* Opens the port that the role needs. It is retried until it succeeds. NULL if the role
-	 * needs no port. */
+	/* Opens the sidecar's or controller's own port, and is retried until it succeeds. NULL if
+	 * there is no such port. */
 	bool (*listen)(void *userdata, struct td_error *err);
 };
 
@@ -101,11 +101,10 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 		    const struct td_config *config, const struct td_daemon_role *role,
 		    void *userdata, struct td_error *err);
 
-/* Opens the ports, and starts the heartbeat that the watchdog monitors. What fails to start is
- * retried in the background.
+/* Opens the ports, and starts the heartbeat that the watchdog monitors.
  *
- * The exception: if role->listen() fails and the daemon has never run in this container, returns
- * false. */
+ * Returns false if role->listen() fails on the daemon's first start in this container. Any other
+ * failure is retried in the background. */
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
 /* Returns a td_context that connects to TiCDC as `config` says, for example to test new settings.
@@ -120,7 +119,8 @@ void td_daemon_restart(struct td_daemon *daemon);
 /* Logs and records that new settings are not used, and why. */
 void td_daemon_reject_settings(const struct td_daemon *daemon, const struct td_error *err);
 
-/* Runs a role until SIGTERM, SIGINT or td_daemon_restart(). Returns the exit status. */
+/* Calls `start` to create the sidecar or the controller, and runs it until SIGTERM, SIGINT or
+ * td_daemon_restart(). Returns the exit status. */
 int td_daemon_run(td_daemon_start_fn start, const struct td_config *options, const char *version,
 		  struct td_shared_state *shared);
 

@@ -84,16 +84,15 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 
 enum { PODS, LAST_S, LONGEST_S, FIGURES };
 
-/* Metrics about the pods that have stopped, with one row for each phase and reason of their
- * DrainRequests. There is room for every reason that ticdc-drain writes. Further rows are
- * dropped. */
+/* Metrics about the pods that have stopped, grouped by the phase and reason of their
+ * DrainRequests. */
 struct stops {
 	struct {
 		/* The first DrainRequest counted in this row. Its phase and reason are the row's
 		 * Prometheus labels. */
 		const struct td_drainrequest *first;
 		int64_t figures[FIGURES];
-	} rows[32];
+	} rows[32]; /* Enough for all reasons that ticdc-drain writes. Any excess is dropped. */
 	size_t count;
 };
 

@@ -20,11 +20,12 @@ static const struct {
 	/* The sidecar's container is down. Wait 5 s, because the kubelet may restart it. */
 	[TD_HELP_CAUSE_SIDECAR_DOWN] = {"sidecar_down", 5000},
 	[TD_HELP_CAUSE_NO_STATUS] = {"no_status", 10000},
-	/* The sidecar's port has closed. Wait 5 s, because the sidecar restarts its own process
-	 * after a crash. */
+	/* The port of the pod's sidecar has closed. Wait 5 s before taking over the drain, because
+	 * a crashed sidecar restarts itself. */
 	[TD_HELP_CAUSE_PORT_CLOSED] = {"port_closed", 5000},
-	/* The sidecar's port has never accepted a connection. Wait 20 s, because the sidecar may
-	 * still be healthy: it may listen on another port, or lack a certificate. */
+	/* The port of the pod's sidecar has never accepted a connection. That sidecar may still be
+	 * able to drain: it may just use another port, or lack a certificate. Wait 20 s before
+	 * taking over. */
 	[TD_HELP_CAUSE_PORT_NEVER_OPEN] = {"port_never_open", 20000},
 };
 

@@ -1,7 +1,7 @@
-/* Reads a pod and its DrainRequest directly from the API server, before the pod's drain is taken
- * over. The informer caches are not enough, because a watch can be minutes behind without any sign
- * of it. If the DrainRequest says that a second pod is already doing the drain, the second pod is
- * read too. */
+/* Reads a pod and its DrainRequest directly from the API server, to confirm that the pod's sidecar
+ * has failed. The informer caches are not enough, because a watch can silently be minutes behind.
+ *
+ * If another pod has already taken over the drain, that pod is read too. */
 #ifndef TD_DAEMON_LIVE_READ_H
 #define TD_DAEMON_LIVE_READ_H
 

@@ -57,8 +57,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	return true;
 }
 
-/* TiCDC gets reserve_seconds for its own shutdown, but never more than a quarter of the grace
- * period. So a grace period below 4 * reserve_seconds cuts the shutdown short. */
+/* Returns true, with a warning in `into`, if the pod's grace period is too short. TiCDC's shutdown
+ * needs reserve_seconds, but gets at most a quarter of the grace period. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
 {
 	int64_t grace_seconds = 0;

@@ -36,8 +36,8 @@
  * Otherwise an upgrade to TiCDC's new architecture would deadlock: the new TiCDC cannot join until
  * the old pods are gone, and the rollout keeps them until the new pod is Ready. */
 #define TICDC_TIMEOUT_MS 60000
-/* The length of the startup period. Failed checks are normal in this time, because all containers
- * start together. They are retried quickly, and no Event is recorded. */
+/* For this long after the checks begin, a failed check is retried quickly and causes no Event.
+ * Failures are normal while the pod's containers are starting. */
 #define STARTUP_MS 10000
 #define STARTUP_RETRY_MS 300
 #define PROBE_NAME "ticdc-drain-probe"
@@ -60,7 +60,8 @@ enum step {
 struct td_readiness {
 	const struct td_context *context;
 	enum td_readiness_scope scope;
-	/* What the command of TiCDC's preStop hook must contain, as in ":8321/stop". */
+	/* The sidecar's port and path, such as ":8321/stop". TiCDC's preStop hook is checked for
+	 * this string, to verify that it calls the sidecar. */
 	char hook[32];
 	bool *was_ready;
 	enum td_family *family;

@@ -20,8 +20,8 @@ enum td_readiness_scope {
 };
 
 /* Starts the readiness checks. They set *was_ready when they have passed, and set *family to the
- * way in which this TiCDC can be drained. Both variables must be in shared memory, so that they
- * survive a restart of the process. */
+ * way in which this TiCDC can be drained. Keep both variables in struct td_shared_state, which
+ * survives a crash of this process. */
 struct td_readiness *td_readiness_new(const struct td_context *context,
 				      enum td_readiness_scope scope, bool *was_ready,
 				      enum td_family *family);

@@ -1,11 +1,13 @@
 /* Lets a sidecar or the controller drain another pod, whose own sidecar has failed. Each pod that
- * is terminating or has an unfinished DrainRequest gets an entry with these states:
+ * is terminating or has an unfinished DrainRequest gets an entry in one of these states:
  *
- *	WATCHING -> HELPING -> STOPPING -> WATCHING	while the pod runs
- *	any state -> CLOSING -> CLOSED			when all of its containers have ended
+ *	WATCHING  looks for signs that the pod's sidecar has failed
+ *	HELPING   drains the pod, after a GET has confirmed the failure
+ *	STOPPING  gives up the drain, and then returns to WATCHING
+ *	CLOSING   writes the final status if needed, once all of the pod's containers have ended
+ *	CLOSED    has nothing left to do
  *
- * The drain runs in the state HELPING. It stops if the pod's DrainRequest, IP or TiCDC process
- * changes. Before the drain begins again, the pod is read from the API server once more. */
+ * The drain is given up if, for example, the pod's DrainRequest, IP or TiCDC process changes. */
 #include "daemon/remote_drain.h"
 
 #include "api/pod_endpoint.h"
@@ -77,8 +79,8 @@ struct entry {
 	/* Why the pod's sidecar seems to have failed. `cached` is the reason according to the
 	 * informer caches. `live` is the reason according to the last GET from the API server. */
 	struct suspicion cached, live;
-	/* When the pod's sidecar began to look broken. Once the pod has stopped, when it
-	 * stopped. */
+	/* When the pod's sidecar began to look broken. In the state CLOSING, this is instead the
+	 * time at which the pod was seen to have stopped. */
 	int64_t since_ms;
 	int64_t next_read_ms;
 	struct td_live_read *read;
@@ -92,11 +94,11 @@ struct entry {
 	/* A direct read from the API server has found the pod gone, although the cache may still
 	 * have it. */
 	bool is_gone;
-	/* True if a DrainRequest must report how the pod's drain ended. If TiCDC was already down
-	 * when the pod began to terminate, there is no drain to report. */
+	/* True if the result of this terminating pod's drain must be recorded in a DrainRequest.
+	 * False if there was nothing to drain, for example because TiCDC was already down. */
 	bool needs_report;
 	bool has_report;
-	/* True if this process took over the drain, and the pod's own sidecar later resumed it. */
+	/* True if the pod's own sidecar has taken the drain back from this process. */
 	bool has_taken_back;
 	/* When the pod was first seen terminating, or 0. */
 	int64_t terminating_ms;
@@ -414,8 +416,8 @@ static bool has_failed(const struct td_core *core)
 	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
 }
 
-/* True if the drain failed a while ago, and this process has still not managed to write that
- * status. The failure must then be dropped: this process may have been cut off from the network
+/* True if the drain failed a while ago, and the failure has still not been written to the
+ * DrainRequest. It must not be written now: this process may have been cut off from the network
  * while TiCDC finished the drain. */
 static bool has_old_failure(const struct entry *entry)
 {
@@ -451,8 +453,8 @@ static bool pin_process(struct entry *entry)
 		memcpy(entry->ended_capture, help->capture, sizeof(entry->ended_capture));
 		return false;
 	}
-	/* This is the first capture ID seen at the IP. Trust it only if the IP was fetched
-	 * recently, because a new pod may have reused the IP since. */
+	/* This is the first capture ID seen at the pod's IP. Trust it only if that IP was recently
+	 * read from the API server. An older IP may belong to a new pod by now. */
 	memcpy(help->capture, capture, sizeof(help->capture));
 	return now(entry) - help->began_ms < IP_TRUSTED_MS;
 }
@@ -530,8 +532,8 @@ static bool prepare_final_status(struct entry *entry)
 	 * write the final status itself, unless its node is lost. */
 	int64_t patience_ms = is_lost ? 0 : td_help_patience_ms(TD_HELP_CAUSE_NO_STATUS);
 
-	/* Do not replace a status that was already written, except to record that the pod's node
-	 * was lost. The garbage collector would finish the DrainRequest without naming the node. */
+	/* Replace an existing status only to record that the pod's node was lost. That cannot be
+	 * left to request_gc.c, whose final status does not name the node. */
 	if (!entry->needs_report || (entry->has_report && !is_lost) || !can_help(entry->remote)) {
 		entry->state = CLOSED;
 		return false;

@@ -5,10 +5,10 @@
  *
  * The helper runs the same drain code as any sidecar (drain/target.h), and handles pod A's
  * DrainRequests. If pod A terminates, the helper keeps it empty until it is gone. The helper cannot
- * release pod A's preStop hook, which keeps retrying pod A's sidecar.
+ * release pod A's preStop hook, because the hook only calls pod A's sidecar.
  *
- * Once pod A's sidecar has failed, the sidecars of Ready pods take turns to try, 10 s apart, in the
- * order of their pod names. The controller's turn comes within 20 s.
+ * The sidecars of Ready pods try to become the helper 10 s apart, in the order of their pod names.
+ * The controller also tries, and waits at most 20 s for its turn.
  *
  * The caches may be stale, so the helper first confirms the failure with a GET of pod A and its
  * DrainRequest. From then on the drain works without the API server. The helper stops when another

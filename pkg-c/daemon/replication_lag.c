@@ -32,9 +32,9 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	return found;
 }
 
-/* Called when the slowest changefeed has worked off one backlog, and starts timing the next.
- * Returns true if the lag is no longer shrinking: this backlog took at least 75 % as long as the
- * previous one. */
+/* Ends the current lap, and starts the next. A lap that begins at 12:00 ends when the slowest
+ * checkpoint reaches 12:00. Returns true if the lag has stopped shrinking: this lap took at least
+ * 75 % as long as the previous lap. */
 static bool finish_lap(struct td_replication_lag *lag, int64_t now_ms)
 {
 	int64_t took_ms = now_ms - lag->lap_ms;

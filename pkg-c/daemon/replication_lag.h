@@ -15,20 +15,19 @@
 #include "ticdc/client.h"
 
 struct td_replication_lag {
-	/* When the previous pod of this name was deleted. Defaults to this pod's start. Changefeeds
-	 * that were already behind at that time are ignored. */
+	/* When the previous pod of this name was deleted. Defaults to this pod's start. The pod
+	 * does not wait for changefeeds that were already behind at that time. */
 	int64_t predecessor_wall_ms;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
 	/* When this pod started. */
 	int64_t started_ms;
-	/* When the pod stops waiting for the changefeeds, even if they have not caught up. */
+	/* After this time, lagging changefeeds no longer keep the pod from becoming Ready. */
 	int64_t until_ms;
-	/* When the current measurement ("lap") began. It measures how long the slowest checkpoint
-	 * takes to reach this point in time. */
+	/* When the current measurement ("lap") began. A lap that begins at 12:00 ends when the
+	 * slowest changefeed has replicated everything up to 12:00. */
 	int64_t lap_ms;
-	/* How long the slowest changefeed took to work off its previous backlog. Initially
-	 * INT64_MAX. */
+	/* The duration of the previous lap (see lap_ms), or INT64_MAX during the first lap. */
 	int64_t last_lap_ms;
 };
 

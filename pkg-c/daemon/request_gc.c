@@ -27,12 +27,12 @@
  * write the first status. */
 #define FIRST_STATUS_MS 10000
 /* How long to wait before failing a DrainRequest for a pod that is outside this TiCDC cluster and
- * has no sidecar. The pod may belong to a second TiCDC cluster in the namespace, whose sidecars
- * need time to pick the request up. */
+ * has no sidecar. The pod may belong to a second TiCDC cluster, whose other pods may yet drain
+ * it. */
 #define OTHER_CLUSTER_MS 60000
 #define RETRY_MS 10000
-/* A provisional Drained status, written while the pod was still running, counts as final after this
- * long. Older releases never finalize it. */
+/* A sidecar that drains another pod writes Drained, and confirms it when that pod has stopped.
+ * Older sidecars never confirm, so Drained counts as confirmed after this long. */
 #define PROVISIONAL_MS (15 * 60 * 1000LL)
 #define NEVER INT64_MAX
 
@@ -46,8 +46,7 @@ struct td_request_gc {
 	char last_tried[TD_NAME_MAX];
 	/* The name of the DrainRequest whose pod was last looked up in the API server, or "". */
 	char pod_read_for[TD_NAME_MAX];
-	/* The name of the DrainRequest being cleaned up, once a GET has shown that its pod is gone.
-	 * Otherwise "". */
+	/* Set to a DrainRequest's name when a GET confirms that its pod is gone. Otherwise "". */
 	char pod_missing_for[TD_NAME_MAX];
 	/* The name of the DrainRequest that is to be cleaned up next. Every pod runs a collector,
 	 * and each waits a different time first, so that they do not all send the same write. */
@@ -55,9 +54,9 @@ struct td_request_gc {
 	int64_t waiting_since_ms;
 	/* True if a pod or a DrainRequest has changed since the collector sent its last write. */
 	bool changed;
-	/* An upper bound on how far the local clock is ahead of the API server's. It is the
-	 * smallest difference seen between the local time and a DrainRequest's
-	 * creationTimestamp. */
+	/* An upper bound on how far the local clock is ahead of the API server's. By the local
+	 * clock, a DrainRequest's age is its true age plus that offset. This is the smallest such
+	 * age seen. */
 	int64_t clock_ahead_ms;
 };
 
@@ -99,8 +98,6 @@ static bool is_unfinished(const struct td_request_gc *gc, const struct td_drainr
 {
 	int64_t age_ms = td_loop_wall_ms(gc->context->loop) - drain->finished_wall_ms;
 
-	/* Older releases never turn a provisional Drained status into a final one. So treat it as
-	 * final after PROVISIONAL_MS. */
 	return !drain->is_finished || (td_drainrequest_is_provisional(drain) && drain->is_drained &&
 				       age_ms < PROVISIONAL_MS);
 }
@@ -236,9 +233,9 @@ static bool must_keep_for_pod(const struct td_request_gc *gc, const struct td_dr
 	if (uid[0])
 		return td_json_string_equals(object, "metadata.uid", uid) &&
 		       !td_pod_is_terminal(object);
-	/* No sidecar has accepted the DrainRequest, but one from another TiCDC cluster still may.
-	 * Keep the request if its pod has a sidecar, or if the request is younger than
-	 * OTHER_CLUSTER_MS. */
+	/* No sidecar has accepted the DrainRequest yet. The pod may belong to a second TiCDC
+	 * cluster in the namespace, so leave the request to that cluster: indefinitely if the pod
+	 * has a sidecar, otherwise for OTHER_CLUSTER_MS. */
 	return td_pod_find_sidecar(object) ||
 	       wall_ms < drain->created_wall_ms + gc->clock_ahead_ms + OTHER_CLUSTER_MS;
 }
@@ -328,7 +325,8 @@ static bool rank_delay_elapsed_or_requeue(struct td_request_gc *gc, const char *
 	const struct td_context *context = gc->context;
 	int64_t now_ms = td_loop_now_ms(context->loop);
 	int64_t remaining_ms;
-	/* If another pod runs the drain, wait one extra turn, so that it can write the result. */
+	/* If another pod has taken over the drain, or was asked to, give it one more RANK_DELAY_MS
+	 * to write the result before the cleanup. */
 	bool awaits_helper = is_unfinished(gc, drain) && drain->help != TD_HELP_NONE;
 	int64_t rank = td_pod_rank(context->pods, context->pod_name) + awaits_helper;
 

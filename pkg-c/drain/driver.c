@@ -104,8 +104,9 @@ static void on_response(const struct td_response *response, const struct td_erro
 
 	adjusted.no_leader = td_ticdc_is_no_leader(err);
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
-	/* Ignore "unknown capture" if the drain request went through another pod. That pod may be
-	 * in a different TiCDC cluster, so the error does not prove that our capture is gone. */
+	/* Ignore "unknown capture" if the drain request went through another pod. If the pod
+	 * selector is too broad, that pod may be in a different TiCDC cluster, which does not know
+	 * our capture. */
 	adjusted.unknown_capture =
 		adjusted.unknown_capture && !driver->core.polls[TD_REQUEST_DRAIN].via_peer;
 	if (adjusted.family == TD_FAMILY_MANAGED)
@@ -129,10 +130,10 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	deliver(driver, &response);
 }
 
-/* If a capture did not respond, reuses the liveness that it last reported. A draining or stopping
- * capture never becomes alive again.
+/* If a capture did not respond, reuses the state (alive, draining or stopping) that it last
+ * reported, because a draining or stopping capture never becomes alive again.
  *
- * Skipped if the sidecar moves the work itself: TiCDC's liveness does not reflect such a drain. */
+ * Skipped if the sidecar moves the work itself: TiCDC's state does not reflect such a drain. */
 static void recall_liveness(const struct td_driver *driver, struct td_probed_capture *probed)
 {
 	const struct td_node *before =

@@ -54,8 +54,8 @@ static bool reports_work(const struct td_drainrequest *previous)
 }
 
 /* True if the kubelet has restarted TiCDC's container in the middle of this drain. A restart is
- * recognized by a new capture ID. Always false for classic TiCDC, which can change its capture ID
- * without a restart. */
+ * recognized by a new capture ID. Always false for TiCDC's old (classic) architecture, where the ID
+ * can change without a restart. */
 static bool was_replaced(const struct td_outcome_input *input)
 {
 	if (!is_terminating(input) || input->core->family == TD_FAMILY_CLASSIC ||
@@ -148,8 +148,8 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
  * the old process's work, so the status must not say Drained, even if the new process is empty. */
 static void keep_replaced_process(const struct td_outcome_input *input, struct td_outcome *outcome)
 {
-	/* Show the capture ID of the TiCDC process that lost work. That is the old process, unless
-	 * the new one has ended with work left, too. */
+	/* TiCDC has restarted, so there are two capture IDs. Show the ID from before the restart,
+	 * unless the restarted TiCDC has also ended with work left. */
 	if (outcome->status.phase == TD_PHASE_UNDRAINED && has_counts(input->core))
 		return;
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));

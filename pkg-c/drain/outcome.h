@@ -19,15 +19,16 @@ struct td_outcome_input {
 	const char *const *changefeeds;
 	/* True if all containers of the pod have ended. */
 	bool is_gone;
-	/* TiCDC drains one capture at a time, so another pod (the "slot pod") can block this drain.
-	 * True if an open DrainRequest shows that pod as Drained. */
+	/* True if the pod that blocks this drain can be deleted, because an open DrainRequest shows
+	 * it as Drained. A pod can block another because TiCDC drains one capture at a time. */
 	bool slot_pod_is_safe_to_delete;
 	int64_t now_ms;
 };
 
 struct td_outcome {
-	/* The drain's state, adjusted for display in the DrainRequest. For example, after a restart
-	 * of the sidecar, the initial amount of work comes from the earlier status. */
+	/* The drain's state, adjusted for display in the DrainRequest. For example, a restarted
+	 * sidecar restores the drain's initial table count from the status that it wrote
+	 * earlier. */
 	struct td_core core;
 	struct td_drain_status status;
 };

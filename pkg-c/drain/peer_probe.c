@@ -52,8 +52,8 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
-	/* The other captures are drained, but their pods still run. A user can restart those pods,
-	 * and they then take work again. So report them as starting, which makes the drain wait. */
+	/* The other captures are drained, but their pods still run. Make the drain wait, in case a
+	 * user restarts one of those pods so that it takes work again. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
 		prober->result.starting = true;
 	prober->done(&prober->result, prober->userdata);

@@ -75,8 +75,8 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	}
 	if (stops_first)
 		node->liveness = TD_STOPPING;
-	/* A draining or down capture is expected to come back as a fresh one. Count it as starting,
-	 * so that the drain waits for it. */
+	/* The pod of a draining or down capture is expected to restart, and can then take our work.
+	 * Count the capture as starting, so that the drain waits for it. */
 	if (node->liveness > TD_ALIVE || is_down)
 		peers->starting++;
 	else

@@ -9,11 +9,12 @@
 #include "api/context.h"
 #include "ticdc/captures.h"
 
-/* Summarizes TiCDC's captures into *ret. `probed` (with `count` entries) and `err` are the result
- * of fetching the captures. `capture` is the local capture's ID, or "" if the ID is not known.
+/* Counts the other captures that can take work now or later, and stores the result in *ret. The
+ * inputs `probed`, `count` and `err` come from fetching the captures. `capture` is the local
+ * capture's ID, or "" if it is not known.
  *
- * ret_nodes receives the captures that are not down, and must have room for `count` entries. A
- * capture in ret_nodes may be given work only if its liveness is TD_ALIVE.
+ * ret_nodes receives the captures that are not down, and must have room for `count` entries. This
+ * includes draining captures, so give work only to those with the liveness TD_ALIVE.
  *
  * Returns false if `err` says that the list could not be fetched. The error "TiCDC has no
  * coordinator" does not count as a failure. */

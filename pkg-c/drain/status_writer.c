@@ -106,8 +106,8 @@ static void observe_cache(struct td_status_writer *writer)
 	const struct td_kube_object *cached =
 		td_informer_get(writer->context->drains, selected->name);
 
-	/* Skip a cached resourceVersion that was seen before. After an etcd restore, a stale cached
-	 * object can look newer than the real one, and would replace it on every call. */
+	/* Use each cached resourceVersion only once. An etcd restore makes resourceVersions go
+	 * backwards, so a stale cached object could keep overwriting the writer's fresher copy. */
 	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
 		return;
 	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version),

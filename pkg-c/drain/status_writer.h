@@ -42,11 +42,11 @@ struct td_status_writer *td_status_writer_free(struct td_status_writer *writer);
 /* Sets the DrainRequest to write to, and refreshes the writer's copy from the informer's cache.
  * Pass "" as `name` for none.
  *
- * `uid` is the DrainRequest's uid. Pass NULL for a terminating pod's DrainRequest, which the writer
- * creates if it is missing.
+ * `uid` is the DrainRequest's uid. Pass NULL for a terminating pod's DrainRequest: it may not exist
+ * yet, and the writer then creates it.
  *
- * Returns false, and keeps the previous DrainRequest, if that one still has to be annotated as
- * finished. */
+ * Returns false, and changes nothing, while the writer is still trying to add the annotation that
+ * marks the previous DrainRequest as finished. */
 bool td_status_writer_select(struct td_status_writer *writer, const char *name, const char *uid);
 
 /* Updates the writer's copy of its DrainRequest, if `object` is a newer version of it. */

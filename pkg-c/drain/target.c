@@ -5,8 +5,8 @@
  * terminates, ticdc-drain creates one more, the "report", to show how the drain goes.
  *
  * Normally the pod's own sidecar writes their status. Another sidecar or the controller can take
- * over, by writing its own name into the status. For a terminating pod, the write to the report
- * decides the takeover. For a running pod, the write to the user's DrainRequest does. */
+ * over. The first to write its own name into the report's status wins. For a pod that is not
+ * terminating, the user's DrainRequest is used in place of the report. */
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
@@ -33,8 +33,8 @@ struct active_request {
 	int64_t since_ms;
 	/* When the DrainRequest times out, or 0 if it has no timeout. */
 	int64_t deadline_ms;
-	/* The capture ID of the TiCDC process that the request has drained, or "" if there is none
-	 * yet. */
+	/* The capture ID of the TiCDC process that was drained for this DrainRequest, or "" if
+	 * there is none yet. */
 	char drained_capture[TD_ID_MAX];
 };
 
@@ -149,9 +149,8 @@ static bool has_outlived_its_process(const struct td_target *target,
 	return wanted[0] && running[0] && strcmp(wanted, running) != 0;
 }
 
-/* True if TiCDC has restarted since the status was written to the terminating pod's DrainRequest,
- * so that the status describes the old process. Always false once this target has written that
- * status itself. */
+/* True if the status in the terminating pod's DrainRequest dates from before a restart of TiCDC.
+ * Always false once the current drain has written to that DrainRequest. */
 static bool is_report_outdated(const struct td_target *target)
 {
 	const struct td_drainrequest *report = td_status_writer_object(target->report);
@@ -190,17 +189,15 @@ static void add_request_to_desired(const struct td_target *target, struct td_des
 	desired->deadline_ms = was_drained ? 0 : target->active.deadline_ms;
 	if (request->dry_run)
 		return;
-	/* Do not resume the drain until TiCDC's capture ID is known. TiCDC may have restarted, and
-	 * the DrainRequest applies only to the process that it has already drained. */
+	/* A drained pod is normally kept empty. But TiCDC may have restarted, and the DrainRequest
+	 * does not apply to a new process. So wait until the capture ID is known. */
 	if (was_drained && !is_identified)
 		return;
 	desired->requested = !has_outlived_its_process(target, request);
 }
 
-/* True if the pod is terminating, and its status says that TiCDC's container is not running.
- *
- * The status may be stale, so it is ignored if TiCDC has responded since the exit. If the container
- * has never run, the status is ignored if TiCDC has responded since the pod began to terminate. */
+/* True if the pod is terminating, and its status says that TiCDC's container is not running. The
+ * status is ignored as stale if a later response from TiCDC proves it wrong. */
 static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 {
 	const struct td_pod *pod = &target->pod;
@@ -210,6 +207,7 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 		return false;
 	if (responded_ms == INT64_MIN)
 		return true;
+	/* A container that has never run has no exit time. Use the start of the termination. */
 	if (!pod->ended_wall_ms)
 		return responded_ms < target->termination.since_ms;
 	return pod->ended_wall_ms + 1000 >
@@ -219,8 +217,8 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 /* Works out whether TiCDC is down in a terminating pod, and sets is_down and has_ended in *desired.
  *
  * The pod's status is not enough, because the kubelet stops updating it until all containers have
- * ended. The preStop hooks fill the gap. Both containers have a hook that stays connected to the
- * sidecar. If only the sidecar's own hook is connected, TiCDC's container is down. */
+ * ended. But only a running container can run a preStop hook. So if the sidecar's hook is connected
+ * and TiCDC's stays away, TiCDC is taken to be down. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {
@@ -231,8 +229,8 @@ static void add_process_to_desired(const struct td_target *target, int64_t now_m
 		return;
 	if (kubelet_reports_down(target, now_ms)) {
 		desired->is_down = true;
-		/* Count the exit as part of the drain only if it came after the pod was deleted.
-		 * After an earlier exit, other captures have already taken over the work. Add 1 s,
+		/* TiCDC has ended during the drain only if it exited after the pod was deleted.
+		 * After an earlier exit, other captures have already taken over its work. Add 1 s,
 		 * because the exit time is rounded down to a second. */
 		desired->has_ended = pod->ended_wall_ms + 1000 > td_pod_deleted_wall_ms(pod);
 	} else if (termination->sidecar_hook_alone_ms &&
@@ -353,8 +351,8 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
-	/* Report a lost node at once, without waiting for TiCDC to respond. TD_ACCESS_UNKNOWN would
-	 * hold back the status write, and TD_ACCESS_UNPROVEN does not. */
+	/* Report a lost node at once. With TD_ACCESS_UNKNOWN, a process that drains another pod
+	 * would wait for TiCDC's first response before it writes the status. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
 	    target->pod.is_node_lost)
 		return TD_ACCESS_UNPROVEN;
@@ -394,8 +392,8 @@ static enum td_write sync_report(struct td_target *target)
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
 
-	/* Include the capture's details only if a drain has run for this termination.
-	 * pod_terminating is set when that drain starts. */
+	/* Include the capture's ID and work counts only if the drain has run since the pod began to
+	 * terminate. desired.pod_terminating is not set before that. */
 	if (target->shown.core.desired.pod_terminating)
 		update.core = &target->shown.core;
 	return sync_object(target, target->report, input, update);
@@ -410,20 +408,21 @@ static bool has_news_for_request(const struct td_target *target)
 		/* The drain has not started, for example because the capture's ID is not known
 		 * yet. */
 		return false;
-	/* A drained pod is checked again when it terminates. Write nothing during that check, so
-	 * that the user's DrainRequest keeps showing Drained. */
+	/* When a drained pod terminates, the sidecar verifies that it is still empty. Return false
+	 * meanwhile, so that the user's DrainRequest keeps showing Drained. */
 	return !target->termination.is_terminating || !target->active.drained_capture[0];
 }
 
-/* True if the user's DrainRequest gets its final status now. */
+/* True if it is time to write the final status to the DrainRequest that a user has created. */
 static bool closes_request(const struct td_target *target)
 {
 	bool has_core_ended = td_state_is_terminal(target->shown.core.state);
 
 	if (!target->termination.is_terminating)
 		return has_core_ended;
-	/* When another pod runs the drain, a failure finishes the DrainRequest at once. Success
-	 * does so only when the drained pod stops, because it may get new work until then. */
+	/* TD_PROVISIONAL means that another pod runs the drain, and has a result. A failure
+	 * finishes the DrainRequest at once. Drained does not, because the pod can get new work
+	 * until it stops. */
 	return target->finality == TD_FINAL ||
 	       (target->finality == TD_PROVISIONAL && has_core_ended);
 }
@@ -466,8 +465,8 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 
 	if (!request || request->dry_run || has_outlived_its_process(target, request))
 		return NULL;
-	/* Report no duplicate while TiCDC may be restarting. The second DrainRequest may be meant
-	 * for the new TiCDC process. */
+	/* While TiCDC may be restarting, do not reject a second DrainRequest for this pod as a
+	 * duplicate. It may be meant for the new TiCDC process. */
 	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
 	    target->pod.is_down)
 		return NULL;
@@ -513,10 +512,10 @@ static void record_end(struct td_target *target)
 			td_phase_name(status->phase), status->message);
 }
 
-/* True if the drain's status may now be copied to the user's DrainRequest.
+/* True if the user's DrainRequest may be updated now.
  *
- * Other pods compete to take over a drain by writing to the DrainRequest that ticdc-drain creates
- * for a terminating pod. They must first see whether that write has won. */
+ * To drain another pod that is terminating, a process first claims the drain by writing to the
+ * automatically created DrainRequest. While that write is pending, the claim may still be lost. */
 static bool may_follow_report(const struct td_target *target)
 {
 	return !target->context->is_remote ||

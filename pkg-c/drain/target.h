@@ -48,8 +48,9 @@ const struct td_drain_status *td_target_status(const struct td_target *target);
 
 /* ---- only for a drain that is taken over from another pod's sidecar ---- */
 
-/* Takes over the DrainRequest `object` from a sidecar or controller that seems dead. The takeover
- * is abandoned if the DrainRequest changes before our first write. */
+/* Takes over writing the status of the DrainRequest `object`, because its writer seems dead. If the
+ * DrainRequest changes before our first write, another writer is alive, and the takeover is
+ * abandoned. */
 void td_target_take_over(struct td_target *target, const struct td_kube_object *object);
 
 /* True if the caller must give up a drain that it has taken over. Either another pod now writes the

@@ -104,9 +104,9 @@ static void follow_grace_period(struct td_termination *termination, const struct
 	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
 }
 
-/* If TiCDC's preStop hook arrives near or after the deadline, allows a few more seconds to check
- * whether the capture is empty. There is time for that, because a kubelet that was down runs the
- * hook again with a new grace period. */
+/* If TiCDC's preStop hook arrives near or after the drain's deadline, allows a few more seconds to
+ * check whether the capture is empty. A hook is that late when the kubelet has been down. The
+ * kubelet then starts a new grace period, so there is time. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
 	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);

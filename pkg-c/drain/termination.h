@@ -16,7 +16,7 @@
  * hook. If both arrive, the whole pod is stopping. The wait is long because a node that is evicting
  * pods can be slow to start the hooks. */
 #define TD_HOOK_ALONE_MS 10000
-/* The time for writing the final status before the sidecar stops. */
+/* How much time the sidecar is given to write the final status before it stops. */
 #define TD_LAST_REPORT_MS 3000
 
 /* The termination of a pod. It starts zeroed. */
@@ -30,8 +30,8 @@ struct td_termination {
 	/* True if the termination is a guess: TiCDC's preStop hook is waiting, but the pod could
 	 * not be read from the API server. */
 	bool is_assumed;
-	/* When the sidecar's preStop hook became the only one waiting, or 0 if it is not. A missing
-	 * TiCDC hook suggests that TiCDC's container is down. */
+	/* Since when the sidecar's preStop hook has been waiting without TiCDC's hook, or 0. If
+	 * TiCDC's hook does not connect, its container is probably down. */
 	int64_t sidecar_hook_alone_ms;
 	/* When the termination was first noticed. */
 	int64_t since_ms;

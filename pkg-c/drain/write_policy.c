@@ -3,13 +3,13 @@
  * another pod, or the controller. */
 #include "drain/write_policy.h"
 
-/* How long the access to TiCDC counts as unknown while TiCDC has not responded yet. A process that
- * takes over another pod's drain writes no progress during this time. */
+/* How long to wait for TiCDC's first response. A process that takes over another pod's drain writes
+ * no progress to the DrainRequest during this wait. */
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
-	/* No process owns the status: there is no status, or it describes an earlier TiCDC
-	 * process. */
+	/* The DrainRequest has no writer: it has no status, or the status dates from before a
+	 * restart of TiCDC. */
 	WRITER_NONE,
 	WRITER_SIDECAR,
 	WRITER_WANTED,
@@ -48,8 +48,8 @@ static bool is_closed(const struct td_write_input *input)
 	if (input->helper || !input->has_written)
 		return true;
 	/* The pod's own sidecar may revise its final status, for example after TiCDC has restarted.
-	 * It is blocked only if the pod is gone and the new status is not final: the garbage
-	 * collector would overwrite that status. */
+	 * After a forced deletion of the pod, the new status must be final too, because
+	 * request_gc.c would overwrite any other. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 
@@ -60,8 +60,8 @@ static enum td_write write_as_writer(const struct td_write_input *input)
 	return wants_help ? TD_WRITE_HELP_WANTED : TD_WRITE_STATUS;
 }
 
-/* TiCDC refuses the process that ran the drain so far. Take over the drain if TiCDC accepts our
- * requests, or if only the drain's result is left to write. */
+/* Called when the status says that TiCDC rejects the requests of its last writer. Takes over the
+ * drain if TiCDC accepts our requests, or if only the drain's result is left to write. */
 static enum td_write answer_call_for_help(const struct td_write_input *input)
 {
 	if (input->access == TD_ACCESS_WORKS || input->finality != TD_IN_PROGRESS)

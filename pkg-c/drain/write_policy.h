@@ -7,10 +7,11 @@
  *	True	the pod that is named in the condition's message
  *	False	a new writer is wanted, because TiCDC refuses the last writer's requests
  *
- * A condition is used because every released version of the CRD stores conditions. Every status
- * write also updates this condition, so taking over needs no separate write. Each write has a
- * resourceVersion precondition. If two pods try to take over at once, the API server accepts only
- * the first. */
+ * A condition is used because an older CRD would prune a new status field.
+ *
+ * Every status write also updates this condition, so taking over needs no separate write. Each
+ * write has a resourceVersion precondition. If two pods try to take over at once, the API server
+ * accepts only the first. */
 #ifndef TD_DRAIN_WRITE_POLICY_H
 #define TD_DRAIN_WRITE_POLICY_H
 
@@ -18,8 +19,9 @@
 
 enum td_finality {
 	TD_IN_PROGRESS,
-	/* The drain has a result, but the pod is still running and may get work again. Used only
-	 * when another pod runs the drain. */
+	/* The drain has a result, but the pod is still running and may get work again. Only for a
+	 * drain that was taken over: unlike the pod's own sidecar, another pod cannot release the
+	 * preStop hook to end the drain. */
 	TD_PROVISIONAL,
 	/* The status will not change again for this TiCDC process. */
 	TD_FINAL,
@@ -27,11 +29,11 @@ enum td_finality {
 
 /* Whether TiCDC accepts the requests of this sidecar or controller. */
 enum td_access {
-	/* Not known yet: the first requests to TiCDC have only just been sent. */
+	/* The first requests have only just been sent, so it is too early to tell whether TiCDC
+	 * accepts them. */
 	TD_ACCESS_UNKNOWN,
-	/* There is a status to report, but no sign that TiCDC accepts a drain request. For example,
-	 * that request has failed or is still unanswered, or TiCDC has been silent for
-	 * FIRST_CONTACT_MS. */
+	/* Nothing shows that TiCDC accepts our drain request. For example, the request has failed
+	 * or is still unanswered, or TiCDC has been silent for FIRST_CONTACT_MS. */
 	TD_ACCESS_UNPROVEN,
 	TD_ACCESS_WORKS,
 	/* TiCDC keeps refusing our requests. Another pod should take over the drain, because it may
@@ -42,8 +44,8 @@ enum td_access {
 struct td_write_input {
 	/* The newest known copy of the DrainRequest, or NULL if it does not exist. */
 	const struct td_drainrequest *object;
-	/* The name of the pod that has taken over the drain and wants to write. NULL if the drained
-	 * pod's own sidecar wants to write. */
+	/* The caller's own pod name, if it drains another pod. NULL if the caller is the drained
+	 * pod's own sidecar. */
 	const char *helper;
 	enum td_access access;
 	enum td_finality finality;
@@ -62,8 +64,8 @@ enum td_write {
 	TD_WRITE_NOTHING,
 	/* Write the status, and record in it that this process runs the drain. */
 	TD_WRITE_STATUS,
-	/* Write the status, and say in it that TiCDC refuses this sidecar's requests, for example
-	 * because of a wrong password. This asks another pod to take over the drain. */
+	/* Write a status that says that TiCDC refuses our requests, for example because of a wrong
+	 * password. Other pods see this status, and try to take over the drain. */
 	TD_WRITE_HELP_WANTED,
 	/* Write nothing, and give up the drain that was taken over from another pod. */
 	TD_WRITE_STEP_BACK,

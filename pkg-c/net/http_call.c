@@ -36,8 +36,8 @@ static int response_status(CURL *easy)
 	return (int)status;
 }
 
-/* True if the request may be sent to remote_ip. If call->require_local_ip holds this pod's IP, the
- * server must be in this pod. Equal source and destination IPs also prove that. */
+/* True if the request may be sent to remote_ip. If call->require_local_ip is set, the server must
+ * be in this pod: remote_ip must equal the pod's IP or the connection's source IP. */
 static bool is_allowed_peer(const struct td_http_call *call, const char *remote_ip,
 			    const char *local_ip)
 {

@@ -42,11 +42,11 @@ struct td_http_request {
 	 * check still use the host of the URL. */
 	const char *connect_to;
 
-	/* This pod's IP, "" if it is unknown, or NULL. The string must outlive the request.
+	/* If not NULL, the server must be in this pod, or the request fails unsent with
+	 * TD_ERR_CONNECT. Pass this pod's IP, or "" if it is unknown. A server at the connection's
+	 * source IP is always accepted.
 	 *
-	 * Unless it is NULL, the server must be in this pod: its IP must be this one, or the
-	 * connection's source IP. Otherwise nothing is sent, and the request fails with
-	 * TD_ERR_CONNECT. */
+	 * The string must outlive the request. */
 	const char *require_local_ip;
 
 	/* The credentials for basic authentication, or NULL. */

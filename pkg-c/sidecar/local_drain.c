@@ -12,14 +12,15 @@
 
 #define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
 /* If the pod is still not terminating this long after TiCDC's preStop hook has arrived, probably
- * only TiCDC's container is restarting. The sidecar then reads how much work TiCDC has. */
+ * only TiCDC's container is restarting. The sidecar then counts TiCDC's work, for the Event
+ * RestartedUndrained. */
 #define PROBABLY_ALONE_MS 1000
 
 /* The work that the capture still holds when TiCDC's container restarts without a drain. It is
  * reported in the Event RestartedUndrained. */
 struct restart {
-	/* When TiCDC's preStop hook arrived. This time identifies the restart, so that the amount
-	 * of work is fetched only once for each restart. */
+	/* When TiCDC's preStop hook arrived. It is remembered so that `counts` is fetched only once
+	 * for each run of the hook. */
 	int64_t hook_ms;
 	struct td_ticdc_call *call;
 	bool has_counts;

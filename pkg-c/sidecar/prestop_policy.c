@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-/* If TiCDC's preStop hook never arrived, the sidecar's own hook is held for at least this long.
- * TiCDC's container may be restarting. The kubelet would then stop the new container too, and its
- * hook needs the sidecar. */
+/* If TiCDC's preStop hook never arrived, the sidecar delays its own stop for at least this long.
+ * TiCDC's container may be restarting, and would then call the sidecar from its hook a little
+ * later. */
 #define RESTART_MS 5000
 /* The kubelet waits at least this long between SIGTERM and SIGKILL, even if the preStop hook has
  * used up the grace period. */
@@ -37,11 +37,11 @@ static struct td_prestop_decision release_after(const struct td_prestop_input *i
 				  : hold;
 }
 
-/* Returns how long to hold TiCDC's preStop hook if the pod does not seem to be terminating. This
- * gives the sidecar time to notice a termination that it has not seen yet.
+/* Returns how long to hold TiCDC's preStop hook if the pod does not seem to be terminating. The
+ * wait is needed because the watch may report the pod's deletion late.
  *
- * The hook also runs after a failed liveness probe. So the wait is cut to fit the probe's grace
- * period, and a hung TiCDC is restarted on time. */
+ * The hook also runs after a failed liveness probe. The wait is cut to fit the probe's grace
+ * period, so that a hung TiCDC still restarts on time. */
 static int64_t ticdc_alone_ms(int64_t probe_grace_ms)
 {
 	int64_t free_ms = probe_grace_ms - KUBELET_MIN_GRACE_MS;
@@ -75,8 +75,8 @@ static void finish(struct td_prestop *prestop, const struct td_prestop_input *in
 	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
-/* True if a finished drain no longer counts. Either a new TiCDC process runs in the pod, or TiCDC's
- * preStop hook is waiting again, which means a new attempt to stop TiCDC. */
+/* True if the pod must be drained again, although a drain has finished. Either a new TiCDC process
+ * runs in the pod, or TiCDC's preStop hook has connected again. */
 static bool begins_again(const struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const char *running = input->core->status.id;
@@ -85,8 +85,8 @@ static bool begins_again(const struct td_prestop *prestop, const struct td_prest
 	       (running[0] && strcmp(running, prestop->capture) != 0);
 }
 
-/* If the drain has ended and TiCDC's preStop hook has not connected, decides when to stop waiting
- * for that hook. Returns when to call this function again, or INT64_MAX. */
+/* Handles a drain that has ended while TiCDC's preStop hook is not connected. Returns the time at
+ * which to call this function again, or INT64_MAX. */
 static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const struct td_core *core = input->core;
@@ -95,8 +95,8 @@ static int64_t finish_without_hook(struct td_prestop *prestop, const struct td_p
 	if (prestop->is_finished ||
 	    (core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state)))
 		return INT64_MAX;
-	/* The kubelet starts both preStop hooks together. So keep waiting for TiCDC's hook only if
-	 * TiCDC is up and the sidecar's hook has not been waiting for long. */
+	/* The kubelet starts both preStop hooks together. Give up on TiCDC's hook if the sidecar's
+	 * hook connected long ago, or if TiCDC is down. */
 	if (!core->desired.is_down && !alone.release)
 		return alone.wake_ms;
 	finish(prestop, input, false);

@@ -31,7 +31,7 @@ static void enqueue(void *userdata)
 	struct sidecar *sidecar = userdata;
 
 	/* TiCDC's port can come from the pod's spec, which may have just been read for the first
-	 * time. So recompute TiCDC's address for the settings under test. */
+	 * time. So recompute the address at which the new settings (`candidate`) are tried out. */
 	(void)td_local_endpoint(&sidecar->candidate, &sidecar->daemon.args.shared->ticdc_hints,
 				&sidecar->candidate_endpoint);
 	td_local_drain_enqueue(sidecar->local_drain);
@@ -64,10 +64,11 @@ static const struct td_daemon_role role = {
 	.listen = listen_at_gate,
 };
 
-/* Loads the settings in use (`config`) and the settings under test (`candidate`). To connect to
- * TiCDC, `config` keeps the last values that worked. After a container restart, those values are
- * forgotten. `config` then uses the command-line options, because the settings file may have become
- * wrong meanwhile. */
+/* Loads the settings in use (`config`), and the new settings that must first be tried against TiCDC
+ * (`candidate`).
+ *
+ * `config` connects to TiCDC with the last values that worked. A container restart loses those
+ * values. The command-line options are then used, because the settings file is untested again. */
 static void load_settings(struct sidecar *sidecar, const struct td_daemon_args *args)
 {
 	td_settings_load(&sidecar->config, args->options, &args->shared->settings);

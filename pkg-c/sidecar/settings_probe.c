@@ -68,7 +68,8 @@ static void on_family(const struct td_response *response, const struct td_error 
 	if (finish_if_unauthorized(probe, err))
 		return;
 	/* td_ticdc_detect_family() can get an HTTP error even with the right settings, for example
-	 * while TiCDC has no coordinator. So give up only if TiCDC did not respond at all. */
+	 * while TiCDC has no coordinator. So fail the new settings here only if TiCDC did not
+	 * respond at all. */
 	if (err->code != TD_OK && !err->http_status)
 		finish(probe, err);
 	else

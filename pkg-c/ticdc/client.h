@@ -49,13 +49,13 @@ struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call);
 
 /* What a call tries if it cannot connect with the port or the TLS name of its endpoint. */
 struct td_ticdc_fallbacks {
-	/* The port to try if the endpoint's port refuses the connection, or 0. */
+	/* A second port to try if the connection is refused, or 0 for none. */
 	uint16_t port;
 	/* The pod's DNS name, as HOSTNAME.SUBDOMAIN.NAMESPACE, or "". It is tried if TiCDC's
 	 * certificate is not valid for the endpoint's name. */
 	char host[TD_POD_HOST_MAX];
-	/* True if the port or the TLS name will come from the pod's spec, but the pod has not been
-	 * read yet. A failed connection then does not show that TiCDC is down. */
+	/* True while the port or the TLS name is only a default, because the pod's spec has not
+	 * been read yet. A failed connection then does not show that TiCDC is down. */
 	bool is_guess;
 };
 
@@ -71,8 +71,7 @@ struct td_ticdc_endpoint {
 	/* This pod's IP, or NULL. If set, the request fails unless the server is in this pod. That
 	 * keeps another pod's TiCDC from being mistaken for the local one. */
 	const char *require_local_ip;
-	/* Another port and other TLS names to try if `connect_to` fails, or NULL. Ignored without
-	 * `connect_to`. */
+	/* The fallback port and TLS names, or NULL. Used only if `connect_to` is set. */
 	const struct td_ticdc_fallbacks *fallbacks;
 };
 
@@ -86,8 +85,8 @@ static inline bool td_ticdc_is_wrong_name(const char *error)
 	return strstr(error, "subject name") != NULL;
 }
 
-/* True if TiCDC has responded that it has no coordinator. The error from etcd has no error code, so
- * its text is matched. */
+/* True if TiCDC has responded that it has no coordinator. TiCDC may pass on etcd's leader election
+ * error, which has no error code, so the text is matched. */
 static inline bool td_ticdc_is_no_leader(const struct td_error *err)
 {
 	if (err->code != TD_ERR_HTTP)
@@ -181,14 +180,13 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint, const char *id,
 					td_ticdc_load_fn done, void *userdata);
 
-/* Receives a changefeed's tables. On failure, no_maintainer tells whether the cause is that the
- * changefeed has no maintainer, does not run or does not exist. Its tables can then be neither
- * listed nor moved. */
+/* Receives a changefeed's tables. On failure, no_maintainer is true if the changefeed is missing,
+ * is not running or has no maintainer. Its tables can then be neither listed nor moved. */
 typedef void (*td_ticdc_tables_fn)(const struct td_table *tables, size_t count, bool no_maintainer,
 				   const struct td_error *err, void *userdata);
 
-/* Lists the tables that a changefeed has on a capture. The list includes the dispatchers for the
- * redo log, but not the triggers (the dispatchers for schema changes). */
+/* Lists the tables that a changefeed has on a capture, including separate entries for the redo log.
+ * TiCDC's pseudo-table for schema changes is left out. */
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,
 					  const struct td_ticdc_endpoint *endpoint,
 					  const char *changefeed, const char *capture,
@@ -213,8 +211,8 @@ struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *c
 						       td_ticdc_changefeeds_fn done,
 						       void *userdata);
 
-/* Lists the changefeeds that are normal, wait for a retry or have failed, sorted by name. It leaves
- * out those that are stopped or finished. */
+/* Lists the changefeeds that are normal, waiting for a retry or failed, sorted by name. Stopped and
+ * finished changefeeds are left out. */
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata);

@@ -23,9 +23,9 @@
  * IDs are UUIDs. */
 #define PROBE_NAME "ticdc-drain-probe"
 
-/* Finds out whether TiCDC has the endpoint move_maintainer, from its response to moving a made-up
- * changefeed. An error in TiCDC's own format proves that the endpoint exists, because an unknown
- * path gets a plain 404 page. */
+/* Handles the response to a test move_maintainer request for a nonexistent changefeed. An error in
+ * TiCDC's own format proves that the endpoint exists, because an unknown path gets a plain 404
+ * page. */
 static void handle_move(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {
@@ -35,9 +35,9 @@ static void handle_move(struct td_ticdc_call *call, const struct td_http_respons
 	else if (call->result.remaining >= 0 && td_ticdc_response_is_unknown_route(response))
 		call->result.family = TD_FAMILY_UNDRAINABLE;
 	else
-		/* The response does not show whether this TiCDC has the endpoint. A 401 may be sent
-		 * before routing, and a success makes no sense: the requested changefeed does not
-		 * exist. */
+		/* No other response shows whether the endpoint exists. A 401 may be sent before
+		 * routing. A success cannot be right, because the test request names a made-up
+		 * changefeed. */
 		td_ticdc_response_error(response, err);
 }
 

@@ -8,10 +8,10 @@
  *   ticdc_owner_ownership_counter                                  in every TiCDC
  *   ticdc_dispatcher_event_collector_registered_dispatcher_count   in the new architecture
  *
- * Metrics are exported in order of name, so seeing a late metric proves that no earlier metric was
- * cut off. In the new architecture, ticdc_owner_ownership_counter follows all metrics that count
- * work. In the classic architecture, no marker follows the table count
- * (ticdc_processor_num_of_tables). There, only an incomplete HTTP body reveals truncation.
+ * Metrics are sorted by name, so a marker proves that nothing above it was cut off. In the new
+ * architecture, ticdc_owner_ownership_counter is below all metrics that count work. In the classic
+ * architecture, the table count (ticdc_processor_num_of_tables) is below the marker. There, only an
+ * incomplete HTTP body reveals truncation.
  *
  * A scrape is also rejected if a count is negative, fractional or no number, if a line of a needed
  * metric is too long, or if a classic process exports metrics of the new architecture.
@@ -160,7 +160,7 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 		metrics->sum[series] = (int64_t)sum;
 }
 
-/* True if the metric has a changefeed label, and counts work that can be moved. */
+/* True for the metrics that count maintainers or tables for each changefeed. */
 static bool names_changefeeds(enum td_ticdc_series series)
 {
 	return series == TD_SERIES_MAINTAINERS || series == TD_SERIES_DISPATCHERS ||
@@ -276,10 +276,9 @@ const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool
 				    struct td_work_counts *ret)
 {
 	const char *error = find_error(metrics, is_classic);
-	/* `brokers` is the number of dispatchers that read change events from this process. Its
-	 * metric appears up to 5 s after the first dispatcher connects. Until then, use the number
-	 * of dispatchers that this process has ever registered, because all of them may still be
-	 * reading. */
+	/* Choose the metric for how many dispatchers read change events from this process. The
+	 * exact metric appears up to 5 s after the first dispatcher connects. Until then, assume
+	 * that every dispatcher that this process has ever registered is still reading. */
 	enum td_ticdc_series brokers =
 		metrics->seen[TD_SERIES_BROKERS] ? TD_SERIES_BROKERS : TD_SERIES_REGISTERED;
 	enum td_ticdc_series dispatchers = is_classic ? TD_SERIES_TABLES : TD_SERIES_DISPATCHERS;

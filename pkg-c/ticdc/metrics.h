@@ -21,8 +21,8 @@ enum td_ticdc_series {
 	/* The number of "table trigger" dispatchers, the tasks that replicate schema changes. TiCDC
 	 * has renamed this metric, and both names are read. */
 	TD_SERIES_TRIGGERS,
-	/* The number of dispatchers (replication tasks) that this process's event broker sends
-	 * change events to. */
+	/* The number of dispatchers (replication tasks) that read change events from this process.
+	 * TiCDC calls the component that serves them the event broker. */
 	TD_SERIES_BROKERS,
 	/* The number of tables, in TiCDC's classic architecture. */
 	TD_SERIES_TABLES,
@@ -55,9 +55,11 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics);
 
 void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, size_t len);
 
-/* Computes the counts, once the whole /metrics response has been fed in. Returns NULL, or why the
- * counts cannot be trusted: the response is incomplete, malformed, or does not match is_classic.
- * The tables of a classic process are counted as dispatchers. */
+/* Computes the process's work counts, once the whole /metrics response has been fed in. Returns
+ * NULL, or why they cannot be trusted: the response is incomplete, malformed, or does not match
+ * is_classic.
+ *
+ * TiCDC's classic architecture has no dispatchers, so its table count goes in ret->dispatchers. */
 const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool is_classic,
 				    struct td_work_counts *ret);
 

@@ -15,8 +15,8 @@ bool td_ticdc_response_check(const struct td_http_response *response, int status
 /* Sets *err to a description of an unexpected response. */
 void td_ticdc_response_error(const struct td_http_response *response, struct td_error *err);
 
-/* Returns a new reference to the JSON body of a response with this status. A duplicate key is an
- * error. `flags` are additional decoding flags for jansson. */
+/* Returns a new reference to the response's JSON body. Fails if the HTTP status is not `status`, or
+ * if a key is duplicated. `flags` are additional decoding flags for jansson. */
 json_t *td_ticdc_response_json(const struct td_http_response *response, int status, size_t flags,
 			       struct td_error *err);
 
@@ -46,7 +46,7 @@ bool td_ticdc_is_address(const char *text);
 bool td_ticdc_parse_status(const struct td_http_response *response, struct td_capture_status *ret,
 			   bool *ret_is_classic, struct td_error *err);
 
-/* Parses the count in the response to a drain request. */
+/* Parses the response to a drain request: how much work TiCDC says is left on the capture. */
 bool td_ticdc_parse_remaining(const struct td_http_response *response, int64_t *ret,
 			      struct td_error *err);
 

@@ -1,5 +1,5 @@
-/* Chooses another port if TiCDC refuses the connection, or another host name if TiCDC's certificate
- * does not match. The certificate is always verified in full. */
+/* Tries the fallback port if TiCDC refuses the connection, and the pod's DNS names if TiCDC's
+ * certificate does not match the host name. The certificate is always verified in full. */
 #include "ticdc/route.h"
 
 #include "base/text.h"
@@ -7,11 +7,11 @@
 #include <errno.h>
 #include <string.h>
 
-/* The suffixes to append to the pod's name HOSTNAME.SUBDOMAIN.NAMESPACE, in search of a name that
- * TiCDC's certificate contains:
+/* The suffixes to append to the pod's DNS name HOSTNAME.SUBDOMAIN.NAMESPACE, in search of a name
+ * that TiCDC's certificate contains:
  *
  *   ".svc"                 the name that TiCDC advertises under TiDB Operator v1
- *   ""                     the name that TiDB Operator v1 and v2 connect to by default
+ *   no suffix              the name that TiDB Operator v1 and v2 connect to by default
  *   ".svc.cluster.local"   the name that TiDB Operator uses if a cluster domain is set */
 static const char *const host_suffixes[] = {".svc", "", ".svc.cluster.local"};
 #define NAME_COUNT (1 + sizeof(host_suffixes) / sizeof(host_suffixes[0]))

@@ -77,8 +77,8 @@ static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 	return json_is_array(ids);
 }
 
-/* Parses a changefeed's tables, which TiCDC groups by capture. An empty list is invalid: TiCDC
- * lists the dispatcher for schema changes as table 0, except for a moment while the changefeed's
+/* Parses a changefeed's tables, which TiCDC groups by capture. An empty list is an error, not "no
+ * tables": TiCDC lists a pseudo-table 0 for schema changes, except briefly while the changefeed's
  * maintainer moves. */
 static bool parse_nodes(struct tables_call *op, const json_t *root)
 {
@@ -159,7 +159,7 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 			  struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
-	/* Integers are decoded as reals, because gid can exceed int64. */
+	/* Decode integers as reals, because the unused field "gid" can exceed int64. */
 	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err);
 	const char *id, *maintainer, *level;
 	size_t id_len;
