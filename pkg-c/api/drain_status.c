@@ -144,8 +144,8 @@ static bool is_refused(const struct td_core *core)
 	 * without a TiCDC coordinator, so allow time for an election. */
 	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
 
-	/* TiCDC's /status endpoint is needed only to learn the capture ID. Once the ID is known,
-	 * the drain can be requested through other captures. */
+	/* A failing /status matters only while the capture ID is unknown. With the ID, the drain
+	 * can be requested through other captures. */
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||
 	       td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
 	       (!core->status.id[0] && td_core_failing_for(core, TD_REQUEST_STATUS, TRANSIENT_MS));
@@ -315,8 +315,8 @@ static void describe_moving(const struct td_core *core, const char *pod,
 static void describe_drained(const struct td_core *core, const char *pod,
 			     struct td_drain_status *ret)
 {
-	/* `requested` turns false when the DrainRequest is deleted. The sidecar then no longer
-	 * verifies that the pod is empty, so the message must not claim that it is. */
+	/* Claim "is empty" only while the DrainRequest exists. Once it is deleted, the sidecar
+	 * stops verifying that, and the pod may hold work. */
 	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
 	char initial[64];
 

@@ -29,9 +29,10 @@ bool td_phase_is_progressing(enum td_phase phase);
  * the matching advice to the status message. */
 enum td_obstacle {
 	TD_OBSTACLE_NONE,
-	/* The drain needed more time. */
+	/* The drain ran out of time. */
 	TD_OBSTACLE_TIME,
-	/* Another pod was drained and keeps running. It blocks this drain until it restarts. */
+	/* TiCDC allows one drain at a time, and another pod's finished drain stays active until
+	 * that pod restarts. */
 	TD_OBSTACLE_SLOT_POD,
 };
 

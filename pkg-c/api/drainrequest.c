@@ -27,7 +27,8 @@ const struct td_kube_resource td_drainrequests = {"drain.ticdc.dev", "v1alpha1",
 		 ? (void)0                                                                         \
 		 : td_snprintf_utf8((drain)->invalid, sizeof((drain)->invalid), __VA_ARGS__))
 
-/* Formats a value as JSON for an error message. A long value is cut between two characters. */
+/* Formats a value as JSON for an error message. A long value is truncated at a UTF-8 character
+ * boundary. */
 static const char *format_value(const json_t *value, char into[56])
 {
 	char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(6));
@@ -156,8 +157,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_finished_annotation =
 		json_object_get(td_json_get_path(object, "metadata.annotations"),
 				FINISHED_ANNOTATION) != NULL;
-	/* A terminating pod's finished drain resumes if its capture gets work again. The annotation
-	 * that marks it finished is then briefly stale, so trust only status.completionTime. */
+	/* A terminating pod's DrainRequest is reopened if the capture gets work again. Its
+	 * "finished" annotation is then briefly stale, so trust only status.completionTime. */
 	if (ret->report_of[0] && ret->has_status)
 		ret->is_finished = ret->finished_wall_ms != 0;
 	else
@@ -202,8 +203,8 @@ bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const stru
 		return false;
 	if (drain->is_finished)
 		return started_wall_ms >= drain->finished_wall_ms;
-	/* TiCDC has restarted during an unfinished drain. The drain is outdated unless the pod was
-	 * already terminating: then the new process must be drained, too. */
+	/* TiCDC has restarted during the drain. If the pod was terminating at that time, the
+	 * DrainRequest applies to the new process, too. Otherwise it is outdated. */
 	return !pod->deletion_deadline_wall_ms || started_wall_ms < td_pod_deleted_wall_ms(pod);
 }
 

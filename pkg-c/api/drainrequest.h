@@ -12,8 +12,8 @@
 
 #include <jansson.h>
 
-/* How long ticdc-drain keeps the DrainRequests that record a drain, such as those of terminating
- * pods: a week. */
+/* ticdc-drain itself creates DrainRequests to record drains, for example of terminating pods. It
+ * keeps them for this long: a week. */
 #define TD_DRAINREQUEST_TTL_S 604800
 
 extern const struct td_kube_resource td_drainrequests;
@@ -70,7 +70,8 @@ struct td_drainrequest {
 	struct td_work_counts initial;
 	/* status.podUID: the UID of the pod that is being drained for this DrainRequest. */
 	char taken_by[TD_UID_MAX];
-	/* The hash of status.selector, or 0. It tells TiCDC clusters in one namespace apart. */
+	/* The hash of status.selector, or 0. That label selector identifies the TiCDC cluster, as a
+	 * namespace may have several. */
 	uint64_t selector;
 	int64_t created_wall_ms, began_wall_ms, finished_wall_ms;
 	/* status.phase and status.reason, for use as metric labels. They are set only for the
@@ -111,16 +112,16 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
  * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if a finished drain may still resume: another pod's sidecar did the drain, and is still
- * watching whether the capture gets work again. */
+/* True if this finished DrainRequest may be reopened. A sidecar outside the drained pod did the
+ * drain, and is still watching whether the capture gets work again. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
 /* True if the pod named `pod` has taken over this drain, according to the status condition
  * Helped. */
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod);
 
-/* Returns the name of the pod that has taken over this drain from the drained pod's own sidecar, or
- * "" if none has. `object` may be NULL. */
+/* If another pod's sidecar has taken over this drain, returns that pod's name. Otherwise returns
+ * "". `object` may be NULL. */
 const char *td_drainrequest_helper_name(const json_t *object);
 
 /* True if two copies of a DrainRequest agree in the main points of their status: its writer, its

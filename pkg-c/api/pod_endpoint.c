@@ -59,8 +59,9 @@ static void format_configured_name(const struct td_config *config, const char *p
 				 pod_name, own_pod + strlen(config->pod_name));
 	else
 		(void)td_strlcpy_utf8(into, TD_ADDRESS_MAX, name);
-	/* Replace the chart's default ":8300" in the name with the pod's real port. The name is
-	 * sent as the Host header, and TiCDC dials that address to call itself. */
+	/* The server name is a "host:port" that is also sent as the Host header. TiCDC makes
+	 * internal requests to that address, so replace the chart's default port 8300 with the real
+	 * port. */
 	if (!config->ticdc_address[0] && port_of(name) == TD_TICDC_DEFAULT_PORT)
 		td_ticdc_address_set_port(into, port);
 }
@@ -108,8 +109,8 @@ struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
 
 	format_local_address(config, port, local_address);
 	td_pod_address(td_pod_of(pod)->ip, local_address, storage->address);
-	/* Choose the name to verify the certificate against. The default is 127.0.0.1, not the
-	 * pod's IP: the certificate already lists 127.0.0.1 for the pod's own sidecar. */
+	/* Choose the name to verify the other pod's certificate against. The default is 127.0.0.1:
+	 * the certificate lists it for that pod's own sidecar, but may not list the pod's IP. */
 	if (config->ticdc_server_name[0])
 		format_configured_name(config, pod->name, port, storage->name);
 	else if (strncmp(local_address, LOOPBACK ":", strlen(LOOPBACK ":")) == 0)

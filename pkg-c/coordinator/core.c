@@ -15,11 +15,10 @@
 /* The timeout for the first attempt of a request. It is short, so that the request can soon be
  * retried through another capture. */
 #define FIRST_TIMEOUT_MS 3000
-/* If the core runs this much later than its wake-up time, it assumes that the sidecar was
+/* If the state machine is called this much later than scheduled, it assumes that the sidecar was
  * suspended, for example with its whole machine. */
 #define SUSPENDED_MS 5000
-/* When this sidecar drains another pod, it waits at most this long for already drained pods to
- * exit. See can_wait_for_drained_pod(). */
+/* The time limit in can_wait_for_drained_pod(). */
 #define REMOTE_WAIT_MS 10000
 /* Requests for TiCDC's coordinator can go through the local capture or through another capture. The
  * sidecar switches between the two after this many errors in a row, or after one timeout. */
@@ -59,8 +58,8 @@ static void forget_responses(struct td_core *core)
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
-	/* Keep peer_loss.since_ms: a new drain does not make the other captures reachable. The next
-	 * probe corrects an outdated value. */
+	/* Restart the timer for the next probe of the other captures. If they are unreachable, a
+	 * new drain does not change that, so keep peer_loss.since_ms. */
 	core->peer_loss.seen_ms = core->now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
@@ -101,8 +100,9 @@ void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot,
 	core->initial_known = snapshot->is_marked;
 	if (snapshot->has_lost_peers)
 		core->peer_loss = snapshot->peer_loss;
-	/* If the sidecar restarted during a round of table moves, treat the round as complete. The
-	 * snapshot does not list the moved tables, so resuming would move some twice. */
+	/* If the sidecar restarted while it was moving tables one by one, treat that round of moves
+	 * as complete. Which tables it has moved was not saved, so resuming would move some
+	 * twice. */
 	core->hand_off = snapshot->hand_off;
 	core->hand_off.rounds = core->hand_off.begun;
 }
@@ -175,8 +175,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 			core->peers.slot_pod[0] = '\0';
 	}
 	if (desired->peers_terminating != old->peers_terminating)
-		/* Assume that each terminating pod still runs a capture, until TiCDC's list of
-		 * captures shows otherwise. */
+		/* Until TiCDC's next list of captures arrives, assume that the other terminating
+		 * pods still run their captures. */
 		core->peers.has_terminating = desired->peers_terminating;
 	if (old->endpoint_is_guess && !desired->endpoint_is_guess) {
 		/* TiCDC's real port and TLS name are now known. Forget the earlier failures, which
@@ -205,7 +205,7 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 		*since_ms = core->now_ms;
 }
 
-/* Records that work has left the capture. The remaining work then no longer counts as unmovable. */
+/* Records that work has left the capture, and resets the timeout for work that cannot be moved. */
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->now_ms;
@@ -230,14 +230,14 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	core->initial_known = true;
 }
 
-/* True if this drain has time to wait until other, already drained pods have exited. Waiting keeps
- * TiCDC from moving work back to those pods. */
+/* True if this drain has time to wait for already drained pods to exit. If it goes ahead earlier,
+ * TiCDC may move work back to those pods (see turn.h). */
 static bool can_wait_for_drained_pod(const struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating)
 		return true;
-	/* This sidecar is draining another pod, and must hurry: if that pod's own sidecar is down,
-	 * its preStop hook lets it stop after a minute. */
+	/* This sidecar is draining another pod, whose own sidecar may be down. That pod then stops
+	 * after a minute, drained or not, so wait only briefly. */
 	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
@@ -276,8 +276,8 @@ static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
-	/* During a real drain, TiCDC reports the number of maintainers or of tables, whichever is
-	 * larger. If the metrics show more than 1 of either, the drain is still queued. */
+	/* TiCDC has reported 1. A running drain would report at least the capture's number of
+	 * maintainers or of tables. So if either is above 1, this drain is queued. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;
@@ -306,13 +306,13 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	if (is_progress(core, remaining))
 		note_progress(core);
 	else if (remaining > core->remaining)
-		/* TiCDC's drain has found more work to move. That may include the tables that the
-		 * sidecar could not move, so stop treating them as unmovable. */
+		/* The count has risen, so TiCDC may now be moving the tables that the sidecar
+		 * failed to move. Stop treating them as unmovable. */
 		core->unmovable_ms = INT64_MAX;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
-	/* A response to the drain request shows that TiCDC has a coordinator, unless the sidecar
-	 * itself emulates the drain API (TD_FAMILY_MANAGED). */
+	/* Only a coordinator can answer the drain request, so TiCDC has one. The exception is
+	 * TD_FAMILY_MANAGED, where the sidecar itself produces the answer. */
 	if (core->family != TD_FAMILY_MANAGED)
 		core->no_coordinator_ms = INT64_MAX;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
@@ -404,8 +404,8 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 	core->via_peer = !poll->via_peer;
 }
 
-/* Records that TiCDC has no coordinator (the error "no leader"). Asking another capture would not
- * help, because all captures get this error from etcd. */
+/* Records that TiCDC has no coordinator. The coordinator is elected in etcd, so all captures get
+ * the same "no leader" error, and asking another would not help. */
 static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
 	poll->strikes = 0;

@@ -36,8 +36,8 @@
 enum td_core_state {
 	/* No drain is wanted. */
 	TD_STATE_IDLE,
-	/* The sidecar finds out the capture's ID, the other captures, and which kind of drain API
-	 * TiCDC has. */
+	/* The sidecar is reading the capture's ID, listing the other captures, and detecting
+	 * TiCDC's kind of drain API (enum td_family). */
 	TD_STATE_IDENTIFYING,
 	/* The local capture is TiCDC's coordinator, and must resign before it is drained. */
 	TD_STATE_MOVING_OWNERSHIP,
@@ -56,9 +56,9 @@ enum td_core_state {
 	 * pod stops (a "hand-off"). */
 	TD_STATE_HANDING_OFF,
 
-	/* The states below end the drain. In all of them but DryRun, the preStop hook lets the pod
-	 * stop although its capture may still hold work. The exception is TimedOut with
-	 * --on-timeout=Hold, where the hook keeps waiting. */
+	/* The states below end the drain. The preStop hook then lets the pod stop, although its
+	 * capture may still hold work. There are two exceptions: DryRun, and TimedOut with
+	 * --on-timeout=Hold. */
 
 	/* The dry run has its result. */
 	TD_STATE_DRY_RUN,
@@ -176,11 +176,11 @@ struct td_peers {
 	bool has_draining;
 	/* TiCDC has finished draining another capture, whose pod is terminating. */
 	bool has_drained;
-	/* TiCDC drains one capture at a time. This names the other pod that occupies that slot
-	 * (draining or drained), or is "". If the pod is unknown, this is the capture's ID. */
+	/* The other pod that TiCDC is draining or has drained, or "" if there is none. If the pod's
+	 * name is unknown, this is its capture ID. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if slot_pod is drained, but is not being deleted. It then blocks the local drain
-	 * until its capture exits or TiCDC elects a new coordinator. */
+	/* True if the pod named in slot_pod is drained, but is not being deleted. TiCDC allows no
+	 * other drain until that capture exits or a new coordinator is elected. */
 	bool slot_pod_stays;
 };
 
@@ -218,8 +218,8 @@ struct td_response {
 	enum td_family family;
 	/* The result of TD_REQUEST_DRAIN: how much work TiCDC has yet to move. */
 	int64_t remaining;
-	/* For TD_REQUEST_MOVE: no table can be moved, because their changefeeds have no
-	 * maintainer. */
+	/* For TD_REQUEST_MOVE: no table can be moved. A changefeed's maintainer carries out the
+	 * moves, and the changefeeds in question have none. */
 	bool unmovable;
 	/* For TD_REQUEST_MOVE: TiCDC has accepted at least one move. */
 	bool moved;
@@ -240,12 +240,12 @@ struct td_peer_loss {
 	int64_t seen_ms;
 	/* Since when no other capture has been reachable, or INT64_MAX if any is reachable. */
 	int64_t since_ms;
-	/* When a probe last found no other capture reachable. */
+	/* When the sidecar last tried to contact the other captures and found none alive. */
 	int64_t probed_ms;
-	/* The last probe found a pod that is starting. */
+	/* The last check of the other captures found a TiCDC pod that is starting. */
 	bool newcomer;
-	/* The least work (maintainers plus tables) that the local capture has held since the other
-	 * captures became unreachable. A new low shows that some capture still takes work. */
+	/* The local capture's lowest count of maintainers plus tables since the other captures
+	 * became unreachable. If it drops, another capture is alive and taking the work. */
 	uint32_t least_work;
 	/* When work last moved off the local capture while this sidecar could reach no other
 	 * capture. Such a move shows that some other capture is alive after all. */
@@ -262,7 +262,7 @@ struct td_hand_off {
 	unsigned begun;
 	/* How many times the sidecar has finished requesting a move for every table. */
 	unsigned rounds;
-	/* When the last completed round sent its final TD_REQUEST_MOVE. */
+	/* The send time of the TD_REQUEST_MOVE that completed the latest pass over all tables. */
 	int64_t last_request_ms;
 	/* When the sidecar last finished requesting moves for all tables. TiCDC may still be
 	 * carrying them out. */
@@ -282,8 +282,8 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN if it was never sent. */
 	int64_t sent_ms;
-	/* The value of the counter td_core.events when the last request was sent. If this is reset
-	 * to 0, td_core_handle_response() discards the response. */
+	/* The sequence number of the last request. If it is 0, the response is outdated and is
+	 * discarded. */
 	uint64_t sent_event;
 	/* The send time and the sequence number (td_core.events) of the last successful request.
 	 * Both are 0 if no request has succeeded. */
@@ -314,8 +314,8 @@ struct td_core {
 	/* A sequence counter, incremented for each request, response and change of state. It shows
 	 * their order even if they happen in the same millisecond. */
 	uint64_t events;
-	/* The value of the counter `events` when the current state began. A request with a higher
-	 * sent_event was sent in the current state. */
+	/* The sequence number at which the current state began. Requests with a higher number were
+	 * sent in this state. */
 	uint64_t entered_event;
 	struct td_poll polls[TD_REQUEST_COUNT];
 	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
@@ -348,10 +348,11 @@ struct td_core {
 	/* The coordinator's ID at the time when `family` (the kind of drain API) was detected. A
 	 * new coordinator may run another TiCDC version, so detection is then repeated. */
 	char family_of[TD_ID_MAX];
-	/* The remaining work in TiCDC's last drain response, or -1 before the first response. */
+	/* The count of tables or maintainers left to move, from TiCDC's last response to the drain
+	 * request. It is -1 before the first response. */
 	int64_t remaining;
-	/* True if TiCDC's current coordinator has certainly begun this drain. A queued drain always
-	 * reports a remaining work count of 1, so only a higher count proves that. */
+	/* True if TiCDC's current coordinator has certainly begun this drain: it has reported more
+	 * than 1 remaining. It reports exactly 1 while a drain waits for its turn. */
 	bool has_slot;
 
 	/* ---- history ---- */
@@ -393,12 +394,11 @@ struct td_core {
 	/* Since when the capture's metrics have shown no work, or INT64_MAX if they show work or
 	 * have yet to be read. */
 	int64_t empty_ms;
-	/* True if the number of tables that read events from this capture (counts.brokers) has
-	 * fallen since it became empty. A fall shows that TiCDC has refreshed that metric. */
+	/* True if the metric counts.brokers has fallen since the capture became empty. That shows
+	 * that TiCDC has refreshed the metric. */
 	bool broker_fell;
-	/* The value of the counter `events` when the metrics had shown no work for long enough, or
-	 * 0 until then. A "0 remaining" from an earlier drain request may be stale, and is
-	 * ignored. */
+	/* The sequence number at which the metrics had shown no work for long enough, or 0 until
+	 * then. Only drain requests sent after that point can confirm that the capture is empty. */
 	uint64_t settled_event;
 	/* When TiCDC's current unbroken run of "0 remaining" responses began, or INT64_MAX if there
 	 * is none. An error or a new coordinator ends the run. */
@@ -464,7 +464,8 @@ bool td_core_waits_for_slot(const struct td_core *core);
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);
 
-/* True if the capture runs any maintainer or dispatcher. counts->brokers is ignored. */
+/* True if the capture runs any work: a changefeed's maintainer or a dispatcher. counts->brokers
+ * only counts readers, and is ignored. */
 bool td_work_counts_nonzero(const struct td_work_counts *counts);
 
 bool td_state_is_terminal(enum td_core_state state);

@@ -26,8 +26,8 @@ bool td_core_has_stopped_listening(const struct td_core *core)
  * sidecar's own table moves have had time to finish. */
 static bool has_nothing_left_to_move(struct td_core *core)
 {
-	/* Unmovable tables count as work that is left. states.c ends such a drain as
-	 * Undrainable. */
+	/* Return false while tables remain that cannot be moved. move_leftovers() in states.c
+	 * handles that case. */
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
 	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
@@ -62,8 +62,10 @@ static bool is_unresponsive(struct td_core *core)
 	       td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
-/* True if the TiCDC process is certainly down: the kubelet or the preStop hooks show that it is not
- * running, and its port has refused a connection during this drain and has not responded since. */
+/* True if the TiCDC process is certainly down. Two signs must agree: the process is reported as not
+ * running (desired.is_down), and its port refuses connections.
+ *
+ * The refusal must be from this drain, with no response since. */
 static bool is_process_down(const struct td_core *core)
 {
 	if (may_be_misaddressed(core))
@@ -109,8 +111,8 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* Restarts the drain of another pod if its capture joins the TiCDC cluster after all. A capture can
- * join and get work even while its pod is terminating. */
+/* The drain of another pod has ended because its capture was not in the TiCDC cluster. This
+ * restarts the drain if the capture joins, which can happen even in a terminating pod. */
 static void watch_for_registration(struct td_core *core)
 {
 	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))

@@ -19,7 +19,7 @@ bool td_exits_check(struct td_core *core);
 /* Keeps polling another pod after this sidecar has given up draining it, to report how much work is
  * left when the pod stops.
  *
- * Also retries a drain that ended because the capture had not joined the cluster, once it joins. */
+ * If that pod's capture was not in the TiCDC cluster and joins later, this restarts the drain. */
 void td_exits_watch_remote_pod(struct td_core *core);
 
 #endif

@@ -9,8 +9,8 @@
 static bool is_refilling(const struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
-	/* The time by which the requested moves should show in the metrics. If no table has left
-	 * since the last request, allow an extra MOVE_POLL_MS. */
+	/* The time by which the requested moves should show in the metrics. If the metrics have
+	 * shown no progress since the last request, allow MOVE_POLL_MS more. */
 	int64_t effect_ms = hand_off->ended_ms +
 			    (core->progress_ms > hand_off->last_request_ms ? 0 : MOVE_POLL_MS);
 
@@ -25,8 +25,8 @@ void td_hand_off_move_tables(struct td_core *core)
 	int64_t quiet_ms =
 		core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
 
-	/* TiCDC's balancer soon moves the tables back. So read the metrics often, to catch the
-	 * moment at which the capture is empty and let the pod stop. */
+	/* The sidecar has just moved the tables away, and TiCDC's balancer will soon move them
+	 * back. Read the metrics often, so that the pod can stop while it is empty. */
 	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (hand_off->rounds >= HAND_OFF_ROUNDS)

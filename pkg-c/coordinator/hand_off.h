@@ -1,5 +1,5 @@
 /* Moves the tables off a capture one by one, just before its pod stops (a "hand-off"). This is the
- * fallback if TiCDC is too old to drain a capture. Only coordinator/ includes this file. */
+ * fallback if TiCDC has no working drain API. Only coordinator/ includes this file. */
 #ifndef TD_COORDINATOR_HAND_OFF_H
 #define TD_COORDINATOR_HAND_OFF_H
 
@@ -10,9 +10,11 @@
  * back. */
 void td_hand_off_move_tables(struct td_core *core);
 
-/* True if the sidecar should stop moving the capture's tables: no preStop hook waits, no table is
- * left, or more moves would not help. `resigns_first` keeps a waiting hook blocked a little longer,
- * to let the capture resign as TiCDC's coordinator. */
+/* True if the sidecar should stop moving tables: no table is left, or more moves would not help.
+ * Also true if no preStop hook waits, because the moves help only just before the pod stops.
+ *
+ * If `resigns_first` is set, the hand-off lasts longer, so that the capture can resign as TiCDC's
+ * coordinator. */
 bool td_hand_off_is_over(struct td_core *core, bool resigns_first);
 
 #endif

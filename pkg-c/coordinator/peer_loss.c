@@ -44,9 +44,8 @@ static uint32_t total(const struct td_work_counts *counts)
 static void observe_probe(struct td_core *core, const struct td_peer_probe *probe)
 {
 	struct td_peer_loss *loss = &core->peer_loss;
-	/* Wait for a TiCDC pod that is starting, unless the local capture cannot be elected
-	 * coordinator. No other capture is left to elect, so replication would be down during the
-	 * wait. */
+	/* Wait for a starting TiCDC pod only if the local capture can be the coordinator meanwhile.
+	 * A draining capture cannot, so replication would be down during the wait. */
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If even the capture being drained is unreachable, the fault may be in this sidecar's
 	 * network, and the other captures may be alive. */
@@ -105,7 +104,8 @@ void td_peer_loss_observe(struct td_core *core, const struct td_response *respon
 		td_peer_loss_reset(core);
 }
 
-/* True if the last probe of the other captures was sent at least span_ms after since_ms. */
+/* True if a condition that began at since_ms had lasted span_ms when the other captures were last
+ * probed. */
 static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
 {
 	return core->polls[TD_REQUEST_PEERS].fresh_ms - since_ms >= span_ms;
@@ -139,8 +139,8 @@ bool td_peer_loss_is_confirmed(struct td_core *core)
 		return false;
 	}
 	td_poll_every(core, TD_REQUEST_PEERS, POLL_SLOW_MS);
-	/* Do not give up on the basis of an old probe. The last probe can be old if the machine was
-	 * suspended. */
+	/* End the drain only if the other captures were probed just now. The last probe can be old
+	 * if the machine was suspended. */
 	if (core->now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
 		return false;
 	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_moved_ms, WORK_MOVED_MS);

@@ -22,8 +22,8 @@ void td_core_become(struct td_core *core, enum td_core_state state);
 /* Schedules the request if it was last sent at least every_ms ago. */
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* Schedules the request, unless it was already sent after `event`. `event` is a sequence number
- * from core->events. */
+/* Schedules the request, unless it was already sent after the sequence number `event`. The counter
+ * core->events numbers all requests, responses and changes of state. */
 void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_t event);
 
 /* Schedules the request when the state begins, and then at intervals of every_ms. */

@@ -6,8 +6,8 @@
 /* How long the metric counts.brokers (the tables that read events from this capture) can be stale.
  * TiCDC refreshes it every 5 s, and the rest is a margin. */
 #define BROKER_REFRESH_MS 5200
-/* Treat a capture as empty once its metrics have shown no work for this long. This limits the wait
- * for further evidence, which TiCDC sometimes never gives. */
+/* Once its metrics have shown no work for this long, a capture counts as empty even if TiCDC has
+ * not confirmed the drain. TiCDC sometimes never does. */
 #define BY_DURATION_MS 15000
 /* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
@@ -38,19 +38,19 @@ bool td_proof_by_duration(const struct td_core *core)
  * true for the first read that shows no work. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
-	/* TiCDC's classic architecture needs two reads in a row that show no work. */
+	/* TiCDC's classic architecture never reports a capture as drained if it had no work. So
+	 * confirm that the capture is empty with a second read of its metrics. */
 	if (core->family == TD_FAMILY_CLASSIC)
 		return !is_first;
 	if (!core->shares_data || td_proof_by_duration(core))
 		return true;
-	/* With TiCDC's enable_data_sharing, a moved table keeps reading from its old capture's
-	 * event broker for a while (TiCDC issue 6316). Wait until the broker has no readers. TiCDC
-	 * can leak a reader forever, so BY_DURATION_MS limits this wait. */
+	/* With TiCDC's enable_data_sharing, a moved table keeps reading change events from its old
+	 * capture for a while (TiCDC issue 6316). Wait until no such reader is left. TiCDC can leak
+	 * a reader forever, so the check above limits the wait to 15 s. */
 	if (core->counts.brokers != 0)
 		return false;
-	/* The metric shows no readers, but a table may have begun reading since TiCDC last
-	 * refreshed it. Trust the 0 only after a refresh: the value has fallen, or 5 s have
-	 * passed. */
+	/* counts.brokers is 0, but may be stale: TiCDC refreshes it only every 5 s. Trust it once
+	 * it has been seen to fall, or once that time has passed. */
 	return core->broker_fell || has_been_empty_for(core, BROKER_REFRESH_MS);
 }
 
@@ -73,10 +73,11 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 		core->settled_event = core->events;
 }
 
-/* True if the capture reports Stopping, as it does after a finished drain. That alone is no proof:
- * a capture that loses its etcd session can report Stopping, too.
+/* True if the capture reports Stopping, as it does after a finished drain. That alone does not
+ * prove it empty: a capture that loses its etcd session can report Stopping, too.
  *
- * Always true for TiCDC's classic architecture, where a capture that had no work stays Alive. */
+ * The check is skipped for TiCDC's classic architecture, where a capture that had no work stays
+ * Alive. */
 static bool is_reported_drained(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC || core->status.liveness == TD_STOPPING;

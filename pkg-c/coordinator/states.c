@@ -1,10 +1,9 @@
 /* The states of a drain, in their normal order. Each state has one function, which schedules
- * requests and chooses the next state from the responses. exits.c has the transitions that all
- * states share, such as the deadline.
+ * requests and chooses the next state. It relies only on responses to requests sent in that state.
+ * exits.c has the transitions that all states share, such as the deadline.
  *
- * A state relies only on requests that were sent after it began. Any function with a non-const
- * `core` may schedule a request or a wake-up. A function that returns bool does not change
- * core->state unless its comment says so. */
+ * Even a function that returns bool may schedule a request or a wake-up, if its `core` is not
+ * const. It changes core->state only if its comment says so. */
 #include "coordinator/states.h"
 
 #include "coordinator/exits.h"
@@ -46,8 +45,8 @@ static bool is_coordinator(const struct td_core *core)
 }
 
 /* True if the local capture is TiCDC's coordinator and must be told to resign before its drain. A
- * capture that is already draining resigns by itself. If the sidecar emulates the drain
- * (TD_FAMILY_MANAGED), the capture resigns afterwards. */
+ * capture that is already draining resigns by itself. For TD_FAMILY_MANAGED, see
+ * resign_before_stopping(). */
 static bool must_resign(const struct td_core *core)
 {
 	return is_coordinator(core) && !is_marked(core) && core->family != TD_FAMILY_MANAGED;
@@ -66,14 +65,14 @@ static bool check_destination(struct td_core *core)
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
 	if (!peers->coordinator[0]) {
-		/* TiCDC has no coordinator, so wait for one election. Waiting longer is useless: if
-		 * only draining captures are left, none can be elected. */
+		/* Wait as long as one election takes. If TiCDC still has no coordinator then,
+		 * assume that only draining captures are left, which cannot be elected. */
 		since_ms = core->no_coordinator_ms;
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* The local drain may be queued behind a pod with an earlier deadline. Time in that
-		 * queue does not count toward the timeout, span_ms. */
+		/* Pods are drained one at a time, earliest deadline first. Do not count the time
+		 * that this pod spends waiting for its turn. */
 		if (peers->has_earlier_deadline && !is_marked(core) &&
 		    core->peer_draining_ms > since_ms)
 			since_ms = core->peer_draining_ms;
@@ -100,9 +99,11 @@ static bool ensure_family(struct td_core *core)
 
 /* The state Idle: no drain is wanted.
  *
- * On entering this state, the sidecar reads TiCDC's status to learn the capture ID, without which
- * it could not drain a hung TiCDC later. It keeps polling for TAKE_EFFECT_MS, because a drain
- * request from before a restart of the sidecar may still take effect. */
+ * The sidecar reads the capture ID now, so that it can request the drain through another capture if
+ * TiCDC hangs later.
+ *
+ * It keeps reading the status for TAKE_EFFECT_MS, because a drain request from before a restart of
+ * the sidecar may still take effect. */
 static void idle(struct td_core *core)
 {
 	if (td_core_wants_drain(core) || core->desired.dry_run)
@@ -172,13 +173,13 @@ static void moving_ownership(struct td_core *core)
 {
 	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
-	/* Until its drain begins, the local capture can receive work from other terminating pods.
-	 * So read its metrics more often while there are such pods. */
+	/* Other terminating pods may move their work to the local capture before its own drain
+	 * begins. If there are any, refresh the work counts more often. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
 	if (!must_resign(core))
-		/* The local capture no longer needs to resign. Detect the drain API again, because
-		 * a new coordinator may run another TiCDC version. */
+		/* The local capture no longer needs to resign as TiCDC's coordinator. Its successor
+		 * may run another TiCDC version, so detect the drain API again. */
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (check_destination(core) && td_turn_may_resign(core))
 		request_resignation(core, RETRY_MS);
@@ -219,11 +220,11 @@ static bool has_begun(const struct td_core *core)
 }
 
 /* True if this sidecar should leave the drain to another pod's sidecar, which has taken it over.
- * That sidecar may reach TiCDC's drain API, while this one could only move tables one by one. */
+ * This sidecar has not detected TiCDC's drain API, but the other might be able to use it. */
 static bool defers_to_remote_drain(struct td_core *core)
 {
 	return core->family == TD_FAMILY_UNKNOWN && core->desired.drained_remotely &&
-	       /* The other sidecar may have died, so wait only while work moves. */
+	       /* Defer only while work moves: the sidecar that took over may have died. */
 	       !td_elapsed(core, core->progress_ms, STANDSTILL_MS);
 }
 
@@ -231,9 +232,9 @@ static bool defers_to_remote_drain(struct td_core *core)
  * TiCDC does that while any capture in the cluster lacks a working drain API (docs/ticdc.md). */
 static bool is_blocked_by_older_build(const struct td_core *core)
 {
-	/* Choose how long to wait for TiCDC's drain before moving the tables one by one. Wait
-	 * longer if there is no hurry (no preStop hook waits), or if another capture is about to
-	 * exit: it may be the outdated capture that blocks the drain. */
+	/* A single outdated capture blocks TiCDC's drain, so the drain may still begin when another
+	 * capture exits. Wait longer if one is about to exit, or if there is no hurry because no
+	 * preStop hook waits. */
 	bool may_begin = core->peers.has_unresponsive || core->peers.has_terminating ||
 			 !core->desired.hook_waits;
 	int64_t span_ms = is_read_with_work(core) && !may_begin ? OLDER_BUILD_MS : LIST_DELAY_MS;
@@ -276,9 +277,11 @@ static void asking(struct td_core *core)
 	}
 }
 
-/* True if the metrics show only changefeed maintainers, yet TiCDC's drain API has answered
- * "0 remaining" for UNMOVABLE_MS. Either TiCDC has overlooked them, and the sidecar cannot move
- * them, or TiCDC's metric of maintainers is too high. */
+/* True if the capture's metrics still show maintainers but no tables, although TiCDC has reported
+ * "0 remaining" for UNMOVABLE_MS.
+ *
+ * TiCDC may have overlooked the maintainers, or the metric may be too high. The sidecar can fix
+ * neither. */
 static bool has_only_uncounted_maintainers(const struct td_core *core)
 {
 	return !core->counts.dispatchers &&
@@ -286,9 +289,11 @@ static bool has_only_uncounted_maintainers(const struct td_core *core)
 	       td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, UNMOVABLE_MS);
 }
 
-/* Moves tables one by one if TiCDC's drain has overlooked them or is stuck. Ends the drain as
- * Undrainable if the remaining work cannot be moved. For example, the tables of a changefeed
- * without a maintainer cannot be moved, and replicate nothing anyway. */
+/* If TiCDC's drain is stuck or has left tables behind, moves them one by one. Ends the drain as
+ * Undrainable if the remaining work cannot be moved.
+ *
+ * A table cannot be moved if its changefeed has no maintainer. Such a changefeed makes no progress
+ * anyway. */
 static void move_leftovers(struct td_core *core)
 {
 	if (td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, BATCH_PAUSE_MS) ||
@@ -304,9 +309,9 @@ static bool has_become_undrainable(struct td_core *core)
 {
 	if (core->family != TD_FAMILY_NATIVE && core->family != TD_FAMILY_UNKNOWN)
 		return core->family == TD_FAMILY_UNDRAINABLE;
-	/* During a long drain, TiCDC may elect a coordinator that runs another version. Such a
-	 * change can happen between two lists of the captures, so also repeat the detection on a
-	 * timer. */
+	/* A new coordinator may run another TiCDC version, so detect the drain API again when the
+	 * list of captures shows one. The list is only polled and can miss a change, so also detect
+	 * on a timer. */
 	td_poll_every(core, TD_REQUEST_CAPTURES, LIST_DELAY_MS);
 	if (td_elapsed(core, core->entered_ms, FAMILY_POLL_MS))
 		td_poll_every(core, TD_REQUEST_FAMILY, FAMILY_POLL_MS);
@@ -367,9 +372,9 @@ static void moving(struct td_core *core)
  * without one when the pod stops. Returns true while the drain must wait for that. */
 static bool resign_before_stopping(struct td_core *core)
 {
-	/* Normally the capture has resigned before its drain. If the sidecars emulate the drain
-	 * (TD_FAMILY_MANAGED), it resigns only now, because an earlier election would interrupt
-	 * other pods' moves. */
+	/* Normally the capture gives up the coordinator role before its drain. With
+	 * TD_FAMILY_MANAGED it does so after its work has moved, because an earlier election would
+	 * interrupt other pods' moves. */
 	if (core->family != TD_FAMILY_MANAGED || !is_coordinator(core))
 		return false;
 	if (!core->peers.available || td_elapsed(core, core->entered_ms, GIVE_UP_MS))
@@ -417,9 +422,10 @@ static void drained(struct td_core *core)
 }
 
 /* The state HandingOff: TiCDC cannot drain the capture, so the sidecar moves the tables itself. It
- * does so just before the pod stops, because TiCDC moves tables back within seconds.
+ * does so just before the pod stops, because TiCDC's balancer refills an empty capture within
+ * seconds.
  *
- * If a capture with a newer TiCDC version becomes the coordinator, a normal drain may begin
+ * If TiCDC's drain API starts to work, for example under a newer coordinator, a normal drain begins
  * instead. */
 static void handing_off(struct td_core *core)
 {

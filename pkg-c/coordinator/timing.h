@@ -40,7 +40,8 @@
 /* TiCDC drains one capture at a time. After a drained capture exits, at least this much time passes
  * before TiCDC begins the next drain. */
 #define SLOT_BUSY_MS (5 * SECOND)
-/* After a drained capture exits, TiCDC begins the next drain within this time. */
+/* TiCDC drains one capture at a time. It begins the next drain at most this long after the previous
+ * capture exits. */
 #define SLOT_FREE_MS (10 * SECOND)
 /* TiCDC acts on a drain request within this time. */
 #define TAKE_EFFECT_MS (10 * SECOND)
@@ -53,10 +54,11 @@
 /* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
  * so that TiCDC drains the more urgent pod first. */
 #define HEAD_START_MS (2 * SECOND)
-/* How long the sidecar of a terminating pod waits for TiCDC's preStop hook to call it. */
+/* If TiCDC cannot drain a terminating pod, the sidecar moves the tables when TiCDC's preStop hook
+ * calls. It gives up if the hook has not called this long after the drain began. */
 #define HOOK_WAIT_MS (10 * SECOND)
-/* TiCDC drains one capture at a time. A capture that has just become empty may keep its turn this
- * long, to verify that it is empty. That is just enough for TiCDC to refresh its metrics. */
+/* The sidecar delays the next pod's drain at most this long to verify that its own capture is
+ * empty. That is just enough for TiCDC to refresh its metrics. */
 #define FIRST_PROOF_MS (8 * SECOND)
 /* How long an optional request, such as listing the captures, may keep failing before the drain
  * continues without its result. */
@@ -79,13 +81,14 @@
 #define NEWCOMER_MS (60 * SECOND)
 /* A drain counts as stuck after this long without progress. */
 #define STANDSTILL_MS (60 * SECOND)
-/* If TiCDC cannot drain, the sidecar moves the tables itself, for at most this long. */
+/* If TiCDC has no working drain API, the sidecar moves the tables itself. It gives up after this
+ * long. */
 #define HAND_OFF_MS (60 * SECOND)
 /* How long a deleted pod takes to stop if its sidecar is down. TiCDC's preStop hook tries to reach
  * the sidecar for 60 s, and the rest is a margin. */
 #define HOOK_RETRIES_MS (75 * SECOND)
-/* The time reserved for emptying the local capture. A drain waits HOOK_RETRIES_MS for another pod
- * to exit only if this much time is then left before its deadline. */
+/* The time that the local drain is assumed to need. is_short_of_time() extends the wait for another
+ * pod's exit only if this much time remains afterwards. */
 #define OWN_DRAIN_MS (40 * SECOND)
 
 /* The size of a batch in TiCDC's drain: this many changefeed maintainers, or this many tables per

@@ -34,8 +34,9 @@ static bool is_short_of_time(struct td_core *core)
 	int64_t total_ms = desired->deadline_ms - desired->since_ms;
 	int64_t wait_ms = total_ms / 2;
 
-	/* The other pod's sidecar may be down. Its preStop hook then delays its exit by up to
-	 * HOOK_RETRIES_MS. Wait that long, if enough time remains for the local drain. */
+	/* A terminating pod whose sidecar is down takes up to HOOK_RETRIES_MS to exit, because its
+	 * preStop hook keeps retrying. Wait that long, if enough time remains for the local
+	 * drain. */
 	if (wait_ms < HOOK_RETRIES_MS && total_ms >= HOOK_RETRIES_MS + OWN_DRAIN_MS)
 		wait_ms = HOOK_RETRIES_MS;
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
@@ -60,9 +61,9 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 /* True if TiCDC has queued this drain behind another capture's drain. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
-	/* TiCDC answers "1 remaining" both for a queued drain and for one that is just beginning.
-	 * So wait for a later read of the capture's status, which shows Draining if the drain has
-	 * begun. */
+	/* TiCDC answers the drain request with "1 remaining" both for a queued drain and for one
+	 * that is just beginning. So the drain counts as queued only after a later read of the
+	 * capture's status, which would show that it has begun. */
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }

@@ -6,9 +6,10 @@
 
 #include "coordinator/core.h"
 
-/* True if the sidecar should stop repeating the drain request for its already drained capture.
- * Repeating it keeps the capture empty, but blocks the drain of a terminating pod, because TiCDC
- * drains one capture at a time. */
+/* True if the sidecar should stop sending drain requests for its already drained capture, so that
+ * another, terminating pod gets its turn. TiCDC drains one capture at a time.
+ *
+ * Otherwise the sidecar keeps sending them, so that a new coordinator gives the capture no work. */
 bool td_core_yields_slot(const struct td_core *core);
 
 /* True if the local capture may now resign as TiCDC's coordinator.
@@ -18,8 +19,8 @@ bool td_core_yields_slot(const struct td_core *core);
  * deadline allows. */
 bool td_turn_may_resign(struct td_core *core);
 
-/* True if the sidecar must not ask TiCDC's coordinator to resign yet, because an election would
- * undo the drain of another terminating pod.
+/* True if the sidecar must not ask TiCDC's coordinator to resign yet. A new coordinator would
+ * forget the drain of another terminating pod, and move work back to it.
  *
  * Two terminating pods could wait for each other forever. So the pod with the earliest deadline
  * stops waiting after STANDSTILL_MS. */
@@ -30,13 +31,12 @@ bool td_turn_spares_terminating_pod(struct td_core *core);
  * around that time. */
 int64_t td_turn_drain_interval_ms(struct td_core *core);
 
-/* True if the local drain must wait for an already drained, terminating pod to exit. A newly
- * elected TiCDC coordinator does not know that the pod was drained, and would move the local tables
- * there. */
+/* True if the local drain must wait for an already drained, terminating pod to exit. If TiCDC's
+ * coordinator has changed since that pod was drained, it would move the local tables there. */
 bool td_turn_would_refill_another_pod(struct td_core *core);
 
-/* True if TiCDC should have begun the drain by now. A drain that is queued behind another pod
- * should begin within SLOT_FREE_MS after that pod has exited. */
+/* True if TiCDC should by now have begun the drain, whose request was due at start_ms. If the drain
+ * had to wait for another pod, TiCDC gets SLOT_FREE_MS after that pod's exit. */
 bool td_turn_is_overdue(struct td_core *core, int64_t start_ms);
 
 #endif

@@ -58,7 +58,8 @@ struct td_work_counts {
 	/* The number of dispatchers, the tasks that replicate tables. In TiCDC's classic
 	 * architecture, the number of tables. */
 	uint32_t dispatchers;
-	/* The number of dispatchers for schema changes. They move with their maintainer. */
+	/* The number of TiCDC's "table trigger" dispatchers, which handle a changefeed's schema
+	 * changes. They move with the changefeed's maintainer. */
 	uint32_t triggers;
 	/* The number of dispatchers, on any capture, that read change events from this capture
 	 * (from its "event broker"). TiCDC refreshes this metric every 5 s. */
@@ -68,7 +69,7 @@ struct td_work_counts {
 /* The kinds of work that TiCDC can be asked to move: a changefeed's maintainer, or a table. */
 enum td_work_kind { TD_WORK_MAINTAINERS, TD_WORK_DISPATCHERS, TD_WORK_COUNT };
 
-/* What one read of a TiCDC process returns: its status, how much work it runs, and for which
+/* The result of querying a TiCDC process's status and metrics: how much work it runs, and for which
  * changefeeds. */
 struct td_capture_load {
 	struct td_capture_status status;

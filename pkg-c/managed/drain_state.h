@@ -11,7 +11,8 @@
 
 #define TD_STOPPING_MAX 32
 
-/* Which captures are being drained or are drained. Initialize it with {0}. */
+/* The capture whose drain is running, and the captures whose drain has ended. Initialize it with
+ * {0}. */
 struct td_drain_state {
 	/* The capture that is Draining, or "". */
 	char target[TD_ID_MAX];

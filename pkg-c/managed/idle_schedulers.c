@@ -14,10 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* This module starts its work only after no pod has been terminating for this long. */
+/* Repairs and rebalancing start this long after a terminating pod was last seen. */
 #define QUIET_MS 30000
 #define ROUND_MS 3000
-/* Repairing and rebalancing are abandoned after this long, and the Lease is released. */
+/* The time limit for starting maintainers and rebalancing tables. After it, the sidecar gives up
+ * and releases the Lease. */
 #define JOB_MS (5 * 60 * 1000)
 #define PROBE_TIMEOUT_MS 30000
 
@@ -48,8 +49,8 @@ struct td_idle_schedulers {
 	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
-	/* The address of the capture that `executor` takes work from. It is "" while the executor
-	 * only starts missing maintainers, which come from no capture. */
+	/* The address of the capture that `executor` takes work from. It is "" if the executor only
+	 * starts maintainers for changefeeds that have none. */
 	char source[TD_ADDRESS_MAX];
 	struct td_ticdc_endpoint peer;
 };
@@ -80,8 +81,10 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 		idle->executor = td_executor_free(idle->executor);
 }
 
-/* Creates idle->executor, which sends move requests to TiCDC. If `from` is set, it moves all but
- * `keep` of that capture's work away. If `from` is NULL, it starts missing maintainers. */
+/* Creates idle->executor, which moves work off the capture `from`. `keep` says how many maintainers
+ * and tables stay there.
+ *
+ * If `from` is NULL, the executor only starts maintainers for changefeeds that have none. */
 static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *from,
 			const uint32_t *keep)
 {
@@ -118,8 +121,8 @@ static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *
 		if (contains(maintained, name))
 			continue;
 		td_strv_add(&missing, &name, 1);
-		/* Replace a maintainer only if it was missing in the previous check too, because a
-		 * maintainer vanishes briefly while it moves. */
+		/* Start a maintainer only if the changefeed had none in two checks in a row,
+		 * because a maintainer vanishes briefly while it moves. */
 		if (contains(&idle->missing, name))
 			absent[load.counts.maintainers++] = name;
 	}
@@ -212,9 +215,10 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True while the changefeeds are being listed, or work is being moved off a capture. An executor
- * without a source only starts missing maintainers. It does not count as busy, because only the
- * next check can tell that it is done. */
+/* True while the changefeeds are being listed, or work is being moved off a capture.
+ *
+ * Starting maintainers does not count as busy, because the sidecar must keep polling TiCDC to see
+ * that they have started. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);

@@ -19,18 +19,23 @@ struct td_idle_schedulers *td_idle_schedulers_new(const struct td_managed_option
 /* Stops and frees `idle`. Always returns NULL. */
 struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *idle);
 
-/* Runs one step of starting missing maintainers and rebalancing. Call it every second while the
- * local capture is not being drained. `capture` is the local capture's ID, or "" if the ID is
- * unknown or the capture must get no work. */
+/* Advances the repairs and the rebalancing. Call it every second while the local capture is not
+ * being drained.
+ *
+ * `capture` is the local capture's ID, or "" if the ID is unknown or the capture must get no
+ * work. */
 void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
 			     bool any_terminating, bool lease_is_taken);
 
-/* Starts missing maintainers, or else rebalances, after the captures have been polled. `maintained`
- * names the changefeeds that have a maintainer, or is NULL if some capture has not responded. */
+/* Handles a new list of captures. Starts a maintainer for each changefeed that has none. If all
+ * have one, rebalances the work.
+ *
+ * `maintained` names the changefeeds that have a maintainer, or is NULL if some capture has not
+ * responded. */
 void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td_strv *maintained);
 
-/* Immediately stops all repairs and rebalancing, so that a drain can begin. If this pod holds the
- * Lease that permits moving work, it keeps it. */
+/* Immediately stops all repairs and rebalancing, so that a drain can begin. The Lease is not
+ * released, because the drain needs it next. */
 void td_idle_schedulers_stop(struct td_idle_schedulers *idle);
 
 #endif

@@ -1,8 +1,9 @@
 /* Drains a capture of a TiCDC that has no working drain API, by requesting each move.
  *
  * A Lease lets only one pod drain at a time. A timer advances the drain through three steps:
- * acquire the Lease and record the capture in it as Draining, move the work, and release the Lease
- * and record the capture as Stopping. */
+ *  1. Acquire the Lease, and record the capture in it as Draining.
+ *  2. Move the work.
+ *  3. Release the Lease, and record the capture as Stopping. */
 #include "managed/managed.h"
 
 #include "base/log.h"
@@ -26,8 +27,8 @@
 #define API_OUTAGE_MS (10 * SECOND)
 /* A terminating pod waits for the Lease at most this long. */
 #define QUEUE_MS (60 * SECOND)
-/* How long a terminating pod waits for the Lease if the holder is only repairing or rebalancing the
- * cluster. After that, the drain goes on without the Lease. */
+/* How long a terminating pod waits for the Lease if the holder is not draining a capture. After
+ * that, the waiting pod drains without the Lease. */
 #define IDLE_HOLDER_MS (2 * SECOND)
 /* How long a terminating pod waits for the Lease if the holder's drain makes no progress. After
  * that, the waiting pod drains without the Lease. */
@@ -150,15 +151,16 @@ static void recover_drained(const struct td_managed *managed, struct td_peers *p
 	}
 }
 
-/* Reports the holder of the Lease, in peers->slot_pod, as the pod that this drain must wait for.
- * Unlike with TiCDC's own drain API, an already drained capture does not block the next drain. */
+/* Sets peers->slot_pod to the pod that this drain must wait for, which is the holder of the Lease.
+ * Pods that are already drained do not block this drain. */
 static void report_lease_holder(const struct td_managed *managed, struct td_peers *peers)
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
 	if (!is_held_by_peer(managed, lease) && !peers->available)
-		/* No capture can take work. Leave peers->slot_pod unchanged: it may name a drained
-		 * pod, which the user is told to restart so that it takes work again. */
+		/* No capture can take work. peers->slot_pod may name a drained pod, which would
+		 * take work again after a restart. Keep the name, so that the status message can
+		 * suggest that restart. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
@@ -225,8 +227,8 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		/* The Lease records only one draining capture, and this write replaces an
-		 * unfinished one. List that capture as Stopping, so that it gets no new work. */
+		/* Another capture's drain is unfinished, and the Lease can record only one. Mark
+		 * that capture as Stopping, so that it still gets no new work. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),
@@ -291,8 +293,8 @@ static void wait_for_lease(struct td_managed *managed)
 		become_idle(managed);
 		return;
 	}
-	/* The Lease records which captures are draining, so read it before listing the captures. If
-	 * that read fails, list them anyway. */
+	/* List the captures only once the Lease has been read, because it says which of them are
+	 * draining. If the read has failed, list them anyway. */
 	if (was_read || outage_ms < now_ms)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))

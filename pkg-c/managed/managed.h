@@ -35,22 +35,25 @@ struct td_managed *td_managed_new(const struct td_managed_options *options);
 /* Frees `managed`, which may be NULL. Always returns NULL. */
 struct td_managed *td_managed_free(struct td_managed *managed);
 
-/* Returns a capture's liveness (an enum td_liveness), as the sidecars have recorded it in the
- * Lease. The local capture's liveness advances even if the Lease cannot be written. */
+/* Returns whether a capture is Alive, Draining or Stopping (enum td_liveness), as the sidecars have
+ * recorded in the Lease. For the local capture, the result is current even if the Lease cannot be
+ * written. */
 int td_managed_liveness(const struct td_managed *managed, const char *capture);
 
 /* Begins or continues the drain. Call it repeatedly, or the drain is abandoned. `through` is the
  * capture to send the move requests to. Its strings are borrowed.
  *
  * Returns how much work is left. The result is 0 only once the metrics show no work, all moves have
- * finished, and the capture is Stopping. A drain that ran without the Lease also reaches 0. */
+ * finished, and td_managed_liveness() reports Stopping. */
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through);
 
-/* Updates the drain and `peers` from a new list of captures in options.nodes. `maintained` names
- * the changefeeds that have a maintainer, or is NULL if some capture has not responded.
+/* Call this when options.nodes has a new list of captures. `maintained` names the changefeeds that
+ * have a maintainer, or is NULL if some capture has not responded.
  *
- * Sets peers->slot_pod to the pod whose turn it is to drain. If a terminating pod's work has
- * nowhere else to go, adds the already drained captures to peers->available. */
+ * Sets peers->slot_pod to the pod whose turn it is to drain.
+ *
+ * If a terminating pod's work has nowhere else to go, drained captures may take work again, and are
+ * added to peers->available. */
 void td_managed_observe(struct td_managed *managed, const struct td_strv *maintained,
 			struct td_peers *peers);
 

@@ -25,7 +25,7 @@ struct td_executor {
 	int64_t read_ms;
 	/* The request in flight that lists a changefeed's tables. */
 	struct td_ticdc_call *listing;
-	/* For how many changefeeds the list of tables was requested, and how many of them had no
+	/* The number of changefeeds whose tables were requested, and how many of those had no
 	 * maintainer. */
 	size_t listed_count;
 	size_t unmaintained;
@@ -162,9 +162,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 
 	(void)err;
 	executor->reading = NULL;
-	/* Pause before reading the metrics again. To spare a slow TiCDC, the pause grows with the
-	 * time that the read took. It is only a quarter of that time, because further moves wait
-	 * for the next read. */
+	/* Pause for a quarter of the time that the read took, and at least READ_MS. That spares a
+	 * slow TiCDC. A longer pause would delay the next moves. */
 	td_timer_arm(executor->timer, took_ms / 4 > READ_MS ? took_ms / 4 : READ_MS);
 	if (load)
 		td_executor_observe(executor, load);

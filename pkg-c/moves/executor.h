@@ -22,10 +22,11 @@ struct td_executor_options {
 	/* The ID of the capture to take work from, or "" if there is none. */
 	const char *capture;
 	enum td_family family;
-	/* How many maintainers and tables stay on the source capture, or NULL to move all. */
+	/* An array, indexed by enum td_work_kind, of how much work stays on the source capture. If
+	 * NULL, all work is moved. */
 	const uint32_t *keep;
-	/* The tables that were already moved and are skipped, or NULL. The executor adds each table
-	 * whose move TiCDC accepts. */
+	/* Optional. The executor skips the tables in this set, and adds each table whose move TiCDC
+	 * accepts. */
 	struct td_move_set *moved;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */

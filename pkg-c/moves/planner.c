@@ -161,8 +161,9 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 		if (work == TD_WORK_DISPATCHERS && finished)
 			finished--;
 	}
-	/* More tables may have left the source capture than the loop above has matched to moves.
-	 * The metrics do not say which tables, so assume that the oldest moves have finished. */
+	/* The source's table count may have dropped by more than the moves that are known to have
+	 * finished. The metrics do not name tables, so assume that the oldest moves have
+	 * finished. */
 	for (size_t i = 0; finished && i < planner->move_count;) {
 		if (planner->moves[i].work == TD_WORK_DISPATCHERS) {
 			end_move(planner, i);
@@ -249,8 +250,8 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 		else
 			waits = true;
 	}
-	/* `unused` always points to a free list here. If all lists were in use, the batch would be
-	 * full, and td_planner_next() would have returned early. */
+	/* `unused` always points to an unused entry of planner->lists. If all were in use,
+	 * TD_BATCH_MAX moves would be running, and td_planner_next() would have returned early. */
 	if (!planner->listing && next_changefeed(planner))
 		return plan_list(planner, unused, ret);
 	planner->pass_is_over = !waits;

@@ -18,7 +18,8 @@
 
 /* At most this many moves are in progress at a time. */
 #define TD_BATCH_MAX 100
-/* At most this many maintainers, or this many tables of one changefeed, move at a time. */
+/* At most this many maintainers move at a time. The same limit applies to the tables of each
+ * changefeed. */
 #define TD_BATCH_PART 10
 #define TD_LISTS_MAX (TD_BATCH_MAX / TD_BATCH_PART)
 #define TD_DESTINATIONS_MAX 100
@@ -77,12 +78,13 @@ struct td_planner {
 
 	/* How many maintainers and tables the source capture had when it was last read. */
 	uint32_t counts[TD_WORK_COUNT];
-	/* The names of the changefeeds that have a maintainer on the source capture, and of those
-	 * that have tables there. Each name ends with a NUL. */
+	/* Two lists of changefeed names: the changefeeds with a maintainer on the source capture,
+	 * and the changefeeds with tables there. Each name ends with a NUL. */
 	struct td_buf names[TD_WORK_COUNT];
 	/* The offset in names[phase] of the next changefeed to handle. */
 	size_t cursor;
-	/* The kind of work that is being moved now: first maintainers, then dispatchers. */
+	/* The kind of work that is being moved now: first the changefeeds' maintainers, then their
+	 * tables. */
 	enum td_work_kind phase;
 	/* The changefeed that was handled last. The planner goes through them by name. */
 	char changefeed[TD_NAME_MAX];

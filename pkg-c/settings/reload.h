@@ -9,8 +9,8 @@
 
 #include <stddef.h>
 
-/* The content of a settings file. {0} means no settings. The process keeps the last valid content
- * in memory while its daemon restarts, in case the file is invalid by then. */
+/* The content of a settings file. {0} means no settings. The supervisor process keeps the last
+ * valid content while it restarts the daemon, in case the file is invalid by then. */
 struct td_settings_text {
 	size_t len;
 	char text[TD_FILE_MAX + 1];
