@@ -19,9 +19,9 @@ struct td_alarm {
 	 * describes. */
 	struct td_condition protection;
 	int64_t generation;
-	/* Whether new pods would get no sidecar, and why, as of the last check. The Event
-	 * ProtectionLost is recorded only when these change, so they are not reset when the
-	 * SidecarTemplate is edited. */
+	/* Whether new pods would get no sidecar, and why, as of the last check. Both are kept when
+	 * the SidecarTemplate is edited, so that an edit does not repeat the Event
+	 * ProtectionLost. */
 	bool is_lost;
 	enum td_cause lost_cause;
 
@@ -30,9 +30,9 @@ struct td_alarm {
 	 * deleted. */
 	enum td_rollout_mode last_mode;
 
-	/* The number of pods that would lose their sidecar when recreated. If podSelector matches
-	 * nothing (say, `helm upgrade` has reset it), the pod cache is empty, so this count comes
-	 * from a LIST of the whole namespace. */
+	/* The number of pods that would lose their sidecar when recreated, from a LIST of the whole
+	 * namespace. It is used only while podSelector matches no pod, as after `helm upgrade` has
+	 * reset that value. */
 	size_t stray_sidecars;
 	size_t strays_so_far;
 	struct td_queue_call call;

@@ -65,13 +65,13 @@ static bool needs_confirmation(const struct td_prechecks *prechecks,
 
 	if (admitted->status != TD_STATUS_FALSE)
 		return false;
-	/* The pod was rejected with the sidecar, and then accepted without it. An unrelated problem
-	 * may have been fixed in between, so require the same result a second time. */
+	/* A dry run with the sidecar was rejected, and a later one without it was accepted. An
+	 * unrelated problem may have been fixed between the two, so repeat the test. */
 	if (admitted->cause == TD_CAUSE_SIDECAR_REFUSED)
 		return !prechecks->sidecar_refusals.is_running ||
 		       sent_ms <= prechecks->sidecar_refusals.since_ms;
-	/* The pod was admitted, but without the right sidecar. Try again if the SidecarTemplate has
-	 * just changed, because admission may still use the old spec. */
+	/* If the dry run returned a pod (answer.kept), that pod has the wrong sidecar or none. Try
+	 * again if the SidecarTemplate has just changed: admission may still use the old spec. */
 	return check->answer.kept && sent_ms < prechecks->spec_since_ms + PROPAGATION_MS;
 }
 

@@ -38,8 +38,8 @@ static void on_pod(json_t *pod, void *userdata)
 		replace_json(&check->incoming.kept, pod);
 }
 
-/* True if the pod is not at risk of losing its sidecar: a SidecarTemplate still selects it, or it
- * is terminating anyway. */
+/* True if a SidecarTemplate still selects the pod, so that a recreated pod would get a sidecar
+ * again. Also true if the pod is already terminating. */
 static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod_info *pod)
 {
 	if (pod->pod.deletion_deadline_wall_ms ||
@@ -88,8 +88,8 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
 	 * waits for a retry. */
 	if (check->id == TD_CHECK_CLUSTER)
 		return is_denied;
-	/* Ignore a failed LIST of workloads if it was denied, or if the previous LIST of that kind
-	 * found no TiCDC workload. */
+	/* A failed LIST of workloads is worth waiting for only if the error is transient, and the
+	 * previous LIST of that kind found a TiCDC workload. */
 	return !lists_workloads(check->id) || is_denied || json_array_size(check->answer.kept) == 0;
 }
 
@@ -126,8 +126,7 @@ static void store_answer(struct check *check, const struct td_error *err, int64_
 	check->result.expires_ms = check->result.time.observed_ms + DRY_RUN_TIMEOUT_MS;
 	if (check->id == TD_CHECK_PODS && check->answer.kept)
 		replace_json(&prechecks->pod, check->answer.kept);
-	/* Start the timer for a lagging pod watch. The next reconcile stops the timer if the watch
-	 * matches this LIST. */
+	/* Assume that the pod watch lags, until a reconcile finds that it matches this LIST. */
 	if (check->id == TD_CHECK_PODS)
 		td_streak_update(&prechecks->watch_lag, true, now_ms);
 	if (check->id == TD_CHECK_ADMISSION)
@@ -208,8 +207,7 @@ static void get(struct check *check, const struct td_kube_resource *resource, co
 		td_queue_send(check->prechecks->queue, &check->call, &request, on_response, check);
 }
 
-/* Sends a dry run that creates the pod, and takes ownership of `pod`. Sends nothing if `pod` is
- * NULL. */
+/* Sends a dry-run create of `pod`, unless `pod` is NULL. The caller gives up its reference. */
 static void dry_run_pod(struct check *check, json_t *pod)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_CREATE,

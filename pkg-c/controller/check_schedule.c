@@ -43,9 +43,8 @@ static const struct row rows[TD_CHECK_COUNT] = {
 	[TD_CHECK_EVICTION] = {360, 30, 5, true},
 	[TD_CHECK_CLUSTER] = {RARELY_S, 20, 10, true},
 	[TD_CHECK_SERVICE] = {360, 60, 60, false},
-	/* This check creates a pod as a dry run, to see whether the pod gets the sidecar. A missing
-	 * sidecar must be reported within 2 minutes. That allows 80 s between dry runs, plus up to
-	 * 30 s for the dry run itself. */
+	/* This dry run tests whether a new pod would get the sidecar. A failure must be reported
+	 * within 2 minutes, so the idle period of 80 s leaves time for a slow dry run. */
 	[TD_CHECK_ADMISSION] = {80, 30, 10, true},
 	[TD_CHECK_QUOTAS] = {360, 30, 10, true},
 	[TD_CHECK_CONTROL] = {RARELY_S, 30, 10, true},

@@ -54,12 +54,12 @@ struct td_check_result {
 
 struct td_check_demand {
 	enum td_pace pace;
-	/* When the controller last updated, drained or evicted a pod. Checks that started before
-	 * this time must be repeated before the next such action. */
+	/* The time of the controller's last action on a pod: an image update, a drain or an
+	 * eviction. The next action needs checks that were sent after this time. */
 	int64_t action_ms;
-	/* For a check that lists a kind of workload (StatefulSet, Deployment, TiCDCGroup): how many
-	 * kinds may own TiCDC pods. It is 0 if this kind owns none, and for all other checks. The
-	 * idle polling period is multiplied by this number, to keep the request rate constant. */
+	/* If N kinds of workload (StatefulSet, ...) may own TiCDC pods, an idle controller lists
+	 * each kind N times less often. This is N for a check that lists one of those kinds, and 0
+	 * for any other check. */
 	unsigned owner_kinds;
 };
 
@@ -82,8 +82,8 @@ int64_t td_check_schedule(enum td_check check, struct td_check_result *result, u
  * it at once. Even a 401 or an RBAC denial is not reported at once, because a starting API server
  * returns those.
  *
- * Set is_urgent if a drained pod is waiting to be evicted. A webhook error is then reported
- * sooner. */
+ * Set is_urgent while a drained pod sits idle, waiting for its eviction. A failed call to an
+ * admission webhook is then reported sooner. */
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent);
 
 #endif

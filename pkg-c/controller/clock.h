@@ -48,14 +48,14 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 /* When a periodic request was last sent and answered. The struct starts zeroed. */
 struct td_query_time {
 	int64_t sent_ms;
-	/* The timestamp of the response's data. It is the arrival time, but earlier for an
-	 * unusually slow response, whose data may already be old. */
+	/* The response's age is counted from this time. It is the arrival time, but at most 3 s
+	 * plus the previous response's latency after sent_ms. */
 	int64_t observed_ms;
 	int64_t latency_ms;
 };
 
-/* Records the arrival of a response. An unusually slow response is backdated, so that it does not
- * look fresh: it may have sat in the socket while this process was paused. */
+/* Records the arrival of a response. For a very late response, observed_ms is set earlier than
+ * now_ms: the data may have sat in the socket while the controller was frozen. */
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms);
 
 /* Mixes a value into the hash `key`, and returns the new hash. A new hash can start from any

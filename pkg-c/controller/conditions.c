@@ -262,12 +262,12 @@ static bool has_default_label(const json_t *pod)
 	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
 }
 
-/* True if the dry run can be repeated with the label that the webhook selects by default. That
- * tests whether the pod got no sidecar because it lacks the label. */
+/* True if the dry run can be repeated with app.kubernetes.io/component=ticdc added. By default the
+ * webhook sees only pods with that label, so its absence may explain a missing sidecar. */
 static bool can_try_default_label(const struct td_dry_run *dry_run)
 {
-	/* Do not overwrite a label that podSelector uses. The SidecarTemplate would no longer
-	 * select the pod. */
+	/* If podSelector uses the same label key, changing its value would make the SidecarTemplate
+	 * stop selecting the pod. */
 	return !has_default_label(dry_run->request) &&
 	       !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
 }
@@ -310,11 +310,12 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }
 
-/* Computes PodAdmitted for a new pod that would opt out of the sidecar. */
+/* Computes the condition PodAdmitted when the dry-run pod opts out of injection, by its annotation
+ * or its restartPolicy. */
 static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
 {
-	/* Block the rollout if the new pod opts out but the old pod does not. Replacing the old pod
-	 * could not add the sidecar. */
+	/* Block the rollout only if the existing pod does not opt out. That pod should have a
+	 * sidecar, but its replacement would get none. */
 	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
 
 	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
@@ -325,7 +326,7 @@ static void describe_opted_out(struct td_condition *ret, const struct td_dry_run
 	ret->cause = TD_CAUSE_OPTED_OUT;
 }
 
-/* True if the sidecar's preStop hook would take the place of a hook of the user's. */
+/* True if injection would overwrite the user's own preStop hook on TiCDC's container. */
 static bool replaces_hook(const struct td_dry_run *dry_run)
 {
 	const json_t *ticdc = find_container(dry_run->old_pod, dry_run->template->container);
@@ -606,8 +607,9 @@ static struct td_ticdc_hints read_hints(const struct td_pods_found_input *input)
 	return pod.ticdc;
 }
 
-/* Returns a port to suggest to the user: the first containerPort of TiCDC's container. Returns 0 if
- * there is none, or if the sidecars already try one of the declared ports. */
+/* Returns a value to suggest for the Helm value ticdc.port: the first containerPort of TiCDC's
+ * container. Returns 0 if there is none, or if a sidecar would try one of the declared ports
+ * anyway. */
 static int64_t find_other_port(const struct td_pods_found_input *input)
 {
 	const json_t *ports =
@@ -625,8 +627,8 @@ static int64_t find_other_port(const struct td_pods_found_input *input)
 	return number;
 }
 
-/* Returns the TiCDC port to name in a message: the last one that a sidecar tries, which is the
- * fallback port if there is one. */
+/* Returns the TiCDC port to name in a message. A sidecar tries one port and then, if there is one,
+ * a fallback port. This is the last port tried. */
 static unsigned tried_port(const struct td_pods_found_input *input)
 {
 	const struct td_ticdc_hints hints = read_hints(input);

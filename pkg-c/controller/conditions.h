@@ -40,8 +40,8 @@ struct td_dry_run {
 	const char *selector;
 };
 
-/* Decides whether to repeat the dry run with one change, such as no sidecar, to find the cause of a
- * problem. control_response and control_err, the results of that repeat, need not be set yet. */
+/* Decides whether a problem calls for a control experiment: a second dry run that differs in one
+ * respect, such as leaving out the sidecar. Does not read the control_* members of dry_run. */
 enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
 
 /* Computes the condition PodAdmitted: whether a dry-run create of the replacement pod succeeds,

@@ -38,8 +38,8 @@ struct td_controller {
 	struct td_actions actions;
 	struct td_alarm alarm;
 
-	/* The current run of denied lists and watches of the SidecarTemplates, and the time and
-	 * error of the last one. */
+	/* Tracks consecutive LIST or WATCH requests for SidecarTemplates that were denied.
+	 * denied_ms and denial describe the latest one. */
 	struct td_streak denials;
 	int64_t denied_ms;
 	struct td_error denial;
@@ -164,9 +164,10 @@ static void reconcile_template(struct td_controller *controller,
 	td_ticdc_probe_run(controller->probe, &observer->probe_scope, plan.pace, clock);
 }
 
-/* Reconciles the release's SidecarTemplate, or reports that it is missing or inaccessible. Returns
- * true if a pod without a sidecar deserves a warning: the template injects sidecars, or the
- * template does not exist. */
+/* Reconciles the release's SidecarTemplate, or reports that it is missing or inaccessible.
+ *
+ * Returns whether to warn about pods without a sidecar. That is false if the template turns
+ * injection off, or has not been read yet. */
 static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
 {
 	const struct td_error *denial = find_lasting_denial(controller, clock->now_ms);

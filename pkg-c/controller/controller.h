@@ -1,6 +1,6 @@
 /* The controller updates the TiCDC pods to match the Helm release's SidecarTemplate. It reports the
- * progress, and anything that blocks it, in the template's status. The flag --preflight starts the
- * program as the controller.
+ * progress, and anything that blocks it, in the template's status. Its command-line flag and its
+ * Helm values are named "preflight".
  *
  * A pod is drained by a DrainRequest and then evicted, so that PodDisruptionBudgets are respected.
  * Its owner creates a new pod, and the API server adds the sidecar. If only the sidecar's image
@@ -18,9 +18,9 @@ struct td_controller;
 /* Creates the controller. All arguments are borrowed. The context's pod informer must store a
  * struct td_pod_info for each pod.
  *
- * `made_with` is the only sidecar version that this controller rolls out. Controller and sidecar
- * share one image, so an image that cannot start is never rolled out. With "", the controller only
- * runs dry-run drains.
+ * `made_with` identifies the only sidecar version that this controller rolls out. The controller
+ * runs the same image as that sidecar: if the image cannot start, no controller rolls it out. With
+ * "", the controller only runs dry-run drains.
  *
  * `token_file` is the path of the sidecars' ServiceAccount token, or "" if it is not mounted. The
  * controller tests whether the API server accepts that token. */

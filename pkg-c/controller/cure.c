@@ -63,8 +63,8 @@ void td_cure_values(struct td_condition *condition, const char *format, ...)
 	va_start(args, format);
 	len = vsnprintf(values, sizeof(condition->set), format, args);
 	va_end(args);
-	/* Drop the values if they contain an unsafe character or were truncated. `len` is their
-	 * length before truncation. */
+	/* Suggest no Helm values if they were truncated, or have a character that is unsafe in a
+	 * shell. `len` is their length before truncation. */
 	if (strspn(values, VALUE_CHARACTERS) != (size_t)len)
 		values[0] = '\0';
 }

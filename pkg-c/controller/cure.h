@@ -25,8 +25,8 @@ void td_condition_set(struct td_condition *ret, enum td_condition_status status,
  * Users paste the fix into a shell, so it must contain no text read from a Kubernetes object. */
 void td_cure(struct td_condition *condition, const char *cure);
 
-/* Appends a suggested shell command to the condition's message, made of `before`, `name` and
- * `after`. Only `name` is sanitized, so only `name` may hold untrusted text. */
+/* Appends the shell command `before` + `name` + `after` to the condition's message, as a suggested
+ * fix. Only `name` is sanitized, so only `name` may hold untrusted text. */
 void td_cure_command(struct td_condition *condition, const char *before, const char *name,
 		     const char *after);
 

@@ -57,8 +57,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		td_log(TD_LOG_WARN, "preflight", "error", err->text, NULL);
 }
 
-/* True if the API request with this hash may be sent now. It is then recorded as sent, for the
- * backoff. Otherwise a reconcile is scheduled for the end of the wait. */
+/* True if the API request with the hash `key` may be sent now, which the caller must then do. A
+ * repeated request must first wait out a backoff. If false, a later reconcile is scheduled. */
 static bool take_turn_or_wake(struct td_dry_runs *dry_runs, uint64_t key, struct td_clock *clock)
 {
 	bool is_repeat = key == dry_runs->request_key;

@@ -22,8 +22,8 @@ struct td_dry_runs {
 	uint64_t request_key;
 	unsigned repeats;
 	int64_t repeat_ms;
-	/* The last pod, in name order, whose dry-run DrainRequest has been recreated since startup.
-	 * Each is recreated once, because the controller's settings may have changed. */
+	/* After startup, each pod's dry-run DrainRequest is recreated once, because the settings
+	 * may have changed. The pods are handled in name order, and this is the last one done. */
 	char renewed_through[TD_NAME_MAX];
 	/* The uid of the last pod for which the Event NoSidecar was recorded, to avoid a repeat. */
 	char warned_uid[TD_UID_MAX];

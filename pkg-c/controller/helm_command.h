@@ -35,7 +35,8 @@ bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release
 /* Appends " && " and a command that installs a copy of this Helm release for another TiDB cluster,
  * with `values` as overrides. Returns false if nothing was appended.
  *
- * A subchart gets no command, because that would install its parent chart a second time. */
+ * Appends nothing if this chart is installed as a subchart: the command would install the parent
+ * chart a second time. */
 bool td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,
 			 const char *namespace_, const char *cluster,
 			 struct td_helm_values *values);

@@ -1,6 +1,5 @@
-/* Remembers across reconciles since when each pod has been in its state. From those times it
- * decides, for example, whether the pod is stable or stuck, and whether a failed drain is due for a
- * retry. */
+/* Records when each pod entered its current state. These times decide, for example, whether the pod
+ * is stable or stuck, and whether a failed drain is due for a retry. */
 #include "controller/history.h"
 
 #include "base/memory.h"

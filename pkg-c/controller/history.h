@@ -42,8 +42,8 @@ struct td_pod_history {
 	unsigned drain_failures;
 	struct td_streak drain_unconfirmed;
 
-	/* The result of the pod's last dry-run DrainRequest. Here, the initial value
-	 * TD_DRY_DRAIN_NOT_NEEDED means "no result yet". */
+	/* The result of the pod's last DrainRequest with spec.dryRun. The zero value,
+	 * TD_DRY_DRAIN_NOT_NEEDED, doubles as "no result yet". */
 	enum td_dry_drain dry_drain;
 	struct td_streak dry_drain_pending;
 
@@ -78,9 +78,9 @@ void td_history_forget_attempts(struct td_history *history);
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
 			   int64_t min_ready_ms, struct td_clock *clock,
 			   struct td_pod_snapshot *ret);
-/* The caller sets ret->phase to the phase of the pod's DrainRequest. This function records it in
- * `history`. It sets ret->process_changed if TiCDC has restarted since the drain, and
- * ret->retry_due if a failed drain may be retried.
+/* Records the phase of the pod's DrainRequest, which the caller has put in ret->phase. Sets
+ * ret->process_changed if TiCDC has restarted since the drain, and ret->retry_due if a failed drain
+ * may be retried.
  *
  * timeout_ms is the DrainRequest's timeout. `restarts` is the restart count of TiCDC's
  * container. */

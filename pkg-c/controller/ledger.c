@@ -118,8 +118,8 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
-/* After a controller restart, the stored status may say that a replacement pod was still outdated,
- * but not which pod. Assume that it was the newest pod. */
+/* A restarted controller can read from the status that a recreated pod still did not match the
+ * SidecarTemplate, but not which pod. Assume the newest, and make it ledger->target. */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = find_newest(snapshot);
@@ -140,8 +140,8 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 			pod = &snapshot->pods[i];
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
-	/* The check for stuck changefeeds compares their checkpoints with the time of the drain. A
-	 * pod whose TiCDC was down is evicted without a drain, so use the current time. */
+	/* A pod whose TiCDC was down is evicted without a drain, and so has no drain time. The
+	 * check for stuck changefeeds needs one, so use the current time. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
 	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.

@@ -16,15 +16,15 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* The newest creationTimestamp among the pods when the controller last acted on this pod. A
-	 * Deployment's replacement pod has a new name, so it is recognized by being newer. */
+	/* A Deployment's replacement pod has a new name, so it is recognized by being created after
+	 * this time. Each action on the old pod sets this to the newest pod's creationTimestamp. */
 	int64_t after_wall_ms;
-	/* When this pod's DrainRequest was created. For a pod that was evicted without a drain,
-	 * this is when it began to terminate. Otherwise 0. */
+	/* When this pod's DrainRequest was created, or 0 if it has had none yet. For a pod that was
+	 * evicted without a drain, this is when it began to terminate. */
 	int64_t drain_wall_ms;
-	/* The values of td_ledger's counters before this replacement. A counter is set to this
-	 * value plus 1, not incremented, so that two controllers cannot count one replacement
-	 * twice. */
+	/* The counters `replaced` and `futile` of td_ledger before this replacement. Two
+	 * controllers can overlap during an upgrade. Each adds 1 to these saved values, so the
+	 * replacement is not counted twice. */
 	int64_t replaced_before;
 	unsigned futile_before;
 	/* Whether the controller has requested this pod's drain, and its eviction. */
@@ -47,8 +47,8 @@ struct td_ledger {
 	/* When the drain of the most recently replaced pod began. 0 before the first replacement,
 	 * and again once the rollout has finished. */
 	int64_t drain_wall_ms;
-	/* The number of pods to expect while the owner's replica count cannot be read. It starts at
-	 * the last known replica count, and rises if more pods are seen. */
+	/* Stands in for the workload's replica count while that cannot be read, to detect missing
+	 * pods. It starts at the last known count, and rises if more pods are seen. */
 	int64_t most_pods;
 	struct td_streak missing;
 };

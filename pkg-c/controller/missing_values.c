@@ -19,7 +19,8 @@
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
-	/* The TiDB cluster that the pods belong to. NULL for the group of all selected pods. */
+	/* The TiDB cluster that the pods belong to. NULL if this struct covers all selected
+	 * pods. */
 	const struct td_pod_origin *origin;
 	/* The TLS Secrets of a pod that seems to require TLS, or NULL if there is no such pod. */
 	const struct td_pod_origin *tls;
@@ -101,8 +102,8 @@ static bool lacks_tls_secret(const struct td_missing_values_input *input, const 
 /* True if the selected pods belong to more than one TiCDC cluster. Different labels do not prove
  * that, because TidbClusters that share a PD form one TiCDC cluster.
  *
- * The proof is a running TiCDC that is missing from the capture list. Only if TiCDC cannot be
- * queried, for lack of the TLS Secret, do the labels decide. */
+ * The clusters are separate if one of them runs TiCDC, but is not in the capture list that another
+ * returns. If TiCDC cannot be queried for lack of the TLS Secret, go by the labels. */
 static bool are_separate(const struct td_missing_values_input *input, const struct group *groups,
 			 size_t count)
 {
@@ -168,8 +169,9 @@ static void add_own_values(const struct td_missing_values_input *input, const st
 		td_helm_values_add(values, "ticdc.tls.caSecretName", own->tls->ca_secret);
 }
 
-/* Adds the Helm values to suggest for a second release, which would serve the cluster `other`. The
- * suggested command reuses this release's values, so it must override the TLS Secrets. */
+/* Adds the Helm values to suggest for a second release, which would serve the cluster `other`. That
+ * release starts from a copy of this release's values, whose TLS Secrets may be wrong for
+ * `other`. */
 static void add_other_values(const struct td_missing_values_input *input, const struct group *own,
 			     const struct group *other, struct td_helm_values *values)
 {
@@ -269,9 +271,10 @@ static void describe(const struct td_missing_values_input *input, const struct g
 		td_cure_values(ret, "%s", plain_values.text);
 }
 
-/* True if it is an error for podSelector to span several TiCDC clusters. Older charts allowed that,
- * so a Helm release that is already in use is exempt: its pods have sidecars, or
- * spec.rollout=NewPods is injecting them. */
+/* True if podSelector must match only one TiCDC cluster.
+ *
+ * Older charts allowed several, so a release that is already in use is exempt. It is in use if a
+ * pod has a sidecar, or if spec.rollout is NewPods and no TLS Secret is missing. */
 static bool needs_one_cluster(const struct td_missing_values_input *input, const struct group *all)
 {
 	if (all->has_sidecar)

@@ -15,8 +15,8 @@ struct td_missing_values_input {
 
 enum td_values {
 	TD_VALUES_COMPLETE,
-	/* A required Helm value, such as the TLS Secret's name, seems to be missing. The requests
-	 * to TiCDC that will settle this have not finished. */
+	/* A Helm value, such as the TLS Secret's name, may be missing. Whether it is needed depends
+	 * on responses from TiCDC that have not arrived yet. */
 	TD_VALUES_IN_DOUBT,
 	TD_VALUES_MISSING,
 };
@@ -26,8 +26,8 @@ enum td_values {
 enum td_values td_find_missing_values(const struct td_missing_values_input *input,
 				      struct td_condition *ret);
 
-/* Returns how many TiCDC clusters the pods belong to. Pods with different cluster labels count as
- * one cluster unless there is evidence that they are separate. */
+/* Returns how many TiCDC clusters the pods belong to. TidbClusters that share a PD form one TiCDC
+ * cluster, so this can be 1 even if the pods' cluster labels differ. */
 size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot, const struct td_config *config);
 
 #endif

@@ -303,15 +303,15 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 /* ---- the SidecarTemplates ---- */
 
-/* True if the SidecarTemplate has the same version and settings as this controller. */
+/* True if the SidecarTemplate has the sidecar version and settings that this controller was started
+ * with. They can differ during a `helm upgrade`. */
 static bool is_current(const struct td_observer *observer,
 		       const struct td_sidecartemplate *template)
 {
 	if (strcmp(template->made_with, observer->made_with) != 0)
 		return false;
-	/* `helm upgrade` does not update a template that the kubectl plugin has created, so its
-	 * selector may be old. The hash in spec.madeWith does not cover the selector, so compare
-	 * the selector itself. */
+	/* A template that the kubectl plugin created is not updated by `helm upgrade`, so it may
+	 * have an old podSelector. made_with, compared above, does not cover the selector. */
 	return template->is_from_release ||
 	       td_sidecartemplate_has_selector(template, observer->context->config->pod_selector);
 }
@@ -402,8 +402,8 @@ static bool has_one_capture(const struct td_snapshot *snapshot, enum td_destinat
 
 	if (destination == TD_DESTINATION_FOUND)
 		return false;
-	/* With several pods, TiCDC can list a single capture just because another pod is missing or
-	 * starting. So trust that list only when all pods are available. */
+	/* With several pods, TiCDC may report no second capture just because a pod is missing or
+	 * starting. So conclude that there is none only when all pods are available. */
 	return td_count_pods(snapshot) == 1 ||
 	       (destination == TD_DESTINATION_NONE && pods_are_settled);
 }

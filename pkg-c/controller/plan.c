@@ -11,11 +11,10 @@
 enum priority {
 	PRIORITY_NONE,
 	PRIORITY_OUTDATED,
-	/* This pod's drain has failed, or this pod is a replacement that is still outdated. The
-	 * rollout retries this pod before the others, so that the failure does not spread. */
+	/* The rollout has already tried this pod: its drain failed, or it was recreated and still
+	 * does not match the SidecarTemplate. Retry it before disrupting other pods. */
 	PRIORITY_TARGET,
-	/* A user has asked to drain the pod. Replacing it first costs little, because its work
-	 * moves away anyway. */
+	/* A user has asked to drain the pod. Replacing it now saves a second drain later. */
 	PRIORITY_DRAINED_BY_USER,
 	/* The pod is outdated and not Ready. It is updated before the healthy pods, because the
 	 * update may repair it, and healthy pods are updated only while all pods are Ready. */
@@ -380,16 +379,17 @@ static const struct td_condition *find_injection_fault(const struct td_snapshot 
 
 	if (!admitted || admitted->status != TD_STATUS_FALSE)
 		return NULL;
-	/* While sidecars are being removed, a failed PodAdmitted counts only if an old webhook or
-	 * admission policy keeps injecting them. */
+	/* While sidecars are being removed, report only one fault: the webhook or admission policy
+	 * is too old to know spec.rollout, and so still injects sidecars. */
 	if (snapshot->mode == TD_ROLLOUT_REMOVE && admitted->cause != TD_CAUSE_TOO_OLD)
 		return NULL;
 	return admitted;
 }
 
-/* Returns a pod that the rollout must wait for before it reports Complete, or NULL. Once this
- * generation has been reported Ready, only a stuck or terminating pod counts. A brief loss of
- * readiness then does not reopen the rollout. */
+/* Returns a pod that the rollout must wait for before it reports Complete, or NULL.
+ *
+ * Once the SidecarTemplate's condition Ready is True for its current spec, only a stuck or
+ * terminating pod is returned. A pod that is briefly unready does not reopen the rollout. */
 static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *stuck = find_pod(snapshot, is_stuck);

@@ -70,8 +70,8 @@ enum td_situation {
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_ACTION_REFUSED,
 
-	/* With any of the values below, the rollout changes no more pods. Either all pods are up to
-	 * date, or the settings forbid updates. For example, spec.rollout=Look only reports. */
+	/* In the remaining situations, the rollout changes no more pods. Either all pods are up to
+	 * date, or the settings forbid updates, as when spec.rollout is "Look". */
 	TD_SITUATION_LOOKING,
 	TD_SITUATION_NOT_REMOVED,
 	TD_SITUATION_IMAGE_CHANGED,
@@ -116,7 +116,8 @@ enum td_health td_situation_health(enum td_situation situation);
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX]);
 
-/* These two functions return the values of status.pods and status.updated. */
+/* These return the SidecarTemplate's status.pods (how many pods there should be) and status.updated
+ * (how many match the template). */
 int64_t td_count_pods(const struct td_snapshot *snapshot);
 int64_t td_count_updated(const struct td_snapshot *snapshot);
 

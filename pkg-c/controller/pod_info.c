@@ -263,7 +263,8 @@ static void read_origin(const json_t *object, const struct td_pod *pod, struct t
 	const char *ca = find_projected_secret(volume, "ca.crt");
 
 	ret->is_from_operator = pod->ticdc.is_from_operator;
-	/* TiDB Operator v2 sets both labels, but its source marks the second for removal. */
+	/* Prefer pingcap.com/cluster. TiDB Operator v2 also sets app.kubernetes.io/instance, but
+	 * its source code marks that label for removal. */
 	ret->cluster_label = "pingcap.com/cluster";
 	if (!td_json_get_map_value(object, "metadata.labels", ret->cluster_label))
 		ret->cluster_label = "app.kubernetes.io/instance";

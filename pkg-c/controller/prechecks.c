@@ -35,8 +35,8 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* Returns how many workload kinds (StatefulSet, ...) may own TiCDC pods, or 0 if check `id` does
- * not list such a kind. With more kinds, each is polled less often. */
+/* If check `id` LISTs a kind of workload that may own TiCDC pods, returns how many such kinds there
+ * are. Otherwise returns 0. With more kinds, each is polled less often. */
 static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
 {
 	unsigned count = 0;

@@ -15,9 +15,9 @@ struct payload {
 	/* A hash of the uid and resourceVersion of all listed pods. If the watched pods give the
 	 * same hash, the watch is up to date. */
 	uint64_t versions;
-	/* The number of pods in the namespace that have this release's sidecar, but that no
-	 * SidecarTemplate selects. If podSelector matches no pod, pods with a TiCDC container
-	 * count, too. */
+	/* The number of pods that podSelector seems to miss by mistake: they have this release's
+	 * sidecar, but no SidecarTemplate selects them. If podSelector matches nothing, any pod
+	 * with a TiCDC container counts, too. */
 	int64_t stray_pods;
 };
 
@@ -68,8 +68,8 @@ struct td_prechecks {
 	bool pod_is_missing;
 	size_t ready_pods;
 
-	/* The JSON of the pod being checked. It is kept after the pod is gone, because the pod for
-	 * the dry-run create is derived from it. */
+	/* The JSON of the pod being checked. It is kept after that pod is deleted, as the basis for
+	 * the dry-run create. */
 	json_t *pod;
 	/* The pods of the admission dry run. sent_pod is the body of the latest request.
 	 * answered_pod is the body of the latest request that has got a response. */

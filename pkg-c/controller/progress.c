@@ -20,8 +20,9 @@ struct td_progress_entry {
 	 * saw the old checkpoint. TD_NEVER_MS if no advance has been seen. */
 	int64_t moved_after_ms;
 	int64_t moved_after_wall_ms;
-	/* The time of the last poll before the changefeed first appeared, or TD_NEVER_MS if the
-	 * first poll already saw it. A changefeed created after a drain is not counted as stuck. */
+	/* The time of the last poll before the changefeed appeared, or TD_NEVER_MS if the first
+	 * poll saw it. It tells whether the changefeed is newer than a drain, and so must not be
+	 * reported as stuck. */
 	int64_t absent_wall_ms;
 };
 

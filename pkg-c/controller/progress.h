@@ -26,9 +26,11 @@ void td_progress_done(struct td_progress *progress);
 void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
 			    size_t count, int64_t now_ms, int64_t wall_ms);
 
-/* Writes the names of the changefeeds that the last pod replacement has left stuck, or "". They
- * were replicating when the old pod's drain began (drain_wall_ms), but have not advanced since the
- * last change in any pod's readiness (since_ms). */
+/* Writes the names of the stuck changefeeds, or "". A changefeed is stuck if it was replicating at
+ * drain_wall_ms, but has not advanced since since_ms.
+ *
+ * drain_wall_ms is when the last replaced pod's drain began. since_ms is the last change in any
+ * pod's readiness, normally the end of that replacement. */
 void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
 			    int64_t since_ms, char into[TD_TEXT_MAX]);
 

@@ -9,9 +9,9 @@
 
 #define TOKEN_MS INT64_C(500)
 #define BUCKET_TOKENS 60
-/* When the rate limit's token bucket is empty, reconciles pause until it has this many tokens
- * again. The number must cover one request for each check, because an eviction needs recent results
- * of all checks at once. */
+/* Each API request takes a token. When none is left, reconciles pause until there are this many.
+ * That must be enough to send all prechecks in one burst, because an eviction needs their results
+ * to be fresh. */
 #define RESUME_TOKENS 20
 #define ITEM_MAX (4u << 20)
 

@@ -220,8 +220,8 @@ static bool has_string(const json_t *array, const char *wanted)
 	return false;
 }
 
-/* True if the PriorityClass matches this expression of a scopeSelector. A NULL expression acts as
- * the operator Exists. */
+/* True if the PriorityClass matches this expression of a scopeSelector. expression is NULL for a
+ * scope in spec.scopes, which matches any pod that has a PriorityClass. */
 static bool matches_priority_class(const json_t *expression, const char *priority_class)
 {
 	bool is_listed = has_string(td_json_get_path(expression, "values"), priority_class);

@@ -1,8 +1,8 @@
 /* The rollout's safety rules. The rule numbers refer to the list in docs/ARCHITECTURE.md. */
 #include "controller/rules.h"
 
-/* A drained pod is evicted before it is empty if, for this long, TiCDC has had no coordinator and
- * no capture that could be elected. */
+/* A drain cannot progress while TiCDC has no coordinator and no capture that could be elected.
+ * After this long in that state, the draining pod is evicted even if it still has work. */
 #define LEADERLESS_MS 10000
 
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
@@ -112,18 +112,17 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 {
 	bool only_lacks_sidecar =
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
-	/* It is an emergency if TiCDC has no coordinator and no capture that could be elected. This
-	 * pod's drained capture can be elected only after a restart. The pod is then replaced even
-	 * if the new pod gets no working sidecar. */
+	/* In an emergency, TiCDC can elect a coordinator only if this drained pod restarts. The pod
+	 * is then replaced even if the new pod gets no working sidecar. */
 	bool is_emergency = td_only_restart_helps(snapshot, pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
 		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
-	/* PodsFound is False if no drain can begin, for example if no other capture could take the
-	 * work. Ignore it if this pod's drain has already begun, or if TiCDC is down and needs no
-	 * drain. */
+	/* PodsFound also tests that a drain can begin, for example that another capture could take
+	 * the work. That does not matter if this pod's drain has already begun, or if its TiCDC is
+	 * down and needs no drain. */
 	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	return true;
@@ -159,9 +158,8 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
-	/* The controller's DrainRequest may have failed or been deleted, but TiCDC does not undo a
-	 * drain. The replacement still counts as started while the capture is draining or
-	 * drained. */
+	/* TiCDC does not undo a drain when the controller's DrainRequest fails or is deleted. If
+	 * the capture is still draining or drained, the pod must still be replaced. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
 }
 

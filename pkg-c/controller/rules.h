@@ -16,8 +16,8 @@ enum td_need { TD_NEED_NOTHING, TD_NEED_IMAGE, TD_NEED_NEW_POD };
  * would do. */
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod);
 
-/* True if the pod stays not Ready (for 10 s or more), or its readiness keeps flapping. False if the
- * pod's node is lost. */
+/* True if the pod has been unready for 10 s or more, or its readiness keeps flapping. A pod on a
+ * lost node never counts as broken. */
 bool td_pod_is_broken(const struct td_pod_snapshot *pod);
 
 /* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
@@ -48,13 +48,15 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 
 /* ---- rule 2: a drain that has begun is finished first ---- */
 
-/* True if the controller has begun to drain this pod. TiCDC then schedules nothing on the pod, so
- * the replacement must be finished. */
+/* True if the controller has begun to drain this pod. TiCDC gives a drained capture no more work,
+ * so the controller must go on and replace the pod. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if the controller has drained this pod's capture, fully or partly, and TiCDC now has no
- * coordinator and no capture that could be elected. A drained capture cannot be elected until it
- * restarts. Only in this case is a pod evicted while it may still have work. */
+/* True if TiCDC needs this pod to restart before it can elect a coordinator. The controller has
+ * begun to drain the pod, which bars its capture from elections, and no other capture can be
+ * elected.
+ *
+ * Only in this case is a pod evicted while it may still have work. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
@@ -69,7 +71,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
 bool td_pod_is_missing(const struct td_snapshot *snapshot);
 
 /* True if the pod has been unready for a while, and updating it would not stop a running TiCDC.
- * Either TiCDC is already down, or only the sidecar's image is patched. */
+ * That is so if TiCDC is already down, or if the update only patches the sidecar's image in
+ * place. */
 bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a recent LIST has confirmed that the pod watch is up to date. */

@@ -191,8 +191,8 @@ bool td_sidecartemplate_has_selector(const struct td_sidecartemplate *template,
 
 const char *td_made_with_image(const char *made_with)
 {
-	/* made_with is "<name>/<spec hash>.<image hash>", and the result is ".<image hash>". The
-	 * name may contain dots, so search only after the slash. */
+	/* The image hash begins at the first dot after the slash. The template's name, before the
+	 * slash, may contain dots, too. */
 	const char *slash = strrchr(made_with, '/');
 
 	return slash ? strchrnul(slash, '.') : strchr(made_with, '\0');
@@ -217,8 +217,8 @@ static bool has_other_image(const struct td_sidecartemplate *template,
 
 	if (!image_hash[0])
 		return false;
-	/* `kubectl set image` leaves the made-with annotation stale. So compare such an image with
-	 * the template's before trusting the annotation. */
+	/* If the image was changed from outside (foreign_image), as by `kubectl set image`, the
+	 * pod's annotation still describes the old image. So check the actual image first. */
 	if (pod->foreign_image && pod->foreign_image != td_hash_string(template->image))
 		return true;
 	return strcmp(image_hash, td_made_with_image(pod->made_with)) != 0;

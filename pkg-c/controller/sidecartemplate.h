@@ -126,7 +126,7 @@ struct td_sidecartemplate {
 	uint64_t pull_secrets[TD_PULL_SECRETS_MAX];
 	int64_t generation;
 	int64_t grace_s;
-	/* True if the Helm release contains the object, false if the kubectl plugin created it. */
+	/* True if Helm installed this SidecarTemplate, false if the kubectl plugin created it. */
 	bool is_from_release;
 	struct td_helm_release release;
 
@@ -190,7 +190,7 @@ struct td_sidecartemplate_status {
 	int64_t updated;
 	int64_t replaced;
 	bool sidecar_refused;
-	/* The object's namespace, which is added to each kubectl command in a message. */
+	/* The SidecarTemplate's namespace, for the kubectl commands that the status suggests. */
 	const char *namespace_;
 	const char *pod;
 	const char *pod_uid;

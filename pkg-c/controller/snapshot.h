@@ -33,8 +33,8 @@ enum td_load_state {
 	TD_LOAD_HAS_WORK,
 };
 
-/* The state of the pod's dry-run DrainRequest, which tests a drain without moving any work. Only a
- * Ready pod without a sidecar needs one. */
+/* The state of the pod's dry-run DrainRequest, which tests a drain without moving any work. The
+ * rollout needs this test only for a Ready pod that has no sidecar yet. */
 enum td_dry_drain {
 	TD_DRY_DRAIN_NOT_NEEDED,
 	TD_DRY_DRAIN_PENDING,
@@ -89,8 +89,8 @@ struct td_pod_snapshot {
 
 	bool terminating;
 	bool ready;
-	/* True if the wait for the pod's readiness to settle is over: it has not changed for 10 s.
-	 * Also true for a flapping pod, which may never settle, and counts as not Ready. */
+	/* True if the pod's readiness has not changed for 10 s. Also true if it keeps flapping:
+	 * such a pod may never settle, so it is treated as steadily not Ready. */
 	bool stable;
 	/* True if the pod has been Ready for its owner's minReadySeconds. */
 	bool min_ready;
@@ -102,8 +102,9 @@ struct td_pod_snapshot {
 	bool ticdc_down;
 	/* True if the pod's capture was in TiCDC's last list of captures. */
 	bool is_listed;
-	/* True if TiCDC's port is open, but the request failed as it does with wrong TLS settings.
-	 * A timeout does not count. */
+	/* True if TiCDC's port is open, but the request failed, for example with a closed
+	 * connection or a bad certificate. That suggests wrong TLS settings. A timeout does not
+	 * count. */
 	bool rejects_request;
 	const struct td_pod_origin *origin;
 
@@ -137,8 +138,9 @@ struct td_check_snapshot {
 	const struct td_condition *conditions[TD_CONDITION_COUNT];
 	/* True if every check has a valid result. */
 	bool complete;
-	/* The age of the oldest precheck result that is needed before changing a pod. A result from
-	 * before the controller's last change to a pod counts as infinitely old. */
+	/* A pod may be changed only while certain prechecks are fresh. This is the age of their
+	 * oldest result. A result that predates the controller's last change to a pod counts as
+	 * infinitely old. */
 	int64_t age_ms;
 	/* True if the last LIST of the pods has returned the same pods as the watch has. */
 	bool watch_matches;

@@ -114,9 +114,9 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
-	/* Inject no sidecar until the user has set the required Helm values. For example, without
-	 * ticdc.tls.secretName the new pod would never become Ready. Without a narrower
-	 * podSelector, it may belong to another TiCDC cluster. */
+	/* Have the status turn injection off while a required Helm value is missing. For example,
+	 * without ticdc.tls.secretName a new pod would never become Ready. With too broad a
+	 * podSelector, another TiCDC cluster's pods would get the sidecar. */
 	if (snapshot->missing_values ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;
@@ -296,11 +296,11 @@ static bool needs_pod_list(const struct td_status_writer *writer, const struct t
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
-	/* If a precheck has found a problem, or a drain is running, the status rests on fresh
-	 * responses from the API server or TiCDC. A stale pod watch then does not matter. */
+	/* No LIST is needed if a precheck has found a problem, or a drain is running. The status
+	 * then comes from fresh responses of the API server or TiCDC, not from the pod watch. */
 	bool has_own_evidence = plan->check || plan->pace >= TD_PACE_DRAINING;
-	/* A second controller that has overwritten the status may have seen newer pods. Writing
-	 * over its status therefore needs a LIST, just as a change of state does. */
+	/* A status that a second controller wrote may be based on newer pods than this controller's
+	 * watch shows. So treat overwriting it like reporting a new state. */
 	bool is_new_state = summary->state != writer->written.state || writer->foreign.is_running;
 
 	if (has_own_evidence || plan->situation == TD_SITUATION_CHECKING ||

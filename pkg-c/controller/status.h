@@ -76,8 +76,8 @@ struct td_status_writer {
 	bool sent_over_complete;
 
 	struct td_streak checking;
-	/* How long the stored status has come from a second controller. Two controllers can run
-	 * during an upgrade. */
+	/* Since when the stored status has been one that a second controller wrote. Two controllers
+	 * can run during an upgrade. */
 	struct td_streak foreign;
 	/* The hash of the SidecarTemplate's status when it was last read. It is used to notice each
 	 * new write by a second controller. */

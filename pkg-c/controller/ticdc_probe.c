@@ -1,7 +1,7 @@
 /* Sends the controller's requests to TiCDC. A "survey" is one round of parallel requests for the
  * status of all processes. It ends after a few seconds even if responses are missing, so a pod on a
- * dead node cannot hold it up. A "load read" gets the work of one drained process. At most one
- * survey and one load read are in flight. */
+ * dead node cannot hold it up. A "load read" checks a drained process's metrics for remaining work.
+ * At most one survey and one load read are in flight. */
 #include "controller/ticdc_probe.h"
 
 #include "api/pod_endpoint.h"
@@ -153,8 +153,9 @@ static enum td_destination find_destination(const struct td_ticdc_probe *probe,
 		if (member && !member->is_subject && !member->is_terminating &&
 		    member->state == TD_PROCESS_ALIVE)
 			return TD_DESTINATION_FOUND;
-		/* The controller could not reach this capture, but the other captures may. Count it
-		 * as a destination, unless it runs in the pod to be drained. */
+		/* The controller could not reach this capture, but TiCDC itself may be able to.
+		 * Assume that it can take over the work, unless it runs in the pod to be
+		 * drained. */
 		if (!member && !td_pod_has_address(pod, capture->address, ""))
 			return TD_DESTINATION_FOUND;
 	}
@@ -174,7 +175,7 @@ static void remember_outsiders(struct td_ticdc_probe *probe, const struct survey
 	}
 }
 
-/* ---- the survey ---- */
+/* ---- the survey: a status request to every TiCDC process ---- */
 
 static void survey_done(struct survey *survey)
 {
@@ -277,8 +278,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	count_response(probe);
 }
 
-/* Requests the status of a TiCDC process, as part of the current round of requests. peer is NULL if
- * the process has no address. */
+/* Adds a TiCDC process to the running survey, requests its status, and returns its entry. If the
+ * process has no address, peer is NULL: it is recorded as absent, and no request is sent. */
 static struct member *add_member(struct td_ticdc_probe *probe, const struct td_ticdc_endpoint *peer)
 {
 	struct member *member = &probe->running.members[probe->running.member_count++];

@@ -24,29 +24,29 @@ struct td_process {
 	 * borrowed until the next round of status requests ends. */
 	const char *id;
 	int64_t asked_ms;
-	/* True if this process is in TiCDC's list of captures. */
+	/* True if the pod's TiCDC process is in the list of captures. */
 	bool is_listed;
-	/* True if TiCDC's port is open, but the request failed as it does with wrong TLS settings.
-	 * A timeout does not count. */
+	/* True if TiCDC's port is open, but the request failed, for example with a closed
+	 * connection or a bad certificate. That suggests wrong TLS settings. A timeout does not
+	 * count. */
 	bool rejects_request;
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
 
-/* Fills in ret->load and ret->load_age_ms: whether the drained TiCDC process holds work, and how
- * old that result is. proof_key identifies the finished drain. Does nothing if the stored result
- * belongs to another drain. */
+/* Reports whether a drained TiCDC process still held work when its metrics were last read. Sets
+ * ret->load and ret->load_age_ms, but only if that read was for the drain that proof_key
+ * identifies. */
 void td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,
 			 struct td_drain_snapshot *ret);
 
-/* The pods whose TiCDC is queried, and hashes of their state. A changed hash invalidates the cached
- * responses from TiCDC. */
+/* Tells the probe which pods' TiCDC to query, and when its cached responses are out of date. */
 struct td_probe_scope {
 	const struct td_snapshot *snapshot;
-	/* The pod whose drain is checked, normally the next one to update. NULL if there are no
-	 * pods. */
+	/* The pod to query about a drain, planned or under way. It is normally the next pod to
+	 * update. NULL if there are no pods. */
 	const struct td_pod_snapshot *subject;
-	/* A hash of the set of pods, their readiness, and the DrainRequest of the next pod in the
-	 * rollout. When the hash changes, TiCDC is queried again. */
+	/* A hash of which pods exist, which are Ready, and the state of the DrainRequest of
+	 * `subject`. When the hash changes, TiCDC is queried again. */
 	uint64_t survey_key;
 	/* A hash that identifies the finished drain of `subject`, or 0 if there is none. When it
 	 * changes, the controller verifies again that the pod's capture is empty. */
@@ -56,8 +56,9 @@ struct td_probe_scope {
 
 enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATION_FOUND };
 
-/* Copies the latest results from TiCDC into *ret, except the members about changefeeds. Returns
- * whether another capture can take the work of the pod scope->subject. */
+/* Copies the latest results from TiCDC into *ret. The caller fills in the members about
+ * changefeeds. The return value says whether another capture can take the work of scope->subject,
+ * or that this is unknown. */
 enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					  const struct td_probe_scope *scope, int64_t now_ms,
 					  struct td_ticdc_snapshot *ret);

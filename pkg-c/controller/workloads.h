@@ -28,8 +28,8 @@ struct td_workload_filter {
 	const char *container;
 };
 
-/* The workloads that were read from the API server. The struct starts zeroed. Call
- * td_workload_cache_done() only on a cache that owns its JSON. The prechecks' cache borrows it. */
+/* The workloads that were read from the API server. The struct starts zeroed.
+ * td_workload_cache_done() frees the JSON, so do not call it if the JSON is borrowed. */
 struct td_workload_cache {
 	/* The listed workloads, as one JSON array for each kind. An entry is NULL if that kind
 	 * could not be listed. */
@@ -80,8 +80,8 @@ json_t *td_workloads_group_template_new(const json_t *group, const char *selecto
 /* Returns the workload whose current pod template would be used to recreate the pod. The result is
  * borrowed from the cache.
  *
- * Returns NULL if the owner is unknown, or might use an older template. A paused Deployment does
- * that, and so does a StatefulSet for the pods below its partition. */
+ * Returns NULL if the owner is unknown. Also returns NULL where an older template might be used:
+ * for a paused Deployment, and for a StatefulSet's pods below its partition. */
 const json_t *td_workloads_owner(const struct td_workload_cache *cache, const json_t *pod);
 
 #endif

@@ -300,7 +300,8 @@ static bool default_probe_grace(json_t *probe, int64_t grace_s)
 }
 
 /* Sets terminationGracePeriodSeconds on the container's liveness and startup probes, where it is
- * unset. It limits how long a restart after a failed probe takes. True if a probe has changed. */
+ * unset. Otherwise a restart after a failed probe would use the pod's long grace period. Returns
+ * true if a probe has changed. */
 static bool default_container_probes(json_t *container, int64_t grace_s)
 {
 	bool changed = false;
@@ -341,9 +342,9 @@ static bool give_probes_former_grace(json_t *pod)
 	json_t *container;
 	size_t i;
 
-	/* Injection has already raised the pod's grace period, so read the original from an
-	 * annotation. A local variable would not do: the API server calls the webhook again if
-	 * other webhooks add containers, and their probes need the original, too. */
+	/* Injection has raised the pod's grace period, and saved the original in an annotation. The
+	 * annotation survives if the API server calls this webhook again, after other webhooks have
+	 * added containers. */
 	if (!read_former_grace(pod, &grace_s))
 		return false;
 	if (grace_s < PROBE_GRACE_MIN_S)
