@@ -31,8 +31,8 @@ enum td_obstacle {
 	TD_OBSTACLE_NONE,
 	/* The drain ran out of time. */
 	TD_OBSTACLE_TIME,
-	/* TiCDC allows one drain at a time, and another pod's finished drain stays active until
-	 * that pod restarts. */
+	/* Another pod was drained and keeps running. Until that pod restarts, it blocks this drain
+	 * or cannot take this pod's work. */
 	TD_OBSTACLE_SLOT_POD,
 };
 

@@ -112,16 +112,16 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
  * sandbox. */
 bool td_drainrequest_is_outdated(const struct td_drainrequest *drain, const struct td_pod *pod);
 
-/* True if this finished DrainRequest may be reopened. A sidecar outside the drained pod did the
- * drain, and is still watching whether the capture gets work again. */
+/* True if this finished DrainRequest may be reopened. Another pod's sidecar or the controller did
+ * the drain, and is still watching whether the capture gets work again. */
 bool td_drainrequest_is_provisional(const struct td_drainrequest *drain);
 
 /* True if the pod named `pod` has taken over this drain, according to the status condition
  * Helped. */
 bool td_drainrequest_is_helped_by(const struct td_drainrequest *drain, const char *pod);
 
-/* If another pod's sidecar has taken over this drain, returns that pod's name. Otherwise returns
- * "". `object` may be NULL. */
+/* If another sidecar or the controller has taken over this drain, returns the name of its pod.
+ * Otherwise returns "". `object` may be NULL. */
 const char *td_drainrequest_helper_name(const json_t *object);
 
 /* True if two copies of a DrainRequest agree in the main points of their status: its writer, its

@@ -276,8 +276,8 @@ static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
 		return false;
-	/* TiCDC has reported 1. A running drain would report at least the capture's number of
-	 * maintainers or of tables. So if either is above 1, this drain is queued. */
+	/* TiCDC has reported 1. A running drain normally reports at least the capture's number of
+	 * maintainers or of tables. So if either is above 1, this drain is probably queued. */
 	if (core->counts.maintainers > 1 || core->counts.dispatchers > 1)
 		return true;
 	return core->status.liveness == TD_STOPPING && !core->has_slot;

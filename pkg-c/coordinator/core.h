@@ -179,8 +179,9 @@ struct td_peers {
 	/* The other pod that TiCDC is draining or has drained, or "" if there is none. If the pod's
 	 * name is unknown, this is its capture ID. */
 	char slot_pod[TD_NAME_MAX];
-	/* True if the pod named in slot_pod is drained, but is not being deleted. TiCDC allows no
-	 * other drain until that capture exits or a new coordinator is elected. */
+	/* True if the pod named in slot_pod is drained, but is not being deleted. With
+	 * TD_FAMILY_NATIVE, TiCDC then allows no other drain until that capture exits or a new
+	 * coordinator is elected. */
 	bool slot_pod_stays;
 };
 
@@ -348,11 +349,12 @@ struct td_core {
 	/* The coordinator's ID at the time when `family` (the kind of drain API) was detected. A
 	 * new coordinator may run another TiCDC version, so detection is then repeated. */
 	char family_of[TD_ID_MAX];
-	/* The count of tables or maintainers left to move, from TiCDC's last response to the drain
-	 * request. It is -1 before the first response. */
+	/* The count of remaining work in the last response to the drain request, or -1 before the
+	 * first response. It is not always a number of tables, and it can rise. */
 	int64_t remaining;
-	/* True if TiCDC's current coordinator has certainly begun this drain: it has reported more
-	 * than 1 remaining. It reports exactly 1 while a drain waits for its turn. */
+	/* True if TiCDC's current coordinator has reported more than 1 remaining for this drain. In
+	 * TiCDC's new architecture, that proves that the drain has begun, because a queued drain
+	 * always reports 1. */
 	bool has_slot;
 
 	/* ---- history ---- */

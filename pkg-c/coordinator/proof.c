@@ -38,8 +38,8 @@ bool td_proof_by_duration(const struct td_core *core)
  * true for the first read that shows no work. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
-	/* TiCDC's classic architecture never reports a capture as drained if it had no work. So
-	 * confirm that the capture is empty with a second read of its metrics. */
+	/* In TiCDC's classic architecture, a capture that had no work stays Alive after its drain.
+	 * So confirm that the capture is empty with a second read of its metrics. */
 	if (core->family == TD_FAMILY_CLASSIC)
 		return !is_first;
 	if (!core->shares_data || td_proof_by_duration(core))

@@ -95,7 +95,7 @@ struct entry {
 	 * have it. */
 	bool is_gone;
 	/* True if the result of this terminating pod's drain must be recorded in a DrainRequest.
-	 * False if there was nothing to drain, for example because TiCDC was already down. */
+	 * False if the pod has no sidecar or no IP, or if its TiCDC was already down. */
 	bool needs_report;
 	bool has_report;
 	/* True if the pod's own sidecar has taken the drain back from this process. */

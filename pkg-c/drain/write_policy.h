@@ -19,9 +19,9 @@
 
 enum td_finality {
 	TD_IN_PROGRESS,
-	/* The drain has a result, but the pod is still running and may get work again. Only for a
-	 * drain that was taken over: unlike the pod's own sidecar, another pod cannot release the
-	 * preStop hook to end the drain. */
+	/* The drain of a terminating pod has a result, but the pod still runs and may get work
+	 * again. Only for a drain that was taken over: unlike the pod's own sidecar, another pod
+	 * cannot release the preStop hook to let the pod stop. */
 	TD_PROVISIONAL,
 	/* The status will not change again for this TiCDC process. */
 	TD_FINAL,

@@ -75,8 +75,8 @@ static void finish(struct td_prestop *prestop, const struct td_prestop_input *in
 	memcpy(prestop->capture, input->core->status.id, sizeof(prestop->capture));
 }
 
-/* True if the pod must be drained again, although a drain has finished. Either a new TiCDC process
- * runs in the pod, or TiCDC's preStop hook has connected again. */
+/* True if the sidecar must decide anew whether TiCDC may stop, even after a finished drain. Either
+ * a new TiCDC process runs in the pod, or TiCDC's preStop hook is waiting. */
 static bool begins_again(const struct td_prestop *prestop, const struct td_prestop_input *input)
 {
 	const char *running = input->core->status.id;
