@@ -12,8 +12,8 @@
 #define TEMPLATE_ABSENT_MS 30000
 #define SEARCH_PERIOD_MS 60000
 
-/* True if the pod depends on this Helm release to get its sidecar again when it is recreated. Pods
- * that another release's SidecarTemplate covers do not. */
+/* True if the pod would lose its sidecar at its next restart, should this Helm release stop
+ * injecting. That is not the case if another release's SidecarTemplate covers the pod. */
 static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *pod)
 {
 	const struct td_kube_object *own = td_informer_get(alarm->templates, alarm->template_name);

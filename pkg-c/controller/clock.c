@@ -38,9 +38,11 @@ bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* A late response may hold old data, so record it as observed no later than latest_ms.
-	 * Allow extra time for the previous latency, or a server that is always slow would always
-	 * look stale. */
+	/* A response that was delayed on its way holds old data, and must not count as fresh. So
+	 * the data is dated to the latest time at which a punctual response would have arrived.
+	 *
+	 * The previous response's latency counts as punctual. Otherwise the data of a server that
+	 * is always slow would never be fresh. */
 	int64_t latest_ms = sent_ms + USUAL_LATENCY_MS + time->latency_ms;
 
 	time->sent_ms = sent_ms;

@@ -16,15 +16,16 @@ struct td_ledger_target {
 	/* The pod's name and uid. Both are "" if no pod is being replaced. */
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
-	/* A Deployment's replacement pod has a new name, so it is recognized by being created after
-	 * this time. Each action on the old pod sets this to the newest pod's creationTimestamp. */
+	/* The creationTimestamp of the newest pod at the time of the controller's last request for
+	 * the old pod. A pod that is created later is the replacement. The name cannot tell that,
+	 * because a Deployment's pods get new names. */
 	int64_t after_wall_ms;
 	/* When this pod's DrainRequest was created, or 0 if it has had none yet. For a pod that was
 	 * evicted without a drain, this is when it began to terminate. */
 	int64_t drain_wall_ms;
-	/* The counters `replaced` and `futile` of td_ledger before this replacement. Two
-	 * controllers can overlap during an upgrade. Each adds 1 to these saved values, so the
-	 * replacement is not counted twice. */
+	/* How many replacements, and how many useless ones, were counted before this replacement.
+	 * Two controllers can overlap during an upgrade. Both compute the new counts from these
+	 * values, so both write the same result. */
 	int64_t replaced_before;
 	unsigned futile_before;
 	/* Whether the controller has requested this pod's drain, and its eviction. */

@@ -224,8 +224,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 	(void)td_buf_append_str(text, ".");
 }
 
-/* Appends the suggested helm commands: an upgrade of this release, and an install for each other
- * cluster. If some clusters are left out, a note precedes the commands. */
+/* Appends the suggested helm commands: an upgrade of this release, and a new release for every
+ * further TiCDC cluster. If the message has no room for all of them, a note says so. */
 static void append_commands(const struct td_missing_values_input *input, const struct group *groups,
 			    size_t count, const struct td_helm_values *own_values,
 			    struct td_buf *text)

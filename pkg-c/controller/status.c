@@ -114,9 +114,9 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 
 	if (!td_sidecartemplate_injects(&stored->template))
 		return false;
-	/* Have the status turn injection off while a required Helm value is missing. For example,
-	 * without ticdc.tls.secretName a new pod would never become Ready. With too broad a
-	 * podSelector, another TiCDC cluster's pods would get the sidecar. */
+	/* New pods must get no sidecar while a Helm value is missing. For example, without
+	 * ticdc.tls.secretName they would never become Ready. While it is unknown whether a value
+	 * is missing, an earlier refusal stays. */
 	if (snapshot->missing_values ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;

@@ -48,8 +48,8 @@ struct td_probe_scope {
 	/* A hash of which pods exist, which are Ready, and the state of the DrainRequest of
 	 * `subject`. When the hash changes, TiCDC is queried again. */
 	uint64_t survey_key;
-	/* A hash that identifies the finished drain of `subject`, or 0 if there is none. When it
-	 * changes, the controller verifies again that the pod's capture is empty. */
+	/* Identifies the drain of `subject` that has finished, or is 0 if none has. A proof that
+	 * the capture is empty belongs to one drain, so a new value discards the old proof. */
 	uint64_t proof_key;
 	bool follows_progress;
 };

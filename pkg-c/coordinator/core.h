@@ -283,8 +283,8 @@ struct td_poll {
 	bool in_flight;
 	/* When the request was last sent, or INT64_MIN if it was never sent. */
 	int64_t sent_ms;
-	/* The sequence number of the last request. If it is 0, the response is outdated and is
-	 * discarded. */
+	/* The sequence number of the request that was sent last. The core resets it to 0 when that
+	 * request becomes outdated, and then ignores the response. */
 	uint64_t sent_event;
 	/* The send time and the sequence number (td_core.events) of the last successful request.
 	 * Both are 0 if no request has succeeded. */
@@ -466,8 +466,8 @@ bool td_core_waits_for_slot(const struct td_core *core);
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);
 
-/* True if the capture runs any work: a changefeed's maintainer or a dispatcher. counts->brokers
- * only counts readers, and is ignored. */
+/* True if the capture runs any work: a changefeed's maintainer or a dispatcher. counts->brokers is
+ * no work of the capture's own, and is ignored. */
 bool td_work_counts_nonzero(const struct td_work_counts *counts);
 
 bool td_state_is_terminal(enum td_core_state state);

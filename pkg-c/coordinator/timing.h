@@ -54,8 +54,8 @@
 /* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
  * so that TiCDC drains the more urgent pod first. */
 #define HEAD_START_MS (2 * SECOND)
-/* If TiCDC cannot drain a terminating pod, the sidecar moves the tables when TiCDC's preStop hook
- * calls. It gives up if the hook has not called this long after the drain began. */
+/* With a TiCDC version that has no working drain, the sidecar moves the tables itself, once TiCDC's
+ * preStop hook has connected. This is how long the sidecar waits for that hook. */
 #define HOOK_WAIT_MS (10 * SECOND)
 /* The sidecar delays the next pod's drain at most this long to verify that its own capture is
  * empty. That is just enough for TiCDC to refresh its metrics. */

@@ -61,9 +61,9 @@ bool td_turn_spares_terminating_pod(struct td_core *core)
 /* True if TiCDC has queued this drain behind another capture's drain. */
 bool td_core_waits_for_slot(const struct td_core *core)
 {
-	/* TiCDC answers the drain request with "1 remaining" both for a queued drain and for one
-	 * that is just beginning. So the drain counts as queued only after a later read of the
-	 * capture's status, which would show that it has begun. */
+	/* TiCDC's response to a drain request looks the same for a queued drain and for a drain
+	 * that is just beginning. So the drain counts as queued only if a later read of the
+	 * capture's status still does not show it as begun. */
 	return !td_core_is_failing(core, TD_REQUEST_DRAIN) &&
 	       td_observed_for(core, TD_REQUEST_STATUS, core->blocked_ms, POLL_MEDIUM_MS);
 }

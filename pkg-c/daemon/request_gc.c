@@ -199,9 +199,9 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		    drain->capture);
 }
 
-/* Chooses the cleanup for a DrainRequest that asks for a drain. If it is finished, it is deleted
- * after its TTL. Otherwise it gets a final status if its spec is invalid or its pod does not
- * exist. */
+/* Chooses the cleanup for a DrainRequest that a user or the controller has created. A finished
+ * request is deleted after its TTL. An unfinished request is closed if it can never run, because
+ * its spec is invalid or its pod does not exist. */
 static void plan_for_request(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			     struct action *ret)
 {

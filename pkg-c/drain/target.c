@@ -217,8 +217,8 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 /* Works out whether TiCDC is down in a terminating pod, and sets is_down and has_ended in *desired.
  *
  * The pod's status is not enough, because the kubelet stops updating it until all containers have
- * ended. But only a running container can run a preStop hook. So if the sidecar's hook is connected
- * and TiCDC's stays away, TiCDC is taken to be down. */
+ * ended. But both containers have a preStop hook that connects to the sidecar, and only a running
+ * container can run its hook. So if only the sidecar's hook connects, TiCDC is taken to be down. */
 static void add_process_to_desired(const struct td_target *target, int64_t now_ms,
 				   struct td_desired *desired)
 {

@@ -8,8 +8,8 @@
 #define FIRST_CONTACT_MS 15000
 
 enum writer {
-	/* The DrainRequest has no writer: it has no status, or the status dates from before a
-	 * restart of TiCDC. */
+	/* No process is in charge of the DrainRequest's status. There is no status yet, or the
+	 * status is about a TiCDC process that has restarted since. */
 	WRITER_NONE,
 	WRITER_SIDECAR,
 	WRITER_WANTED,

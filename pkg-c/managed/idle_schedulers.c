@@ -215,10 +215,11 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	idle->options->request_probe(PROBE_TIMEOUT_MS, idle->options->userdata);
 }
 
-/* True while the changefeeds are being listed, or work is being moved off a capture.
+/* True while the changefeeds are being listed, or work is being moved off a capture. Polling TiCDC
+ * pauses during that time.
  *
- * Starting maintainers does not count as busy, because the sidecar must keep polling TiCDC to see
- * that they have started. */
+ * Starting maintainers does not count as busy, because only polling shows that they have
+ * started. */
 static bool is_busy(const struct td_idle_schedulers *idle)
 {
 	return idle->listing || (idle->executor && idle->source[0]);

@@ -227,8 +227,9 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
 	if (state.target[0] && strcmp(state.target, managed->capture) != 0)
-		/* Another capture's drain is unfinished, and the Lease can record only one. Mark
-		 * that capture as Stopping, so that it still gets no new work. */
+		/* The Lease can record only one drain, and this drain is about to overwrite another
+		 * capture's. List the other capture as Stopping, so that it keeps getting no
+		 * work. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
 				   td_loop_wall_ms(managed->options.context->loop),
