@@ -79,7 +79,7 @@ def roll_out_and_evict(world):
     plugin(world, "rollout")
     assert sidecars(world) == world.count
     says(world, "there is nothing to do")
-    evicted = max(world.pods(), key=lambda pod: world.capture(pod)["tables"])
+    evicted = max(world.pods(), key=lambda pod: world.capture(pod)["belief"]["dispatchers"])
     wait_for("the eviction is accepted", lambda: evict(world, evicted), 30)
     expect_drained(world, "evict", evicted, time.time())
     world.wait_settled()
