@@ -151,9 +151,9 @@ int64_t td_pod_sidecar_restarts(const json_t *object);
 const struct td_kube_object *td_pod_find(const struct td_informer *pods, const char *name,
 					 const char *uid);
 
-/* Returns the rank of this pod's daemon: its position in the order in which the daemons try a task
- * that only one of them should do. Pods that are Ready, are not terminating and have a running
- * sidecar are ranked by name, from 0. Any other pod comes after them. */
+/* Some tasks should be done by only one pod, so the pods try them in turn. Returns this pod's
+ * position in that order. Pods that are Ready, are not terminating and have a running sidecar are
+ * ranked by name, from 0. Any other pod comes after them. */
 unsigned td_pod_rank(const struct td_informer *pods, const char *pod_name);
 
 #endif

@@ -21,8 +21,8 @@ enum td_situation {
 	/* The controller and the SidecarTemplate have different versions, because a helm upgrade is
 	 * in progress. */
 	TD_SITUATION_RELEASE_STARTS,
-	/* The SidecarTemplate's version differs from the controller's, because the kubectl plugin
-	 * has created the template, and helm does not upgrade it. */
+	/* Helm has changed the controller's version, but not the SidecarTemplate's. The kubectl
+	 * plugin has created that template, so Helm does not own it. */
 	TD_SITUATION_TEMPLATE_OUTDATED,
 	/* The SidecarTemplate selects no pods, or the wrong pods. */
 	TD_SITUATION_CONFLICT,

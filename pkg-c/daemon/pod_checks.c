@@ -57,8 +57,9 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	return true;
 }
 
-/* Returns true, with a warning in `into`, if the pod's grace period is too short. TiCDC's shutdown
- * needs reserve_seconds, but gets at most a quarter of the grace period. */
+/* Returns true, with a warning in `into`, if the pod's grace period is below 4 * reserve_seconds.
+ * The sidecar reserves at most a quarter of the grace period for TiCDC's shutdown, which would then
+ * get less than reserve_seconds. */
 bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into[TD_TEXT_MAX])
 {
 	int64_t grace_seconds = 0;

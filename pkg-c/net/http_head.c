@@ -1,7 +1,7 @@
 /* Splits a request head in place into its request line and its headers.
  *
- * Two features of HTTP are rejected. HTTP/1.0 has no chunks, so its clients would take an aborted
- * stream for a complete response. Chunked request bodies are not needed by any client. */
+ * HTTP/1.0 is rejected, because its clients would take an aborted response for a complete one.
+ * Chunked request bodies are rejected, too, because no client needs them. */
 #include "net/http_head.h"
 
 #include "base/text.h"

@@ -95,7 +95,7 @@ static inline bool td_ticdc_is_no_leader(const struct td_error *err)
 	       strstr(err->text, "CDC:ErrOwnerNotFound");
 }
 
-/* ---- calls whose value is a response for the core ---- */
+/* ---- the requests that a drain sends to TiCDC ---- */
 
 typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,
 				     void *userdata);

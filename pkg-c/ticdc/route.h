@@ -1,5 +1,5 @@
-/* Chooses the next port or TLS name after a connection to TiCDC has failed, for use inside this
- * folder. It does no I/O. */
+/* Chooses the next port or TLS name after a connection to TiCDC has failed. It does no I/O.
+ * Only files of ticdc/ include this header. */
 #ifndef TD_TICDC_ROUTE_H
 #define TD_TICDC_ROUTE_H
 
