@@ -10,6 +10,11 @@ ROOT = HERE.parent.parent
 _BLOCK = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 
+def all_blocks(path):
+    """The commands of a file of the checkout, one text for each block."""
+    return _BLOCK.findall((ROOT / path).read_text(encoding="utf-8"))
+
+
 def blocks(page="install.md"):
     """{the heading it stands under: its commands, in order}."""
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")

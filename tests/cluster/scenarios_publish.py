@@ -8,6 +8,7 @@ import subprocess
 import tarfile
 import time
 
+import guide
 import registry
 from machine import CACHE, FOLDER
 from registry import ROOT
@@ -19,7 +20,7 @@ NEWER = "99.0.0"
 
 def run_readme(address, namespace):
     """Runs the first block of commands in README.md as it is written, outside the checkout."""
-    commands = re.search(r"^```sh\n(.*?)^```$", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)[1]
+    commands = guide.all_blocks("README.md")[0]
     assert commands.count("helm upgrade --install") == 2, commands
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
                           env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace})

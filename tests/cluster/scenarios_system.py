@@ -2,10 +2,10 @@
 
 import functools
 import json
-import re
 import subprocess
 import threading
 
+import guide
 import node
 from machine import CACHE, ENVIRONMENT, FOLDER, KUBERNETES
 from scenarios_requests import apply, wait_phase
@@ -32,8 +32,7 @@ def package():
 
 def run_documented(words):
     """Runs the only block of commands in docs/system-chart.md that has these words."""
-    blocks = re.findall(r"^```sh\n(.*?)^```$", (ROOT / "docs" / "system-chart.md").read_text(), re.MULTILINE | re.S)
-    commands, = [block for block in blocks if words in block]
+    commands, = [block for block in guide.all_blocks("docs/system-chart.md") if words in block]
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, env={**ENVIRONMENT, "SYSTEM": str(package())},
                           capture_output=True, text=True, timeout=400, check=False)
     assert done.returncode == 0, commands + done.stdout + done.stderr
