@@ -13,6 +13,13 @@ def scenario_preflight():
         assert not cluster.judge()["resigns"] and not any(c["liveness"] for c in cluster.captures())
 
 
+def scenario_preflight_of_a_pod_that_starts():
+    """TiCDC responds before it has registered. The dry run waits for the registration, and does not fail."""
+    with cluster_of("C", installed=False, sim_args=("--register-ms", "5000")) as cluster:
+        cluster.create_pod("ticdc-3")
+        cluster.wait_phase("preflight-ticdc-3", "DryRun", timeout=30)
+
+
 def scenario_pod_without_sidecar_beside_others():
     """Somebody has taken it out, or a pod came without one: its event says so. Before the first rollout that is no news."""
     with cluster_of("N1", installed=False) as cluster:
