@@ -161,10 +161,20 @@ static bool is_draining(enum td_core_state state)
 	return state != TD_STATE_IDLE && state != TD_STATE_DRAINED && !td_state_is_terminal(state);
 }
 
+/* True if a DrainRequest for a running pod waits for the capture to join the TiCDC cluster. If the
+ * pod then terminates, the drain must start over: the capture may have joined since the last
+ * response. */
+static bool awaits_registration(const struct td_core *core)
+{
+	return core->state == TD_STATE_IDENTIFYING && core->unregistered_ms != INT64_MAX &&
+	       !core->desired.pod_terminating;
+}
+
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms)
 {
 	const struct td_desired *old = &core->desired;
-	bool restarts = is_new_drain(old, desired) && !is_draining(core->state);
+	bool may_restart = !is_draining(core->state) || awaits_registration(core);
+	bool restarts = is_new_drain(old, desired) && may_restart;
 
 	set_clock(core, now_ms);
 	if (desired->peers_terminating < old->peers_terminating) {

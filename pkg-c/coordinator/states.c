@@ -118,11 +118,11 @@ static void idle(struct td_core *core)
 /* Ends the drain of a capture that is missing from TiCDC's list of captures. Either the capture
  * never joined the cluster, or TiCDC has dropped it and reassigned its work.
  *
- * A drain of an empty capture ends at once, so that its pod can stop. A dry run waits for
- * LIST_DELAY_MS, because a starting TiCDC responds before it has joined the cluster. */
+ * A terminating pod whose capture is empty may stop at once. A DrainRequest for a running pod waits
+ * for LIST_DELAY_MS, because a starting TiCDC responds before it has joined the cluster. */
 static void handle_unregistered(struct td_core *core)
 {
-	if (td_core_wants_drain(core) && is_read_as_empty(core))
+	if (core->desired.pod_terminating && is_read_as_empty(core))
 		td_core_become(core, TD_STATE_GONE);
 	else if (td_observed_for(core, TD_REQUEST_CAPTURES, core->unregistered_ms, LIST_DELAY_MS))
 		td_core_become(core,

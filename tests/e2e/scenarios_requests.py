@@ -46,6 +46,15 @@ def scenario_dry_run():
         nothing_happened(cluster)
 
 
+def scenario_request_for_a_pod_that_starts():
+    """TiCDC responds before it has registered. Drained must not be the final word for a capture that then takes work."""
+    with cluster_of("N1", sim_args=("--register-ms", "5000")) as cluster:
+        cluster.create_pod("ticdc-3")
+        cluster.apply("early", podName="ticdc-3")
+        assert cluster.wait_phase("early", "Drained")["reason"] == "ProvenEmpty", cluster.status("early")
+        assert cluster.capture_of("ticdc-3")["liveness"], "the capture can take work"
+
+
 def scenario_request_with_a_deadline():
     with cluster_of("N1") as cluster:
         cluster.fault("freeze")
@@ -95,9 +104,11 @@ def scenario_sidecar_restarts_in_the_middle_of_a_request():
     """All of it, so that it knows nothing. Its report goes on counting from what there was at first."""
     with cluster_of("N1", grace=120, sim_args=("--move-ms", "1500")) as cluster:
         stop = Stop(cluster)
+        cluster.fault("freeze", work="maintainers")  # so that the drain stays half done
         cluster.apply("one", podName=stop.pod)
         wait_for("half of it is moved", lambda: re.match(r"1\d\d/200", cluster.status("one").get("tables", "")), 60, 0.1)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc-drain/kill")
+        cluster.sim("DELETE", "/sim/fault")
         status = cluster.wait_phase("one", "Drained", timeout=60)
         assert (status["changefeeds"], status["tables"]) == ("10/10", "200/200"), status
 

@@ -92,46 +92,63 @@ static void a_dry_run_changes_nothing(void **state)
 	assert_int_equal(s.core.state, TD_STATE_IDLE);
 }
 
-static void begin_dry_run_before_registration(struct script *s)
+static void request_before_registration(struct script *s, bool is_dry_run)
 {
 	script_begin(s, TD_FAMILY_CLASSIC);
 	s->others.registered = false;
 	s->counts = (struct td_work_counts){0};
-	s->goal.dry_run = true;
+	s->goal.dry_run = is_dry_run;
+	s->goal.requested = !is_dry_run;
 	script_want(s);
 }
 
-static void a_dry_run_waits_for_a_starting_capture_to_register(void **state)
+static void a_request_waits_for_a_starting_capture_to_register(void **state)
 {
 	struct script s;
 
 	(void)state;
-	begin_dry_run_before_registration(&s);
-	script_pass(&s, 10000);
-	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
-	s.others.registered = true;
-	script_until(&s, TD_STATE_DRY_RUN, 3000);
+	for (int is_dry_run = 0; is_dry_run <= 1; is_dry_run++) {
+		request_before_registration(&s, is_dry_run);
+		script_pass(&s, 10000);
+		assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
+		s.others.registered = true;
+		script_until(&s, is_dry_run ? TD_STATE_DRY_RUN : TD_STATE_ASKING, 3000);
+	}
 }
 
-static void a_dry_run_gives_up_on_a_capture_that_does_not_register(void **state)
+static void a_request_gives_up_on_a_capture_that_does_not_register(void **state)
 {
 	struct script s;
 
 	(void)state;
-	begin_dry_run_before_registration(&s);
-	assert_in_range(script_until(&s, TD_STATE_GONE, 20000), 14000, 18000);
+	for (int is_dry_run = 0; is_dry_run <= 1; is_dry_run++) {
+		request_before_registration(&s, is_dry_run);
+		assert_in_range(script_until(&s, TD_STATE_GONE, 20000), 14000, 18000);
+	}
 }
 
-static void a_dry_run_does_not_delay_the_stop_of_an_unregistered_capture(void **state)
+static void a_request_does_not_delay_the_stop_of_an_unregistered_capture(void **state)
 {
 	struct script s;
 
 	(void)state;
-	begin_dry_run_before_registration(&s);
+	request_before_registration(&s, false);
 	script_pass(&s, 1000);
-	s.goal.dry_run = false;
 	script_delete(&s);
 	script_until(&s, TD_STATE_GONE, 500);
+}
+
+static void a_stop_does_not_rely_on_a_list_of_captures_from_before_it(void **state)
+{
+	struct script s;
+
+	(void)state;
+	request_before_registration(&s, false);
+	script_pass(&s, 1000);
+	s.others.registered = true;
+	s.counts.dispatchers = 10;
+	script_delete(&s);
+	script_until(&s, TD_STATE_ASKING, 500);
 }
 
 static void a_request_that_is_withdrawn_moves_nothing(void **state)
@@ -1617,9 +1634,10 @@ int main(void)
 		cmocka_unit_test(an_unknown_family_does_not_stop_a_drain),
 		cmocka_unit_test(an_odd_list_of_captures_does_not_stop_a_drain),
 		cmocka_unit_test(a_dry_run_changes_nothing),
-		cmocka_unit_test(a_dry_run_waits_for_a_starting_capture_to_register),
-		cmocka_unit_test(a_dry_run_gives_up_on_a_capture_that_does_not_register),
-		cmocka_unit_test(a_dry_run_does_not_delay_the_stop_of_an_unregistered_capture),
+		cmocka_unit_test(a_request_waits_for_a_starting_capture_to_register),
+		cmocka_unit_test(a_request_gives_up_on_a_capture_that_does_not_register),
+		cmocka_unit_test(a_request_does_not_delay_the_stop_of_an_unregistered_capture),
+		cmocka_unit_test(a_stop_does_not_rely_on_a_list_of_captures_from_before_it),
 		cmocka_unit_test(a_request_that_is_withdrawn_moves_nothing),
 		cmocka_unit_test(somewhere_to_go_is_waited_for_as_long_as_it_may_come),
 		cmocka_unit_test(a_change_of_coordinators_does_not_end_the_wait),
