@@ -820,7 +820,7 @@ class Explain(Managed):
         self.bring_template(rollout="AllPods")
         self.add_pod("ticdc-2", deletionTimestamp="2030-01-01T00:10:00Z")
         self.drain("ProvenEmpty", phase="Drained", family="native", tables="40/40")
-        self.api.add("drainrequests", "by-hand", spec={"podName": "ticdc-0"}, status={
+        by_hand = self.api.add("drainrequests", "by-hand", spec={"podName": "ticdc-0"}, status={
             "phase": "Drained", "reason": "ProvenEmpty", "podName": "ticdc-0", "podUID": "uid-of-ticdc-0"})
         self.api.add("drainrequests", "preflight-ticdc-1", spec={"podName": "ticdc-1", "dryRun": True}, status={
             "phase": "DryRun", "reason": "DryRun", "podName": "ticdc-1", "podUID": "uid-of-ticdc-1", "family": "native"})
@@ -831,6 +831,9 @@ class Explain(Managed):
         self.assertEqual([line.split()[:3] for line in said[2:5]], [["ticdc-0", "True", "none"], ["ticdc-1", "True", "none"], ["ticdc-2", "Terminating", "true"]])
         self.assertEqual(said[3].split()[3:], ["native", "Drained,", "ProvenEmpty,", "40/40", "tables,", "2030-01-01T00:00:00Z"])
         self.assertRegex(said[5], "^ticdc-0 was drained by the request by-hand, and still runs, empty: kubectl .* delete pod ticdc-0$")
+        for reason in "NotRegistered", "CaptureGone":  # such a pod's TiCDC can have taken work since
+            by_hand["status"]["reason"] = reason
+            self.assertNotIn("empty", self.both_ways("status"))
 
 
 class Called(Managed):
