@@ -222,9 +222,13 @@ static void count_response(struct td_ticdc_probe *probe)
 }
 
 /* True if the error came from an open port: the server has closed the connection, sent a response
- * that is not TiCDC's status, or shown a certificate that is not accepted. */
+ * that is not TiCDC's status, or shown a certificate that is not accepted.
+ *
+ * HTTP status 503 does not count, because TiCDC responds with it while it starts. */
 static bool is_rejection(const struct td_error *err)
 {
+	if (err->http_status == 503)
+		return false;
 	if (err->code == TD_ERR_CONNECT)
 		return strstr(err->text, "certificate") != NULL;
 	return err->code == TD_ERR_TRANSPORT || err->code == TD_ERR_HTTP ||

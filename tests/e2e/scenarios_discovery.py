@@ -94,12 +94,12 @@ def scenario_hook_comes_before_the_port_is_known():
 
 
 class OfOperator(Rollout):
-    """A StatefulSet as TiDB Operator v1 creates it, with port 8301. secret: the pods require TLS, and mount this
-    Secret. The controller has neither the port nor a certificate among its options."""
+    """A StatefulSet as TiDB Operator v1 creates it, with port 8301. secret: the pods mount this Secret.
+    The controller has neither the port nor a certificate among its options."""
 
     def __init__(self, family, secret=None, labels=OPERATOR, **options):
         self.secret, self.labels = secret, labels
-        super().__init__(family, tls=bool(secret), changefeeds=6, tables=30, **options)
+        super().__init__(family, changefeeds=6, tables=30, **options)
 
     def containers(self, name, port, app="ticdc"):
         ticdc, sidecar = super().containers(name, port, app)
@@ -108,7 +108,7 @@ class OfOperator(Rollout):
         ticdc["ports"] = [{"name": "ticdc", "containerPort": 8301}]
         ticdc["volumeMounts"] = [{"name": "tls", "mountPath": "/var/lib/ticdc-tls"}] if self.secret else []
         if name == "preflight":
-            for option in ["--ticdc-address", *(["--ticdc-ca", "--ticdc-cert", "--ticdc-key"] if self.secret else [])]:
+            for option in ["--ticdc-address", *(["--ticdc-ca", "--ticdc-cert", "--ticdc-key"] if self.tls else [])]:
                 sidecar["command"] = without_option(sidecar["command"], option)
         return ticdc, sidecar
 
@@ -130,7 +130,7 @@ def scenario_controller_takes_the_port_from_the_pod():
 def scenario_no_pod_is_touched_while_the_tls_secret_is_missing():
     """The pods lack the operator's labels, so only TiCDC's rejection of plain HTTP shows that the Secret is needed."""
     secret = "basic-ticdc-cluster-secret"
-    with cluster_of("N1", kind=OfOperator, secret=secret, labels={}, early_allowed=True) as cluster:
+    with cluster_of("N1", kind=OfOperator, secret=secret, tls=True, labels={}, early_allowed=True) as cluster:
         with untouched(cluster, 3):
             cluster.release(rollout="AllPods")
             status = cluster.wait_reason("Refused", 20)
@@ -141,3 +141,13 @@ def scenario_no_pod_is_touched_while_the_tls_secret_is_missing():
         cluster.delete_pod("ticdc-1")
         wait_for("the pod is created again", lambda: cluster.uids()["ticdc-1"] not in (old, None), 60)
         assert not cluster.with_sidecar(), "a sidecar without the Secret would keep the pod from becoming Ready"
+
+
+def scenario_ticdc_that_starts_does_not_require_tls():
+    """The pods mount a Secret that TiCDC does not use. A classic TiCDC responds with 503 until it has started."""
+    with cluster_of("C", kind=OfOperator, secret="unused", labels={}) as cluster:
+        cluster.fault("not_ready")
+        cluster.release(rollout="Look")
+        wait_for("the first look has ended",
+                 lambda: cluster.template().get("status", {}).get("reason") in ("Looking", "Refused"), 90)
+        assert "TiCDC requires TLS" not in cluster.template()["status"]["message"], cluster.template()
