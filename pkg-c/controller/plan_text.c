@@ -122,6 +122,15 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 		append(message, "%s stays as it is: %s", pod->name, cause);
 }
 
+static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
+{
+	append(message, "the pods have the labels of several TiDB clusters, and TiCDC has not "
+			"returned its list of captures");
+	if (snapshot->ticdc.error[0])
+		append(message, " (%s)", snapshot->ticdc.error);
+	append(message, ". If they are separate TiCDC clusters, narrow podSelector to one of them");
+}
+
 static void describe_checking(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
@@ -130,6 +139,8 @@ static void describe_checking(const struct facts *facts, char *message)
 	if (snapshot->watch_is_stale)
 		append(message, "the controller's watches lag behind, so the state of the pods is "
 				"not known");
+	else if (snapshot->values_are_in_doubt && snapshot->ticdc.surveyed)
+		describe_missing_capture_list(snapshot, message);
 	else if (pod)
 		append(message, "the controller checks whether %s can be replaced", pod->name);
 	else

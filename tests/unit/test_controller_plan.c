@@ -165,6 +165,7 @@ static void make_surroundings(const char *words, struct world *world)
 	snapshot->is_from_release = !has(words, "from-plugin");
 	snapshot->conflicting_template = has(words, "conflict") ? "another" : "";
 	snapshot->watch_is_stale = has(words, "blind");
+	snapshot->values_are_in_doubt = has(words, "doubt");
 	snapshot->sidecar_is_left_out = has(words, "mark");
 	snapshot->was_ready = has(words, "was-ready");
 	snapshot->expected = (int64_t)snapshot->count + has(words, "missing");
@@ -312,6 +313,10 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"the watch differs", ALL, "old | old", "watch-differs", "Draining", WAIT, ""},
 		{"the watch was compared long ago", ALL, "old | old", "old-list", "Draining", WAIT, ""},
 		{"nor is a user's empty pod evicted then", ALL, "old drained by-user empty | old", "old-list", "Replacing", WAIT, ""},
+		{"a doubt about values awaits the survey", ALL, "bare | bare", "doubt unsurveyed", "Checking", WAIT,
+		 "checks the pods"},
+		{"a doubt that outlasts it names its cause", ALL, "bare | bare", "doubt", "Checking", WAIT,
+		 "list of captures"},
 		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
 		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
 		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
