@@ -12,7 +12,7 @@
 #define TEMPLATE_ABSENT_MS 30000
 #define SEARCH_PERIOD_MS 60000
 
-/* True if the pod would lose its sidecar at its next restart, should this Helm release stop
+/* True if the pod would lose its sidecar when it is recreated, should this Helm release stop
  * injecting. That is not the case if another release's SidecarTemplate covers the pod. */
 static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *pod)
 {

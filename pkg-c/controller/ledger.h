@@ -17,8 +17,8 @@ struct td_ledger_target {
 	char name[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
 	/* The creationTimestamp of the newest pod at the time of the controller's last request for
-	 * the old pod. A pod that is created later is the replacement. The name cannot tell that,
-	 * because a Deployment's pods get new names. */
+	 * the old pod. A Deployment's pods get new names, so if no pod has the old name, a pod
+	 * that was created after this time is the replacement. */
 	int64_t after_wall_ms;
 	/* When this pod's DrainRequest was created, or 0 if it has had none yet. For a pod that was
 	 * evicted without a drain, this is when it began to terminate. */

@@ -225,7 +225,7 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 }
 
 /* Appends the suggested helm commands: an upgrade of this release, and a new release for every
- * further TiCDC cluster. If the message has no room for all of them, a note says so. */
+ * further TiCDC cluster. If the commands cover only some of the clusters, a note says so. */
 static void append_commands(const struct td_missing_values_input *input, const struct group *groups,
 			    size_t count, const struct td_helm_values *own_values,
 			    struct td_buf *text)

@@ -200,8 +200,8 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 }
 
 /* Chooses the cleanup for a DrainRequest that a user or the controller has created. A finished
- * request is deleted after its TTL. An unfinished request is closed if it can never run, because
- * its spec is invalid or its pod does not exist. */
+ * request is deleted after its TTL. An unfinished request is closed if its spec is invalid, or if
+ * its pod is gone or never existed. */
 static void plan_for_request(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			     struct action *ret)
 {

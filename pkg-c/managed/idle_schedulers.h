@@ -27,8 +27,8 @@ struct td_idle_schedulers *td_idle_schedulers_free(struct td_idle_schedulers *id
 void td_idle_schedulers_tick(struct td_idle_schedulers *idle, const char *capture,
 			     bool any_terminating, bool lease_is_taken);
 
-/* Call this after each new list of captures. It starts a maintainer for each changefeed that has
- * none. If all have one, it rebalances the work.
+/* Call this after each new list of captures. If this module has asked for that list, it starts a
+ * maintainer for each changefeed that has none. If all have a maintainer, it rebalances the work.
  *
  * `maintained` names the changefeeds that have a maintainer, or is NULL if some capture has not
  * responded. */
