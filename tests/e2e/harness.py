@@ -35,7 +35,7 @@ FINAL = ("Drained", "Undrained", "DryRun", "Failed")
 
 # Each cluster has loopback addresses of its own, and most likely also those of other processes at the same time.
 _PORTS = itertools.count(random.randrange(20000, 30000))  # the kernel gives out those above by itself
-_NETWORKS = (f"127.{n // 250 % 250 + 2}.{n % 250}.0" for n in itertools.count(random.randrange(250 * 250)))
+_NETWORKS = itertools.count(random.randrange(250 * 250))  # not a generator, which threads cannot share
 
 
 class ApiError(Exception):
@@ -113,7 +113,8 @@ class Cluster:
         os.makedirs(self.settings)
         if password:
             self.sidecar_args += ["--ticdc-user", "drainer", "--ticdc-password-file", self.set_password(password)]
-        self.network = next(_NETWORKS)
+        number = next(_NETWORKS)
+        self.network = f"127.{number // 250 % 250 + 2}.{number % 250}.0"
         self.names, self.loopback = names, loopback
         self.tls = self._make_certificates() if tls else None
         self.processes = []

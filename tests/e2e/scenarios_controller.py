@@ -180,7 +180,7 @@ def scenario_controller_reports_lost_protection():
 
         cluster.release(rollout="Look")
         wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"), 45)
-        assert condition(status_of(cluster), "NewPodsProtected")[0] == "False", status_of(cluster)
+        wait_for("the condition is False", lambda: condition(status_of(cluster), "NewPodsProtected")[0] == "False")
         wait_gauge(1)
         cluster.release(rollout="AllPods")
         wait_gauge(0)

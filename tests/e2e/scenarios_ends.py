@@ -154,10 +154,12 @@ def scenario_sidecar_dies_and_the_coordinator_leaves_too():
     stops, and its report says how it was then."""
     with cluster_of("N1", pods=4, early_allowed=True, grace=120, sim_args=("--move-ms", "400")) as cluster:
         owner, stop = Stop(cluster, cluster.ticdc_owner_pod()), Stop(cluster)
+        cluster.fault("freeze", work="dispatchers")  # so that the drain cannot end before the kill
         stop.delete()
         owner.delete()
-        time.sleep(1)
+        wait_for("its drain is on", lambda: is_moving(stop), 20)
         kill(cluster, stop.pod, "ticdc-drain")
+        cluster.sim("DELETE", "/sim/fault")
         gone(stop, 100)
         record = wait_for("the judge has its stop", stop.stop, 10)
         assert holds(record["truth"]) == (stop.status()["phase"] == "Undrained"), (record, stop.status())

@@ -23,9 +23,11 @@ def scenario_another_container_restarts_in_the_middle():
     """It says nothing about TiCDC: the drain of a request goes on, and its report goes on counting."""
     with cluster_of("N1", kind=WithLogShipper, grace=120, sim_args=("--move-ms", "2000")) as cluster:
         pod = followers(cluster)[0]
+        cluster.fault("freeze", work="maintainers")  # so that the drain stays half done
         cluster.apply("one", podName=pod)
         wait_for("half of it is moved", lambda: re.match(r"1\d\d/200", cluster.status("one").get("tables", "")), 60, 0.1)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{pod}/log-shipper/kill")
+        cluster.sim("DELETE", "/sim/fault")
         status = cluster.wait_phase("one", "Drained", timeout=60)
         assert status["tables"] == "200/200", status
         assert not holds(cluster.truth_of(pod)), cluster.truth_of(pod)

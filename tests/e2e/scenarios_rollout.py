@@ -80,7 +80,7 @@ def scenario_rollout_is_called_off():
         before = cluster.uids()
         cluster.kube_sim("POST", "/sim/policies", {"lagSeconds": 2})  # that is no refusal
         cluster.release(rollout="AllPods")
-        cluster.wait_reason("Draining")
+        goes_on(cluster)
         cluster.release(rollout="NewPods")
         cluster.wait_reason("OnlyNewPods")
         assert cluster.with_sidecar() == ["ticdc-1"] and cluster.uids()["ticdc-0"] == before["ticdc-0"]

@@ -65,15 +65,17 @@ def scenario_settings_that_lead_to_no_ticdc():
         stop = Stop(cluster)
         for setting, words in ((f"ticdc-address: 127.0.0.1:{free_port()}", "Connection refused"), ("ticdc-server-name: elsewhere.test:8300", "SSL"),
                                ("ticdc-user: nobody", 'refuses ticdc-user "nobody"'), ("pod-selector: app=none", "app=none: it does not select this pod")):
+            before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
             set_and_wait(cluster, stop.pod, f"{setting}\nlog-level: info\n")
             wait_for(f"an event tells {words}", lambda w=words: any(
                 event["reason"] == "WrongSettings" and w in event["message"] and "previous settings stay in use" in event["message"] and
                 event["involvedObject"]["uid"] == stop.uid for event in cluster.events()), 20)
             assert settings_ok(cluster, stop.pod) == "0"
-            assert all(cluster.is_ready(pod) for pod in cluster.pods)
+            wait_for("the others have started again, too", lambda old=before: all(
+                daemon_of(cluster, pod) not in (0, old[pod]) and cluster.is_ready(pod) for pod in cluster.pods), 15)
         cluster.set_settings(f"ticdc-address: 127.0.0.1:{free_port()}\n")
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc-drain/kill")  # all of it, so that it knows nothing
-        wait_for("its container has ended", lambda: not cluster.is_ready(stop.pod), 10)
+        wait_for("its container has ended", lambda: cluster.kube_sim("GET", f"/sim/pods/tidb/{stop.pod}")["containers"]["ticdc-drain"]["restartCount"], 10)
         wait_for("it is ready again", lambda: cluster.is_ready(stop.pod), 30)
         stop.delete()
         wait_for("its drain is on", lambda: is_moving(stop), 20)

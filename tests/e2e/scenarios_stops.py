@@ -197,10 +197,14 @@ def scenario_hold_ends_when_somebody_is_in_a_hurry():
 def down(cluster, pod):
     """TiCDC's container ends again and again, until the kubelet waits for long before it starts it once more."""
     container = f"/sim/pods/tidb/{pod}"
-    for _ in range(6):
-        wait_for("it runs", lambda: cluster.kube_sim("GET", container)["containers"]["ticdc"]["pid"], 20)
+
+    def runs(restarts):
+        ticdc = cluster.kube_sim("GET", container)["containers"]["ticdc"]
+        return ticdc["restartCount"] == restarts and ticdc["pid"]
+    for restarts in range(6):
+        wait_for("it runs", lambda n=restarts: runs(n), 20)
         cluster.kube_sim("POST", f"{container}/ticdc/kill")
-        wait_for("it has ended", lambda: not cluster.kube_sim("GET", container)["containers"]["ticdc"]["pid"], 20, 0.01)
+    wait_for("it has ended", lambda: not runs(5), 20, 0.01)
 
 
 def scenario_deleted_where_no_ticdc_runs():
