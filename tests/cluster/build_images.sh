@@ -10,7 +10,8 @@ cd "$(dirname "$0")/../.."
 export STORAGE_DRIVER=overlay BUILDAH_ISOLATION=chroot # registry.py builds in the same store
 
 say() { printf 'cluster: %s\n' "$*"; }
-buildah() { command buildah --root "$cache/layers" --runroot "$cache/layers-run" "$@"; }
+store=$cache/layers
+buildah() { command buildah --root "$store" --runroot "$store-run" "$@"; }
 
 # from_scratch IMAGE FOLDER-OR-TAR DESTINATION [buildah config flags]
 from_scratch() {
@@ -69,11 +70,14 @@ build_old() { # NAME COMMIT
 }
 
 build_older_versions() {
+  # These builds delete their intermediate images. In a shared store, that can fail a build with --layers that runs beside them.
+  store=$cache/older-layers
   # What people upgrade from, and roll back to: the newest tag below HEAD, and until there is one, what was given out last.
   tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
   build_old last "${tag:-0816bc0}"
   build_old released 63f47e8 # 0.2.0: its plugin brought the sidecars into the pods
   build_old first 63cea1d # given out first: its sidecars came by text that was merged into StatefulSets
+  buildah rm --all >/dev/null
 }
 
 build_current() {

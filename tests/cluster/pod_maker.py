@@ -26,6 +26,11 @@ def definition(plural, kind):
         "versions": [{"name": "v1alpha1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}}
 
 
+def is_served(plural):
+    group = node.read(f"/apis/{OPERATOR}/v1alpha1") or {"resources": []}
+    return any(resource["name"] == plural for resource in group["resources"])
+
+
 class PodMaker(threading.Thread):
     """names: of the pods. spec: theirs; a new one replaces them, one after the other. refused: what the API server did not take."""
 
@@ -41,7 +46,8 @@ class PodMaker(threading.Thread):
         """{pod: its TiCDC}."""
         for plural, kind in KINDS.items():
             self.world.apply(definition(plural, kind))
-            self.world.kubectl("wait", f"crd/{plural}.{OPERATOR}", "--for=condition=Established")
+            # Not kubectl wait, which fails on a CRD that has no conditions yet.
+            node.wait_for(f"{plural} are served", lambda name=plural: is_served(name), 60)
         self.make("Cluster", "basic", {})
         self.make("TiCDCGroup", "cdc", {"cluster": {"name": "basic"}, "replicas": len(self.names)})
         return {name: self.make("TiCDC", name, {}) for name in self.names}
