@@ -161,13 +161,14 @@ static bool is_draining(enum td_core_state state)
 	return state != TD_STATE_IDLE && state != TD_STATE_DRAINED && !td_state_is_terminal(state);
 }
 
-/* True if a DrainRequest for a running pod waits for the capture to join the TiCDC cluster. If the
- * pod then terminates, the drain must start over: the capture may have joined since the last
+/* True if a DrainRequest for a running pod waits for its empty capture to join the TiCDC cluster.
+ * If the pod then terminates, the drain must start over: the capture may have joined since the last
  * response. */
 static bool awaits_registration(const struct td_core *core)
 {
-	return core->state == TD_STATE_IDENTIFYING && core->unregistered_ms != INT64_MAX &&
-	       !core->desired.pod_terminating;
+	if (core->state != TD_STATE_IDENTIFYING || core->desired.pod_terminating)
+		return false;
+	return core->unregistered_ms != INT64_MAX && !td_work_counts_nonzero(&core->counts);
 }
 
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms)

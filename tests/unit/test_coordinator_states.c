@@ -151,6 +151,20 @@ static void a_stop_does_not_rely_on_a_list_of_captures_from_before_it(void **sta
 	script_until(&s, TD_STATE_ASKING, 500);
 }
 
+static void a_stop_does_not_restart_the_wait_for_a_dropped_capture_with_work(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.others.registered = false;
+	s.goal.requested = true;
+	script_want(&s);
+	script_pass(&s, 13000);
+	script_delete(&s);
+	script_until(&s, TD_STATE_GONE, 5000);
+}
+
 static void a_request_that_is_withdrawn_moves_nothing(void **state)
 {
 	struct script s;
@@ -1638,6 +1652,7 @@ int main(void)
 		cmocka_unit_test(a_request_gives_up_on_a_capture_that_does_not_register),
 		cmocka_unit_test(a_request_does_not_delay_the_stop_of_an_unregistered_capture),
 		cmocka_unit_test(a_stop_does_not_rely_on_a_list_of_captures_from_before_it),
+		cmocka_unit_test(a_stop_does_not_restart_the_wait_for_a_dropped_capture_with_work),
 		cmocka_unit_test(a_request_that_is_withdrawn_moves_nothing),
 		cmocka_unit_test(somewhere_to_go_is_waited_for_as_long_as_it_may_come),
 		cmocka_unit_test(a_change_of_coordinators_does_not_end_the_wait),
