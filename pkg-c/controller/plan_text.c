@@ -126,8 +126,8 @@ static void describe_missing_capture_list(const struct td_snapshot *snapshot, ch
 {
 	append(message, "the pods have the labels of several TiDB clusters, and TiCDC has not "
 			"returned its list of captures");
-	if (snapshot->ticdc.error[0])
-		append(message, " (%s)", snapshot->ticdc.error);
+	if (snapshot->ticdc.captures_error[0])
+		append(message, " (%s)", snapshot->ticdc.captures_error);
 	append(message, ". If they are separate TiCDC clusters, narrow podSelector to one of them");
 }
 

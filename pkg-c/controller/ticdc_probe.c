@@ -51,6 +51,7 @@ struct survey {
 	/* TiCDC's list of captures. NULL: that request has failed. */
 	struct td_capture *captures;
 	size_t capture_count;
+	char captures_error[TD_TEXT_MAX];
 	/* True if TiCDC has responded that it has no coordinator. After any other error this is
 	 * false. */
 	bool has_no_leader;
@@ -264,6 +265,8 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		survey->captures = memcpy(td_alloc(count * sizeof(*captures)), captures,
 					  count * sizeof(*captures));
 		survey->capture_count = count;
+	} else {
+		(void)td_strlcpy_utf8(survey->captures_error, TD_TEXT_MAX, err->text);
 	}
 	count_response(probe);
 }
@@ -453,6 +456,7 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 	ret->leaderless_ms =
 		probe->leaderless.is_running ? probe->survey_ms - probe->leaderless.since_ms : -1;
 	ret->error = probe->load_error[0] ? probe->load_error : probe->last.error;
+	ret->captures_error = probe->last.captures_error;
 	return ret->surveyed && scope->subject ? find_destination(probe, scope->subject)
 					       : TD_DESTINATION_UNKNOWN;
 }

@@ -182,6 +182,7 @@ static void make_surroundings(const char *words, struct world *world)
 		.stuck_changefeeds = has(words, "stuck") ? "default/orders" : "",
 		.progress_overdue = has(words, "for-long"),
 		.error = "",
+		.captures_error = has(words, "doubt") ? "HTTP 500" : "",
 	};
 	if (has(words, "election"))
 		snapshot->ticdc.leaderless_ms = 9999;
@@ -316,7 +317,7 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"a doubt about values awaits the survey", ALL, "bare | bare", "doubt unsurveyed", "Checking", WAIT,
 		 "checks the pods"},
 		{"a doubt that outlasts it names its cause", ALL, "bare | bare", "doubt", "Checking", WAIT,
-		 "list of captures"},
+		 "list of captures (HTTP 500)"},
 		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
 		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
 		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
