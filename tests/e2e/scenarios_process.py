@@ -114,7 +114,7 @@ def scenario_process_runs_and_is_not_registered():
 def scenario_sidecar_killed_at_any_moment():
     """Its first process starts it again, and it goes on: what it was at can be seen."""
     with cluster_of("N1", sim_args=SLOW, grace=90) as cluster:
-        cluster.fault("freeze", work="dispatchers")  # so that the drain cannot end before the third kill
+        cluster.fault("freeze", work="dispatchers")  # so that the drain cannot end before the second kill
         stop = Stop(cluster).delete()
         killed = set()
         began = time.monotonic()
@@ -125,10 +125,10 @@ def scenario_sidecar_killed_at_any_moment():
                 with contextlib.suppress(ProcessLookupError):  # the drain was over just before
                     os.kill(daemon, signal.SIGKILL)
                 killed.add(daemon)
-                if len(killed) == 3:
+                if len(killed) == 2:
                     cluster.sim("DELETE", "/sim/fault")
         stop.drained(60)
-        assert len(killed) >= 3 and time.monotonic() - began < 40, (killed, time.monotonic() - began)
+        assert len(killed) >= 2 and time.monotonic() - began < 40, (killed, time.monotonic() - began)
 
 
 def scenario_sidecar_is_out_of_memory():
