@@ -128,7 +128,7 @@ def scenario_sidecar_killed_at_any_moment():
                 if len(killed) == 2:
                     cluster.sim("DELETE", "/sim/fault")
         stop.drained(60)
-        assert len(killed) >= 2 and time.monotonic() - began < 40, (killed, time.monotonic() - began)
+        assert len(killed) >= 3 and time.monotonic() - began < 40, (killed, time.monotonic() - began)
 
 
 def scenario_sidecar_is_out_of_memory():
