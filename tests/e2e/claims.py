@@ -34,6 +34,16 @@ def followers(cluster):
     return [pod for pod in cluster.pods if pod != owner]
 
 
+def crash_until_backoff(cluster, pod):
+    """Kills TiCDC's container again and again, until the kubelet waits 5 s before the next start."""
+    def ticdc():
+        return cluster.kube_sim("GET", f"/sim/pods/tidb/{pod}")["containers"]["ticdc"]
+    for restarts in range(6):
+        wait_for("it runs", lambda n=restarts: ticdc()["restartCount"] == n and ticdc()["pid"], 20)
+        cluster.kube_sim("POST", f"/sim/pods/tidb/{pod}/ticdc/kill")
+    wait_for("its container has ended", lambda: not ticdc()["pid"], 10, 0.01)
+
+
 def holds(truth, kinds=WORK):
     return any(truth[kind] for kind in kinds)
 

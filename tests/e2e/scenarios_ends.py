@@ -8,7 +8,7 @@ import threading
 import time
 import urllib.request
 
-from claims import Stop, cluster_of, daemon_of, followers, holds, is_moving
+from claims import Stop, cluster_of, crash_until_backoff, daemon_of, followers, holds, is_moving
 from harness import DRAINS, wait_for
 
 SLOW = ("--move-ms", "1500")
@@ -108,13 +108,7 @@ def scenario_hook_of_a_restarted_container_comes_late():
     with cluster_of("N1", early_allowed=True, grace=200) as cluster:
         stop = Stop(cluster)
         gate = next(word for word in cluster.pod(stop.pod)["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"] if word.startswith("http://"))
-
-        def ticdc():
-            return cluster.kube_sim("GET", f"/sim/pods/tidb/{stop.pod}")["containers"]["ticdc"]
-        for restarts in range(6):  # until the kubelet waits 5 s before the next start
-            wait_for("it runs", lambda: ticdc()["restartCount"] == restarts and ticdc()["pid"], 20)
-            kill(cluster, stop.pod)
-        wait_for("its container has ended", lambda: not ticdc()["pid"], 10, 0.02)
+        crash_until_backoff(cluster, stop.pod)
         stop.delete()
         wait_for("its report is closed", lambda: stop.status().get("completionTime"), 30, 0.05)
         time.sleep(1)  # the lateness itself

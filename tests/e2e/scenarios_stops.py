@@ -5,7 +5,7 @@ import signal
 import time
 from collections import Counter
 
-from claims import Stop, cluster_of, daemon_of, followers, is_moving
+from claims import Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
 from harness import wait_for
 
 MAY_LINGER_S = 13  # one refresh of the event broker's gauge, half a second, and a machine that is busy
@@ -194,24 +194,11 @@ def scenario_hold_ends_when_somebody_is_in_a_hurry():
         stop.delete(grace=12).undrained("TimedOut", timeout=20)
 
 
-def down(cluster, pod):
-    """TiCDC's container ends again and again, until the kubelet waits for long before it starts it once more."""
-    container = f"/sim/pods/tidb/{pod}"
-
-    def runs(restarts):
-        ticdc = cluster.kube_sim("GET", container)["containers"]["ticdc"]
-        return ticdc["restartCount"] == restarts and ticdc["pid"]
-    for restarts in range(6):
-        wait_for("it runs", lambda n=restarts: runs(n), 20)
-        cluster.kube_sim("POST", f"{container}/ticdc/kill")
-    wait_for("it has ended", lambda: not runs(5), 20, 0.01)
-
-
 def scenario_deleted_where_no_ticdc_runs():
     """There is nothing to drain: it stops at once, and nobody is woken."""
     with cluster_of("N1", early_allowed=True, grace=90) as cluster:
         stop = Stop(cluster)
-        down(cluster, stop.pod)
+        crash_until_backoff(cluster, stop.pod)
         ended = int(time.time())  # the API's times are whole seconds: an exit in the second of the deletion may have come after it
         wait_for("the next second has begun", lambda: int(time.time()) > ended, 2)
         began = time.monotonic()
