@@ -225,6 +225,10 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		writer->rejected_ms = now_ms;
 		if (td_error_is_transient(err) && !is_conflict)
 			writer->may_have_written = true;
+		/* The remembered version is not the stored one. After a restore of etcd the watch
+		 * may never pass it, so go by the watch from now on. */
+		if (is_conflict)
+			writer->response_version[0] = '\0';
 		writer->failures++;
 		writer->retry_ms = now_ms + td_backoff_ms(writer->failures, first_ms, RETRY_MAX_MS);
 		/* A failed write may still have taken effect. Forget the hash of the last write, so

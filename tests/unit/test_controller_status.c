@@ -1,0 +1,94 @@
+/* The writer of the SidecarTemplate's status, against an API server that checks versions. */
+#include "base_test.h"
+#include "kube_peer.h"
+
+#include "base/json.h"
+#include "controller/status.h"
+
+struct test {
+	struct peer peer;
+	/* The resourceVersion of the stored SidecarTemplate, and its entry in the informer's cache. */
+	char version[16];
+	struct td_stored_status cached;
+	struct td_kube_object object;
+	int accepted_writes, conflicts;
+
+	struct td_context context;
+	struct td_queue queue;
+	struct td_event_recorder events;
+	struct td_status_writer writer;
+	struct td_plan plan;
+};
+
+/* Stores the SidecarTemplate under this version, and lets the watch deliver it. */
+static void store(struct test *test, int version, const json_t *template)
+{
+	(void)snprintf(test->version, sizeof(test->version), "%d", version);
+	memset(&test->cached, 0, sizeof(test->cached));
+	td_stored_status_from_json(template, &test->cached);
+	td_queue_add(&test->queue);
+}
+
+static void on_request(struct peer *peer, const struct peer_request *request)
+{
+	struct test *test = peer->test;
+	json_t *template = json_loads(request->body, 0, NULL);
+
+	if (!td_json_string_equals(template, "metadata.resourceVersion", test->version)) {
+		test->conflicts++;
+		peer_refuse(request, 409, "Conflict", "the object has been modified");
+		json_decref(template);
+		return;
+	}
+	test->accepted_writes++;
+	store(test, atoi(test->version) + 100, template);
+	(void)json_object_set_new(template, "metadata", json_pack("{s:s}", "resourceVersion", test->version));
+	peer_reply_json(request, 200, template);
+}
+
+static void reconcile(struct td_clock *clock, void *userdata)
+{
+	static const struct td_condition conditions[TD_CONDITION_COUNT];
+	static const struct td_snapshot snapshot = {.is_current = true, .replaced_pod = "", .checks.watch_matches = true};
+	struct test *test = userdata;
+	const struct td_status_report report = {&snapshot, &test->plan, conditions, conditions, 0};
+
+	(void)td_status_sync(&test->writer, &test->object, &report, clock);
+}
+
+/* A restored object has the resourceVersion that it had in the backup. */
+static void the_status_is_written_after_etcd_was_restored(void **state)
+{
+	struct test test = {.object = {.name = "drain", .uid = "u", .version = test.version, .value = &test.cached}};
+
+	(void)state;
+	peer_start(&test.peer, on_request, &test);
+	test.context = (struct td_context){.loop = test.peer.loop, .kube = test.peer.client, .namespace_ = "ns"};
+	td_queue_init(&test.queue, &test.context, reconcile, &test);
+	test.events.queue = &test.queue;
+	test.writer = (struct td_status_writer){.queue = &test.queue, .events = &test.events};
+
+	test.plan.situation = TD_SITUATION_POD_STARTING;
+	store(&test, 100, NULL);
+	peer_run_for(&test.peer, 1000);
+	assert_int_equal(test.accepted_writes, 1);
+
+	test.plan.situation = TD_SITUATION_POD_TERMINATING;
+	store(&test, 100, NULL);
+	peer_run_for(&test.peer, 600000);
+	print_message("%d conflicts in 10 minutes\n", test.conflicts);
+	assert_int_equal(test.accepted_writes, 2);
+
+	td_events_done(&test.events);
+	td_queue_done(&test.queue);
+	peer_stop(&test.peer);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_status_is_written_after_etcd_was_restored),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
