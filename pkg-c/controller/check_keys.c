@@ -7,7 +7,7 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 {
 	uint64_t pods = td_key_add(prechecks->spec_key, prechecks->pod_set_key);
 	uint64_t subject = td_key_add(prechecks->spec_key, prechecks->pod_key);
-	uint64_t replacement = td_key_add(td_key_add(pods, subject),
+	uint64_t replacement = td_key_add(td_key_add(pods, prechecks->pod_key),
 					  prechecks->owners_key + prechecks->pod_is_missing);
 
 	switch (id) {
@@ -25,7 +25,7 @@ uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id)
 	case TD_CHECK_NAMESPACE:
 		return td_key_add(pods, prechecks->pod_is_drained);
 	case TD_CHECK_EVICTION:
-		return td_key_add(td_key_add(pods, subject), prechecks->ready_pods);
+		return td_key_add(td_key_add(pods, prechecks->pod_key), prechecks->ready_pods);
 	case TD_CHECK_CLUSTER:
 	case TD_CHECK_ADMISSION:
 		return replacement;
