@@ -33,10 +33,12 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 	const json_t *sidecar =
 		td_json_get_path(checks[TD_CHECK_TEMPLATE].answer.kept, "spec.sidecar");
 	bool has_control = td_check_is_answered(prechecks, TD_CHECK_CONTROL);
+	/* A pod that only a stale watch still shows frees no quota. */
+	bool has_old_pod = !prechecks->pod_is_missing && checks[TD_CHECK_PODS].answer.kept;
 
 	return (struct td_dry_run){
 		.template = &prechecks->template,
-		.old_pod = prechecks->pod_is_missing ? NULL : prechecks->pod,
+		.old_pod = has_old_pod ? prechecks->pod : NULL,
 		.request = prechecks->answered_pod,
 		.response = checks[TD_CHECK_ADMISSION].answer.kept,
 		.err = &checks[TD_CHECK_ADMISSION].answer_err,
