@@ -13,7 +13,7 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 	for (enum td_check id = TD_CHECK_STATEFULSETS; id <= TD_CHECK_GROUPS; id++) {
 		json_t *workloads = prechecks->checks[id].answer.kept;
 
-		prechecks->cache.lists[kind_of(id)] = workloads;
+		prechecks->cache.lists[kind_of(&prechecks->checks[id])] = workloads;
 		for (size_t i = 0; i < json_array_size(workloads); i++) {
 			int64_t generation = 0;
 
@@ -50,12 +50,14 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 	};
 }
 
-/* Marks each check in the range first..last as failed or not. A failed check is repeated sooner. */
-static void follow_refusal(struct td_prechecks *prechecks, enum td_check first, enum td_check last,
-			   bool is_refused, int64_t now_ms)
+/* Marks each check in the set as failed or not. A failed check is repeated sooner. */
+static void follow_refusal(struct td_prechecks *prechecks, unsigned set, bool is_refused,
+			   int64_t now_ms)
 {
-	for (enum td_check id = first; id <= last; id++)
-		td_streak_update(&prechecks->checks[id].result.refusals, is_refused, now_ms);
+	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
+		if (set & 1u << id)
+			td_streak_update(&prechecks->checks[id].result.refusals, is_refused,
+					 now_ms);
 }
 
 /* True if PodAdmitted=False may be a false alarm, and needs a later dry run to confirm it. */
@@ -85,13 +87,12 @@ static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
 	struct td_condition admitted = {0};
 
 	prechecks->control = was_sent ? td_dry_run_control(&dry_run) : TD_CONTROL_NONE;
-	if (!td_checks_are_valid(prechecks, TD_CHECK_ADMISSION, TD_CHECK_CONTROL, now_ms))
+	if (!td_checks_are_valid(prechecks, ADMISSION_CHECKS, now_ms))
 		return;
 	dry_run = describe_dry_run(prechecks);
 	if (was_sent)
 		td_condition_pod_admitted(&admitted, &dry_run);
-	follow_refusal(prechecks, TD_CHECK_ADMISSION, TD_CHECK_CONTROL,
-		       admitted.status == TD_STATUS_FALSE, now_ms);
+	follow_refusal(prechecks, ADMISSION_CHECKS, admitted.status == TD_STATUS_FALSE, now_ms);
 	td_streak_update(&prechecks->sidecar_refusals, admitted.cause == TD_CAUSE_SIDECAR_REFUSED,
 			 now_ms);
 	prechecks->admission_is_unconfirmed = needs_confirmation(prechecks, &admitted);
@@ -127,16 +128,16 @@ void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms)
 		td_condition_peers_found(&conditions[TD_CONDITION_PEERS_FOUND],
 					 checks[TD_CHECK_SERVICE].answer.kept,
 					 &checks[TD_CHECK_SERVICE].answer_err);
-	if (td_checks_are_valid(prechecks, TD_CHECK_CLUSTER, TD_CHECK_CLUSTER, now_ms))
+	if (td_checks_are_valid(prechecks, CHECK(CLUSTER), now_ms))
 		td_condition_pod_recreated(&conditions[TD_CONDITION_POD_RECREATED],
 					   &prechecks->cache, &prechecks->filter, prechecks->pod);
 	evaluate_admission(prechecks, now_ms);
-	follow_refusal(prechecks, TD_CHECK_TOKEN, TD_CHECK_TOKEN,
+	follow_refusal(prechecks, CHECK(TOKEN),
 		       is_false(prechecks, TD_CONDITION_SIDECARS_AUTHORIZED), now_ms);
-	follow_refusal(prechecks, TD_CHECK_EVICTION, TD_CHECK_EVICTION,
+	follow_refusal(prechecks, CHECK(EVICTION),
 		       is_false(prechecks, TD_CONDITION_EVICTION_ALLOWED), now_ms);
-	follow_refusal(prechecks, TD_CHECK_CLUSTER, TD_CHECK_CLUSTER,
-		       is_false(prechecks, TD_CONDITION_POD_RECREATED), now_ms);
+	follow_refusal(prechecks, CHECK(CLUSTER), is_false(prechecks, TD_CONDITION_POD_RECREATED),
+		       now_ms);
 	prechecks->is_evaluated = true;
 }
 

@@ -7,25 +7,18 @@
 #include "controller/clock.h"
 #include "controller/snapshot.h"
 
-/* The checks that run before a pod is changed. Each sends one request to the API server. A check
- * may use only the results of the checks above it in this list. */
-enum td_check {
-	TD_CHECK_TEMPLATE,
-	TD_CHECK_PODS,
-	/* These three checks list the workloads that may own the pods. They must stay in the order
-	 * of enum td_workload_kind. */
-	TD_CHECK_STATEFULSETS,
-	TD_CHECK_DEPLOYMENTS,
-	TD_CHECK_GROUPS,
-	TD_CHECK_NAMESPACE,
-	TD_CHECK_TOKEN,
-	TD_CHECK_EVICTION,
-	TD_CHECK_CLUSTER,
-	TD_CHECK_SERVICE,
-	TD_CHECK_ADMISSION,
-	TD_CHECK_QUOTAS,
-	TD_CHECK_CONTROL,
-	TD_CHECK_COUNT
+/* How often a check is repeated. */
+struct td_check_timing {
+	/* The period in seconds: while the rollout has nothing to do, while it waits, and while it
+	 * drains a pod. */
+	int idle_s;
+	int waiting_s;
+	int draining_s;
+	/* True if the controller needs a recent result before it updates, drains or evicts a pod.
+	 */
+	bool guards_action;
+	/* True if the request passes admission webhooks, and so can take half a minute. */
+	bool is_slow;
 };
 
 enum td_result_kind {
@@ -57,10 +50,7 @@ struct td_check_demand {
 	/* The time of the controller's last action on a pod: an image update, a drain or an
 	 * eviction. The next action needs checks that were sent after this time. */
 	int64_t action_ms;
-	/* If N kinds of workload (StatefulSet, ...) may own TiCDC pods, an idle controller lists
-	 * each kind N times less often. This is N for a check that lists one of those kinds, and 0
-	 * for any other check. */
-	unsigned owner_kinds;
+	struct td_check_timing timing;
 };
 
 /* Returns when to retry a request that last failed at last_ms. The wait grows with the duration of
@@ -69,13 +59,9 @@ int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms);
 
 bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms);
 
-/* True if the controller needs a recent result of this check before it updates, drains or evicts a
- * pod. */
-bool td_check_guards_action(enum td_check check, unsigned owner_kinds);
-
 /* Returns when the check must be sent next. Also sets result->expires_ms, the time until which the
  * stored result may be used. */
-int64_t td_check_schedule(enum td_check check, struct td_check_result *result, uint64_t key,
+int64_t td_check_schedule(struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand);
 
 /* Returns how long this error must persist before the check is reported as failed, or 0 to report

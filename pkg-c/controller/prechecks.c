@@ -20,32 +20,24 @@
 
 /* ---- when each check is sent ---- */
 
-static bool inputs_are_valid(const struct td_prechecks *prechecks, enum td_check id, int64_t now_ms)
-{
-	if (id >= TD_CHECK_CLUSTER &&
-	    !td_checks_are_valid(prechecks, TD_CHECK_TEMPLATE, TD_CHECK_GROUPS, now_ms))
-		return false;
-	return id <= TD_CHECK_ADMISSION ||
-	       td_checks_are_valid(prechecks, TD_CHECK_ADMISSION, id - 1, now_ms);
-}
-
 static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_kind kind)
 {
 	return prechecks->workloads.replicas < 0 ||
 	       json_array_size(prechecks->cache.lists[kind]) > 0;
 }
 
-/* If check `id` LISTs a kind of workload that may own TiCDC pods, returns how many such kinds there
- * are. Otherwise returns 0. With more kinds, each is polled less often. */
-static unsigned owner_kinds(const struct td_prechecks *prechecks, enum td_check id)
+/* Returns the check's periods. The kinds of workload that may own the pods are listed more often
+ * than the table says. While the rollout is idle, they share one LIST in 80 s. */
+static struct td_check_timing timing_of(const struct td_prechecks *prechecks, enum td_check id)
 {
-	unsigned count = 0;
+	const struct check *check = &prechecks->checks[id];
+	int kinds = 0;
 
-	if (!lists_workloads(id) || !may_own_pods(prechecks, kind_of(id)))
-		return 0;
+	if (!(WORKLOAD_CHECKS & 1u << id) || !may_own_pods(prechecks, kind_of(check)))
+		return check->type->timing;
 	for (enum td_workload_kind kind = 0; kind < TD_WORKLOAD_KIND_COUNT; kind++)
-		count += may_own_pods(prechecks, kind);
-	return count;
+		kinds += may_own_pods(prechecks, kind);
+	return (struct td_check_timing){80 * kinds, 20, 20, .guards_action = true};
 }
 
 /* Returns when an extra LIST of the pods is due, or INT64_MAX if none is needed. An extra LIST
@@ -79,29 +71,20 @@ static bool watch_matches(const struct td_prechecks *prechecks)
 	return check->result.kind == TD_RESULT_ANSWERED && versions == check->answer.versions;
 }
 
-/* True if the dry run of a new pod has failed, and must be repeated before the failure is
- * reported. */
-static bool awaits_confirmation(const struct check *check)
+static int64_t check_due_ms(struct td_prechecks *prechecks, enum td_check id, enum td_pace pace,
+			    int64_t pod_list_ms)
 {
-	return check->id == TD_CHECK_ADMISSION && check->prechecks->admission_is_unconfirmed &&
-	       !check->result.errors.is_running;
-}
-
-static int64_t check_due_ms(struct check *check, enum td_pace pace, int64_t pod_list_ms)
-{
-	const struct td_prechecks *prechecks = check->prechecks;
-	const struct td_check_demand demand = {
-		.pace = pace,
-		.action_ms = prechecks->action_ms,
-		.owner_kinds = owner_kinds(prechecks, check->id),
-	};
-	uint64_t key = td_check_key(prechecks, check->id);
-	int64_t due_ms = td_check_schedule(check->id, &check->result, key, &demand);
+	struct check *check = &prechecks->checks[id];
+	const struct td_check_demand demand = {pace, prechecks->action_ms,
+					       timing_of(prechecks, id)};
+	int64_t due_ms = td_check_schedule(&check->result, td_check_key(check), &demand);
 	int64_t early_ms = INT64_MAX;
 
-	if (check->id == TD_CHECK_PODS)
+	if (id == TD_CHECK_PODS)
 		early_ms = pod_list_ms;
-	if (awaits_confirmation(check))
+	/* The dry run of a new pod has failed, and must be repeated before that is reported. */
+	if (id == TD_CHECK_ADMISSION && prechecks->admission_is_unconfirmed &&
+	    !check->result.errors.is_running)
 		early_ms = check->result.time.observed_ms + CONFIRMATION_PERIOD_MS;
 	return early_ms < due_ms ? early_ms : due_ms;
 }
@@ -114,9 +97,9 @@ void td_prechecks_run(struct td_prechecks *prechecks, enum td_pace pace, bool ne
 
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		struct check *check = &prechecks->checks[id];
-		int64_t due_ms = check_due_ms(check, pace, pod_list_ms);
+		int64_t due_ms = check_due_ms(prechecks, id, pace, pod_list_ms);
 		bool can_start = !td_queue_is_busy(&check->call) &&
-				 inputs_are_valid(prechecks, id, clock->now_ms);
+				 td_checks_are_valid(prechecks, check->type->needs, clock->now_ms);
 
 		if (can_start && td_clock_reached_or_wake(clock, due_ms))
 			td_check_start(check, clock);
@@ -147,9 +130,8 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 		memset(prechecks->conditions, 0, sizeof(prechecks->conditions));
 	}
 	prechecks->pod_set_key = pod_set_key;
-	return (struct td_owners){
-		td_checks_are_valid(prechecks, TD_CHECK_STATEFULSETS, TD_CHECK_GROUPS, now_ms),
-		prechecks->workloads};
+	return (struct td_owners){td_checks_are_valid(prechecks, WORKLOAD_CHECKS, now_ms),
+				  prechecks->workloads};
 }
 
 static void set_subject(struct td_prechecks *prechecks, const struct td_prechecks_subject *subject)
@@ -175,7 +157,7 @@ static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,
 		bool predates_action = result->time.sent_ms < prechecks->action_ms;
 		int64_t observed_ms = predates_action ? TD_NEVER_MS : result->time.observed_ms;
 		bool counts_for_age = result->kind == TD_RESULT_ANSWERED &&
-				      td_check_guards_action(id, owner_kinds(prechecks, id));
+				      timing_of(prechecks, id).guards_action;
 		bool error_lasts = result->errors.is_running && check->err_lasts &&
 				   !td_check_is_dispensable(check, &check->err);
 
@@ -183,7 +165,7 @@ static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,
 			ret->age_ms = now_ms - observed_ms;
 		if (id == TD_CHECK_PODS)
 			ret->watch_age_ms = now_ms - observed_ms;
-		if (td_checks_are_valid(prechecks, id, id, now_ms) && !error_lasts)
+		if (td_checks_are_valid(prechecks, 1u << id, now_ms) && !error_lasts)
 			continue;
 		ret->complete = false;
 		if (result->errors.is_running && !ret->error_lasts) {
@@ -198,19 +180,19 @@ static void report_conditions(const struct td_prechecks *prechecks, int64_t now_
 {
 	static const struct {
 		enum td_condition_type type;
-		enum td_check first, last;
+		unsigned checks;
 	} sources[] = {
-		{TD_CONDITION_PODS_FOUND, TD_CHECK_PODS, TD_CHECK_GROUPS},
-		{TD_CONDITION_SIDECARS_AUTHORIZED, TD_CHECK_TOKEN, TD_CHECK_TOKEN},
-		{TD_CONDITION_EVICTION_ALLOWED, TD_CHECK_EVICTION, TD_CHECK_EVICTION},
-		{TD_CONDITION_POD_RECREATED, TD_CHECK_CLUSTER, TD_CHECK_CLUSTER},
-		{TD_CONDITION_POD_ADMITTED, TD_CHECK_ADMISSION, TD_CHECK_CONTROL},
-		{TD_CONDITION_TICDC_UNCHANGED, TD_CHECK_ADMISSION, TD_CHECK_CONTROL},
-		{TD_CONDITION_GRACE_PERIOD_KEPT, TD_CHECK_ADMISSION, TD_CHECK_CONTROL},
+		{TD_CONDITION_PODS_FOUND, CHECK(PODS) | WORKLOAD_CHECKS},
+		{TD_CONDITION_SIDECARS_AUTHORIZED, CHECK(TOKEN)},
+		{TD_CONDITION_EVICTION_ALLOWED, CHECK(EVICTION)},
+		{TD_CONDITION_POD_RECREATED, CHECK(CLUSTER)},
+		{TD_CONDITION_POD_ADMITTED, ADMISSION_CHECKS},
+		{TD_CONDITION_TICDC_UNCHANGED, ADMISSION_CHECKS},
+		{TD_CONDITION_GRACE_PERIOD_KEPT, ADMISSION_CHECKS},
 	};
 
 	for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]); i++)
-		if (td_checks_are_valid(prechecks, sources[i].first, sources[i].last, now_ms))
+		if (td_checks_are_valid(prechecks, sources[i].checks, now_ms))
 			ret->conditions[sources[i].type] = &prechecks->conditions[sources[i].type];
 	if (prechecks->admission_is_unconfirmed) {
 		ret->conditions[TD_CONDITION_POD_ADMITTED] = NULL;
@@ -225,16 +207,15 @@ void td_prechecks_report(struct td_prechecks *prechecks, const struct td_prechec
 	/* Recompute the conditions if a response has arrived, or if the checks' inputs have
 	 * changed. The inputs decide which of the stored responses are valid. */
 	if (!prechecks->is_evaluated ||
-	    prechecks->evaluated_key != td_check_key(prechecks, TD_CHECK_ADMISSION))
+	    prechecks->evaluated_key != td_check_key(&prechecks->checks[TD_CHECK_ADMISSION]))
 		td_checks_evaluate(prechecks, now_ms);
-	prechecks->evaluated_key = td_check_key(prechecks, TD_CHECK_ADMISSION);
-	if (td_checks_are_valid(prechecks, TD_CHECK_PODS, TD_CHECK_GROUPS, now_ms))
+	prechecks->evaluated_key = td_check_key(&prechecks->checks[TD_CHECK_ADMISSION]);
+	if (td_checks_are_valid(prechecks, CHECK(PODS) | WORKLOAD_CHECKS, now_ms))
 		td_checks_evaluate_pods_found(prechecks, &subject->pods_found);
 	*ret = (struct td_check_snapshot){
 		.complete = true,
 		.watch_matches = watch_matches(prechecks),
-		.strays_are_known = td_checks_are_valid(prechecks, TD_CHECK_NAMESPACE,
-							TD_CHECK_NAMESPACE, now_ms),
+		.strays_are_known = td_checks_are_valid(prechecks, CHECK(NAMESPACE), now_ms),
 		.error = "",
 	};
 	if (ret->strays_are_known)
@@ -266,7 +247,7 @@ struct td_prechecks *td_prechecks_new(struct td_queue *queue, const struct td_in
 							prechecks->template.container};
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
 		prechecks->checks[id].prechecks = prechecks;
-		prechecks->checks[id].id = id;
+		prechecks->checks[id].type = &td_check_types[id];
 	}
 	return prechecks;
 }

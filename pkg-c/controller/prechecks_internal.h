@@ -1,11 +1,83 @@
-/* Declarations that the implementation of prechecks.h shares. prechecks.c decides which checks are
- * due, check_requests.c sends their requests, check_findings.c turns the responses into conditions,
- * and check_keys.c says which results are still valid. */
+/* Declarations that the implementation of prechecks.h shares. check_table.c says what each check
+ * is, check_run.c runs any one of them, check_findings.c turns the responses into conditions, and
+ * prechecks.c starts the checks that are due. */
 #ifndef TD_CONTROLLER_PRECHECKS_INTERNAL_H
 #define TD_CONTROLLER_PRECHECKS_INTERNAL_H
 
 #include "controller/check_schedule.h"
 #include "controller/prechecks.h"
+
+/* The checks that run before a pod is changed. Each sends one request to the API server. */
+enum td_check {
+	TD_CHECK_TEMPLATE,
+	TD_CHECK_PODS,
+	/* These three must stay in the order of enum td_workload_kind. */
+	TD_CHECK_STATEFULSETS,
+	TD_CHECK_DEPLOYMENTS,
+	TD_CHECK_GROUPS,
+	TD_CHECK_NAMESPACE,
+	TD_CHECK_TOKEN,
+	TD_CHECK_EVICTION,
+	TD_CHECK_CLUSTER,
+	TD_CHECK_SERVICE,
+	TD_CHECK_ADMISSION,
+	TD_CHECK_QUOTAS,
+	TD_CHECK_CONTROL,
+	TD_CHECK_COUNT
+};
+
+/* Sets of checks. */
+#define CHECK(name) (1u << TD_CHECK_##name)
+#define WORKLOAD_CHECKS (CHECK(STATEFULSETS) | CHECK(DEPLOYMENTS) | CHECK(GROUPS))
+#define ADMISSION_CHECKS (CHECK(ADMISSION) | CHECK(QUOTAS) | CHECK(CONTROL))
+
+/* What a result can depend on, beside the SidecarTemplate's spec. */
+enum input {
+	/* Which pods exist, and which of them are terminating. */
+	POD_SET = 1 << 0,
+	/* Which pod is being checked. */
+	SUBJECT = 1 << 1,
+	SUBJECT_IS_DRAINED = 1 << 2,
+	READY_PODS = 1 << 3,
+	/* The specs of the pods' owners, and whether a pod is missing. */
+	OWNERS = 1 << 4,
+	ADMISSION_ERROR = 1 << 5,
+	CONTROL_KIND = 1 << 6,
+};
+
+/* What an error means once it is final, or has lasted. */
+enum on_error {
+	/* The rollout cannot go on without an answer. */
+	ERROR_BLOCKS,
+	/* The error is the check's answer, as with a refused eviction. */
+	ERROR_IS_ANSWER,
+	/* A denial is the answer, but a transient error blocks. */
+	OUTAGE_BLOCKS,
+	/* The same, but only if the last answer was a list with items. */
+	OUTAGE_BLOCKS_IF_FOUND,
+};
+
+struct check;
+
+/* A row of the table in check_table.c. */
+struct td_check_type {
+	/* Sends the request. Returns false if the check does not apply to these pods. */
+	bool (*send)(struct check *check);
+	/* Is called when a new answer has been stored. May be NULL. */
+	void (*stored)(struct check *check, int64_t now_ms);
+	/* Flags of enum input. A result is dropped when one of them changes. */
+	unsigned inputs;
+	/* The checks that must have a valid result before this one is sent. */
+	unsigned needs;
+	struct td_check_timing timing;
+	enum on_error on_error;
+	/* True if the controller's role may lack the right for this request. */
+	bool is_optional;
+	/* True if a 404 only means that the pod is gone, which the watch will report. */
+	bool retries_not_found;
+};
+
+extern const struct td_check_type td_check_types[TD_CHECK_COUNT];
 
 /* The parts of an API server's response that a check stores. */
 struct payload {
@@ -23,7 +95,7 @@ struct payload {
 
 struct check {
 	struct td_prechecks *prechecks;
-	enum td_check id;
+	const struct td_check_type *type;
 	struct td_check_result result;
 	/* The API server's last answer to this check. A final error, such as a denied eviction, is
 	 * an answer, too, and is stored in answer_err. */
@@ -92,14 +164,16 @@ struct td_prechecks {
 	struct td_condition conditions[TD_CONDITION_COUNT];
 };
 
-static inline bool lists_workloads(enum td_check id)
+static inline enum td_workload_kind kind_of(const struct check *check)
 {
-	return id >= TD_CHECK_STATEFULSETS && id <= TD_CHECK_GROUPS;
+	return (enum td_workload_kind)(check - &check->prechecks->checks[TD_CHECK_STATEFULSETS]);
 }
 
-static inline enum td_workload_kind kind_of(enum td_check id)
+static inline void replace_json(json_t **into, json_t *object)
 {
-	return (enum td_workload_kind)(id - TD_CHECK_STATEFULSETS);
+	json_incref(object);
+	json_decref(*into);
+	*into = object;
 }
 
 static inline uint64_t version_key(const char *uid, const char *version)
@@ -107,22 +181,29 @@ static inline uint64_t version_key(const char *uid, const char *version)
 	return td_key_add_text(td_key_add_text(0, uid), version);
 }
 
-/* ---- check_keys.c ---- */
+/* The timeout of dry runs and lists. It is longer than any webhook's timeout, so that the API
+ * server fails first, with an error that names the slow webhook. */
+#define DRY_RUN_TIMEOUT_MS 35000
+
+/* ---- check_run.c ---- */
 
 /* Returns a hash of all inputs of the check. A stored result is valid only while this hash is
  * unchanged. */
-uint64_t td_check_key(const struct td_prechecks *prechecks, enum td_check id);
+uint64_t td_check_key(const struct check *check);
 
-/* True if every check from `first` to `last`, inclusive, has a result that has not expired and
- * whose inputs have not changed. */
-bool td_checks_are_valid(const struct td_prechecks *prechecks, enum td_check first,
-			 enum td_check last, int64_t now_ms);
+/* True if every check in the set has a result that has not expired and whose inputs have not
+ * changed. */
+bool td_checks_are_valid(const struct td_prechecks *prechecks, unsigned set, int64_t now_ms);
 
 /* True if the API server has answered this check, and the check's inputs have not changed since.
  * The answer may have expired. */
 bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id);
 
-/* ---- check_requests.c ---- */
+/* Makes check->incoming and err the check's answer. */
+void td_check_store(struct check *check, const struct td_error *err, int64_t now_ms);
+
+/* The callback for a check's request. userdata is the check. */
+void td_check_on_response(json_t *object, const struct td_error *err, void *userdata);
 
 /* Sends the check's request. If the check needs no request, stores its result immediately and
  * schedules another reconcile. */

@@ -1,7 +1,7 @@
 /* When checks are repeated, and for how long their results count. */
 #include "base_test.h"
 
-#include "controller/check_schedule.h"
+#include "controller/prechecks_internal.h"
 
 #define KEY 7
 
@@ -15,7 +15,11 @@ static struct td_check_result answered_at(int64_t now_ms)
 
 static int64_t due_ms(enum td_check check, struct td_check_result *result, enum td_pace pace, unsigned owner_kinds)
 {
-	return td_check_schedule(check, result, KEY, &(struct td_check_demand){pace, TD_NEVER_MS, owner_kinds});
+	struct td_check_demand demand = {pace, TD_NEVER_MS, td_check_types[check].timing};
+
+	if (owner_kinds)
+		demand.timing.idle_s = 80 * (int)owner_kinds;
+	return td_check_schedule(result, KEY, &demand);
 }
 
 /* The worst case: every check is needed and says no, and each is sent in the first instant. */
@@ -60,8 +64,9 @@ static void an_action_needs_answers_from_after_the_last_action(void **state)
 
 	(void)state;
 	assert_in_range(due_ms(TD_CHECK_ADMISSION, &result, TD_PACE_ACTING, 0), 1001, 1000 + TD_FRESH_CHECK_MS);
-	assert_true(td_check_schedule(TD_CHECK_ADMISSION, &result, KEY,
-				      &(struct td_check_demand){TD_PACE_ACTING, 1001, 0}) <= 1000);
+	assert_true(td_check_schedule(&result, KEY,
+				      &(struct td_check_demand){TD_PACE_ACTING, 1001,
+								td_check_types[TD_CHECK_ADMISSION].timing}) <= 1000);
 }
 
 static void refusals_and_errors_are_repeated_with_backoff(void **state)
