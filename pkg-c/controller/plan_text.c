@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "controller/rules.h"
 
+#include <assert.h>
 #include <string.h>
 
 int64_t td_count_pods(const struct td_snapshot *snapshot)
@@ -44,13 +45,6 @@ struct facts {
 
 /* ---- messages about the SidecarTemplate and its selector ---- */
 
-static void describe_starting_release(const struct facts *facts, char *message)
-{
-	(void)facts;
-	append(message, "the rollout begins when the controller runs the new version: kubectl "
-			"get pods -l app.kubernetes.io/component=preflight");
-}
-
 static void describe_outdated_template(const struct facts *facts, char *message)
 {
 	static const char *const commands[TD_ROLLOUT_MODE_COUNT] = {
@@ -62,46 +56,6 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 
 	append(message, "the release has changed since this SidecarTemplate was created. ");
 	append(message, "To update it: kubectl ticdc-drain %s", commands[facts->snapshot->mode]);
-}
-
-static void describe_conflict(const struct facts *facts, char *message)
-{
-	append(message, "the SidecarTemplate %s selects the same pods. ",
-	       facts->snapshot->conflicting_template);
-	append(message, "Each release needs a podSelector that selects only its own TiCDC "
-			"cluster. ");
-	append(message, "If one release is too many, set its rollout to Remove, and that of "
-			"the other to AllPods");
-}
-
-static void describe_no_pods_yet(const struct facts *facts, char *message)
-{
-	append(message,
-	       "no pod has the labels %s (podSelector), and the namespace has no other "
-	       "TiCDC pod",
-	       facts->snapshot->selector);
-}
-
-static void describe_wrong_selector(const struct facts *facts, char *message)
-{
-	append(message,
-	       "no pod has the labels %s (podSelector), but other pods have TiCDC's "
-	       "container or the sidecar. Set the value podSelector to labels of those pods",
-	       facts->snapshot->selector);
-}
-
-static void describe_wrong_owner(const struct facts *facts, char *message)
-{
-	append(message, "no pod belongs to %s: ", facts->snapshot->only);
-	append(message, "rolloutOnly must name a StatefulSet, Deployment, TidbCluster or "
-			"TiCDCGroup");
-}
-
-static void describe_unselected_sidecars(const struct facts *facts, char *message)
-{
-	append(message, "pods without the labels %s have this release's sidecar. ",
-	       facts->snapshot->selector);
-	append(message, "Set a podSelector that selects them, or give them a release of their own");
 }
 
 /* ---- messages about the prechecks ---- */
@@ -149,12 +103,6 @@ static void describe_checking(const struct facts *facts, char *message)
 		append(message, ". There is no answer yet: %s", snapshot->checks.error);
 }
 
-static void describe_unanswered_check(const struct facts *facts, char *message)
-{
-	append(message, "no pod is replaced, because a check keeps failing: %s",
-	       facts->snapshot->checks.error);
-}
-
 /* Appends the message for a failed precheck. A drained pod sits idle until it restarts, so the
  * message may suggest deleting it to restore capacity. That advice comes first, because kubectl
  * truncates long messages. */
@@ -178,24 +126,7 @@ static void describe_failed_check(const struct facts *facts, char *message)
 		       pod->name);
 }
 
-static void describe_overdue_dry_drain(const struct facts *facts, char *message)
-{
-	append(message, "the dry run of a drain of %s does not end: kubectl get drains -o wide",
-	       facts->pod->name);
-}
-
 /* ---- messages about waiting for a pod ---- */
-
-static void describe_terminating_pod(const struct facts *facts, char *message)
-{
-	append(message, "%s stops", facts->pod->name);
-}
-
-static void describe_starting_pod(const struct facts *facts, char *message)
-{
-	append(message, "%s is not Ready yet: kubectl describe pod %s", facts->pod->name,
-	       facts->pod->name);
-}
 
 static void describe_settling_pod(const struct facts *facts, char *message)
 {
@@ -240,18 +171,6 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 		append(message, ". If an operator creates the pods, check that it runs");
 }
 
-static void describe_restarting_sidecar(const struct facts *facts, char *message)
-{
-	append(message, "%s: its sidecar restarts with the new image. TiCDC does not restart",
-	       facts->pod->name);
-}
-
-static void describe_external_drain(const struct facts *facts, char *message)
-{
-	append(message, "%s is being drained. After that its sidecar gets the new image",
-	       facts->pod->name);
-}
-
 static void describe_replacement(const struct facts *facts, char *message)
 {
 	const struct td_pod_snapshot *pod = facts->plan->pod;
@@ -286,57 +205,7 @@ static void describe_futile(const struct facts *facts, char *message)
 	       td_rollout_mode_name(snapshot->mode));
 }
 
-static void describe_awaited_progress(const struct facts *facts, char *message)
-{
-	append(message, "%s is next, when the changefeeds have advanced since the last replacement",
-	       facts->pod->name);
-}
-
-static void describe_no_progress(const struct facts *facts, char *message)
-{
-	append(message,
-	       "%s stays as it is: these changefeeds have made no progress since the last "
-	       "replacement: %s. ",
-	       facts->pod->name, facts->snapshot->ticdc.stuck_changefeeds);
-	append(message, "The rollout goes on when they move or are paused, or with "
-			"replicationWaitSeconds=0");
-}
-
 /* ---- messages about updating, draining or evicting a pod ---- */
-
-static void describe_image_update(const struct facts *facts, char *message)
-{
-	append(message, "%s: its sidecar gets the new image. TiCDC does not restart",
-	       facts->pod->name);
-}
-
-static void describe_running_drain(const struct facts *facts, char *message)
-{
-	append(message, "%s is being drained: kubectl get drain %s", facts->pod->name,
-	       facts->pod->drain.name);
-}
-
-static void describe_expired_drain(const struct facts *facts, char *message)
-{
-	append(message, "%s was drained before, and may have work again: it is drained once more",
-	       facts->pod->name);
-}
-
-static void describe_failed_drain(const struct facts *facts, char *message)
-{
-	const struct td_pod_snapshot *pod = facts->pod;
-
-	append(message, "%s could not be drained: kubectl get drain %s -o wide says why. ",
-	       pod->name, pod->drain.name);
-	append(message, "It is tried again later. To try again now: kubectl delete drain %s. ",
-	       pod->drain.name);
-	append(message, "To replace the pod undrained: kubectl delete pod %s", pod->name);
-}
-
-static void describe_drain_retry(const struct facts *facts, char *message)
-{
-	append(message, "the last drain of %s has failed: it is tried again", facts->pod->name);
-}
 
 static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 {
@@ -345,18 +214,6 @@ static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 	       facts->pod->name,
 	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
 	append(message, "To replace the pod all the same: kubectl delete pod %s", facts->pod->name);
-}
-
-static void describe_eviction(const struct facts *facts, char *message)
-{
-	append(message, "%s is empty, and is being replaced", facts->pod->name);
-}
-
-static void describe_eviction_for_coordinator(const struct facts *facts, char *message)
-{
-	append(message, "%s is replaced before it is empty: no other capture is left, ",
-	       facts->pod->name);
-	append(message, "and TiCDC has no coordinator until this pod restarts");
 }
 
 static void describe_refused_action(const struct facts *facts, char *message)
@@ -418,15 +275,6 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 		append(message, "rolloutOnly names another owner. Clear that value");
 }
 
-static void describe_changed_image(const struct facts *facts, char *message)
-{
-	const struct td_pod_snapshot *pod = facts->pod;
-
-	append(message, "another client has changed the sidecar's image in %s, ", pod->name);
-	append(message, "and the pod keeps that image: %s. ", pod->image_refusal);
-	append(message, "When that client has stopped: kubectl delete pod %s", pod->name);
-}
-
 static void describe_only_new_pods(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
@@ -462,68 +310,126 @@ static void describe_complete(const struct facts *facts, char *message)
 
 /* ---- the reason and the message of each situation ---- */
 
+static const char unselected_sidecars[] =
+	"pods without the labels $selector have this release's sidecar. Set a podSelector that "
+	"selects them, or give them a release of their own";
+
 static const struct {
 	const char *reason;
 	enum td_health health;
-	/* Appends the text of status.message. */
+	/* status.message, with the variables of expand(). NULL if the wording varies. */
+	const char *text;
+	/* Appends a message whose wording varies. */
 	void (*describe)(const struct facts *facts, char *message);
 } states[TD_SITUATION_COUNT] = {
-	[TD_SITUATION_RELEASE_STARTS] = {"WaitingForRelease", TD_HEALTH_PROGRESSING,
-					 describe_starting_release},
+	[TD_SITUATION_RELEASE_STARTS] =
+		{"WaitingForRelease", TD_HEALTH_PROGRESSING,
+		 .text = "the rollout begins when the controller runs the new version: kubectl get "
+			 "pods -l app.kubernetes.io/component=preflight"},
 	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED,
-					    describe_outdated_template},
-	[TD_SITUATION_CONFLICT] = {"Conflict", TD_HEALTH_STALLED, describe_conflict},
-	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY, describe_no_pods_yet},
-	[TD_SITUATION_WRONG_SELECTOR] = {"NoPods", TD_HEALTH_STALLED, describe_wrong_selector},
-	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED, describe_wrong_owner},
+					    .describe = describe_outdated_template},
+	[TD_SITUATION_CONFLICT] =
+		{"Conflict", TD_HEALTH_STALLED,
+		 .text = "the SidecarTemplate $other selects the same pods. Each release needs a "
+			 "podSelector that selects only its own TiCDC cluster. If one release is "
+			 "too many, set its rollout to Remove, and that of the other to AllPods"},
+	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY,
+				      .text = "no pod has the labels $selector (podSelector), and "
+					      "the namespace has no other TiCDC pod"},
+	[TD_SITUATION_WRONG_SELECTOR] =
+		{"NoPods", TD_HEALTH_STALLED,
+		 .text = "no pod has the labels $selector (podSelector), but other pods have "
+			 "TiCDC's container or the sidecar. Set the value podSelector to labels of "
+			 "those pods"},
+	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED,
+				      .text = "no pod belongs to $only: rolloutOnly must name a "
+					      "StatefulSet, Deployment, TidbCluster or TiCDCGroup"},
 	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
-					      describe_unselected_sidecars},
+					      .text = unselected_sidecars},
 	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED,
-							describe_unselected_sidecars},
-	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING, describe_checking},
-	[TD_SITUATION_CHECK_UNANSWERED] = {"Refused", TD_HEALTH_STALLED, describe_unanswered_check},
-	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED, describe_failed_check},
-	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED, describe_failed_check},
-	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED, describe_failed_check},
-	[TD_SITUATION_DRY_DRAIN_OVERDUE] = {"Refused", TD_HEALTH_STALLED,
-					    describe_overdue_dry_drain},
+							.text = unselected_sidecars},
+	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING,
+				   .describe = describe_checking},
+	[TD_SITUATION_CHECK_UNANSWERED] =
+		{"Refused", TD_HEALTH_STALLED,
+		 .text = "no pod is replaced, because a check keeps failing: $error"},
+	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED,
+				       .describe = describe_failed_check},
+	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED,
+				       .describe = describe_failed_check},
+	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED,
+					    .describe = describe_failed_check},
+	[TD_SITUATION_DRY_DRAIN_OVERDUE] =
+		{"Refused", TD_HEALTH_STALLED,
+		 .text = "the dry run of a drain of $pod does not end: kubectl get drains -o wide"},
 	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-					  describe_terminating_pod},
+					  .text = "$pod stops"},
 	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-				       describe_starting_pod},
+				       .text = "$pod is not Ready yet: kubectl describe pod $pod"},
 	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-				       describe_settling_pod},
-	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED, describe_stuck_pod},
-	[TD_SITUATION_POD_MISSING] = {"WaitingForPod", TD_HEALTH_PROGRESSING, describe_missing_pod},
+				       .describe = describe_settling_pod},
+	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED,
+				    .describe = describe_stuck_pod},
+	[TD_SITUATION_POD_MISSING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+				      .describe = describe_missing_pod},
 	[TD_SITUATION_POD_MISSING_OVERDUE] = {"WaitingForPod", TD_HEALTH_STALLED,
-					      describe_missing_pod},
-	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED, describe_missing_pod},
-	[TD_SITUATION_SIDECAR_RESTARTING] = {"NewImage", TD_HEALTH_PROGRESSING,
-					     describe_restarting_sidecar},
-	[TD_SITUATION_EXTERNAL_DRAIN] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-					 describe_external_drain},
+					      .describe = describe_missing_pod},
+	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED,
+					     .describe = describe_missing_pod},
+	[TD_SITUATION_SIDECAR_RESTARTING] =
+		{"NewImage", TD_HEALTH_PROGRESSING,
+		 .text = "$pod: its sidecar restarts with the new image. TiCDC does not restart"},
+	[TD_SITUATION_EXTERNAL_DRAIN] =
+		{"WaitingForPod", TD_HEALTH_PROGRESSING,
+		 .text = "$pod is being drained. After that its sidecar gets the new image"},
 	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING,
-					       describe_replacement},
-	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, describe_futile},
+					       .describe = describe_replacement},
+	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, .describe = describe_futile},
 	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-					    describe_awaited_progress},
-	[TD_SITUATION_NO_PROGRESS] = {"NoProgress", TD_HEALTH_STALLED, describe_no_progress},
-	[TD_SITUATION_UPDATING_IMAGE] = {"NewImage", TD_HEALTH_PROGRESSING, describe_image_update},
-	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING, describe_running_drain},
-	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING, describe_expired_drain},
-	[TD_SITUATION_DRAIN_FAILED] = {"NotDrained", TD_HEALTH_STALLED, describe_failed_drain},
-	[TD_SITUATION_DRAIN_RETRY] = {"Draining", TD_HEALTH_PROGRESSING, describe_drain_retry},
+					    .text = "$pod is next, when the changefeeds have "
+						    "advanced since the last replacement"},
+	[TD_SITUATION_NO_PROGRESS] =
+		{"NoProgress", TD_HEALTH_STALLED,
+		 .text = "$pod stays as it is: these changefeeds have made no progress since the "
+			 "last replacement: $changefeeds. The rollout goes on when they move or "
+			 "are paused, or with replicationWaitSeconds=0"},
+	[TD_SITUATION_UPDATING_IMAGE] =
+		{"NewImage", TD_HEALTH_PROGRESSING,
+		 .text = "$pod: its sidecar gets the new image. TiCDC does not restart"},
+	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
+				   .text = "$pod is being drained: kubectl get drain $drain"},
+	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING,
+					.text = "$pod was drained before, and may have work again: "
+						"it is drained once more"},
+	[TD_SITUATION_DRAIN_FAILED] =
+		{"NotDrained", TD_HEALTH_STALLED,
+		 .text = "$pod could not be drained: kubectl get drain $drain -o wide says why. It "
+			 "is tried again later. To try again now: kubectl delete drain $drain. To "
+			 "replace the pod undrained: kubectl delete pod $pod"},
+	[TD_SITUATION_DRAIN_RETRY] =
+		{"Draining", TD_HEALTH_PROGRESSING,
+		 .text = "the last drain of $pod has failed: it is tried again"},
 	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
-					    describe_unconfirmed_drain},
-	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING, describe_eviction},
-	[TD_SITUATION_EVICTING_FOR_COORDINATOR] = {"Replacing", TD_HEALTH_PROGRESSING,
-						   describe_eviction_for_coordinator},
-	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED, describe_refused_action},
-	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, describe_look},
-	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED, describe_kept_sidecar},
-	[TD_SITUATION_IMAGE_CHANGED] = {"Refused", TD_HEALTH_STALLED, describe_changed_image},
-	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY, describe_only_new_pods},
-	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, describe_complete},
+					    .describe = describe_unconfirmed_drain},
+	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING,
+				   .text = "$pod is empty, and is being replaced"},
+	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
+		{"Replacing", TD_HEALTH_PROGRESSING,
+		 .text = "$pod is replaced before it is empty: no other capture is left, and TiCDC "
+			 "has no coordinator until this pod restarts"},
+	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
+					 .describe = describe_refused_action},
+	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},
+	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED,
+				      .describe = describe_kept_sidecar},
+	[TD_SITUATION_IMAGE_CHANGED] =
+		{"Refused", TD_HEALTH_STALLED,
+		 .text = "another client has changed the sidecar's image in $pod, and the pod "
+			 "keeps that image: $refusal. When that client has stopped: kubectl delete "
+			 "pod $pod"},
+	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
+					.describe = describe_only_new_pods},
+	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, .describe = describe_complete},
 };
 
 const char *td_situation_reason(enum td_situation situation)
@@ -536,6 +442,36 @@ enum td_health td_situation_health(enum td_situation situation)
 	return states[situation].health;
 }
 
+/* Appends `text`, with each variable, such as $pod, replaced by its value. */
+static void expand(const char *text, const struct facts *facts, char *message)
+{
+	const struct {
+		const char *name;
+		const char *value;
+	} variables[] = {
+		{"$pod", facts->pod->name},
+		{"$drain", facts->pod->drain.name},
+		{"$refusal", facts->pod->image_refusal},
+		{"$selector", facts->snapshot->selector},
+		{"$only", facts->snapshot->only},
+		{"$other", facts->snapshot->conflicting_template},
+		{"$error", facts->snapshot->checks.error},
+		{"$changefeeds", facts->snapshot->ticdc.stuck_changefeeds},
+	};
+
+	for (const char *at; (at = strchr(text, '$'));) {
+		size_t i = 0;
+
+		while (strncmp(at, variables[i].name, strlen(variables[i].name)) != 0) {
+			i++;
+			assert(i < sizeof(variables) / sizeof(variables[0]));
+		}
+		append(message, "%.*s%s", (int)(at - text), text, variables[i].value);
+		text = at + strlen(variables[i].name);
+	}
+	append(message, "%s", text);
+}
+
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX])
 {
@@ -544,5 +480,8 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 	const struct facts facts = {snapshot, plan, plan->pod ? plan->pod : &no_pod};
 
 	into[0] = '\0';
-	states[plan->situation].describe(&facts, into);
+	if (states[plan->situation].text)
+		expand(states[plan->situation].text, &facts, into);
+	else
+		states[plan->situation].describe(&facts, into);
 }
