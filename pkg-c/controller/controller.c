@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "controller/actions.h"
-#include "controller/alarm.h"
+#include "controller/status/alarm.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "controller/pod_info.h"
+#include "controller/objects/pod_info.h"
 
 #include <stdio.h>
 #include <string.h>

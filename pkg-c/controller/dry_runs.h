@@ -9,7 +9,7 @@
 #define TD_CONTROLLER_DRY_RUNS_H
 
 #include "api/drainrequest.h"
-#include "controller/events.h"
+#include "controller/status/events.h"
 
 /* Maintains the dry-run DrainRequests. To initialize the struct, set queue and events, and zero the
  * other members. */

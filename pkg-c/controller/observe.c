@@ -7,9 +7,9 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "controller/missing_values.h"
-#include "controller/rules.h"
-#include "controller/templates.h"
+#include "controller/status/missing_values.h"
+#include "controller/plan/rules.h"
+#include "controller/objects/templates.h"
 
 #include <stdio.h>
 #include <stdlib.h>

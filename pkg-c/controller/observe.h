@@ -5,10 +5,10 @@
 #define TD_CONTROLLER_OBSERVE_H
 
 #include "controller/dry_runs.h"
-#include "controller/history.h"
-#include "controller/ledger.h"
-#include "controller/prechecks.h"
-#include "controller/status.h"
+#include "controller/plan/history.h"
+#include "controller/plan/ledger.h"
+#include "controller/checks/prechecks.h"
+#include "controller/status/status.h"
 #include "controller/ticdc_probe.h"
 
 /* Builds the snapshots, and keeps state between reconciles. To initialize it, set the members from

@@ -5,7 +5,7 @@
 
 #include "base/memory.h"
 #include "controller/controller.h"
-#include "controller/pod_info.h"
+#include "controller/objects/pod_info.h"
 
 #include <stdlib.h>
 

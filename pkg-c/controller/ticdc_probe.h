@@ -6,9 +6,9 @@
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
-#include "controller/progress.h"
-#include "controller/queue.h"
-#include "controller/snapshot.h"
+#include "controller/plan/progress.h"
+#include "controller/queue/queue.h"
+#include "controller/plan/snapshot.h"
 
 struct td_ticdc_probe;
 

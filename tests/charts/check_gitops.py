@@ -173,7 +173,7 @@ def as_lua(value):
 
 
 def controller_status(reason, health):
-    """A status as pkg-c/controller/status.c writes it. A failed check alone decides nothing."""
+    """A status as pkg-c/controller/status/status.c writes it. A failed check alone decides nothing."""
     conditions = {"Ready": health == "READY", "Stalled": health == "STALLED", "PodsFound": True, "PeersFound": False}
     return {"observedGeneration": 2, "reason": reason, "message": "why",
             "conditions": [{"type": kind, "status": str(holds)} for kind, holds in conditions.items()]}

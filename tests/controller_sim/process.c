@@ -4,7 +4,7 @@
 #include "api/drainrequest.h"
 #include "api/pod.h"
 #include "controller/controller.h"
-#include "controller/pod_info.h"
+#include "controller/objects/pod_info.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -25,7 +25,7 @@ SWITCH = re.compile(r"(\s*)switch \(")
 
 def read_gcov(folder):
     """file -> line number -> (count, [counts of branches])"""
-    notes = sorted(glob.glob(os.path.join(folder, "*.gcno")))
+    notes = sorted(glob.glob(os.path.join(folder, "**", "*.gcno"), recursive=True))
     if not notes:
         sys.exit("cover: no .gcno in %s" % folder)
     files = collections.defaultdict(dict)

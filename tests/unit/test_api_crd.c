@@ -1,7 +1,7 @@
 /* manifests/crd.yaml, docs/operations.md and the code say the same: what is written fits the schema, fills it and is explained, and schema
  * and code refuse the same specs. */
 #include "api/drainrequest.h"
-#include "controller/sidecartemplate.h"
+#include "controller/objects/sidecartemplate.h"
 
 #include "base/json.h"
 #include "base/text.h"

@@ -1,7 +1,7 @@
 /* When checks are repeated, and for how long their results count. */
 #include "base_test.h"
 
-#include "controller/prechecks_internal.h"
+#include "controller/checks/prechecks_internal.h"
 
 #define KEY 7
 

@@ -1,7 +1,8 @@
 /* Each condition names the cause and the cure of what the API server has responded. */
 #include "json_text.h"
 
-#include "controller/conditions.h"
+#include "controller/queue/api_error.h"
+#include "controller/checks/conditions.h"
 
 /* message is a part of the condition's message. NULL stands for "". */
 struct expected {

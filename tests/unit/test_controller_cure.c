@@ -1,7 +1,7 @@
 /* Text from objects never becomes a part of a command that a shell would interpret. */
 #include "base_test.h"
 
-#include "controller/cure.h"
+#include "controller/objects/cure.h"
 
 static void only_dns_names_get_into_commands(void **state)
 {

@@ -5,7 +5,7 @@
 #include "base/date.h"
 #include "base/json.h"
 #include "controller/controller.h"
-#include "controller/sidecartemplate.h"
+#include "controller/objects/sidecartemplate.h"
 
 #define POD(name, container)                                                                                                \
 	"{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u-" name "\"},\"spec\":{\"containers\":[{\"name\":\"" container     \

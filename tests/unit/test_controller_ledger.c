@@ -1,7 +1,7 @@
 /* The account of replacements, over the lives of a few pods. */
 #include "base_test.h"
 
-#include "controller/ledger.h"
+#include "controller/plan/ledger.h"
 
 #define UNKNOWN_OWNER (-1)
 

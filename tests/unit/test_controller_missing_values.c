@@ -1,7 +1,7 @@
 /* Which chart values the controller asks for, and the command that it prints. */
-#include "controller/missing_values.h"
+#include "controller/status/missing_values.h"
 
-#include "controller/helm_command.h"
+#include "controller/status/helm_command.h"
 #include "json_format.h"
 
 #define V1(cluster) "'app.kubernetes.io/managed-by':'tidb-operator','app.kubernetes.io/instance':'" cluster "'"

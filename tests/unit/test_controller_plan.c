@@ -2,8 +2,8 @@
 #include "base_test.h"
 
 #include "base/text.h"
-#include "controller/plan.h"
-#include "controller/rules.h"
+#include "controller/plan/plan.h"
+#include "controller/plan/rules.h"
 
 #define LOOK TD_ROLLOUT_LOOK
 #define NEW TD_ROLLOUT_NEW_PODS

@@ -1,7 +1,7 @@
 /* What the controller reads off a pod. */
 #include "json_format.h"
 
-#include "controller/pod_info.h"
+#include "controller/objects/pod_info.h"
 
 static struct td_pod_info read_pod(const char *metadata, const char *spec, const char *status)
 {

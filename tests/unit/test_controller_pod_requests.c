@@ -1,7 +1,7 @@
 /* The replacement of a pod, and a new image for a running sidecar. */
 #include "json_text.h"
 
-#include "controller/pod_requests.h"
+#include "controller/checks/pod_requests.h"
 
 #define OWNER "'apiVersion': 'apps/v1', 'kind': 'StatefulSet', 'name': 'ticdc', 'uid': 'o', 'controller': true"
 

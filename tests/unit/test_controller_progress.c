@@ -2,7 +2,7 @@
 #include "base_test.h"
 
 #include "base/text.h"
-#include "controller/progress.h"
+#include "controller/plan/progress.h"
 
 /* Samples are taken every 5 s. The drain begins at 100 s, and the new pod is Ready at 120 s. */
 #define DRAIN_MS 100000

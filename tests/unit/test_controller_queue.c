@@ -3,7 +3,7 @@
 #include "kube_peer.h"
 
 #include "api/pod.h"
-#include "controller/queue.h"
+#include "controller/queue/queue.h"
 
 struct test {
 	struct peer peer;

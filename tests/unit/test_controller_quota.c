@@ -1,5 +1,5 @@
 /* A quota that refuses the new pod while the old one is there: would it take it afterwards? */
-#include "controller/quota.h"
+#include "controller/checks/quota.h"
 
 #include "base/error.h"
 #include "json_format.h"

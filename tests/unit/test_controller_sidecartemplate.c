@@ -2,7 +2,7 @@
 #include "json_format.h"
 
 #include "base/json.h"
-#include "controller/sidecartemplate.h"
+#include "controller/objects/sidecartemplate.h"
 
 static struct td_sidecartemplate read_template(const char *text)
 {

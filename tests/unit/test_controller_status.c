@@ -3,7 +3,7 @@
 #include "kube_peer.h"
 
 #include "base/json.h"
-#include "controller/status.h"
+#include "controller/status/status.h"
 
 struct test {
 	struct peer peer;

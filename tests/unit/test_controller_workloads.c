@@ -1,5 +1,5 @@
 /* How many TiCDC pods there should be, and whether a new one would come. */
-#include "controller/workloads.h"
+#include "controller/checks/workloads.h"
 
 #include "base/json.h"
 #include "json_format.h"

@@ -1,0 +1,153 @@
+/* Turns the stored answers of the checks into conditions, with the functions of conditions.h. */
+#include "controller/checks/prechecks_internal.h"
+
+#include "base/json.h"
+
+/* Admission may need this long to see a changed SidecarTemplate. If a dry-run pod gets the wrong
+ * sidecar within this time, the dry run is repeated and no error is reported. */
+#define PROPAGATION_MS 10000
+
+void td_checks_evaluate_owners(struct td_prechecks *prechecks)
+{
+	prechecks->owners_key = 0;
+	for (enum td_check id = TD_CHECK_STATEFULSETS; id <= TD_CHECK_GROUPS; id++) {
+		json_t *workloads = prechecks->checks[id].answer.kept;
+
+		prechecks->cache.lists[kind_of(&prechecks->checks[id])] = workloads;
+		for (size_t i = 0; i < json_array_size(workloads); i++) {
+			int64_t generation = 0;
+
+			(void)td_json_get_int(json_array_get(workloads, i), "metadata.generation",
+					      &generation);
+			prechecks->owners_key =
+				td_key_add(prechecks->owners_key, (uint64_t)generation);
+		}
+	}
+	prechecks->cache.cluster = prechecks->checks[TD_CHECK_CLUSTER].answer.kept;
+	td_workloads_summarize(&prechecks->workloads, &prechecks->cache, &prechecks->filter);
+}
+
+static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
+{
+	const struct check *checks = prechecks->checks;
+	const json_t *sidecar =
+		td_json_get_path(checks[TD_CHECK_TEMPLATE].answer.kept, "spec.sidecar");
+	bool has_control = td_check_is_answered(prechecks, TD_CHECK_CONTROL);
+	/* A pod that only a stale watch still shows frees no quota. */
+	bool has_old_pod = !prechecks->pod_is_missing && checks[TD_CHECK_PODS].answer.kept;
+
+	return (struct td_dry_run){
+		.template = &prechecks->template,
+		.old_pod = has_old_pod ? prechecks->pod : NULL,
+		.request = prechecks->answered_pod,
+		.response = checks[TD_CHECK_ADMISSION].answer.kept,
+		.err = &checks[TD_CHECK_ADMISSION].answer_err,
+		.control_response = has_control ? checks[TD_CHECK_CONTROL].answer.kept : NULL,
+		.control_err = has_control ? &checks[TD_CHECK_CONTROL].answer_err : NULL,
+		.quotas = checks[TD_CHECK_QUOTAS].answer.kept,
+		.sidecar = sidecar,
+		.selector = prechecks->filter.selector,
+	};
+}
+
+/* Marks each check in the set as failed or not. A failed check is repeated sooner. */
+static void follow_refusal(struct td_prechecks *prechecks, unsigned set, bool is_refused,
+			   int64_t now_ms)
+{
+	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
+		if (set & 1u << id)
+			td_streak_update(&prechecks->checks[id].result.refusals, is_refused,
+					 now_ms);
+}
+
+/* True if PodAdmitted=False may be a false alarm, and needs a later dry run to confirm it. */
+static bool needs_confirmation(const struct td_prechecks *prechecks,
+			       const struct td_condition *admitted)
+{
+	const struct check *check = &prechecks->checks[TD_CHECK_ADMISSION];
+	int64_t sent_ms = check->result.time.sent_ms;
+
+	if (admitted->status != TD_STATUS_FALSE)
+		return false;
+	/* A dry run with the sidecar was rejected, and a later one without it was accepted. An
+	 * unrelated problem may have been fixed between the two, so repeat the test. */
+	if (admitted->cause == TD_CAUSE_SIDECAR_REFUSED)
+		return !prechecks->sidecar_refusals.is_running ||
+		       sent_ms <= prechecks->sidecar_refusals.since_ms;
+	/* If the dry run returned a pod (answer.kept), that pod has the wrong sidecar or none. Try
+	 * again if the SidecarTemplate has just changed: admission may still use the old spec. */
+	return check->answer.kept && sent_ms < prechecks->spec_since_ms + PROPAGATION_MS;
+}
+
+static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
+{
+	struct td_condition *conditions = prechecks->conditions;
+	struct td_dry_run dry_run = describe_dry_run(prechecks);
+	bool was_sent = td_check_is_answered(prechecks, TD_CHECK_ADMISSION);
+	struct td_condition admitted = {0};
+
+	prechecks->control = was_sent ? td_dry_run_control(&dry_run) : TD_CONTROL_NONE;
+	if (!td_checks_are_valid(prechecks, ADMISSION_CHECKS, now_ms))
+		return;
+	dry_run = describe_dry_run(prechecks);
+	if (was_sent)
+		td_condition_pod_admitted(&admitted, &dry_run);
+	follow_refusal(prechecks, ADMISSION_CHECKS, admitted.status == TD_STATUS_FALSE, now_ms);
+	td_streak_update(&prechecks->sidecar_refusals, admitted.cause == TD_CAUSE_SIDECAR_REFUSED,
+			 now_ms);
+	prechecks->admission_is_unconfirmed = needs_confirmation(prechecks, &admitted);
+	if (prechecks->admission_is_unconfirmed)
+		return;
+	conditions[TD_CONDITION_POD_ADMITTED] = admitted;
+	if (!was_sent)
+		return;
+	td_condition_ticdc_unchanged(&conditions[TD_CONDITION_TICDC_UNCHANGED], &dry_run,
+				     td_workloads_owner(&prechecks->cache, prechecks->pod));
+	td_condition_grace_period_kept(&conditions[TD_CONDITION_GRACE_PERIOD_KEPT], &dry_run);
+}
+
+static bool is_false(const struct td_prechecks *prechecks, enum td_condition_type type)
+{
+	return prechecks->conditions[type].status == TD_STATUS_FALSE;
+}
+
+void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms)
+{
+	struct td_condition *conditions = prechecks->conditions;
+	const struct check *checks = prechecks->checks;
+	const struct td_error *token_err = &checks[TD_CHECK_TOKEN].answer_err;
+
+	if (td_check_is_answered(prechecks, TD_CHECK_TOKEN))
+		td_condition_sidecars_authorized(
+			&conditions[TD_CONDITION_SIDECARS_AUTHORIZED], prechecks->template.token,
+			token_err->code == TD_ERR_INVALID ? NULL : token_err);
+	if (td_check_is_answered(prechecks, TD_CHECK_EVICTION))
+		td_condition_eviction_allowed(&conditions[TD_CONDITION_EVICTION_ALLOWED],
+					      &checks[TD_CHECK_EVICTION].answer_err);
+	if (td_check_is_answered(prechecks, TD_CHECK_SERVICE))
+		td_condition_peers_found(&conditions[TD_CONDITION_PEERS_FOUND],
+					 checks[TD_CHECK_SERVICE].answer.kept,
+					 &checks[TD_CHECK_SERVICE].answer_err);
+	if (td_checks_are_valid(prechecks, CHECK(CLUSTER), now_ms))
+		td_condition_pod_recreated(&conditions[TD_CONDITION_POD_RECREATED],
+					   &prechecks->cache, &prechecks->filter, prechecks->pod);
+	evaluate_admission(prechecks, now_ms);
+	follow_refusal(prechecks, CHECK(TOKEN),
+		       is_false(prechecks, TD_CONDITION_SIDECARS_AUTHORIZED), now_ms);
+	follow_refusal(prechecks, CHECK(EVICTION),
+		       is_false(prechecks, TD_CONDITION_EVICTION_ALLOWED), now_ms);
+	follow_refusal(prechecks, CHECK(CLUSTER), is_false(prechecks, TD_CONDITION_POD_RECREATED),
+		       now_ms);
+	prechecks->is_evaluated = true;
+}
+
+void td_checks_evaluate_pods_found(struct td_prechecks *prechecks,
+				   const struct td_pods_found_input *given)
+{
+	struct td_pods_found_input input = *given;
+
+	input.cache = &prechecks->cache;
+	input.filter = &prechecks->filter;
+	input.pod = prechecks->pod_uid[0] ? prechecks->pod : NULL;
+	td_condition_pods_found(&prechecks->conditions[TD_CONDITION_PODS_FOUND], &input);
+}

@@ -1,0 +1,282 @@
+/* Records when each pod entered its current state. These times decide, for example, whether the pod
+ * is stable or stuck, and whether a failed drain is due for a retry. */
+#include "controller/plan/history.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "controller/queue/api_error.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A pod is stable once its readiness has not changed for this long. */
+#define STABLE_MS 10000
+/* A pod counts as flapping after this many changes of its readiness. The count is reset when the
+ * pod stays Ready for STABLE_MS. */
+#define FLAPPING_CHANGES 6
+/* A pod is reported as stuck after it has not been Ready for this long. A healthy new pod can need
+ * six minutes: its sidecar waits up to one minute for TiCDC to join the cluster, and up to five
+ * minutes for replication to catch up. */
+#define STUCK_MS 420000
+/* A pod is reported as stuck if it is still terminating this long after its grace period. Likewise,
+ * a DrainRequest counts as failed if it is still running this long after its timeout. */
+#define OVERTIME_MS 60000
+
+/* After changing a sidecar's image, the controller waits this long for the sidecar to restart. If
+ * no restart comes, it assumes that the sidecar was already running that image. */
+#define IMAGE_RESTART_MS 60000
+/* For this long after an image update, the kubelet may still report errors of the old image. */
+#define IMAGE_REPORT_MS 15000
+#define IMAGE_UPDATES_MAX 3
+#define IMAGE_RETRY_MS 600000
+
+#define DRAIN_RETRY_FIRST_MS 30000
+#define DRAIN_RETRY_MAX_MS 600000
+
+/* The status reports a failing update, drain or eviction only after this many failures in a row: 3
+ * rejections by the API server (about 3 s), or 6 transient errors (about 25 s). */
+#define REFUSALS_THAT_COUNT 3
+#define ERRORS_THAT_COUNT 6
+
+void td_history_done(struct td_history *history)
+{
+	free(history->pods);
+	*history = (struct td_history){0};
+}
+
+struct td_pod_history *td_history_find(const struct td_history *history, const char *uid)
+{
+	for (size_t i = 0; i < history->count; i++)
+		if (strcmp(history->pods[i].uid, uid) == 0)
+			return &history->pods[i];
+	return NULL;
+}
+
+static bool is_aligned(const struct td_history *history, const struct td_kube_object *const *pods,
+		       size_t count)
+{
+	if (count != history->count)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(history->pods[i].uid, pods[i]->uid) != 0)
+			return false;
+	return true;
+}
+
+void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
+		      size_t count, int64_t now_ms)
+{
+	struct td_pod_history *aligned;
+
+	if (is_aligned(history, pods, count))
+		return;
+	aligned = td_alloc((count + 1) * sizeof(*aligned));
+	for (size_t i = 0; i < count; i++) {
+		const struct td_pod_history *known = td_history_find(history, pods[i]->uid);
+
+		if (known) {
+			aligned[i] = *known;
+			continue;
+		}
+		(void)td_strlcpy_utf8(aligned[i].uid, sizeof(aligned[i].uid), pods[i]->uid);
+		aligned[i].ready = td_pod_of(pods[i])->ready;
+		aligned[i].ready_since_ms = now_ms;
+		aligned[i].ready_changed_wall_ms = td_pod_info_of(pods[i])->ready_changed_wall_ms;
+		aligned[i].image_updated_ms = TD_NEVER_MS;
+	}
+	td_history_done(history);
+	*history = (struct td_history){aligned, count};
+}
+
+void td_history_forget_attempts(struct td_history *history)
+{
+	for (size_t i = 0; i < history->count; i++) {
+		struct td_pod_history *pod = &history->pods[i];
+
+		pod->image_updates = 0;
+		pod->image_refusal[0] = '\0';
+		pod->drain_failures = 0;
+		pod->action_failures = 0;
+		pod->action_error[0] = '\0';
+	}
+}
+
+/* ---- the pod's readiness and the sidecar's image ---- */
+
+static void follow_readiness(struct td_pod_history *history, const struct td_pod_info *pod,
+			     int64_t now_ms)
+{
+	if (history->ready && now_ms - history->ready_since_ms >= STABLE_MS)
+		history->ready_changes = 0;
+	/* Compare the lastTransitionTime of the Ready condition, too. If the pod was briefly not
+	 * Ready and the watch missed that, only this timestamp shows it. */
+	if (history->ready == pod->pod.ready &&
+	    history->ready_changed_wall_ms == pod->ready_changed_wall_ms)
+		return;
+	history->ready = pod->pod.ready;
+	history->ready_changed_wall_ms = pod->ready_changed_wall_ms;
+	history->ready_since_ms = now_ms;
+	history->ready_changes++;
+}
+
+static const char *find_stuck_reason(const struct td_pod_history *history,
+				     const struct td_pod_info *pod, struct td_clock *clock)
+{
+	if (pod->pod.is_node_lost)
+		return pod->not_ready_reason;
+	if (history->terminating.is_running) {
+		bool is_overdue = td_streak_lasts_or_wake(&history->terminating,
+							  pod->pod.grace_ms + OVERTIME_MS, clock);
+
+		return is_overdue ? "its grace period is over" : "";
+	}
+	if (pod->not_ready_reason[0])
+		return pod->not_ready_reason;
+	if (history->ready_changes >= FLAPPING_CHANGES)
+		return "its containers start again and again";
+	if (!history->ready && td_clock_reached_or_wake(clock, history->ready_since_ms + STUCK_MS))
+		return "it has been waiting for 7 minutes";
+	return "";
+}
+
+static void follow_image(struct td_pod_history *history, const struct td_pod_info *pod,
+			 struct td_clock *clock, struct td_pod_snapshot *ret)
+{
+	bool awaits_report =
+		!pod->pod.ready &&
+		!td_clock_reached_or_wake(clock, history->image_updated_ms + IMAGE_REPORT_MS);
+
+	td_streak_update(&history->image_update, pod->image_update_pending, clock->now_ms);
+	ret->image_update_pending = awaits_report;
+	if (pod->image_update_pending &&
+	    !td_streak_lasts_or_wake(&history->image_update, IMAGE_RESTART_MS, clock))
+		ret->image_update_pending = true;
+	if (history->image_refusal[0] &&
+	    td_clock_reached_or_wake(clock, history->image_refused_ms + IMAGE_RETRY_MS))
+		history->image_refusal[0] = '\0';
+	ret->image_refusal = history->image_refusal;
+	if (history->image_updates >= IMAGE_UPDATES_MAX && ret->drift != TD_DRIFT_NONE)
+		ret->image_refusal = "another client sets the image back each time";
+}
+
+void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
+			   int64_t min_ready_ms, struct td_clock *clock,
+			   struct td_pod_snapshot *ret)
+{
+	bool is_flapping;
+
+	follow_readiness(history, pod, clock->now_ms);
+	is_flapping = history->ready_changes >= FLAPPING_CHANGES;
+	ret->terminating = pod->pod.deletion_deadline_wall_ms != 0 || history->evicted;
+	td_streak_update(&history->terminating, ret->terminating, clock->now_ms);
+	ret->ready = history->ready && !is_flapping;
+	ret->stable =
+		td_clock_reached_or_wake(clock, history->ready_since_ms + STABLE_MS) || is_flapping;
+	ret->min_ready = ret->ready &&
+			 td_clock_reached_or_wake(clock, history->ready_since_ms + min_ready_ms);
+	ret->stuck_reason = find_stuck_reason(history, pod, clock);
+	ret->action_error = history->action_error;
+	follow_image(history, pod, clock, ret);
+}
+
+/* ---- the pod's DrainRequests ---- */
+
+void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
+			     struct td_clock *clock, struct td_drain_snapshot *ret)
+{
+	uint64_t key = td_key_add_text(td_key_add_text(ret->phase, ret->uid), ret->capture);
+	bool is_own_running_drain = ret->phase == TD_DRAIN_RUNNING && !ret->is_external;
+	int64_t overdue_ms;
+
+	if (key != history->drain_key) {
+		/* Count the failure, which delays the retry. But do not count a failure from before
+		 * this controller first saw the pod (drain_key is then 0). The controller may have
+		 * been restarted with settings that fix the cause. */
+		if (ret->phase == TD_DRAIN_FAILED && history->drain_key)
+			history->drain_failures++;
+		history->drain_key = key;
+		history->drain_since_ms = clock->now_ms;
+		history->drain_restarts = restarts;
+	}
+	if (ret->phase == TD_DRAIN_DONE)
+		ret->process_changed = restarts != history->drain_restarts || !ret->capture[0];
+	if (ret->phase == TD_DRAIN_FAILED) {
+		int64_t wait_ms = td_backoff_ms(history->drain_failures, DRAIN_RETRY_FIRST_MS,
+						DRAIN_RETRY_MAX_MS);
+
+		ret->retry_due = !history->drain_failures ||
+				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
+	}
+	/* A sidecar ends a DrainRequest when its timeout passes. If the request is still running
+	 * well after that, no sidecar is working on it, and it is treated as failed. */
+	overdue_ms = history->drain_since_ms + timeout_ms + OVERTIME_MS;
+	if (is_own_running_drain && td_clock_reached_or_wake(clock, overdue_ms)) {
+		ret->phase = TD_DRAIN_FAILED;
+		ret->retry_due = td_clock_reached_or_wake(clock, overdue_ms + DRAIN_RETRY_FIRST_MS);
+	}
+}
+
+void td_history_follow_dry_drain(struct td_pod_history *history,
+				 const struct td_drainrequest *request, int64_t now_ms,
+				 struct td_pod_snapshot *ret)
+{
+	bool has_ended = request && request->is_finished;
+	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating &&
+			 !ret->opted_out;
+
+	/* Remember whether the finished dry run found TiCDC unresponsive, so that the result can
+	 * still be reported while the next dry run is in progress. */
+	if (has_ended)
+		history->dry_drain =
+			request->is_unresponsive ? TD_DRY_DRAIN_UNRESPONSIVE : TD_DRY_DRAIN_ENDED;
+	if (!is_needed)
+		ret->dry_drain = TD_DRY_DRAIN_NOT_NEEDED;
+	else if (history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED)
+		ret->dry_drain = TD_DRY_DRAIN_PENDING;
+	else
+		ret->dry_drain = history->dry_drain;
+	td_streak_update(&history->dry_drain_pending, ret->dry_drain == TD_DRY_DRAIN_PENDING,
+			 now_ms);
+}
+
+/* ---- the results of requests that update, drain or evict the pod ---- */
+
+static void record_failure(struct td_pod_history *history, enum td_action action,
+			   const struct td_error *err, int64_t now_ms)
+{
+	bool is_refusal = !td_error_is_transient(err);
+
+	history->action_failures++;
+	if (history->action_failures < (is_refusal ? REFUSALS_THAT_COUNT : ERRORS_THAT_COUNT))
+		return;
+	if (action == TD_ACTION_UPDATE_IMAGE && is_refusal) {
+		(void)td_strlcpy_utf8(history->image_refusal, sizeof(history->image_refusal),
+				      err->text);
+		history->image_refused_ms = now_ms;
+		history->action_failures = 0;
+		history->action_error[0] = '\0';
+		return;
+	}
+	(void)td_strlcpy_utf8(history->action_error, sizeof(history->action_error), err->text);
+}
+
+void td_history_record_action(struct td_pod_history *history, enum td_action action,
+			      const struct td_error *err, int64_t now_ms)
+{
+	/* A 404 or 409 is not a failure. It means that the object is already gone, or that another
+	 * controller has made the same change first. The watch will soon show that. */
+	bool is_outdated = err->http_status == 404 || err->http_status == 409;
+
+	if (err->code != TD_OK && !is_outdated) {
+		record_failure(history, action, err, now_ms);
+		return;
+	}
+	history->action_failures = 0;
+	history->action_error[0] = '\0';
+	if (err->code == TD_OK && action == TD_ACTION_EVICT)
+		history->evicted = true;
+	if (err->code == TD_OK && action == TD_ACTION_UPDATE_IMAGE) {
+		history->image_updates++;
+		history->image_updated_ms = now_ms;
+	}
+}

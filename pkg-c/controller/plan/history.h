@@ -1,0 +1,98 @@
+/* What the controller remembers about each pod between reconciles: how long the pod has been in its
+ * state, and which attempts to update it have failed. This is kept only in memory, so after a
+ * restart the controller begins its waits again. This module does no I/O. */
+#ifndef TD_CONTROLLER_HISTORY_H
+#define TD_CONTROLLER_HISTORY_H
+
+#include "base/error.h"
+#include "controller/queue/clock.h"
+#include "controller/plan/plan.h"
+
+struct td_pod_history {
+	char uid[TD_UID_MAX];
+
+	int64_t ready_since_ms;
+	/* The last seen lastTransitionTime of the pod's Ready condition. */
+	int64_t ready_changed_wall_ms;
+	/* How often the pod's readiness has changed. The count is reset once the pod has stayed
+	 * Ready for 10 s. */
+	unsigned ready_changes;
+	bool ready;
+	/* True if the pod's eviction has succeeded. The watch may not show that yet. */
+	bool evicted;
+	struct td_streak terminating;
+
+	struct td_streak image_update;
+	unsigned image_updates;
+	int64_t image_updated_ms;
+	/* Why the sidecar's image cannot be changed in the running pod, and since when. The text is
+	 * "" if no obstacle is known. */
+	char image_refusal[TD_TEXT_MAX];
+	int64_t image_refused_ms;
+
+	/* Detects changes of the pod's DrainRequest. drain_key is a hash of the request's uid,
+	 * phase and capture ID, and is 0 at first. drain_since_ms is when the hash last changed. */
+	uint64_t drain_key;
+	int64_t drain_since_ms;
+	/* The restart count of TiCDC's container when the DrainRequest entered its current
+	 * phase. */
+	int64_t drain_restarts;
+	/* How many drains of this pod have failed since the controller started, or since the spec
+	 * last changed. */
+	unsigned drain_failures;
+	struct td_streak drain_unconfirmed;
+
+	/* The result of the pod's last DrainRequest with spec.dryRun. The zero value,
+	 * TD_DRY_DRAIN_NOT_NEEDED, doubles as "no result yet". */
+	enum td_dry_drain dry_drain;
+	struct td_streak dry_drain_pending;
+
+	/* How many requests to update, drain or evict this pod have failed in a row. After several
+	 * failures, action_error holds the last error, which the status then reports. */
+	unsigned action_failures;
+	char action_error[sizeof(((struct td_error *)0)->text)];
+};
+
+/* The histories of all selected pods. The struct starts zeroed. */
+struct td_history {
+	struct td_pod_history *pods;
+	size_t count;
+};
+
+void td_history_done(struct td_history *history);
+
+/* Reorders the histories so that history->pods[i] belongs to pods[i]. A new pod gets an empty
+ * history. The history of a pod that is not in `pods` is dropped. */
+void td_history_align(struct td_history *history, const struct td_kube_object *const *pods,
+		      size_t count, int64_t now_ms);
+
+/* Returns the history of the pod with this uid, or NULL if the pod is gone. */
+struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
+
+/* Resets each pod's counts of failed drains, image updates and requests. Call it when the
+ * SidecarTemplate's spec has changed, because the new spec may fix those failures. */
+void td_history_forget_attempts(struct td_history *history);
+
+/* Records the pod's current state in its history. Then sets the members of *ret that depend on how
+ * long that state has lasted, such as `stable` and `stuck_reason`. */
+void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,
+			   int64_t min_ready_ms, struct td_clock *clock,
+			   struct td_pod_snapshot *ret);
+/* Records the phase of the pod's DrainRequest, which the caller has put in ret->phase. Sets
+ * ret->process_changed if TiCDC has restarted since the drain, and ret->retry_due if a failed drain
+ * may be retried.
+ *
+ * timeout_ms is the DrainRequest's timeout. `restarts` is the restart count of TiCDC's
+ * container. */
+void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
+			     struct td_clock *clock, struct td_drain_snapshot *ret);
+/* Records the result of the pod's dry-run DrainRequest, and sets ret->dry_drain. request is NULL if
+ * the pod has no such request. */
+void td_history_follow_dry_drain(struct td_pod_history *history,
+				 const struct td_drainrequest *request, int64_t now_ms,
+				 struct td_pod_snapshot *ret);
+
+void td_history_record_action(struct td_pod_history *history, enum td_action action,
+			      const struct td_error *err, int64_t now_ms);
+
+#endif

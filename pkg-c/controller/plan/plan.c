@@ -1,0 +1,468 @@
+/* Decides what the rollout does next, by applying the safety rules of rules.h in order. Start
+ * reading at td_plan_next_action(), at the end of the file. */
+#include "controller/plan/plan.h"
+
+#include "controller/plan/rules.h"
+
+#include <string.h>
+
+/* ---- which pod is next ---- */
+
+enum priority {
+	PRIORITY_NONE,
+	PRIORITY_OUTDATED,
+	/* The rollout has already tried this pod: its drain failed, or it was recreated and still
+	 * does not match the SidecarTemplate. Retry it before disrupting other pods. */
+	PRIORITY_TARGET,
+	/* A user has asked to drain the pod. Replacing it now saves a second drain later. */
+	PRIORITY_DRAINED_BY_USER,
+	/* The pod is outdated and not Ready. It is updated before the healthy pods, because the
+	 * update may repair it, and healthy pods are updated only while all pods are Ready. */
+	PRIORITY_BROKEN,
+	/* The controller has begun to drain the pod. Such a drain is finished before another pod is
+	 * touched. */
+	PRIORITY_STARTED,
+	/* The controller's drain of this pod is already in effect in TiCDC. This pod has the
+	 * highest priority, because TiCDC drains only one capture at a time. */
+	PRIORITY_STARTED_FIRST,
+};
+
+static enum priority priority_of(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod)
+{
+	if (pod->terminating || td_pod_need(snapshot->mode, pod) == TD_NEED_NOTHING)
+		return PRIORITY_NONE;
+	if (td_replacement_started(pod))
+		return pod->process == TD_PROCESS_DRAINED ? PRIORITY_STARTED_FIRST
+							  : PRIORITY_STARTED;
+	if (td_pod_is_broken(pod))
+		return PRIORITY_BROKEN;
+	if (pod->drain.is_external)
+		return PRIORITY_DRAINED_BY_USER;
+	return pod->is_target ? PRIORITY_TARGET : PRIORITY_OUTDATED;
+}
+
+/* True if the rollout should update pod `a` before pod `b`. */
+static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_snapshot *a,
+			const struct td_pod_snapshot *b)
+{
+	enum priority priority = priority_of(snapshot, a);
+	int order = strverscmp(a->name, b->name);
+
+	if (priority != priority_of(snapshot, b))
+		return priority > priority_of(snapshot, b);
+	/* Update pods from the highest ordinal down, like a StatefulSet. Broken pods are the
+	 * exception, and are updated from the lowest up: a StatefulSet creates no pod while a lower
+	 * ordinal is not Ready. */
+	return priority == PRIORITY_BROKEN ? order < 0 : order > 0;
+}
+
+static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *next = NULL;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		if (priority_of(snapshot, pod) != PRIORITY_NONE &&
+		    (!next || goes_before(snapshot, pod, next)))
+			next = pod;
+	}
+	return next;
+}
+
+/* To test injection, the controller submits a copy of an existing pod in a dry-run create. This
+ * enum ranks the pods to copy, from worst to best. A pod without a sidecar (UNPROTECTED) is best,
+ * because it is the most likely to reveal a problem. */
+enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
+
+static enum evidence evidence_of(const struct td_pod_snapshot *pod)
+{
+	if (pod->opted_out)
+		return EVIDENCE_OPTED_OUT;
+	if (pod->terminating)
+		return EVIDENCE_TERMINATING;
+	return pod->sidecar == TD_SIDECAR_NONE ? EVIDENCE_UNPROTECTED : EVIDENCE_ORDINARY;
+}
+
+const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *subject = choose_next(snapshot);
+
+	if (subject)
+		return subject;
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (!subject || evidence_of(&snapshot->pods[i]) >= evidence_of(subject))
+			subject = &snapshot->pods[i];
+	return subject;
+}
+
+/* ---- building a struct td_plan ---- */
+
+static struct td_plan report(enum td_situation situation, const struct td_pod_snapshot *pod)
+{
+	struct td_plan plan = {.situation = situation, .pod = pod, .pace = TD_PACE_WAITING};
+
+	if (pod && !pod->terminating && td_replacement_started(pod))
+		plan.pace = TD_PACE_DRAINING;
+	return plan;
+}
+
+static struct td_plan settled(enum td_situation situation)
+{
+	return (struct td_plan){.situation = situation, .pace = TD_PACE_IDLE};
+}
+
+static struct td_plan await_checks(const struct td_snapshot *snapshot,
+				   const struct td_pod_snapshot *pod)
+{
+	return report(snapshot->checks.error_lasts ? TD_SITUATION_CHECK_UNANSWERED
+						   : TD_SITUATION_CHECKING,
+		      pod);
+}
+
+static struct td_plan report_failed_check(const struct td_condition *check,
+					  const struct td_pod_snapshot *pod)
+{
+	struct td_plan plan = report(TD_SITUATION_CHECK_FAILED, pod);
+
+	if (check->cause == TD_CAUSE_PAUSED)
+		plan.situation = TD_SITUATION_OWNER_PAUSED;
+	if (check->cause == TD_CAUSE_TOO_OLD)
+		plan.situation = TD_SITUATION_INJECTION_TOO_OLD;
+	plan.check = check;
+	return plan;
+}
+
+/* Plans an action on a pod, such as an eviction. Every action must be planned through this
+ * function. While any data behind the decision is too old, the plan has no action, and only makes
+ * the controller refresh the data.
+ *
+ * evidence_is_fresh says whether the data specific to this action, such as TiCDC's metrics, is
+ * recent enough. */
+static struct td_plan act(const struct td_snapshot *snapshot, enum td_situation situation,
+			  const struct td_pod_snapshot *pod, enum td_action action,
+			  bool evidence_is_fresh)
+{
+	struct td_plan plan =
+		report(pod->action_error[0] ? TD_SITUATION_ACTION_REFUSED : situation, pod);
+
+	if (!snapshot->may_act)
+		return plan;
+	plan.pace = TD_PACE_ACTING;
+	if (td_checks_are_fresh(snapshot) && evidence_is_fresh)
+		plan.action = action;
+	return plan;
+}
+
+/* ---- waiting for pods ---- */
+
+static bool is_stuck(const struct td_pod_snapshot *pod)
+{
+	if (!pod->stuck_reason[0])
+		return false;
+	return pod->terminating || (!pod->ready && pod->stable && !pod->image_update_pending);
+}
+
+static struct td_plan await_pod(const struct td_snapshot *snapshot,
+				const struct td_pod_snapshot *pod)
+{
+	if (is_stuck(pod))
+		return report(TD_SITUATION_POD_STUCK, pod);
+	if (strcmp(pod->uid, snapshot->replaced_uid) == 0)
+		return report(TD_SITUATION_AWAITING_REPLACEMENT, pod);
+	if (pod->terminating)
+		return report(TD_SITUATION_POD_TERMINATING, pod);
+	if (pod->image_update_pending)
+		return report(TD_SITUATION_SIDECAR_RESTARTING, pod);
+	return report(pod->ready ? TD_SITUATION_POD_SETTLING : TD_SITUATION_POD_STARTING, pod);
+}
+
+static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
+{
+	const struct td_condition *recreated =
+		snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
+	const struct td_condition *admitted =
+		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	struct td_plan plan = report(TD_SITUATION_POD_MISSING, NULL);
+
+	if (recreated && recreated->cause == TD_CAUSE_PAUSED) {
+		plan.situation = TD_SITUATION_POD_MISSING_PAUSED;
+		plan.check = recreated;
+	} else if (snapshot->missing_overdue) {
+		plan.situation = TD_SITUATION_POD_MISSING_OVERDUE;
+		if (admitted && admitted->status == TD_STATUS_FALSE &&
+		    admitted->cause == TD_CAUSE_OTHER)
+			plan.check = admitted;
+	} else if (snapshot->replaced_pod[0]) {
+		plan.situation = TD_SITUATION_AWAITING_REPLACEMENT;
+	}
+	return plan;
+}
+
+/* ---- updating, draining and evicting the next pod ---- */
+
+static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	bool ticdc_was_asked =
+		snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
+
+	if (td_proof_has_expired(pod))
+		return act(snapshot, TD_SITUATION_DRAIN_EXPIRED, pod, TD_ACTION_DELETE_REQUEST,
+			   true);
+	switch (pod->drain.phase) {
+	case TD_DRAIN_NONE:
+		return act(snapshot, TD_SITUATION_DRAINING, pod, TD_ACTION_DRAIN,
+			   td_watch_is_confirmed(snapshot) && ticdc_was_asked);
+	case TD_DRAIN_FAILED:
+		if (pod->drain.retry_due)
+			return act(snapshot, TD_SITUATION_DRAIN_RETRY, pod,
+				   TD_ACTION_DELETE_REQUEST, true);
+		return report(TD_SITUATION_DRAIN_FAILED, pod);
+	case TD_DRAIN_DONE:
+		if (pod->drain.confirmation_overdue)
+			return report(TD_SITUATION_DRAIN_UNCONFIRMED, pod);
+		break;
+	case TD_DRAIN_RUNNING:
+		break;
+	}
+	return report(TD_SITUATION_DRAINING, pod);
+}
+
+static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,
+				      const struct td_pod_snapshot *pod)
+{
+	if (td_pod_looks_empty(pod)) {
+		/* A replacement may begin only while all other pods are available, and a stale
+		 * watch could hide an unavailable pod. So if this eviction begins the replacement,
+		 * a LIST must first confirm that the watch is up to date. */
+		bool watch_suffices =
+			td_replacement_started(pod) || td_watch_is_confirmed(snapshot);
+
+		return act(snapshot, TD_SITUATION_EVICTING, pod, TD_ACTION_EVICT,
+			   td_pod_is_empty_now(snapshot, pod) && watch_suffices);
+	}
+	if (td_only_restart_helps(snapshot, pod))
+		return act(snapshot, TD_SITUATION_EVICTING_FOR_COORDINATOR, pod, TD_ACTION_EVICT,
+			   snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_LOAD_MS);
+	return drain(snapshot, pod);
+}
+
+/* Decides the next step for a pod whose drain has already begun. Such a pod gets no work until it
+ * is replaced, so the controller finishes the replacement even if other pods are not Ready. */
+static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
+					 const struct td_pod_snapshot *pod)
+{
+	const struct td_condition *failed = td_blocking_check(snapshot, pod);
+	bool works_again = pod->drain.process_changed && !td_pod_looks_empty(pod);
+
+	if (failed && !works_again)
+		return report_failed_check(failed, pod);
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, pod);
+	return drain_and_evict(snapshot, pod);
+}
+
+static struct td_plan start_replacement(const struct td_snapshot *snapshot,
+					const struct td_pod_snapshot *pod)
+{
+	const struct td_condition *failed = td_blocking_check(snapshot, pod);
+	bool ticdc_responds =
+		pod->process == TD_PROCESS_ALIVE || pod->process == TD_PROCESS_DRAINED;
+
+	if (!snapshot->ticdc.surveyed)
+		return report(TD_SITUATION_CHECKING, pod);
+	if (failed)
+		return report_failed_check(failed, pod);
+	if (td_replacing_is_futile(snapshot))
+		return report(TD_SITUATION_FUTILE, pod);
+	if (td_must_await_progress(snapshot, pod))
+		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS
+							       : TD_SITUATION_AWAITING_PROGRESS,
+			      pod);
+	/* TiCDC in this pod does not respond, so a drain would probably fail. Wait for the result
+	 * of the pod's dry-run DrainRequest, which can tell the user why. */
+	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING &&
+	    !snapshot->dry_drain_overdue)
+		return report(TD_SITUATION_CHECKING, pod);
+	return drain_and_evict(snapshot, pod);
+}
+
+static struct td_plan update_pod(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod)
+{
+	const struct td_pod_snapshot *unavailable = td_find_unavailable_pod(snapshot, pod);
+
+	if (unavailable)
+		return await_pod(snapshot, unavailable);
+	if (td_pod_is_missing(snapshot) && !td_repair_is_harmless(snapshot, pod))
+		return await_missing_pod(snapshot);
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, pod);
+	if (td_pod_need(snapshot->mode, pod) == TD_NEED_NEW_POD)
+		return start_replacement(snapshot, pod);
+	if (pod->drain.phase == TD_DRAIN_RUNNING)
+		return report(TD_SITUATION_EXTERNAL_DRAIN, pod);
+	return act(snapshot, TD_SITUATION_UPDATING_IMAGE, pod, TD_ACTION_UPDATE_IMAGE,
+		   td_watch_is_confirmed(snapshot));
+}
+
+/* ---- the status when no pod needs an update ---- */
+
+static const struct td_pod_snapshot *find_pod(const struct td_snapshot *snapshot,
+					      bool (*matches)(const struct td_pod_snapshot *pod))
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (matches(&snapshot->pods[i]))
+			return &snapshot->pods[i];
+	return NULL;
+}
+
+static bool is_terminating(const struct td_pod_snapshot *pod)
+{
+	return pod->terminating;
+}
+
+static bool is_included(const struct td_pod_snapshot *pod)
+{
+	return !pod->excluded;
+}
+
+static bool is_outdated(const struct td_pod_snapshot *pod)
+{
+	return pod->drift != TD_DRIFT_NONE;
+}
+
+static bool keeps_changed_image(const struct td_pod_snapshot *pod)
+{
+	return is_included(pod) && is_outdated(pod) && pod->image_was_changed;
+}
+
+static bool keeps_sidecar(const struct td_pod_snapshot *pod)
+{
+	return is_outdated(pod) || pod->is_merged;
+}
+
+static bool awaits_dry_drain(const struct td_pod_snapshot *pod)
+{
+	return pod->dry_drain == TD_DRY_DRAIN_PENDING;
+}
+
+static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *subject = td_plan_subject(snapshot);
+	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_dry_drain);
+	const struct td_condition *failed;
+
+	if (!subject || snapshot->missing_overdue)
+		return await_missing_pod(snapshot);
+	if (!snapshot->checks.complete || !snapshot->ticdc.surveyed)
+		return await_checks(snapshot, subject);
+	failed = td_blocking_check(snapshot, subject);
+	if (failed)
+		return report_failed_check(failed, subject);
+	if (!find_pod(snapshot, is_included))
+		return report(TD_SITUATION_WRONG_OWNER, NULL);
+	if (unseen)
+		return report(snapshot->dry_drain_overdue ? TD_SITUATION_DRY_DRAIN_OVERDUE
+							  : TD_SITUATION_CHECKING,
+			      unseen);
+	return report(TD_SITUATION_LOOKING, NULL);
+}
+
+/* Returns the condition PodAdmitted if it is False, for example because new pods would get no
+ * sidecar. Otherwise returns NULL. */
+static const struct td_condition *find_injection_fault(const struct td_snapshot *snapshot)
+{
+	const struct td_condition *admitted =
+		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+
+	if (!admitted || admitted->status != TD_STATUS_FALSE)
+		return NULL;
+	/* While sidecars are being removed, report only one fault: the webhook or admission policy
+	 * is too old to know spec.rollout, and so still injects sidecars. */
+	if (snapshot->mode == TD_ROLLOUT_REMOVE && admitted->cause != TD_CAUSE_TOO_OLD)
+		return NULL;
+	return admitted;
+}
+
+/* Returns a pod that the rollout must wait for before it reports Complete, or NULL.
+ *
+ * Once the SidecarTemplate's condition Ready is True for its current spec, only a stuck or
+ * terminating pod is returned. A pod that is briefly unready does not reopen the rollout. */
+static const struct td_pod_snapshot *find_unsettled_pod(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *stuck = find_pod(snapshot, is_stuck);
+
+	if (!snapshot->was_ready)
+		return td_find_unavailable_pod(snapshot, NULL);
+	return stuck ? stuck : find_pod(snapshot, is_terminating);
+}
+
+/* Decides what the status reports when no pod is left to update. The rollout is Complete only if
+ * none of the problems below exists. */
+static struct td_plan conclude(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *unsettled = find_unsettled_pod(snapshot);
+	const struct td_pod_snapshot *outdated = find_pod(snapshot, is_outdated);
+	const struct td_pod_snapshot *keeper = find_pod(snapshot, keeps_sidecar);
+	const struct td_pod_snapshot *changed = find_pod(snapshot, keeps_changed_image);
+	const struct td_condition *fault = find_injection_fault(snapshot);
+
+	if (unsettled)
+		return await_pod(snapshot, unsettled);
+	if (td_pod_is_missing(snapshot))
+		return await_missing_pod(snapshot);
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, NULL);
+	if (!find_pod(snapshot, is_included))
+		return report(TD_SITUATION_WRONG_OWNER, NULL);
+	if (snapshot->mode == TD_ROLLOUT_REMOVE && keeper)
+		return report(TD_SITUATION_NOT_REMOVED, keeper);
+	if (snapshot->checks.stray_pods && snapshot->mode == TD_ROLLOUT_REMOVE)
+		return report(TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE, NULL);
+	if (snapshot->checks.stray_pods)
+		return report(TD_SITUATION_SIDECARS_UNSELECTED, NULL);
+	if (fault)
+		return report_failed_check(fault, NULL);
+	if (snapshot->mode == TD_ROLLOUT_ALL_PODS && changed)
+		return report(TD_SITUATION_IMAGE_CHANGED, changed);
+	return settled(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
+}
+
+static struct td_plan without_pods(const struct td_snapshot *snapshot)
+{
+	if (!snapshot->checks.complete)
+		return await_checks(snapshot, NULL);
+	return report(snapshot->checks.stray_pods ? TD_SITUATION_WRONG_SELECTOR
+						  : TD_SITUATION_NO_PODS_YET,
+		      NULL);
+}
+
+/* ---- the entry point ---- */
+
+struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
+{
+	const struct td_pod_snapshot *next = choose_next(snapshot);
+	bool leaves_pods_alone = snapshot->mode == TD_ROLLOUT_REMOVE && !next;
+
+	if (next && td_replacement_started(next))
+		return finish_replacement(snapshot, next);
+	if (snapshot->watch_is_stale)
+		return report(TD_SITUATION_CHECKING, NULL);
+	if (!snapshot->is_current)
+		return report(snapshot->is_from_release ? TD_SITUATION_RELEASE_STARTS
+							: TD_SITUATION_TEMPLATE_OUTDATED,
+			      NULL);
+	if (snapshot->count == 0 && snapshot->expected == 0)
+		return without_pods(snapshot);
+	if (snapshot->conflicting_template[0] && !leaves_pods_alone)
+		return report(TD_SITUATION_CONFLICT, NULL);
+	if (snapshot->values_are_in_doubt)
+		return report(TD_SITUATION_CHECKING, NULL);
+	if (snapshot->missing_values)
+		return report_failed_check(snapshot->missing_values, td_plan_subject(snapshot));
+	if (snapshot->mode == TD_ROLLOUT_LOOK)
+		return plan_look_mode(snapshot);
+	return next ? update_pod(snapshot, next) : conclude(snapshot);
+}

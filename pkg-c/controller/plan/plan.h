@@ -1,0 +1,124 @@
+/* Decides the rollout's next step from a snapshot of the cluster. The result is a "plan": the
+ * situation that the status reports, and the action to take, such as evicting a pod. plan.c makes
+ * the decision, and plan_text.c writes the status message. This module does no I/O. */
+#ifndef TD_CONTROLLER_PLAN_H
+#define TD_CONTROLLER_PLAN_H
+
+#include "controller/plan/snapshot.h"
+
+enum td_action {
+	TD_ACTION_NONE,
+	TD_ACTION_UPDATE_IMAGE,
+	TD_ACTION_DRAIN,
+	/* Deletes a DrainRequest that has failed or expired, so that another can be created. */
+	TD_ACTION_DELETE_REQUEST,
+	TD_ACTION_EVICT,
+};
+
+/* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
+ * situations can share a reason. */
+enum td_situation {
+	/* The controller and the SidecarTemplate have different versions, because a helm upgrade is
+	 * in progress. */
+	TD_SITUATION_RELEASE_STARTS,
+	/* Helm has changed the controller's version, but not the SidecarTemplate's. The kubectl
+	 * plugin has created that template, so Helm does not own it. */
+	TD_SITUATION_TEMPLATE_OUTDATED,
+	/* The SidecarTemplate selects no pods, or the wrong pods. */
+	TD_SITUATION_CONFLICT,
+	TD_SITUATION_NO_PODS_YET,
+	TD_SITUATION_WRONG_SELECTOR,
+	TD_SITUATION_WRONG_OWNER,
+	TD_SITUATION_SIDECARS_UNSELECTED,
+	TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE,
+
+	/* The prechecks (prechecks.h) are still running, or have failed. */
+	TD_SITUATION_CHECKING,
+	TD_SITUATION_CHECK_UNANSWERED,
+	TD_SITUATION_CHECK_FAILED,
+	TD_SITUATION_OWNER_PAUSED,
+	TD_SITUATION_INJECTION_TOO_OLD,
+	TD_SITUATION_DRY_DRAIN_OVERDUE,
+
+	/* The rollout waits for a pod. */
+	TD_SITUATION_POD_TERMINATING,
+	TD_SITUATION_POD_STARTING,
+	TD_SITUATION_POD_SETTLING,
+	TD_SITUATION_POD_STUCK,
+	TD_SITUATION_POD_MISSING,
+	TD_SITUATION_POD_MISSING_OVERDUE,
+	TD_SITUATION_POD_MISSING_PAUSED,
+	TD_SITUATION_SIDECAR_RESTARTING,
+	TD_SITUATION_EXTERNAL_DRAIN,
+	TD_SITUATION_AWAITING_REPLACEMENT,
+
+	/* The last replacement pod still does not match the SidecarTemplate. */
+	TD_SITUATION_FUTILE,
+	/* Some changefeeds have not advanced since the last replacement. */
+	TD_SITUATION_AWAITING_PROGRESS,
+	/* Some changefeeds have been stuck for too long since the last replacement. */
+	TD_SITUATION_NO_PROGRESS,
+
+	/* The rollout is updating, draining or evicting a pod. */
+	TD_SITUATION_UPDATING_IMAGE,
+	TD_SITUATION_DRAINING,
+	TD_SITUATION_DRAIN_EXPIRED,
+	TD_SITUATION_DRAIN_FAILED,
+	TD_SITUATION_DRAIN_RETRY,
+	TD_SITUATION_DRAIN_UNCONFIRMED,
+	TD_SITUATION_EVICTING,
+	TD_SITUATION_EVICTING_FOR_COORDINATOR,
+	TD_SITUATION_ACTION_REFUSED,
+
+	/* In the remaining situations, the rollout changes no more pods. Either all pods are up to
+	 * date, or the settings forbid updates, as when spec.rollout is "Look". */
+	TD_SITUATION_LOOKING,
+	TD_SITUATION_NOT_REMOVED,
+	TD_SITUATION_IMAGE_CHANGED,
+	TD_SITUATION_ONLY_NEW_PODS,
+	TD_SITUATION_COMPLETE,
+
+	TD_SITUATION_COUNT
+};
+
+/* The SidecarTemplate's overall state. READY sets the condition Ready=True, and STALLED sets
+ * Stalled=True. With PROGRESSING, both are False. */
+enum td_health { TD_HEALTH_PROGRESSING, TD_HEALTH_READY, TD_HEALTH_STALLED };
+
+/* The decision of one reconcile. Its pointers are borrowed from the snapshot. */
+struct td_plan {
+	enum td_situation situation;
+	/* The pod that the status reports on and that the action applies to, or NULL. */
+	const struct td_pod_snapshot *pod;
+	/* The condition of the failed check that blocks the rollout, or NULL. */
+	const struct td_condition *check;
+	/* The change to make to the pod now. TD_ACTION_NONE unless all safety checks pass. */
+	enum td_action action;
+	enum td_pace pace;
+};
+
+/* Returns the pod that the checks before an update (prechecks.h) should examine, or NULL if there
+ * are no pods. That is the next pod to update, if any pod needs an update.
+ *
+ * The choice must not depend on the checks' results. Switching to another pod discards the results,
+ * so the choice could flip back and forth forever. */
+const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot);
+
+struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);
+
+/* Returns the value of status.reason. */
+const char *td_situation_reason(enum td_situation situation);
+enum td_health td_situation_health(enum td_situation situation);
+
+#define TD_PLAN_MESSAGE_MAX 2048
+
+/* Writes status.message: the current situation, and what the user can do about it. */
+void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
+		     char into[TD_PLAN_MESSAGE_MAX]);
+
+/* These return the SidecarTemplate's status.pods (how many pods there should be) and status.updated
+ * (how many match the template). */
+int64_t td_count_pods(const struct td_snapshot *snapshot);
+int64_t td_count_updated(const struct td_snapshot *snapshot);
+
+#endif

@@ -1,0 +1,487 @@
+/* Maps each situation of the rollout to status.reason and status.message. Names of pods and
+ * DrainRequests are DNS names, so they are safe in the shell commands that the messages suggest. */
+#include "controller/plan/plan.h"
+
+#include "base/text.h"
+#include "controller/plan/rules.h"
+
+#include <assert.h>
+#include <string.h>
+
+int64_t td_count_pods(const struct td_snapshot *snapshot)
+{
+	int64_t staying = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++)
+		staying += !snapshot->pods[i].terminating;
+	return staying > snapshot->expected ? staying : snapshot->expected;
+}
+
+int64_t td_count_updated(const struct td_snapshot *snapshot)
+{
+	int64_t updated = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		updated += pod->drift == TD_DRIFT_NONE && !pod->terminating &&
+			   !td_replacement_started(pod);
+	}
+	return updated;
+}
+
+/* The input of the functions that write status.message. */
+struct facts {
+	const struct td_snapshot *snapshot;
+	const struct td_plan *plan;
+	/* plan->pod, or an empty pod named "" if plan->pod is NULL. */
+	const struct td_pod_snapshot *pod;
+};
+
+/* Appends to a message of TD_PLAN_MESSAGE_MAX bytes. */
+#define append(message, ...)                                                                       \
+	td_snprintf_utf8((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message),       \
+			 __VA_ARGS__)
+
+/* ---- messages about the SidecarTemplate and its selector ---- */
+
+static void describe_outdated_template(const struct facts *facts, char *message)
+{
+	static const char *const commands[TD_ROLLOUT_MODE_COUNT] = {
+		[TD_ROLLOUT_NEW_PODS] = "upgrade",
+		[TD_ROLLOUT_LOOK] = "rollout",
+		[TD_ROLLOUT_ALL_PODS] = "upgrade",
+		[TD_ROLLOUT_REMOVE] = "rollout --remove",
+	};
+
+	append(message, "the release has changed since this SidecarTemplate was created. ");
+	append(message, "To update it: kubectl ticdc-drain %s", commands[facts->snapshot->mode]);
+}
+
+/* ---- messages about the prechecks ---- */
+
+/* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
+ * If pod is NULL, the sentence is about new pods. */
+static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
+{
+	if (!pod)
+		append(message, "new pods would not match the SidecarTemplate: %s", cause);
+	else if (pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed)
+		append(message, "%s is drained and gets no work, but is not replaced: %s",
+		       pod->name, cause);
+	else if (td_replacement_started(pod))
+		append(message, "%s is being drained and gets no work, but cannot be replaced: %s",
+		       pod->name, cause);
+	else
+		append(message, "%s stays as it is: %s", pod->name, cause);
+}
+
+static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
+{
+	append(message, "the pods have the labels of several TiDB clusters, and TiCDC has not "
+			"returned its list of captures");
+	if (snapshot->ticdc.captures_error[0])
+		append(message, " (%s)", snapshot->ticdc.captures_error);
+	append(message, ". If they are separate TiCDC clusters, narrow podSelector to one of them");
+}
+
+static void describe_checking(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_pod_snapshot *pod = facts->plan->pod;
+
+	if (snapshot->watch_is_stale)
+		append(message, "the controller's watches lag behind, so the state of the pods is "
+				"not known");
+	else if (snapshot->values_are_in_doubt && snapshot->ticdc.surveyed)
+		describe_missing_capture_list(snapshot, message);
+	else if (pod)
+		append(message, "the controller checks whether %s can be replaced", pod->name);
+	else
+		append(message, "the controller checks the pods, and what a new pod would get");
+	if (snapshot->checks.error[0])
+		append(message, ". There is no answer yet: %s", snapshot->checks.error);
+}
+
+/* Appends the message for a failed precheck. A drained pod sits idle until it restarts, so the
+ * message may suggest deleting it to restore capacity. That advice comes first, because kubectl
+ * truncates long messages. */
+static void describe_failed_check(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_plan *plan = facts->plan;
+	const struct td_pod_snapshot *pod = plan->pod;
+	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
+	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
+	bool is_started = pod && td_replacement_started(pod);
+
+	if (is_started && would_be_recreated)
+		append(message, "to let %s take work again: kubectl delete pod %s. ", pod->name,
+		       pod->name);
+	if (is_started && td_only_restart_helps(snapshot, pod))
+		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
+	append_refusal(pod, plan->check->message, message);
+	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
+		append(message, ". To replace this broken pod undrained: kubectl delete pod %s",
+		       pod->name);
+}
+
+/* ---- messages about waiting for a pod ---- */
+
+static void describe_settling_pod(const struct facts *facts, char *message)
+{
+	append(message, "%s is Ready. The rollout goes on when that has lasted %s",
+	       facts->pod->name, facts->pod->stable ? "for its owner's minReadySeconds" : "10 s");
+}
+
+static void describe_stuck_pod(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->pod;
+
+	append(message, "%s does not %s: %s. kubectl describe pod %s says more", pod->name,
+	       pod->terminating ? "stop" : "become Ready", pod->stuck_reason, pod->name);
+}
+
+static void describe_missing_pod(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_plan *plan = facts->plan;
+	const struct td_condition *recreated =
+		snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
+	const struct td_pod_snapshot *next = td_plan_subject(snapshot);
+	bool owner_is_unknown = recreated && recreated->status == TD_STATUS_UNKNOWN;
+
+	append(message, "there are %zu of %lld pods: ", snapshot->count,
+	       (long long)snapshot->expected);
+	if (plan->check) {
+		append(message, "%s", plan->check->message);
+		return;
+	}
+	append(message,
+	       "kubectl get events --field-selector type=Warning says why no new pod is created");
+	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
+		append(message,
+		       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: "
+		       "kubectl delete pod %s",
+		       next->name, next->name);
+	else if (owner_is_unknown && snapshot->replaced_pod[0])
+		append(message, ". If you have scaled in, set rollout to Look, and back to %s",
+		       td_rollout_mode_name(snapshot->mode));
+	else if (plan->situation == TD_SITUATION_POD_MISSING_OVERDUE)
+		append(message, ". If an operator creates the pods, check that it runs");
+}
+
+static void describe_replacement(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->plan->pod;
+
+	if (pod)
+		append(message, "%s stops", pod->name);
+	else
+		append(message, "%s is being replaced: the new pod is not created yet",
+		       facts->snapshot->replaced_pod);
+}
+
+/* ---- messages about a replacement that has not worked ---- */
+
+static void describe_futile(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+	const struct td_pod_snapshot *pod = facts->pod;
+
+	append(message, "%s is new, but ", pod->is_target ? pod->name : "a replaced pod");
+	append(message, "does not match the SidecarTemplate, although a dry run does. ");
+	append(message,
+	       "Was the webhook away, or does a policy or another release change new pods? ");
+	if (pod->is_target)
+		append(message, "kubectl get pod %s -o yaml. ", pod->name);
+	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX) {
+		append(message, "It is replaced again after %s",
+		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
+		return;
+	}
+	append(message, "It was replaced %d times. ", TD_REPLACEMENTS_MAX);
+	append(message, "When the cause is fixed, set rollout to Look, and back to %s",
+	       td_rollout_mode_name(snapshot->mode));
+}
+
+/* ---- messages about updating, draining or evicting a pod ---- */
+
+static void describe_unconfirmed_drain(const struct facts *facts, char *message)
+{
+	append(message,
+	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
+	       facts->pod->name,
+	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
+	append(message, "To replace the pod all the same: kubectl delete pod %s", facts->pod->name);
+}
+
+static void describe_refused_action(const struct facts *facts, char *message)
+{
+	const struct td_pod_snapshot *pod = facts->pod;
+
+	append_refusal(pod, pod->action_error, message);
+	append(message, ". This is tried again");
+	if (td_pod_looks_empty(pod))
+		append(message, ". To replace the empty pod now: kubectl delete pod %s", pod->name);
+}
+
+/* ---- messages about a rollout that changes no more pods ---- */
+
+static void append_opted_out(const struct td_snapshot *snapshot, char *message)
+{
+	const char *first = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		if (snapshot->pods[i].opted_out && count++ == 0)
+			first = snapshot->pods[i].name;
+	}
+	if (count == 1)
+		append(message, ". %s opts out (" TD_INJECT "), and is left alone", first);
+	else if (count > 1)
+		append(message, ". %s and %zu more opt out (" TD_INJECT "), and are left alone",
+		       first, count - 1);
+}
+
+static void describe_look(const struct facts *facts, char *message)
+{
+	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED,
+							  TD_CONDITION_TICDC_UNCHANGED,
+							  TD_CONDITION_GRACE_PERIOD_KEPT};
+	const struct td_snapshot *snapshot = facts->snapshot;
+	int64_t pods = td_count_pods(snapshot);
+
+	append(message,
+	       "nothing is changed. rollout: AllPods would bring the sidecar into %lld of %lld "
+	       "pods, one at a time",
+	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
+	append_opted_out(snapshot, message);
+	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
+		const struct td_condition *warning = snapshot->checks.conditions[warnings[i]];
+
+		if (warning && warning->status == TD_STATUS_FALSE)
+			append(message, ". Note: %s", warning->message);
+	}
+}
+
+static void describe_kept_sidecar(const struct facts *facts, char *message)
+{
+	append(message, "%s still has the sidecar: ", facts->pod->name);
+	if (facts->pod->is_merged)
+		append(message, "it is a part of the owner's pod template. Take it out there "
+				"(docs/older-ways.md)");
+	else
+		append(message, "rolloutOnly names another owner. Clear that value");
+}
+
+static void describe_only_new_pods(const struct facts *facts, char *message)
+{
+	const struct td_snapshot *snapshot = facts->snapshot;
+
+	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
+		append(message,
+		       "the pods of %s match the SidecarTemplate. Other pods change when they are "
+		       "next created",
+		       snapshot->only);
+	else
+		append(message, "pods get the current sidecar when they are next created. To "
+				"replace the running pods, set rollout to AllPods");
+	append_opted_out(snapshot, message);
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		if (pod->image_refusal[0]) {
+			append(message, ". %s keeps its image: %s", pod->name, pod->image_refusal);
+			return;
+		}
+	}
+}
+
+static void describe_complete(const struct facts *facts, char *message)
+{
+	if (facts->snapshot->mode == TD_ROLLOUT_REMOVE) {
+		append(message, "no pod has the sidecar of this release any more");
+		return;
+	}
+	append(message, "all pods match the SidecarTemplate");
+	append_opted_out(facts->snapshot, message);
+}
+
+/* ---- the reason and the message of each situation ---- */
+
+static const char unselected_sidecars[] =
+	"pods without the labels $selector have this release's sidecar. Set a podSelector that "
+	"selects them, or give them a release of their own";
+
+static const struct {
+	const char *reason;
+	enum td_health health;
+	/* status.message, with the variables of expand(). NULL if the wording varies. */
+	const char *text;
+	/* Appends a message whose wording varies. */
+	void (*describe)(const struct facts *facts, char *message);
+} states[TD_SITUATION_COUNT] = {
+	[TD_SITUATION_RELEASE_STARTS] =
+		{"WaitingForRelease", TD_HEALTH_PROGRESSING,
+		 .text = "the rollout begins when the controller runs the new version: kubectl get "
+			 "pods -l app.kubernetes.io/component=preflight"},
+	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED,
+					    .describe = describe_outdated_template},
+	[TD_SITUATION_CONFLICT] =
+		{"Conflict", TD_HEALTH_STALLED,
+		 .text = "the SidecarTemplate $other selects the same pods. Each release needs a "
+			 "podSelector that selects only its own TiCDC cluster. If one release is "
+			 "too many, set its rollout to Remove, and that of the other to AllPods"},
+	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY,
+				      .text = "no pod has the labels $selector (podSelector), and "
+					      "the namespace has no other TiCDC pod"},
+	[TD_SITUATION_WRONG_SELECTOR] =
+		{"NoPods", TD_HEALTH_STALLED,
+		 .text = "no pod has the labels $selector (podSelector), but other pods have "
+			 "TiCDC's container or the sidecar. Set the value podSelector to labels of "
+			 "those pods"},
+	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED,
+				      .text = "no pod belongs to $only: rolloutOnly must name a "
+					      "StatefulSet, Deployment, TidbCluster or TiCDCGroup"},
+	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
+					      .text = unselected_sidecars},
+	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED,
+							.text = unselected_sidecars},
+	[TD_SITUATION_CHECKING] = {"Checking", TD_HEALTH_PROGRESSING,
+				   .describe = describe_checking},
+	[TD_SITUATION_CHECK_UNANSWERED] =
+		{"Refused", TD_HEALTH_STALLED,
+		 .text = "no pod is replaced, because a check keeps failing: $error"},
+	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED,
+				       .describe = describe_failed_check},
+	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED,
+				       .describe = describe_failed_check},
+	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED,
+					    .describe = describe_failed_check},
+	[TD_SITUATION_DRY_DRAIN_OVERDUE] =
+		{"Refused", TD_HEALTH_STALLED,
+		 .text = "the dry run of a drain of $pod does not end: kubectl get drains -o wide"},
+	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+					  .text = "$pod stops"},
+	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+				       .text = "$pod is not Ready yet: kubectl describe pod $pod"},
+	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+				       .describe = describe_settling_pod},
+	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED,
+				    .describe = describe_stuck_pod},
+	[TD_SITUATION_POD_MISSING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+				      .describe = describe_missing_pod},
+	[TD_SITUATION_POD_MISSING_OVERDUE] = {"WaitingForPod", TD_HEALTH_STALLED,
+					      .describe = describe_missing_pod},
+	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED,
+					     .describe = describe_missing_pod},
+	[TD_SITUATION_SIDECAR_RESTARTING] =
+		{"NewImage", TD_HEALTH_PROGRESSING,
+		 .text = "$pod: its sidecar restarts with the new image. TiCDC does not restart"},
+	[TD_SITUATION_EXTERNAL_DRAIN] =
+		{"WaitingForPod", TD_HEALTH_PROGRESSING,
+		 .text = "$pod is being drained. After that its sidecar gets the new image"},
+	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING,
+					       .describe = describe_replacement},
+	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, .describe = describe_futile},
+	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+					    .text = "$pod is next, when the changefeeds have "
+						    "advanced since the last replacement"},
+	[TD_SITUATION_NO_PROGRESS] =
+		{"NoProgress", TD_HEALTH_STALLED,
+		 .text = "$pod stays as it is: these changefeeds have made no progress since the "
+			 "last replacement: $changefeeds. The rollout goes on when they move or "
+			 "are paused, or with replicationWaitSeconds=0"},
+	[TD_SITUATION_UPDATING_IMAGE] =
+		{"NewImage", TD_HEALTH_PROGRESSING,
+		 .text = "$pod: its sidecar gets the new image. TiCDC does not restart"},
+	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
+				   .text = "$pod is being drained: kubectl get drain $drain"},
+	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING,
+					.text = "$pod was drained before, and may have work again: "
+						"it is drained once more"},
+	[TD_SITUATION_DRAIN_FAILED] =
+		{"NotDrained", TD_HEALTH_STALLED,
+		 .text = "$pod could not be drained: kubectl get drain $drain -o wide says why. It "
+			 "is tried again later. To try again now: kubectl delete drain $drain. To "
+			 "replace the pod undrained: kubectl delete pod $pod"},
+	[TD_SITUATION_DRAIN_RETRY] =
+		{"Draining", TD_HEALTH_PROGRESSING,
+		 .text = "the last drain of $pod has failed: it is tried again"},
+	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
+					    .describe = describe_unconfirmed_drain},
+	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING,
+				   .text = "$pod is empty, and is being replaced"},
+	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
+		{"Replacing", TD_HEALTH_PROGRESSING,
+		 .text = "$pod is replaced before it is empty: no other capture is left, and TiCDC "
+			 "has no coordinator until this pod restarts"},
+	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
+					 .describe = describe_refused_action},
+	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},
+	[TD_SITUATION_NOT_REMOVED] = {"NotRemoved", TD_HEALTH_STALLED,
+				      .describe = describe_kept_sidecar},
+	[TD_SITUATION_IMAGE_CHANGED] =
+		{"Refused", TD_HEALTH_STALLED,
+		 .text = "another client has changed the sidecar's image in $pod, and the pod "
+			 "keeps that image: $refusal. When that client has stopped: kubectl delete "
+			 "pod $pod"},
+	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
+					.describe = describe_only_new_pods},
+	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, .describe = describe_complete},
+};
+
+const char *td_situation_reason(enum td_situation situation)
+{
+	return states[situation].reason;
+}
+
+enum td_health td_situation_health(enum td_situation situation)
+{
+	return states[situation].health;
+}
+
+/* Appends `text`, with each variable, such as $pod, replaced by its value. */
+static void expand(const char *text, const struct facts *facts, char *message)
+{
+	const struct {
+		const char *name;
+		const char *value;
+	} variables[] = {
+		{"$pod", facts->pod->name},
+		{"$drain", facts->pod->drain.name},
+		{"$refusal", facts->pod->image_refusal},
+		{"$selector", facts->snapshot->selector},
+		{"$only", facts->snapshot->only},
+		{"$other", facts->snapshot->conflicting_template},
+		{"$error", facts->snapshot->checks.error},
+		{"$changefeeds", facts->snapshot->ticdc.stuck_changefeeds},
+	};
+
+	for (const char *at; (at = strchr(text, '$'));) {
+		size_t i = 0;
+
+		while (strncmp(at, variables[i].name, strlen(variables[i].name)) != 0) {
+			i++;
+			assert(i < sizeof(variables) / sizeof(variables[0]));
+		}
+		append(message, "%.*s%s", (int)(at - text), text, variables[i].value);
+		text = at + strlen(variables[i].name);
+	}
+	append(message, "%s", text);
+}
+
+void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
+		     char into[TD_PLAN_MESSAGE_MAX])
+{
+	static const struct td_pod_snapshot no_pod = {
+		.name = "", .stuck_reason = "", .action_error = ""};
+	const struct facts facts = {snapshot, plan, plan->pod ? plan->pod : &no_pod};
+
+	into[0] = '\0';
+	if (states[plan->situation].text)
+		expand(states[plan->situation].text, &facts, into);
+	else
+		states[plan->situation].describe(&facts, into);
+}

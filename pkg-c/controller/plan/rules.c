@@ -1,0 +1,246 @@
+/* The rollout's safety rules. The rule numbers refer to the list in docs/ARCHITECTURE.md. */
+#include "controller/plan/rules.h"
+
+/* A drain cannot progress while TiCDC has no coordinator and no capture that could be elected.
+ * After this long in that state, the draining pod is evicted even if it still has work. */
+#define LEADERLESS_MS 10000
+
+enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
+{
+	bool replaces_pods = mode != TD_ROLLOUT_NEW_PODS;
+
+	if (td_replacement_started(pod))
+		return TD_NEED_NEW_POD;
+	if (pod->excluded || pod->drift == TD_DRIFT_NONE)
+		return TD_NEED_NOTHING;
+	if (replaces_pods && (pod->drift & TD_DRIFT_SPEC))
+		return TD_NEED_NEW_POD;
+	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])
+		return TD_NEED_IMAGE;
+	/* The sidecar's image cannot be updated in place, so only a new pod would help. But if
+	 * another client keeps overwriting the image, leave the pod alone. That client would
+	 * overwrite the new pod's image, too. */
+	return replaces_pods && !pod->image_was_changed ? TD_NEED_NEW_POD : TD_NEED_NOTHING;
+}
+
+bool td_pod_is_broken(const struct td_pod_snapshot *pod)
+{
+	return !pod->ready && pod->stable && !pod->node_lost;
+}
+
+/* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
+
+bool td_proof_has_expired(const struct td_pod_snapshot *pod)
+{
+	/* A user can delete their own DrainRequest at any moment, and the pod may then get work
+	 * again. So a pod that a user has drained is safe to evict only if its sidecar runs: the
+	 * preStop hook would drain the new work. */
+	bool is_unguarded = pod->drain.is_external && pod->sidecar != TD_SIDECAR_RUNS;
+
+	if (pod->drain.phase != TD_DRAIN_DONE)
+		return false;
+	return pod->drain.process_changed || pod->drain.load == TD_LOAD_HAS_WORK || is_unguarded;
+}
+
+/* True if no TiCDC process runs in the pod: the pod's status says so, and TiCDC's port does not
+ * respond either. */
+static bool runs_no_ticdc(const struct td_pod_snapshot *pod)
+{
+	bool is_silent =
+		pod->process == TD_PROCESS_ABSENT || pod->process == TD_PROCESS_UNREACHABLE;
+
+	return pod->ticdc_down && is_silent;
+}
+
+static bool has_valid_proof(const struct td_pod_snapshot *pod)
+{
+	return pod->drain.phase == TD_DRAIN_DONE && !td_proof_has_expired(pod);
+}
+
+/* True if the pod's sidecar reports the pod as drained, and the controller cannot reach TiCDC to
+ * verify that, as with a NetworkPolicy. An eviction is still safe, because the preStop hook checks
+ * again for work before TiCDC stops. */
+static bool sidecar_vouches(const struct td_pod_snapshot *pod)
+{
+	bool is_unreachable =
+		pod->process == TD_PROCESS_UNREACHABLE && pod->drain.load == TD_LOAD_UNREADABLE;
+	bool sidecar_works = pod->sidecar == TD_SIDECAR_RUNS && pod->ready;
+
+	return is_unreachable && sidecar_works && pod->drain.is_open &&
+	       pod->drain.is_served_locally;
+}
+
+bool td_pod_looks_empty(const struct td_pod_snapshot *pod)
+{
+	if (runs_no_ticdc(pod))
+		return true;
+	return has_valid_proof(pod) && (pod->drain.load == TD_LOAD_EMPTY || sidecar_vouches(pod));
+}
+
+static bool survey_is_fresh(const struct td_snapshot *snapshot)
+{
+	return snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_LOAD_MS;
+}
+
+bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	if (!td_pod_looks_empty(pod))
+		return false;
+	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
+		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
+	/* Here the pod counts as empty because of its Kubernetes status, for example because
+	 * TiCDC's container is down. That status comes from the watch, so a LIST must confirm that
+	 * the watch is up to date. */
+	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
+}
+
+bool td_checks_are_fresh(const struct td_snapshot *snapshot)
+{
+	return snapshot->checks.complete && snapshot->checks.age_ms <= TD_FRESH_CHECK_MS;
+}
+
+bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check)
+{
+	if (check->cause == TD_CAUSE_SIDECAR_REFUSED)
+		return snapshot->sidecar_is_left_out;
+	return check->cause == TD_CAUSE_NO_SIDECAR || check->cause == TD_CAUSE_NO_CONTAINER ||
+	       check->cause == TD_CAUSE_TOO_OLD;
+}
+
+static bool check_matters(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+			  enum td_condition_type type)
+{
+	bool only_lacks_sidecar =
+		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
+	/* In an emergency, TiCDC can elect a coordinator only if this drained pod restarts. The pod
+	 * is then replaced even if the new pod gets no working sidecar. */
+	bool is_emergency = td_only_restart_helps(snapshot, pod);
+
+	if (type == TD_CONDITION_POD_ADMITTED)
+		return !(is_emergency && only_lacks_sidecar);
+	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
+		return snapshot->mode != TD_ROLLOUT_REMOVE && !is_emergency;
+	/* PodsFound also tests that a drain can begin, for example that another capture could take
+	 * the work. That does not matter if this pod's drain has already begun, or if its TiCDC is
+	 * down and needs no drain. */
+	if (type == TD_CONDITION_PODS_FOUND)
+		return !pod->ticdc_down && !td_replacement_started(pod);
+	return true;
+}
+
+const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
+					     const struct td_pod_snapshot *pod)
+{
+	/* The user is told about the first False condition in this list. Keep EvictionAllowed last:
+	 * its message suggests `kubectl delete pod`, which is safe only if no other condition is
+	 * False. */
+	static const enum td_condition_type required[] = {
+		TD_CONDITION_POD_RECREATED,	  TD_CONDITION_POD_ADMITTED,
+		TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_PODS_FOUND,
+		TD_CONDITION_EVICTION_ALLOWED,
+	};
+
+	for (size_t i = 0; i < sizeof(required) / sizeof(required[0]); i++) {
+		const struct td_condition *condition = snapshot->checks.conditions[required[i]];
+
+		if (condition && condition->status == TD_STATUS_FALSE &&
+		    check_matters(snapshot, pod, required[i]))
+			return condition;
+	}
+	return NULL;
+}
+
+/* ---- rule 2: a drain that has begun is finished first ---- */
+
+bool td_replacement_started(const struct td_pod_snapshot *pod)
+{
+	bool has_own_request = pod->drain.phase != TD_DRAIN_NONE && !pod->drain.is_external;
+
+	if (has_own_request && pod->drain.is_open)
+		return true;
+	/* TiCDC does not undo a drain when the controller's DrainRequest fails or is deleted. If
+	 * the capture is still draining or drained, the pod must still be replaced. */
+	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
+}
+
+bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	bool is_half_drained = td_replacement_started(pod) && pod->process == TD_PROCESS_DRAINED;
+
+	return is_half_drained && snapshot->ticdc.leaderless_ms >= LEADERLESS_MS;
+}
+
+/* ---- one disruption at a time ---- */
+
+static bool is_available(const struct td_pod_snapshot *pod)
+{
+	return pod->ready && pod->stable && !pod->terminating && !pod->image_update_pending;
+}
+
+static bool awaits_repair(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	return td_pod_is_broken(pod) && !pod->terminating &&
+	       td_pod_need(snapshot->mode, pod) != TD_NEED_NOTHING;
+}
+
+static bool holds_back(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+		       const struct td_pod_snapshot *next)
+{
+	if (!next)
+		return !is_available(pod);
+	/* Two pods that are both not Ready and both outdated must not wait for each other, or
+	 * neither would ever be updated. */
+	if (awaits_repair(snapshot, next) && awaits_repair(snapshot, pod))
+		return false;
+	return !is_available(pod) || (pod != next && !pod->min_ready);
+}
+
+const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot,
+						      const struct td_pod_snapshot *next)
+{
+	const struct td_pod_snapshot *found = NULL;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		/* Prefer a pod that is stuck for a known reason, because the status can name that
+		 * reason. */
+		if (holds_back(snapshot, pod, next) && (!found || pod->stuck_reason[0]))
+			found = pod;
+	}
+	return found;
+}
+
+bool td_pod_is_missing(const struct td_snapshot *snapshot)
+{
+	return (int64_t)snapshot->count < snapshot->expected || snapshot->replaced_pod[0];
+}
+
+bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	return td_pod_is_broken(pod) &&
+	       (pod->ticdc_down || td_pod_need(snapshot->mode, pod) == TD_NEED_IMAGE);
+}
+
+bool td_watch_is_confirmed(const struct td_snapshot *snapshot)
+{
+	return snapshot->checks.watch_matches && snapshot->checks.watch_age_ms <= TD_FRESH_CHECK_MS;
+}
+
+/* ---- rules 5 and 6: stop if replacing pods does not help, or stalls changefeeds ---- */
+
+bool td_replacing_is_futile(const struct td_snapshot *snapshot)
+{
+	if (snapshot->futile_replacements >= TD_REPLACEMENTS_MAX)
+		return true;
+	return snapshot->futile_replacements > 0 && !snapshot->futile_backoff_over;
+}
+
+bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	/* Stuck changefeeds normally pause the rollout, but not when it removes the sidecar or
+	 * replaces a broken pod. The sidecar or the broken pod may be why they are stuck. */
+	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || td_pod_is_broken(pod);
+
+	return snapshot->ticdc.stuck_changefeeds[0] && !is_way_out;
+}

@@ -1,0 +1,92 @@
+/* The rollout's safety rules. Each rule is a predicate of a snapshot, and does no I/O. plan.c
+ * decides in which order the rules are evaluated. No other code may allow an action. */
+#ifndef TD_CONTROLLER_RULES_H
+#define TD_CONTROLLER_RULES_H
+
+#include "controller/plan/snapshot.h"
+
+/* If a pod's replacements keep not matching the SidecarTemplate, the controller gives up after this
+ * many attempts. The count starts again when the template's spec changes. */
+#define TD_REPLACEMENTS_MAX 3
+
+enum td_need { TD_NEED_NOTHING, TD_NEED_IMAGE, TD_NEED_NEW_POD };
+
+/* Returns what the pod needs to match the SidecarTemplate: nothing, a new sidecar image, or a
+ * replacement. In the rollout mode Look, which changes no pod, it returns what the mode AllPods
+ * would do. */
+enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod);
+
+/* True if the pod has been unready for 10 s or more, or its readiness keeps flapping. A pod on a
+ * lost node never counts as broken. */
+bool td_pod_is_broken(const struct td_pod_snapshot *pod);
+
+/* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
+
+/* True if the pod's DrainRequest says Drained, but an eviction cannot rely on that. For example,
+ * TiCDC has restarted since, or has work again. The pod must then be drained again. */
+bool td_proof_has_expired(const struct td_pod_snapshot *pod);
+
+/* True if the pod had no TiCDC work when the controller last looked. That data may be too old for
+ * an eviction. */
+bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
+
+/* True if the pod holds no TiCDC work, according to results that are fresh enough for an
+ * eviction. */
+bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* True if the results of all prechecks are recent enough to update, drain or evict a pod. */
+bool td_checks_are_fresh(const struct td_snapshot *snapshot);
+
+/* True if, despite the failed check, a new pod would still be created, only without the right
+ * sidecar. */
+bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
+
+/* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
+ * a valid result are ignored. */
+const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
+					     const struct td_pod_snapshot *pod);
+
+/* ---- rule 2: a drain that has begun is finished first ---- */
+
+/* True if the controller has begun to drain this pod. TiCDC gives a drained capture no more work,
+ * so the controller must go on and replace the pod. */
+bool td_replacement_started(const struct td_pod_snapshot *pod);
+
+/* True if TiCDC needs this pod to restart before it can elect a coordinator. The controller has
+ * begun to drain the pod, which bars its capture from elections, and no other capture can be
+ * elected.
+ *
+ * Only in this case is a pod evicted while it may still have work. */
+bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* ---- one disruption at a time ---- */
+
+/* Returns a pod that must become available before the rollout may touch the pod `next`, or NULL if
+ * there is none. If next is NULL, returns any unavailable pod. */
+const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *snapshot,
+						      const struct td_pod_snapshot *next);
+
+/* True if there are fewer pods than expected, or the replacement of an evicted pod does not exist
+ * yet. */
+bool td_pod_is_missing(const struct td_snapshot *snapshot);
+
+/* True if the pod has been unready for a while, and updating it would not stop a running TiCDC.
+ * That is so if TiCDC is already down, or if the update only patches the sidecar's image in
+ * place. */
+bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* True if a recent LIST has confirmed that the pod watch is up to date. */
+bool td_watch_is_confirmed(const struct td_snapshot *snapshot);
+
+/* ---- rules 5 and 6: stop if replacing pods does not help, or stalls changefeeds ---- */
+
+/* True if the rollout must not replace a pod now, because the last new pod still did not match the
+ * SidecarTemplate. The rollout tries again after a backoff, and gives up after TD_REPLACEMENTS_MAX
+ * attempts. */
+bool td_replacing_is_futile(const struct td_snapshot *snapshot);
+
+/* True if the pod must not be replaced yet, because the checkpoints of some changefeeds have not
+ * advanced since the last replacement. */
+bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+#endif

@@ -1,0 +1,255 @@
+/* The snapshot is the whole input of the rollout's decision (rules.h and plan.h). observe.c builds
+ * it for each reconcile. It has no history and no timers, so a test can describe any situation as
+ * plain data. */
+#ifndef TD_CONTROLLER_SNAPSHOT_H
+#define TD_CONTROLLER_SNAPSHOT_H
+
+#include "controller/objects/sidecartemplate.h"
+
+/* What the pod's DrainRequest says. */
+enum td_drain_phase {
+	TD_DRAIN_NONE,
+	TD_DRAIN_RUNNING,
+	TD_DRAIN_DONE,
+	TD_DRAIN_FAILED,
+};
+
+/* The state of a pod's TiCDC process, from the controller's last request to that process. */
+enum td_process_state {
+	TD_PROCESS_NOT_ASKED,
+	/* TiCDC's port refuses connections, or the pod has no address. */
+	TD_PROCESS_ABSENT,
+	TD_PROCESS_UNREACHABLE,
+	TD_PROCESS_ALIVE,
+	/* The capture is being drained, or was. It gets no work and does not become coordinator. */
+	TD_PROCESS_DRAINED,
+};
+
+/* Whether a TiCDC process still has work after its drain, according to its metrics. */
+enum td_load_state {
+	TD_LOAD_NOT_READ,
+	TD_LOAD_UNREADABLE,
+	TD_LOAD_EMPTY,
+	TD_LOAD_HAS_WORK,
+};
+
+/* The state of the pod's dry-run DrainRequest, which tests a drain without moving any work. The
+ * rollout needs this test only for a Ready pod that has no sidecar yet. */
+enum td_dry_drain {
+	TD_DRY_DRAIN_NOT_NEEDED,
+	TD_DRY_DRAIN_PENDING,
+	TD_DRY_DRAIN_ENDED,
+	TD_DRY_DRAIN_UNRESPONSIVE,
+};
+
+struct td_drain_snapshot {
+	enum td_drain_phase phase;
+	/* The DrainRequest's name. If the pod has none (TD_DRAIN_NONE), this is the name under
+	 * which the controller would create it. */
+	char name[TD_NAME_MAX];
+	const char *uid;
+	int64_t created_wall_ms;
+	/* The ID of the capture that the DrainRequest has drained, or "" if the request has not
+	 * succeeded. */
+	const char *capture;
+	/* True if a user, rather than the controller, has created the DrainRequest. */
+	bool is_external;
+	/* True if the DrainRequest is still active. It can stay active after a successful drain,
+	 * while a sidecar keeps new work off the pod. */
+	bool is_open;
+	/* True if the pod's own sidecar carries out the DrainRequest. False if the drain is run
+	 * from another pod. */
+	bool is_served_locally;
+	/* True if TiCDC has restarted in the pod since the drain succeeded. The new process may
+	 * have work. */
+	bool process_changed;
+	/* True if the drain has failed, and the wait before the next attempt is over. */
+	bool retry_due;
+	/* True if the DrainRequest says Drained, but the controller has waited too long for TiCDC
+	 * to confirm that the pod is empty. */
+	bool confirmation_overdue;
+	enum td_load_state load;
+	int64_t load_age_ms;
+};
+
+struct td_pod_snapshot {
+	const char *name;
+	const char *uid;
+	/* When the pod was created, by the API server's clock. */
+	int64_t created_wall_ms;
+	/* How the pod differs from the SidecarTemplate, as flags of enum td_drift. */
+	unsigned drift;
+	enum td_sidecar_state sidecar;
+	/* True if spec.rolloutOnly limits the rollout to a workload that does not own this pod. */
+	bool excluded;
+	bool opted_out;
+	/* True if the sidecar was not injected, but is written into the pod template of the pod's
+	 * owner. */
+	bool is_merged;
+
+	bool terminating;
+	bool ready;
+	/* True if the pod's readiness has not changed for 10 s. Also true if it keeps flapping:
+	 * such a pod may never settle, so it is treated as steadily not Ready. */
+	bool stable;
+	/* True if the pod has been Ready for its owner's minReadySeconds. */
+	bool min_ready;
+	bool node_lost;
+	/* Why the pod does not become Ready, or does not stop. "": no cause is known. */
+	const char *stuck_reason;
+	enum td_process_state process;
+	/* True if Kubernetes says that no TiCDC runs in the pod. */
+	bool ticdc_down;
+	/* True if the pod's capture was in TiCDC's last list of captures. */
+	bool is_listed;
+	/* True if TiCDC's port is open, but the request failed, for example with a closed
+	 * connection or a bad certificate. That suggests wrong TLS settings. A timeout does not
+	 * count. */
+	bool rejects_request;
+	const struct td_pod_origin *origin;
+
+	/* Why the sidecar's image cannot be changed in the running pod, or "" if no obstacle is
+	 * known. */
+	const char *image_refusal;
+	/* True if the sidecar has got a new image and is expected to restart. */
+	bool image_update_pending;
+	/* True if the pod got its sidecar from the current SidecarTemplate, but the sidecar's image
+	 * was then changed from outside, as by `kubectl set image`. */
+	bool image_was_changed;
+
+	struct td_drain_snapshot drain;
+	enum td_dry_drain dry_drain;
+	/* True if the controller is replacing this pod. Also true for a new pod that still does not
+	 * match the SidecarTemplate, and so must be replaced again. */
+	bool is_target;
+	/* True if the controller has requested this pod's drain. It is reset if the drain ends and
+	 * the capture accepts work again. */
+	bool drain_asked;
+	/* The error of the controller's last request to update, drain or evict this pod. It is ""
+	 * until several attempts in a row have failed. */
+	const char *action_error;
+};
+
+/* The results of the checks that run before a pod is changed (prechecks.h). Results that are
+ * outdated by a change of the SidecarTemplate or of the pods are left out. */
+struct td_check_snapshot {
+	/* The conditions that the checks have computed, by type. An entry is NULL while its checks
+	 * have no valid result. */
+	const struct td_condition *conditions[TD_CONDITION_COUNT];
+	/* True if every check has a valid result. */
+	bool complete;
+	/* A pod may be changed only while certain prechecks are fresh. This is the age of their
+	 * oldest result. A result that predates the controller's last change to a pod counts as
+	 * infinitely old. */
+	int64_t age_ms;
+	/* True if the last LIST of the pods has returned the same pods as the watch has. */
+	bool watch_matches;
+	/* True if the LISTs of the pods have disagreed with the watch for 10 s or more. */
+	bool watch_lags;
+	/* The time since the pods were last listed to detect a stale watch. */
+	int64_t watch_age_ms;
+	/* The number of pods that the podSelector seems to miss, for a warning to the user. These
+	 * are unselected pods with this Helm release's sidecar. If no pod is selected at all, pods
+	 * with a TiCDC container count, too. */
+	int64_t stray_pods;
+	bool strays_are_known;
+	/* The error of a check that is being retried, or "". */
+	const char *error;
+	/* True once a check has been failing for so long that the rollout is reported as
+	 * stalled. */
+	bool error_lasts;
+};
+
+/* What TiCDC has reported about its cluster in response to the controller's own requests
+ * (ticdc_probe.h). */
+struct td_ticdc_snapshot {
+	/* True if the controller has queried TiCDC since the pods last changed. */
+	bool surveyed;
+	/* The age of TiCDC's last responses. */
+	int64_t age_ms;
+	/* How long TiCDC has been without a coordinator and without any capture that could become
+	 * one. -1 if there is a coordinator or a candidate. */
+	int64_t leaderless_ms;
+	/* The names of the changefeeds that were replicating before the last pod was replaced, and
+	 * whose checkpoints have not advanced since. "" if there are none. */
+	const char *stuck_changefeeds;
+	bool progress_overdue;
+	/* The error of a failed request to TiCDC, or "" if none has failed. If requests to several
+	 * pods have failed, the error of the pod that is updated next is preferred. */
+	const char *error;
+	/* The error of the last request for TiCDC's list of captures, or "". */
+	const char *captures_error;
+};
+
+struct td_snapshot {
+	enum td_rollout_mode mode;
+	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
+	const char *only;
+	const char *selector;
+	/* True if the SidecarTemplate's sidecar has the same version as this controller. During an
+	 * upgrade, either one can be ahead of the other. */
+	bool is_current;
+	bool is_from_release;
+	/* The name of a second SidecarTemplate that injects a sidecar into some of the same pods,
+	 * or "" if there is none. */
+	const char *conflicting_template;
+	/* True if a watch may be out of date: a LIST has shown that it lags, or it has received
+	 * nothing for too long. */
+	bool watch_is_stale;
+	/* True if the SidecarTemplate's status already has Ready=True for the current
+	 * generation. */
+	bool was_ready;
+	/* True if the SidecarTemplate's status currently turns injection off, so that new pods are
+	 * created without a sidecar. */
+	bool sidecar_is_left_out;
+	/* A status condition that lists the required Helm values that are not set. NULL if all are
+	 * set. */
+	const struct td_condition *missing_values;
+	/* True if a Helm value, such as the TLS Secret, seems to be missing, but TiCDC's responses
+	 * have neither confirmed nor refuted that yet. */
+	bool values_are_in_doubt;
+
+	const struct td_pod_snapshot *pods;
+	size_t count;
+	/* How many pods there should be. */
+	int64_t expected;
+	/* True if there have been fewer pods than `expected` for at least a minute. */
+	bool missing_overdue;
+	/* True if a dry-run DrainRequest has been open for too long. */
+	bool dry_drain_overdue;
+
+	/* The name and uid of the pod that is terminating or gone, and whose replacement does not
+	 * exist yet. Both are "" if there is none. */
+	const char *replaced_pod;
+	const char *replaced_uid;
+	/* The number of replacements in a row whose new pod still did not match the template. */
+	unsigned futile_replacements;
+	bool futile_backoff_over;
+	/* True if the controller may send a request that changes a pod: the previous request has
+	 * ended, its backoff is over, and writing the status is not failing. */
+	bool may_act;
+
+	struct td_check_snapshot checks;
+	struct td_ticdc_snapshot ticdc;
+};
+
+/* The "pace" is how often the controller polls the API server and TiCDC. The values are ordered
+ * from slowest to fastest. */
+enum td_pace {
+	/* The rollout has nothing to do. */
+	TD_PACE_IDLE,
+	TD_PACE_WAITING,
+	/* The controller is draining a pod. It polls often, so that it can evict the pod as soon as
+	 * the drain ends. */
+	TD_PACE_DRAINING,
+	/* The controller is about to update, drain or evict a pod. The only step left is to refresh
+	 * the results of the prechecks. */
+	TD_PACE_ACTING,
+};
+
+/* The maximum age of a check's result when the controller updates, drains or evicts a pod. */
+#define TD_FRESH_CHECK_MS 5000
+/* A pod is evicted only if the TiCDC metrics that show it to be empty are at most this old. */
+#define TD_FRESH_LOAD_MS 2000
+
+#endif

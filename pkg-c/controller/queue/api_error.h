@@ -1,0 +1,19 @@
+/* Says what an error of the API server means. This module does no I/O. */
+#ifndef TD_CONTROLLER_API_ERROR_H
+#define TD_CONTROLLER_API_ERROR_H
+
+#include "base/error.h"
+
+/* True if the error may go away on a retry: a timeout, an overload, a conflict, or a failure of the
+ * API server or of a webhook. */
+bool td_error_is_transient(const struct td_error *err);
+
+/* True if RBAC has denied the controller's request. Such a 403 is about the controller, and says
+ * nothing about the pod in a dry-run create. */
+bool td_error_lacks_permission(const struct td_error *err);
+
+bool td_error_is_budget_refusal(const struct td_error *err);
+bool td_error_has_several_budgets(const struct td_error *err);
+bool td_error_is_webhook_failure(const struct td_error *err);
+
+#endif

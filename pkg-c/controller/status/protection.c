@@ -1,0 +1,95 @@
+/* Builds the condition NewPodsProtected, with a cause and a fix for each reason why a new pod would
+ * get no sidecar. */
+#include "controller/status/protection.h"
+
+#include "controller/objects/cure.h"
+
+static void assess_without_injection(const struct td_protection_input *input,
+				     struct td_condition *ret)
+{
+	size_t pods = input->exposed_pods;
+	const char *lose = pods == 1 ? "pod has a sidecar and loses it when it is"
+				     : "pods have a sidecar and lose it when they are";
+
+	if (pods == 0) {
+		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
+	} else if (!input->snapshot) {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecarTemplate",
+			"%zu %s next created, because the release has no SidecarTemplate any more. "
+			"Upgrade the release with sidecarTemplate.rollout=AllPods, or with Remove "
+			"to take the sidecars out",
+			pods, lose);
+		ret->cause = TD_CAUSE_NO_TEMPLATE;
+	} else {
+		td_condition_set(ret, TD_STATUS_FALSE, "Look",
+				 "%zu %s next created, because rollout is Look. Set it to NewPods "
+				 "or AllPods, or to Remove to take the sidecars out",
+				 pods, lose);
+		ret->cause = TD_CAUSE_LOOK_MODE;
+	}
+	if (pods && input->snapshot && input->snapshot->is_from_release)
+		td_cure_values(ret, "sidecarTemplate.rollout=AllPods");
+}
+
+static void assess_admission(const struct td_condition *admitted, struct td_condition *ret)
+{
+	bool gets_none = admitted->cause == TD_CAUSE_NO_SIDECAR ||
+			 admitted->cause == TD_CAUSE_NO_CONTAINER ||
+			 admitted->cause == TD_CAUSE_SIDECAR_REFUSED;
+
+	if (gets_none)
+		*ret = *admitted;
+	else if (admitted->cause == TD_CAUSE_OPTED_OUT || admitted->status == TD_STATUS_UNSET)
+		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
+	else if (admitted->status == TD_STATUS_TRUE)
+		td_condition_set(ret, TD_STATUS_TRUE, "Injected",
+				 "a new pod would get the sidecar");
+	else
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the dry run does not show whether a new pod would get this "
+				 "sidecar: see PodAdmitted");
+}
+
+bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret)
+{
+	const struct td_snapshot *snapshot = input->snapshot;
+	const struct td_condition *admitted;
+	const struct td_condition *found;
+	bool selector_misses_pods;
+
+	if (!snapshot || snapshot->mode == TD_ROLLOUT_LOOK) {
+		assess_without_injection(input, ret);
+		return true;
+	}
+	if (snapshot->mode == TD_ROLLOUT_REMOVE) {
+		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
+		return true;
+	}
+	if (snapshot->missing_values) {
+		td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
+				 "new pods get no sidecar until the release has the values that "
+				 "the condition PodsFound names");
+		ret->cause = TD_CAUSE_VALUES_MISSING;
+		return true;
+	}
+	admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	found = snapshot->checks.conditions[TD_CONDITION_PODS_FOUND];
+	if (!admitted || !snapshot->checks.strays_are_known)
+		return false;
+	selector_misses_pods = snapshot->expected == 0 && snapshot->checks.stray_pods;
+	if (selector_misses_pods && !found)
+		return false;
+	if (selector_misses_pods) {
+		*ret = *found;
+	} else if (snapshot->count > 0 && snapshot->checks.stray_pods) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NotSelected",
+				 "pods without the labels %s have a sidecar, and lose it when they "
+				 "are next created. Set a podSelector that selects them",
+				 snapshot->selector);
+		ret->cause = TD_CAUSE_NOT_SELECTED;
+	} else {
+		assess_admission(admitted, ret);
+	}
+	return true;
+}
