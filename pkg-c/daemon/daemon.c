@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/watchdog.h"
 #include "daemon/drain_api.h"
-#include "daemon/request_gc.h"
-#include "daemon/still_running.h"
+#include "peers/request_gc.h"
+#include "peers/still_running.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 #include "api/pod_endpoint.h"
 #include "daemon/endpoints.h"
 #include "daemon/readiness.h"
-#include "daemon/remote_drain.h"
+#include "peers/remote_drain.h"
 #include "drain/termination.h"
 #include "kube/config.h"
 #include "settings/config.h"

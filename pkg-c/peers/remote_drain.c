@@ -8,14 +8,14 @@
  *	CLOSED    has nothing left to do
  *
  * The drain is given up if, for example, the pod's DrainRequest, IP or TiCDC process changes. */
-#include "daemon/remote_drain.h"
+#include "peers/remote_drain.h"
 
 #include "api/pod_endpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "daemon/help_policy.h"
-#include "daemon/live_read.h"
+#include "peers/help_policy.h"
+#include "peers/live_read.h"
 #include "drain/target.h"
 #include "kube/reflector.h"
 

@@ -1,7 +1,7 @@
 /* Keeps a list of the terminating pods that still run although their drain is over. When a pod has
  * been on the list for too long, it gets the Event TiCDCStillRunning. The pod is first read from
  * the API server, because the cache may be stale. */
-#include "daemon/still_running.h"
+#include "peers/still_running.h"
 
 #include "api/drainrequest.h"
 #include "api/pod.h"

@@ -7,7 +7,7 @@
  *
  * If the local clock is ahead of the API server's, new objects look older than they are. The
  * collector estimates the difference between the clocks, and corrects for it. */
-#include "daemon/request_gc.h"
+#include "peers/request_gc.h"
 
 #include "base/json.h"
 #include "base/log.h"

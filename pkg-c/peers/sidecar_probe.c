@@ -1,6 +1,6 @@
 /* Probes a sidecar's port by sending it TiCDC's status request. The sidecar does not serve that
  * request, but even its error response shows that it is alive. */
-#include "daemon/sidecar_probe.h"
+#include "peers/sidecar_probe.h"
 
 #include "base/memory.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/date.h"
 #include "base/json.h"
-#include "daemon/request_gc.h"
+#include "peers/request_gc.h"
 
 #define POD(name, container)                                                                                                \
 	"{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u-" name "\"},\"spec\":{\"containers\":[{\"name\":\"" container     \

@@ -2,7 +2,7 @@
 #include "drain_cluster.h"
 #include "drain_objects.h"
 
-#include "daemon/still_running.h"
+#include "peers/still_running.h"
 
 #define FORMER(seconds) TERMINATING "'annotations':{'drain.ticdc.dev/former-grace-period-seconds':'" #seconds "'},"
 #define LINGERS POD(1, TERMINATING, RUNS, RUNS, READY)
