@@ -2,6 +2,7 @@
 #include "api/context.h"
 
 #include "base/date.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"

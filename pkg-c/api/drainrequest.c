@@ -4,6 +4,7 @@
 #include "api/drainrequest.h"
 
 #include "base/date.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "api/message.h"
@@ -100,16 +101,6 @@ static void read_word(const json_t *object, const char *path, char *into, size_t
 		len++;
 	if (len && len < size && !text[len])
 		memcpy(into, text, len + 1);
-}
-
-/* The hash is FNV-1a. */
-uint64_t td_hash_string(const char *text)
-{
-	uint64_t hash = 0xcbf29ce484222325;
-
-	for (; *text; text++)
-		hash = (hash ^ (unsigned char)*text) * 0x100000001b3;
-	return hash;
 }
 
 /* Returns the total of a progress field: 40 for "24/40", and 0 if it cannot be read. */

@@ -79,10 +79,6 @@ struct td_drainrequest {
 	char phase[16], reason[32];
 };
 
-/* Hashes a string that is only ever compared for equality. Storing the hash saves memory, because
- * the caches may hold thousands of objects. */
-uint64_t td_hash_string(const char *text);
-
 /* Fills value, a zeroed struct td_drainrequest, from a DrainRequest's JSON. The informer calls it
  * for each object. Invalid fields of the status count as missing. */
 void td_drainrequest_from_json(const json_t *object, void *value);

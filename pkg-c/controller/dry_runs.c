@@ -2,6 +2,7 @@
  * reconcile creates one missing request, or deletes one outdated request. */
 #include "controller/dry_runs.h"
 
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "controller/objects/pod_info.h"
@@ -80,7 +81,7 @@ static void delete_request(struct td_dry_runs *dry_runs, const struct td_kube_ob
 	const struct td_kube_request request = {
 		.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = object->name};
 
-	if (take_turn_or_wake(dry_runs, td_key_add_text(TD_KUBE_DELETE, object->uid), clock))
+	if (take_turn_or_wake(dry_runs, td_hash_add_text(TD_KUBE_DELETE, object->uid), clock))
 		td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
 }
 
@@ -108,7 +109,7 @@ static void create_request(struct td_dry_runs *dry_runs, const char *name,
 {
 	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests};
 
-	if (!take_turn_or_wake(dry_runs, td_key_add_text(TD_KUBE_CREATE, pod->uid), clock))
+	if (!take_turn_or_wake(dry_runs, td_hash_add_text(TD_KUBE_CREATE, pod->uid), clock))
 		return;
 	if (injection_enabled)
 		warn_of_missing_sidecar(dry_runs, pod);

@@ -5,6 +5,7 @@
  * next pod to be updated. */
 #include "controller/observe.h"
 
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "controller/status/missing_values.h"
@@ -79,8 +80,8 @@ static uint64_t compute_pod_set_key(const struct td_observer *observer)
 	uint64_t key = 0;
 
 	for (size_t i = 0; i < observer->snapshot.count; i++)
-		key = td_key_add_text(key + td_pod_is_terminating(observer->objects[i]),
-				      observer->objects[i]->uid);
+		key = td_hash_add_text(key + td_pod_is_terminating(observer->objects[i]),
+				       observer->objects[i]->uid);
 	return key;
 }
 
@@ -162,7 +163,7 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
  * empty. */
 static uint64_t proof_key(const struct td_pod_history *history)
 {
-	return td_key_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
+	return td_hash_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
 }
 
 /* If the DrainRequest says Drained, checks that this is still true, and notes the result in *ret.
@@ -352,13 +353,13 @@ static void set_probe_scope(struct td_observer *observer, const struct td_pod_sn
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		scope->survey_key = td_key_add(scope->survey_key,
-					       (uint64_t)observer->history.pods[i].ready_since_ms);
-		scope->survey_key = td_key_add(scope->survey_key, pod->stable);
-		scope->survey_key = td_key_add(scope->survey_key, pod->ticdc_down);
+		scope->survey_key = td_hash_add(scope->survey_key,
+						(uint64_t)observer->history.pods[i].ready_since_ms);
+		scope->survey_key = td_hash_add(scope->survey_key, pod->stable);
+		scope->survey_key = td_hash_add(scope->survey_key, pod->ticdc_down);
 		if (pod == subject)
 			scope->survey_key =
-				td_key_add(scope->survey_key, observer->history.pods[i].drain_key);
+				td_hash_add(scope->survey_key, observer->history.pods[i].drain_key);
 		if (pod == subject && pod->drain.phase == TD_DRAIN_DONE && pod->drain.capture[0])
 			scope->proof_key = proof_key(&observer->history.pods[i]);
 	}
@@ -456,7 +457,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 		const struct td_stored_status *stored, struct td_clock *clock)
 {
 	const struct td_sidecartemplate *template = td_sidecartemplate_of(template_object);
-	uint64_t spec_key = td_key_add_text((uint64_t) template->generation, template_object->uid);
+	uint64_t spec_key = td_hash_add_text((uint64_t) template->generation, template_object->uid);
 	struct td_snapshot *snapshot = &observer->snapshot;
 	struct td_owners owners;
 	uint64_t pod_set_key;

@@ -7,6 +7,7 @@
 #include "api/pod_endpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "controller/queue/query_time.h"
 
 #include <errno.h>
 #include <stdlib.h>

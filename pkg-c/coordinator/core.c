@@ -28,10 +28,10 @@
  * because their responses may have waited in a socket all that time and be outdated. */
 static void set_clock(struct td_core *core, int64_t now_ms)
 {
-	core->now_ms = now_ms;
-	if (core->wake_ms > now_ms - SUSPENDED_MS)
+	core->clock.now_ms = now_ms;
+	if (core->clock.wake_ms > now_ms - SUSPENDED_MS)
 		return;
-	core->wake_ms = now_ms;
+	core->clock.wake_ms = now_ms;
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		if (core->polls[i].in_flight)
 			core->polls[i].sent_event = 0;
@@ -52,7 +52,7 @@ static void forget_responses(struct td_core *core)
 	core->family = TD_FAMILY_UNKNOWN;
 	core->remaining = -1;
 	core->has_slot = false;
-	core->progress_ms = core->now_ms;
+	core->progress_ms = core->clock.now_ms;
 	core->peer_draining_ms = 0;
 	core->peer_marked_ms = 0;
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
@@ -60,7 +60,7 @@ static void forget_responses(struct td_core *core)
 	core->first_zero_ms = INT64_MAX;
 	/* Restart the timer for the next probe of the other captures. If they are unreachable, a
 	 * new drain does not change that, so keep peer_loss.since_ms. */
-	core->peer_loss.seen_ms = core->now_ms;
+	core->peer_loss.seen_ms = core->clock.now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
 	core->unregistered_ms = INT64_MAX;
@@ -89,7 +89,7 @@ static void forget_process(struct td_core *core)
 void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms)
 {
 	*core = (struct td_core){
-		.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
+		.clock.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
 	forget_process(core);
 	if (!snapshot)
 		return;
@@ -212,14 +212,14 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 	if (!holds)
 		*since_ms = INT64_MAX;
 	else if (*since_ms == INT64_MAX ||
-		 core->now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
-		*since_ms = core->now_ms;
+		 core->clock.now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
+		*since_ms = core->clock.now_ms;
 }
 
 /* Records that work has left the capture, and resets the timeout for work that cannot be moved. */
 static void note_progress(struct td_core *core)
 {
-	core->progress_ms = core->now_ms;
+	core->progress_ms = core->clock.now_ms;
 	core->unmovable_ms = INT64_MAX;
 }
 
@@ -231,7 +231,7 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 	if (core->state == TD_STATE_HANDING_OFF && core->moved_ms != INT64_MIN &&
 	    counts->dispatchers > core->counts.dispatchers) {
 		core->hand_off.returned += counts->dispatchers - core->counts.dispatchers;
-		core->hand_off.returned_ms = core->now_ms;
+		core->hand_off.returned_ms = core->clock.now_ms;
 	}
 	td_proof_add_sample(core, counts);
 	if (!core->initial_known || counts->maintainers > core->initial.maintainers)
@@ -249,7 +249,7 @@ static bool can_wait_for_drained_pod(const struct td_core *core)
 		return true;
 	/* This sidecar is draining another pod, whose own sidecar may be down. That pod then stops
 	 * after a minute, drained or not, so wait only briefly. */
-	return core->now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
+	return core->clock.now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
 static void store_peers(struct td_core *core, const struct td_peers *peers)
@@ -264,9 +264,9 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 	if (!can_wait_for_drained_pod(core))
 		core->peers.has_drained = false;
 	if (peers->has_draining)
-		core->peer_draining_ms = core->now_ms;
+		core->peer_draining_ms = core->clock.now_ms;
 	if (peers->has_draining || core->peers.has_drained)
-		core->peer_marked_ms = core->now_ms;
+		core->peer_marked_ms = core->clock.now_ms;
 	track_since(core, TD_REQUEST_CAPTURES, &core->unregistered_ms, !peers->registered);
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_destination_ms, !peers->available);
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
@@ -308,7 +308,7 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	if (remaining != 0)
 		core->first_zero_ms = INT64_MAX;
 	else if (core->first_zero_ms == INT64_MAX)
-		core->first_zero_ms = core->now_ms;
+		core->first_zero_ms = core->clock.now_ms;
 	if (may_be_call_counter(core, remaining)) {
 		core->remaining = remaining;
 		track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, true);
@@ -334,11 +334,11 @@ static void store_moves(struct td_core *core, const struct td_response *response
 {
 	track_since(core, TD_REQUEST_MOVE, &core->unmovable_ms, response->unmovable);
 	if (response->moved)
-		core->moved_ms = core->now_ms;
+		core->moved_ms = core->clock.now_ms;
 	if (core->state == TD_STATE_HANDING_OFF && response->covers_all) {
 		core->hand_off.rounds++;
 		core->hand_off.last_request_ms = core->polls[TD_REQUEST_MOVE].sent_ms;
-		core->hand_off.ended_ms = core->now_ms;
+		core->hand_off.ended_ms = core->clock.now_ms;
 	}
 }
 
@@ -349,7 +349,7 @@ static void store_network(struct td_core *core, bool connected)
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
 
 	if (!connected && status->failing_ms != INT64_MAX)
-		status->failing_ms = core->now_ms;
+		status->failing_ms = core->clock.now_ms;
 }
 
 static void store_response(struct td_core *core, const struct td_response *response)
@@ -403,9 +403,9 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 	struct td_poll *poll = &core->polls[kind];
 
 	(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), error);
-	if (poll->failing_ms == INT64_MAX || core->now_ms - poll->failed_ms >= TD_STALE_MS)
-		poll->failing_ms = core->now_ms;
-	poll->failed_ms = core->now_ms;
+	if (poll->failing_ms == INT64_MAX || core->clock.now_ms - poll->failed_ms >= TD_STALE_MS)
+		poll->failing_ms = core->clock.now_ms;
+	poll->failed_ms = core->clock.now_ms;
 	if (kind == TD_REQUEST_DRAIN)
 		core->first_zero_ms = INT64_MAX;
 	poll->strikes += strikes;
@@ -422,7 +422,7 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 	poll->strikes = 0;
 	core->via_peer = false;
 	if (core->no_coordinator_ms == INT64_MAX)
-		core->no_coordinator_ms = core->now_ms;
+		core->no_coordinator_ms = core->clock.now_ms;
 }
 
 /* True if the response to this kind of request includes the status of the local process. */
@@ -506,7 +506,7 @@ static void run_states(struct td_core *core)
 {
 	enum td_core_state before;
 
-	core->wake_ms = INT64_MAX;
+	core->clock.wake_ms = INT64_MAX;
 	time_out_first_attempts(core);
 	do {
 		before = core->state;
@@ -529,7 +529,7 @@ static void start_request(struct td_core *core, enum td_request_kind kind, struc
 	struct td_poll *poll = &core->polls[kind];
 
 	poll->in_flight = true;
-	poll->sent_ms = core->now_ms;
+	poll->sent_ms = core->clock.now_ms;
 	poll->sent_event = ++core->events;
 	poll->via_peer = core->via_peer && is_forwarded(kind);
 	if (kind == TD_REQUEST_FAMILY) {
@@ -567,7 +567,7 @@ bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_reques
 
 int64_t td_core_wake_ms(const struct td_core *core)
 {
-	return core->wake_ms;
+	return core->clock.wake_ms;
 }
 
 bool td_core_looks_empty(const struct td_core *core)

@@ -23,6 +23,7 @@
 #ifndef TD_COORDINATOR_CORE_H
 #define TD_COORDINATOR_CORE_H
 
+#include "base/clock.h"
 #include "coordinator/types.h"
 
 /* A finding that the capture is empty expires after this long. */
@@ -309,8 +310,8 @@ struct td_core {
 	/* When the current state began. */
 	int64_t entered_ms;
 	struct td_desired desired;
-	int64_t now_ms;
-	int64_t wake_ms;
+	/* The core does not use clock.wall_ms. */
+	struct td_clock clock;
 
 	/* A sequence counter, incremented for each request, response and change of state. It shows
 	 * their order even if they happen in the same millisecond. */

@@ -24,7 +24,7 @@
 
 void td_peer_loss_reset(struct td_core *core)
 {
-	core->peer_loss.seen_ms = core->now_ms;
+	core->peer_loss.seen_ms = core->clock.now_ms;
 	core->peer_loss.since_ms = INT64_MAX;
 }
 
@@ -50,16 +50,16 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	/* If even the capture being drained is unreachable, the fault may be in this sidecar's
 	 * network, and the other captures may be alive. */
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
-	bool has_gap = core->now_ms - loss->probed_ms >= TD_STALE_MS;
+	bool has_gap = core->clock.now_ms - loss->probed_ms >= TD_STALE_MS;
 
 	if (probe->alive || waits_for_newcomer || is_cut_off) {
 		td_peer_loss_reset(core);
 		return;
 	}
 	if (loss->since_ms == INT64_MAX || has_gap)
-		*loss = (struct td_peer_loss){.since_ms = core->now_ms,
+		*loss = (struct td_peer_loss){.since_ms = core->clock.now_ms,
 					      .least_work = total(&core->counts)};
-	loss->probed_ms = core->now_ms;
+	loss->probed_ms = core->clock.now_ms;
 	loss->newcomer = probe->starting;
 	/* No other capture is reachable, so send all requests to the local capture. */
 	core->via_peer = false;
@@ -74,7 +74,7 @@ static void observe_counts(struct td_core *core, const struct td_work_counts *co
 	if (total(counts) >= core->peer_loss.least_work)
 		return;
 	core->peer_loss.least_work = total(counts);
-	core->peer_loss.work_moved_ms = core->now_ms;
+	core->peer_loss.work_moved_ms = core->clock.now_ms;
 }
 
 /* True if this response shows that another capture is alive. */
@@ -141,7 +141,7 @@ bool td_peer_loss_is_confirmed(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_PEERS, POLL_SLOW_MS);
 	/* End the drain only if the other captures were probed just now. The last probe can be old
 	 * if the machine was suspended. */
-	if (core->now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
+	if (core->clock.now_ms - loss->probed_ms > POLL_SLOW_MS + TD_PROBE_MS)
 		return false;
 	return has_lasted_long_enough(core) && td_elapsed(core, loss->work_moved_ms, WORK_MOVED_MS);
 }

@@ -1,21 +1,18 @@
 /* Schedules the requests of the drain's state machine, and checks its timeouts. A check whose time
- * has not come yet lowers core->wake_ms, so that the state machine runs again at that time. */
+ * has not come yet lowers core->clock.wake_ms, so that the state machine runs again at that time.
+ */
 #include "coordinator/polling.h"
 
 void td_core_become(struct td_core *core, enum td_core_state state)
 {
 	core->state = state;
-	core->entered_ms = core->now_ms;
+	core->entered_ms = core->clock.now_ms;
 	core->entered_event = ++core->events;
 }
 
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms)
 {
-	if (from_ms == INT64_MIN || core->now_ms >= from_ms + span_ms)
-		return true;
-	if (from_ms + span_ms < core->wake_ms)
-		core->wake_ms = from_ms + span_ms;
-	return false;
+	return from_ms == INT64_MIN || td_clock_reached_or_wake(&core->clock, from_ms + span_ms);
 }
 
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms)
@@ -41,7 +38,7 @@ bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind)
 	const struct td_poll *poll = &core->polls[kind];
 
 	return poll->fresh_event > core->entered_event &&
-	       core->now_ms - poll->received_ms < TD_STALE_MS;
+	       core->clock.now_ms - poll->received_ms < TD_STALE_MS;
 }
 
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
@@ -52,7 +49,7 @@ bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int6
 	if (since_ms < core->entered_ms)
 		since_ms = core->entered_ms;
 	return poll->fresh_ms - since_ms >= span_ms &&
-	       core->now_ms - poll->received_ms < TD_STALE_MS;
+	       core->clock.now_ms - poll->received_ms < TD_STALE_MS;
 }
 
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms)

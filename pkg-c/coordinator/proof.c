@@ -65,7 +65,7 @@ void td_proof_add_sample(struct td_core *core, const struct td_work_counts *coun
 	if (td_work_counts_nonzero(counts))
 		return;
 	if (is_first)
-		core->empty_ms = core->now_ms;
+		core->empty_ms = core->clock.now_ms;
 	core->broker_fell = core->broker_fell || counts->brokers < brokers_before;
 	if (!is_settled(core, is_first))
 		core->settled_event = 0;
@@ -119,7 +119,7 @@ bool td_proof_is_complete(struct td_core *core)
 	}
 	/* The capture counts as empty only if all evidence is recent. evidence_ms is the older of
 	 * two times: when the metrics were read, and when TiCDC reported that no work remains. */
-	if (core->now_ms - evidence_ms >= TD_PROOF_VALID_MS)
+	if (core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;
 	return true;

@@ -167,9 +167,9 @@ static void identifying(struct td_core *core)
  * that are both to be drained could pass the coordinator role back and forth forever. */
 static void request_resignation(struct td_core *core, int64_t pause_ms)
 {
-	unsigned steps = core->resigns < BACKOFF_STEPS_MAX ? core->resigns : BACKOFF_STEPS_MAX;
+	int64_t max_ms = pause_ms * RESIGN_BACKOFF_FACTOR_MAX;
 
-	td_poll_every(core, TD_REQUEST_RESIGN, pause_ms << steps);
+	td_poll_every(core, TD_REQUEST_RESIGN, td_backoff_ms(core->resigns + 1, pause_ms, max_ms));
 }
 
 static void moving_ownership(struct td_core *core)

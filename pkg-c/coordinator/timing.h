@@ -94,8 +94,8 @@
 /* The size of a batch in TiCDC's drain: this many changefeed maintainers, or this many tables per
  * changefeed. */
 #define BATCH_SIZE 10
-/* The backoff between resign requests doubles at most this many times. */
-#define BACKOFF_STEPS_MAX 6
+/* The backoff between resign requests grows to at most this multiple of its first pause. */
+#define RESIGN_BACKOFF_FACTOR_MAX 64
 /* If TiCDC cannot drain, the sidecar moves the tables itself. It moves each table at most this many
  * times. */
 #define HAND_OFF_ROUNDS 2

@@ -12,7 +12,7 @@ static bool awaits_first_proof(const struct td_core *core)
 	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
 	    core->peers.has_draining)
 		return false;
-	return core->now_ms - core->entered_ms < FIRST_PROOF_MS;
+	return core->clock.now_ms - core->entered_ms < FIRST_PROOF_MS;
 }
 
 bool td_core_yields_slot(const struct td_core *core)

@@ -82,7 +82,7 @@ static bool has_old_proof(const struct td_outcome_input *input)
 
 	if (!input->is_gone || core->state != TD_STATE_DRAINED)
 		return false;
-	return core->now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
+	return core->clock.now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
 }
 
 /* True if the pod was drained earlier, but cannot be checked again, for example because it has

@@ -2,6 +2,8 @@
  * monotonic clock, because the clocks of other machines may be wrong. */
 #include "drain/termination.h"
 
+#include "base/clock.h"
+
 /* If TiCDC's preStop hook arrives near or after the drain's deadline, the drain gets up to this
  * much time to verify that the capture is empty. */
 #define LATE_PROOF_MS 10000
@@ -14,11 +16,6 @@ struct observed {
 	const struct td_config *config;
 	int64_t now_ms;
 };
-
-static int64_t min_ms(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
-}
 
 static bool waits(int64_t hook_ms)
 {
@@ -63,7 +60,8 @@ static int64_t known_grace_ms(const struct td_termination *termination,
  * shutdown. The reserve is at most a quarter of the grace period. */
 static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int64_t grace_ms)
 {
-	return since_ms + grace_ms - min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
+	return since_ms + grace_ms -
+	       td_min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
 }
 
 /* Fills in *termination if the pod is terminating, and otherwise resets it. */
@@ -81,7 +79,7 @@ static void detect(struct td_termination *termination, const struct observed *ob
 		return;
 	}
 	if (!is_deleted(observed) && node_shutdown_ms)
-		grace_ms = min_ms(grace_ms, node_shutdown_ms);
+		grace_ms = td_min_ms(grace_ms, node_shutdown_ms);
 	*termination = (struct td_termination){
 		.is_terminating = true,
 		.is_assumed = !observed->pod && !waits(observed->sidecar_hook_ms),
@@ -101,7 +99,7 @@ static void follow_grace_period(struct td_termination *termination, const struct
 		return;
 	termination->grace_ms = grace_ms;
 	termination->is_grace_shortened = true;
-	termination->deadline_ms = min_ms(termination->deadline_ms, new_deadline_ms);
+	termination->deadline_ms = td_min_ms(termination->deadline_ms, new_deadline_ms);
 }
 
 /* If TiCDC's preStop hook arrives near or after the drain's deadline, allows a few more seconds to
@@ -109,7 +107,7 @@ static void follow_grace_period(struct td_termination *termination, const struct
  * kubelet then starts a new grace period, so there is time. */
 static void allow_late_proof(struct td_termination *termination, int64_t ticdc_hook_ms)
 {
-	int64_t proof_ms = min_ms(LATE_PROOF_MS, termination->grace_ms / 2);
+	int64_t proof_ms = td_min_ms(LATE_PROOF_MS, termination->grace_ms / 2);
 
 	if (termination->deadline_ms < ticdc_hook_ms + proof_ms)
 		termination->deadline_ms = ticdc_hook_ms + proof_ms;

@@ -6,6 +6,7 @@
 #include "kube/client.h"
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/memory.h"
 #include "kube/status.h"
@@ -239,11 +240,6 @@ static char *build_url(const char *server, const struct td_kube_request *request
 	return NULL;
 }
 
-static int64_t min_ms(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
-}
-
 static void send_request(struct td_kube_client *client, struct td_kube_call *call,
 			 const struct td_kube_request *request, const char *url,
 			 const char *token_header)
@@ -260,9 +256,9 @@ static void send_request(struct td_kube_client *client, struct td_kube_call *cal
 		.body = body,
 		.body_len = body ? strlen(body) : 0,
 		.tls = {.ca_file = client->config->ca_file},
-		.connect_timeout_ms = min_ms(total_ms, CONNECT_TIMEOUT_MS),
+		.connect_timeout_ms = td_min_ms(total_ms, CONNECT_TIMEOUT_MS),
 		.total_timeout_ms = total_ms,
-		.idle_timeout_ms = min_ms(total_ms, verb->idle_timeout_ms),
+		.idle_timeout_ms = td_min_ms(total_ms, verb->idle_timeout_ms),
 		.body_max = BODY_MAX,
 	};
 

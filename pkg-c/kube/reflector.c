@@ -25,6 +25,7 @@
  * The resourceVersion advances only after the caller has stored the list or the event. */
 #include "kube/reflector.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 
 #include <assert.h>
@@ -42,15 +43,9 @@ static void set_state(struct td_reflector *reflector, enum td_reflector_state st
 
 void td_reflector_init(struct td_reflector *reflector, uint64_t seed)
 {
-	*reflector = (struct td_reflector){.confirmed_ms = -1,
-					   .backoff_ms = TD_REFLECTOR_BACKOFF_MIN_MS};
+	*reflector = (struct td_reflector){.confirmed_ms = -1};
 	memcpy(reflector->random, &seed, sizeof(reflector->random));
 	set_state(reflector, TD_REFLECTOR_LIST_DUE, INT64_MIN);
-}
-
-static int64_t min_ms(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
 }
 
 /* A random number from min to max, inclusive. */
@@ -62,16 +57,16 @@ static int64_t random_between(struct td_reflector *reflector, int64_t min, int64
 /* Starts a backoff, and returns the time at which it ends. */
 static int64_t back_off(struct td_reflector *reflector, int64_t retry_after_ms, int64_t now_ms)
 {
-	int64_t requested_ms = min_ms(retry_after_ms, TD_REFLECTOR_RETRY_AFTER_MAX_MS);
+	int64_t requested_ms = td_min_ms(retry_after_ms, TD_REFLECTOR_RETRY_AFTER_MAX_MS);
 	int64_t base_ms, wait_ms;
 
 	if (now_ms - reflector->backed_off_ms > TD_REFLECTOR_BACKOFF_RESET_MS)
-		reflector->backoff_ms = TD_REFLECTOR_BACKOFF_MIN_MS;
+		reflector->failures = 0;
 	reflector->backed_off_ms = now_ms;
-	base_ms = reflector->backoff_ms;
-	/* Double the backoff, but only up to half the maximum, because jitter may double it
-	 * again. */
-	reflector->backoff_ms = min_ms(2 * base_ms, TD_REFLECTOR_BACKOFF_MAX_MS / 2);
+	reflector->failures++;
+	/* The base grows only to half the maximum, because jitter may double it. */
+	base_ms = td_backoff_ms(reflector->failures, TD_REFLECTOR_BACKOFF_MIN_MS,
+				TD_REFLECTOR_BACKOFF_MAX_MS / 2);
 	wait_ms = random_between(reflector, base_ms, 2 * base_ms);
 	return now_ms + (wait_ms > requested_ms ? wait_ms : requested_ms);
 }

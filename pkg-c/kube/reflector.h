@@ -38,8 +38,8 @@ struct td_reflector {
 	int64_t started_ms;
 	/* When a list, an event or a bookmark last showed that the cache is current, or -1. */
 	int64_t confirmed_ms;
-	/* The length of the next backoff, without jitter. */
-	int64_t backoff_ms;
+	/* The number of backoffs since the last quiet period. */
+	unsigned failures;
 	/* When the last backoff began. */
 	int64_t backed_off_ms;
 	/* The state of nrand48(). */

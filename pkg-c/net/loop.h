@@ -5,6 +5,8 @@
 #ifndef TD_NET_LOOP_H
 #define TD_NET_LOOP_H
 
+#include "base/clock.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -28,6 +30,14 @@ int64_t td_loop_now_ms(struct td_loop *loop);
 /* Returns the Unix time. It can jump, so use it only to show dates or to compare with dates. */
 int64_t td_loop_wall_ms(struct td_loop *loop);
 
+/* Returns the current time, with no deadline yet. */
+static inline struct td_clock td_loop_clock(struct td_loop *loop)
+{
+	return (struct td_clock){.now_ms = td_loop_now_ms(loop),
+				 .wall_ms = td_loop_wall_ms(loop),
+				 .wake_ms = INT64_MAX};
+}
+
 /* Returns libevent's handle of the loop. Only the files of net/ may use it. */
 struct event_base *td_loop_event_base(struct td_loop *loop);
 
@@ -43,6 +53,13 @@ struct td_timer *td_timer_free(struct td_timer *timer);
  * the next loop iteration. */
 void td_timer_arm(struct td_timer *timer, int64_t delay_ms);
 void td_timer_disarm(struct td_timer *timer);
+
+/* Arms the timer for the clock's earliest deadline. Without a deadline the timer stays as it is. */
+static inline void td_timer_arm_for(struct td_timer *timer, const struct td_clock *clock)
+{
+	if (clock->wake_ms != INT64_MAX)
+		td_timer_arm(timer, clock->wake_ms - clock->now_ms);
+}
 
 typedef void (*td_signal_fn)(int signo, void *userdata);
 

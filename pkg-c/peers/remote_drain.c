@@ -11,6 +11,7 @@
 #include "peers/remote_drain.h"
 
 #include "api/pod_endpoint.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -108,8 +109,8 @@ struct td_remote_drain {
 	const struct td_context *context;
 	struct td_remote_drain_options options;
 	struct td_timer *timer;
-	/* When the next reconcile is due: the earliest time that any entry waits for. */
-	int64_t wake_ms;
+	/* clock.wake_ms is the earliest time that any entry waits for. */
+	struct td_clock clock;
 	LIST_HEAD(entries, entry) entries;
 };
 
@@ -126,11 +127,7 @@ static void on_changed(void *userdata)
 /* True if due_ms has come. Otherwise the next reconcile is scheduled for that time. */
 static bool elapsed_or_requeue(const struct entry *entry, int64_t due_ms)
 {
-	if (now(entry) >= due_ms)
-		return true;
-	if (due_ms < entry->remote->wake_ms)
-		entry->remote->wake_ms = due_ms;
-	return false;
+	return td_clock_reached_or_wake(&entry->remote->clock, due_ms);
 }
 
 /* ---- whether and when to take over another pod's drain ---- */
@@ -634,16 +631,14 @@ static void reconcile(void *userdata)
 {
 	struct td_remote_drain *remote = userdata;
 
-	remote->wake_ms = INT64_MAX;
+	remote->clock = td_loop_clock(remote->context->loop);
 	add_entries(remote);
 	for (struct entry *entry = LIST_FIRST(&remote->entries), *next; entry; entry = next) {
 		next = LIST_NEXT(entry, link);
 		if (!reconcile_entry(entry))
 			remove_entry(entry);
 	}
-	if (remote->wake_ms != INT64_MAX)
-		td_timer_arm(remote->timer,
-			     remote->wake_ms - td_loop_now_ms(remote->context->loop));
+	td_timer_arm_for(remote->timer, &remote->clock);
 }
 
 struct td_remote_drain *td_remote_drain_new(const struct td_context *context,

@@ -9,6 +9,7 @@
  * collector estimates the difference between the clocks, and corrects for it. */
 #include "peers/request_gc.h"
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"

@@ -133,8 +133,7 @@ static void reconcile(void *userdata)
 {
 	struct td_still_running *watch = userdata;
 	const struct td_context *context = watch->context;
-	int64_t now_ms = td_loop_now_ms(context->loop);
-	int64_t wake_ms = INT64_MAX;
+	struct td_clock clock = td_loop_clock(context->loop);
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
@@ -144,13 +143,10 @@ static void reconcile(void *userdata)
 		next = LIST_NEXT(entry, link);
 		if (!lingers(context, td_pod_find(context->pods, entry->name, entry->uid)))
 			remove_entry(entry);
-		else if (entry->due_ms <= now_ms)
+		else if (td_clock_reached_or_wake(&clock, entry->due_ms))
 			read_pod(entry);
-		else if (entry->due_ms < wake_ms)
-			wake_ms = entry->due_ms;
 	}
-	if (wake_ms != INT64_MAX)
-		td_timer_arm(watch->timer, wake_ms - now_ms);
+	td_timer_arm_for(watch->timer, &clock);
 }
 
 struct td_still_running *td_still_running_new(const struct td_context *context)

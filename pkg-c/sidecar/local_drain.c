@@ -3,6 +3,7 @@
  * hook return, and prestop_policy.c decides when. */
 #include "sidecar/local_drain.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -34,11 +35,6 @@ struct td_local_drain {
 	struct td_prestop prestop;
 	struct restart restart;
 };
-
-static int64_t earlier(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
-}
 
 /* ---- a restart of TiCDC's container ---- */
 
@@ -129,7 +125,7 @@ static int64_t release_hooks_and_report(struct td_local_drain *drain,
 		td_gate_release(drain->options.gate, TD_HOOK_SIDECAR,
 				input->termination->is_terminating ? "the drain is over"
 								   : RESTARTS);
-	return earlier(ticdc.wake_ms, sidecar.wake_ms);
+	return td_min_ms(ticdc.wake_ms, sidecar.wake_ms);
 }
 
 static void reconcile(void *userdata)
@@ -160,7 +156,7 @@ static void reconcile(void *userdata)
 	td_target_reconcile(drain->target, options->termination, ticdc_hook_ms != INT64_MAX);
 	td_core_snapshot(input.core, options->process);
 	wake_ms = read_before_restart(drain, &input);
-	wake_ms = earlier(wake_ms, release_hooks_and_report(drain, &input));
+	wake_ms = td_min_ms(wake_ms, release_hooks_and_report(drain, &input));
 	if (wake_ms != INT64_MAX)
 		td_timer_arm(drain->timer, wake_ms - input.now_ms);
 }

@@ -1,6 +1,7 @@
 /* A DrainRequest as people write it, as a backup brings it back, and as it is written. */
 #include "api/drainrequest.h"
 
+#include "base/hash.h"
 #include "base/json.h"
 
 #include "base_test.h"

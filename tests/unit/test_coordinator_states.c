@@ -784,12 +784,12 @@ static void a_guessed_port_that_refuses_ends_no_drain(void **state)
 
 static void what_was_said_long_ago_does_not_last(void **state)
 {
-	struct td_core core = {.now_ms = 20000};
+	struct td_core core = {.clock.now_ms = 20000};
 
 	(void)state;
 	core.polls[TD_REQUEST_DRAIN] = (struct td_poll){.fresh_ms = 20000, .received_ms = 20000};
 	assert_true(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000));
-	core.now_ms += TD_STALE_MS;
+	core.clock.now_ms += TD_STALE_MS;
 	assert_false(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000));
 }
 

@@ -219,9 +219,9 @@ static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
 	start(&test, TD_STATE_DRAINED);
 	read_tables(&test, 0, 0);
 	test.input.is_gone = true;
-	test.core.now_ms = 5000;
+	test.core.clock.now_ms = 5000;
 	assert_ends_with(&test, "ticdc-1 is empty");
-	test.core.now_ms = 50000;
+	test.core.clock.now_ms = 50000;
 	assert_ends_with(&test, "ticdc-1 was empty at its last report");
 }
 

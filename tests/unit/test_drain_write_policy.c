@@ -1,4 +1,5 @@
 /* Who writes a DrainRequest's status, and what: the table of cases. */
+#include "base/hash.h"
 #include "drain/write_policy.h"
 
 #include "base_test.h"

@@ -1,6 +1,7 @@
 /* Turns the stored answers of the checks into conditions, with the functions of conditions.h. */
 #include "controller/checks/prechecks_internal.h"
 
+#include "base/hash.h"
 #include "base/json.h"
 
 /* Admission may need this long to see a changed SidecarTemplate. If a dry-run pod gets the wrong
@@ -20,7 +21,7 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 			(void)td_json_get_int(json_array_get(workloads, i), "metadata.generation",
 					      &generation);
 			prechecks->owners_key =
-				td_key_add(prechecks->owners_key, (uint64_t)generation);
+				td_hash_add(prechecks->owners_key, (uint64_t)generation);
 		}
 	}
 	prechecks->cache.cluster = prechecks->checks[TD_CHECK_CLUSTER].answer.kept;

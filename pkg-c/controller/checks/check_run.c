@@ -5,6 +5,7 @@
  * or starting. */
 #include "controller/checks/prechecks_internal.h"
 
+#include "base/hash.h"
 #include "controller/queue/api_error.h"
 
 /* ---- which results are valid ---- */
@@ -28,7 +29,7 @@ uint64_t td_check_key(const struct check *check)
 
 	for (size_t i = 0; i < sizeof(inputs) / sizeof(inputs[0]); i++)
 		if (check->type->inputs & inputs[i].input)
-			key = td_key_add(key, inputs[i].value);
+			key = td_hash_add(key, inputs[i].value);
 	return key;
 }
 

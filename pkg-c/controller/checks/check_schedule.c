@@ -1,6 +1,7 @@
 /* Computes when a check is due, from its periods in check_table.c and from its last result. */
 #include "controller/checks/check_schedule.h"
 
+#include "base/clock.h"
 #include "controller/queue/api_error.h"
 
 #define RETRY_FIRST_MS 1000
@@ -23,7 +24,7 @@ int64_t td_streak_retry_ms(const struct td_streak *streak, int64_t last_ms)
 
 	if (wait_ms < RETRY_FIRST_MS)
 		return last_ms + RETRY_FIRST_MS;
-	return last_ms + (wait_ms < RETRY_MAX_MS ? wait_ms : RETRY_MAX_MS);
+	return last_ms + td_min_ms(wait_ms, RETRY_MAX_MS);
 }
 
 bool td_check_is_valid(const struct td_check_result *result, uint64_t key, int64_t now_ms)
@@ -40,25 +41,20 @@ static int period_s(const struct td_check_timing *timing, enum td_pace pace)
 	return pace == TD_PACE_WAITING ? timing->waiting_s : timing->draining_s;
 }
 
-static int64_t earlier(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
-}
-
 static int64_t answer_due_ms(struct td_check_result *result, const struct td_check_demand *demand)
 {
 	const struct td_check_timing *timing = &demand->timing;
 	int64_t due_ms = result->time.observed_ms + INT64_C(1000) * period_s(timing, demand->pace);
 
 	if (result->refusals.is_running && demand->pace != TD_PACE_IDLE)
-		due_ms = earlier(due_ms,
-				 td_streak_retry_ms(&result->refusals, result->time.observed_ms));
+		due_ms = td_min_ms(due_ms,
+				   td_streak_retry_ms(&result->refusals, result->time.observed_ms));
 	result->expires_ms = due_ms + (timing->is_slow ? DRY_RUN_GRACE_MS : GRACE_MS);
 	if (demand->pace != TD_PACE_ACTING || !timing->guards_action)
 		return due_ms;
 	if (result->time.sent_ms < demand->action_ms)
 		return TD_NEVER_MS;
-	return earlier(due_ms, result->time.observed_ms + ACTING_PERIOD_MS);
+	return td_min_ms(due_ms, result->time.observed_ms + ACTING_PERIOD_MS);
 }
 
 int64_t td_check_schedule(struct td_check_result *result, uint64_t key,

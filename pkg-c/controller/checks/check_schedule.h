@@ -4,8 +4,9 @@
 #define TD_CONTROLLER_CHECK_SCHEDULE_H
 
 #include "base/error.h"
-#include "controller/queue/clock.h"
+#include "base/clock.h"
 #include "controller/plan/snapshot.h"
+#include "controller/queue/query_time.h"
 
 /* How often a check is repeated. */
 struct td_check_timing {

@@ -2,6 +2,7 @@
  * that plan.c reads. */
 #include "controller/checks/prechecks_internal.h"
 
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "controller/plan/rules.h"
@@ -117,8 +118,8 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
 					   uint64_t pod_set_key, int64_t now_ms)
 {
-	uint64_t spec_key = td_key_add_text((uint64_t)td_sidecartemplate_of(template)->generation,
-					    template->uid);
+	uint64_t spec_key = td_hash_add_text((uint64_t)td_sidecartemplate_of(template)->generation,
+					     template->uid);
 
 	if (spec_key != prechecks->spec_key) {
 		(void)td_strlcpy_utf8(prechecks->template_name, sizeof(prechecks->template_name),
@@ -141,7 +142,7 @@ static void set_subject(struct td_prechecks *prechecks, const struct td_precheck
 	(void)td_strlcpy_utf8(prechecks->pod_name, sizeof(prechecks->pod_name),
 			      pod ? pod->name : "");
 	(void)td_strlcpy_utf8(prechecks->pod_uid, sizeof(prechecks->pod_uid), pod ? pod->uid : "");
-	prechecks->pod_key = td_key_add_text(0, prechecks->pod_uid);
+	prechecks->pod_key = td_hash_add_text(0, prechecks->pod_uid);
 	prechecks->pod_is_terminating = pod && pod->terminating;
 	prechecks->pod_is_drained = pod && td_replacement_started(pod);
 	prechecks->pod_is_missing = subject->pod_is_missing;

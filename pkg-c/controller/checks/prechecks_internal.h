@@ -4,6 +4,7 @@
 #ifndef TD_CONTROLLER_PRECHECKS_INTERNAL_H
 #define TD_CONTROLLER_PRECHECKS_INTERNAL_H
 
+#include "base/hash.h"
 #include "controller/checks/check_schedule.h"
 #include "controller/checks/prechecks.h"
 
@@ -178,7 +179,7 @@ static inline void replace_json(json_t **into, json_t *object)
 
 static inline uint64_t version_key(const char *uid, const char *version)
 {
-	return td_key_add_text(td_key_add_text(0, uid), version);
+	return td_hash_add_text(td_hash_add_text(0, uid), version);
 }
 
 /* The timeout of dry runs and lists. It is longer than any webhook's timeout, so that the API

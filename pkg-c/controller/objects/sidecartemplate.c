@@ -2,6 +2,7 @@
 #include "controller/objects/sidecartemplate.h"
 
 #include "base/date.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "api/message.h"

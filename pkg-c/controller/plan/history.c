@@ -2,6 +2,7 @@
  * is stable or stuck, and whether a failed drain is due for a retry. */
 #include "controller/plan/history.h"
 
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "controller/queue/api_error.h"
@@ -184,7 +185,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret)
 {
-	uint64_t key = td_key_add_text(td_key_add_text(ret->phase, ret->uid), ret->capture);
+	uint64_t key = td_hash_add_text(td_hash_add_text(ret->phase, ret->uid), ret->capture);
 	bool is_own_running_drain = ret->phase == TD_DRAIN_RUNNING && !ret->is_external;
 	int64_t overdue_ms;
 

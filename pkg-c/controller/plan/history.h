@@ -5,7 +5,7 @@
 #define TD_CONTROLLER_HISTORY_H
 
 #include "base/error.h"
-#include "controller/queue/clock.h"
+#include "base/clock.h"
 #include "controller/plan/plan.h"
 
 struct td_pod_history {

@@ -8,7 +8,7 @@
 #ifndef TD_CONTROLLER_LEDGER_H
 #define TD_CONTROLLER_LEDGER_H
 
-#include "controller/queue/clock.h"
+#include "base/clock.h"
 #include "controller/plan/plan.h"
 
 /* The pod that is being replaced. */

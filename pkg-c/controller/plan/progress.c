@@ -3,7 +3,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "controller/queue/clock.h"
+#include "base/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -18,15 +18,11 @@
 static void on_timer(void *userdata)
 {
 	struct td_queue *queue = userdata;
-	struct td_loop *loop = queue->context->loop;
-	struct td_clock clock = {.now_ms = td_loop_now_ms(loop),
-				 .wall_ms = td_loop_wall_ms(loop),
-				 .wake_ms = INT64_MAX};
+	struct td_clock clock = td_loop_clock(queue->context->loop);
 
 	if (td_clock_reached_or_wake(&clock, queue->resume_ms))
 		queue->reconcile(&clock, queue->userdata);
-	if (clock.wake_ms != INT64_MAX)
-		td_timer_arm(queue->timer, clock.wake_ms - clock.now_ms);
+	td_timer_arm_for(queue->timer, &clock);
 }
 
 void td_queue_init(struct td_queue *queue, const struct td_context *context,

@@ -8,7 +8,7 @@
 #define TD_CONTROLLER_QUEUE_H
 
 #include "api/context.h"
-#include "controller/queue/clock.h"
+#include "base/clock.h"
 #include "kube/framer.h"
 
 struct td_queue {

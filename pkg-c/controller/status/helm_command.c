@@ -3,6 +3,7 @@
 #include "controller/status/helm_command.h"
 
 #include "api/message.h"
+#include "base/hash.h"
 #include "base/text.h"
 
 #include <ctype.h>

@@ -1,6 +1,7 @@
 /* Builds the status of the SidecarTemplate, and writes it to the API server when it has changed. */
 #include "controller/status/status.h"
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -42,17 +43,17 @@ static bool has_reason(const struct td_stored_status *stored, enum td_situation 
 static uint64_t stored_key(const json_t *status, const struct td_sidecartemplate *parsed)
 {
 	json_int_t updated = json_integer_value(td_json_get_path(status, "updated"));
-	uint64_t key = td_key_add_text(parsed->sidecar_refused, parsed->reason);
+	uint64_t key = td_hash_add_text(parsed->sidecar_refused, parsed->reason);
 	const json_t *condition;
 	size_t i;
 
-	key = td_key_add_text(key, td_json_get_string_or(status, "message", ""));
-	key = td_key_add(key, (uint64_t)updated);
-	key = td_key_add(key, (uint64_t)parsed->pods);
-	key = td_key_add(key, (uint64_t)parsed->replaced);
+	key = td_hash_add_text(key, td_json_get_string_or(status, "message", ""));
+	key = td_hash_add(key, (uint64_t)updated);
+	key = td_hash_add(key, (uint64_t)parsed->pods);
+	key = td_hash_add(key, (uint64_t)parsed->replaced);
 	json_array_foreach (td_json_get_path(status, "conditions"), i, condition) {
-		key = td_key_add_text(key, td_json_get_string_or(condition, "status", ""));
-		key = td_key_add_text(key, td_json_get_string_or(condition, "reason", ""));
+		key = td_hash_add_text(key, td_json_get_string_or(condition, "status", ""));
+		key = td_hash_add_text(key, td_json_get_string_or(condition, "reason", ""));
 	}
 	return key;
 }
@@ -178,16 +179,16 @@ static struct td_status_summary summarize(const struct td_sidecartemplate_status
 	const int64_t numbers[] = {status->pods, status->updated, status->replaced,
 				   status->sidecar_refused};
 
-	summary.state = td_key_add_text(td_key_add(plan->situation, (uint64_t)status->generation),
-					status->pod_uid);
-	summary.state = td_key_add_text(summary.state, plan->check ? plan->check->reason : "");
-	summary.key = td_key_add_text(summary.state, status->message);
+	summary.state = td_hash_add_text(td_hash_add(plan->situation, (uint64_t)status->generation),
+					 status->pod_uid);
+	summary.state = td_hash_add_text(summary.state, plan->check ? plan->check->reason : "");
+	summary.key = td_hash_add_text(summary.state, status->message);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-		summary.key = td_key_add(summary.key, (uint64_t)numbers[i]);
+		summary.key = td_hash_add(summary.key, (uint64_t)numbers[i]);
 	for (size_t i = 0; i < TD_CONDITION_COUNT; i++) {
-		summary.key = td_key_add(summary.key, status->conditions[i].status);
-		summary.key = td_key_add_text(summary.key, status->conditions[i].message);
-		summary.key = td_key_add_text(summary.key, status->conditions[i].set);
+		summary.key = td_hash_add(summary.key, status->conditions[i].status);
+		summary.key = td_hash_add_text(summary.key, status->conditions[i].message);
+		summary.key = td_hash_add_text(summary.key, status->conditions[i].set);
 	}
 	return summary;
 }
