@@ -25,7 +25,7 @@
 struct td_controller {
 	struct td_queue queue;
 	struct td_event_recorder events;
-	struct td_dry_runs dry_runs;
+	struct td_previewer previewer;
 
 	char template_name[TD_MADE_WITH_MAX];
 	/* The informer of SidecarTemplates, or NULL if the release was installed without a
@@ -34,7 +34,7 @@ struct td_controller {
 	struct td_prechecks *prechecks;
 	struct td_ticdc_probe *probe;
 	struct td_observer observer;
-	struct td_status_writer status;
+	struct td_template_writer status;
 	struct td_actions actions;
 	struct td_alarm alarm;
 
@@ -79,7 +79,7 @@ static void on_templates_failed(const struct td_error *err, void *userdata)
 static const struct td_error *find_lasting_denial(const struct td_controller *controller,
 						  int64_t now_ms)
 {
-	const struct td_status_writer *status = &controller->status;
+	const struct td_template_writer *status = &controller->status;
 	bool watch_has_recovered =
 		is_synced(controller->templates) &&
 		now_ms - td_informer_staleness_ms(controller->templates) > controller->denied_ms;
@@ -196,7 +196,7 @@ static void reconcile(struct td_clock *clock, void *userdata)
 		return;
 	if (controller->templates)
 		injection_enabled = reconcile_rollout(controller, clock);
-	td_dry_runs_reconcile(&controller->dry_runs, injection_enabled, clock);
+	td_previewer_reconcile(&controller->previewer, injection_enabled, clock);
 	td_events_flush(&controller->events, clock);
 }
 
@@ -236,7 +236,8 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 
 	td_queue_init(queue, context, reconcile, controller);
 	controller->events.queue = queue;
-	controller->dry_runs = (struct td_dry_runs){.queue = queue, .events = &controller->events};
+	controller->previewer =
+		(struct td_previewer){.queue = queue, .events = &controller->events};
 
 	(void)td_strlcpy_utf8(controller->template_name, sizeof(controller->template_name),
 			      made_with);
@@ -250,11 +251,11 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 		.templates = controller->templates,
 		.prechecks = controller->prechecks,
 		.probe = controller->probe,
-		.dry_runs = &controller->dry_runs,
+		.previewer = &controller->previewer,
 		.made_with = made_with,
 	};
 	controller->status =
-		(struct td_status_writer){.queue = queue, .events = &controller->events};
+		(struct td_template_writer){.queue = queue, .events = &controller->events};
 	controller->actions =
 		(struct td_actions){.queue = queue, .observer = &controller->observer};
 	controller->alarm = (struct td_alarm){
@@ -271,7 +272,7 @@ struct td_controller *td_controller_free(struct td_controller *controller)
 	td_queue_cancel(&controller->actions.call);
 	td_queue_cancel(&controller->status.call);
 	td_queue_cancel(&controller->alarm.call);
-	td_queue_cancel(&controller->dry_runs.call);
+	td_queue_cancel(&controller->previewer.call);
 	td_events_done(&controller->events);
 	td_observer_done(&controller->observer);
 	td_ticdc_probe_free(controller->probe);

@@ -22,7 +22,7 @@
  * empty. Otherwise the rollout is reported as stalled. */
 #define CONFIRMATION_MS 12000
 /* A dry-run DrainRequest that has not ended after this time is overdue. */
-#define DRY_DRAIN_MS 180000
+#define PREVIEW_MS 180000
 /* After the last pod became Ready, the changefeeds' checkpoints must advance within this time.
  * Otherwise the rollout is reported as stalled. */
 #define PROGRESS_MS 30000
@@ -236,10 +236,10 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1,
 				clock, &ret->drain);
 	verify_proof(observer, history, &process, clock, &ret->drain);
-	td_history_follow_dry_drain(history, td_dry_runs_find(observer->dry_runs, object->name),
-				    clock->now_ms, ret);
-	if (td_streak_lasts_or_wake(&history->dry_drain_pending, DRY_DRAIN_MS, clock))
-		observer->snapshot.dry_drain_overdue = true;
+	td_history_follow_preview(history, td_previewer_find(observer->previewer, object->name),
+				  clock->now_ms, ret);
+	if (td_streak_lasts_or_wake(&history->preview_pending, PREVIEW_MS, clock))
+		observer->snapshot.preview_overdue = true;
 }
 
 /* ---- restoring state after a new generation or a restart ---- */
@@ -386,10 +386,10 @@ static void observe_progress(struct td_observer *observer)
 	ticdc->progress_overdue = progress->sample_ms - since_ms >= PROGRESS_MS;
 }
 
-static bool any_dry_drain_had_no_answer(const struct td_snapshot *snapshot)
+static bool any_preview_had_no_answer(const struct td_snapshot *snapshot)
 {
 	for (size_t i = 0; i < snapshot->count; i++)
-		if (snapshot->pods[i].dry_drain == TD_DRY_DRAIN_UNRESPONSIVE)
+		if (snapshot->pods[i].preview == TD_PREVIEW_UNRESPONSIVE)
 			return true;
 	return false;
 }
@@ -446,7 +446,7 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 		.present = (int64_t)snapshot->count,
 		.config = observer->context->config,
 		.cluster_count = td_count_ticdc_clusters(snapshot, observer->context->config),
-		.no_answer = any_dry_drain_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
+		.no_answer = any_preview_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
 		.has_one_capture = has_one_capture(snapshot, destination),
 		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,
 	};

@@ -4,7 +4,7 @@
 #ifndef TD_CONTROLLER_OBSERVE_H
 #define TD_CONTROLLER_OBSERVE_H
 
-#include "controller/dry_runs.h"
+#include "controller/previewer.h"
 #include "controller/plan/history.h"
 #include "controller/plan/ledger.h"
 #include "controller/checks/prechecks.h"
@@ -18,7 +18,7 @@ struct td_observer {
 	const struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
-	const struct td_dry_runs *dry_runs;
+	const struct td_previewer *previewer;
 	/* The version of the sidecar that this controller was installed with. The controller
 	 * expects this value in the SidecarTemplate's spec.madeWith. */
 	const char *made_with;

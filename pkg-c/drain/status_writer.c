@@ -20,7 +20,7 @@
 /* The number of conflicts (409) in a row that are retried without a pause. */
 #define FREE_CONFLICTS 2
 
-enum step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMARK };
+enum write_step { STEP_NONE, STEP_READ, STEP_CREATE, STEP_STATUS, STEP_MARK, STEP_UNMARK };
 
 /* The fields that are compared to decide whether an update needs a write. */
 struct content {
@@ -55,7 +55,7 @@ struct selection {
 	/* Whether the status to write is final, or may still change. */
 	enum td_finality finality;
 	/* The API request that is in flight, or is to be sent next. */
-	enum step step;
+	enum write_step step;
 	int64_t sent_ms;
 	bool must_pause;
 	/* Failures and conflicts are counted since the last successful write. */
@@ -242,7 +242,7 @@ static bool is_written(const struct selection *selected, const struct content *c
 }
 
 /* Returns the next API request to send. content is NULL if no status is to be written. */
-static enum step next_step(const struct selection *selected, const struct content *content)
+static enum write_step next_step(const struct selection *selected, const struct content *content)
 {
 	if (!selected->name[0] || (!content && !selected->owes_mark))
 		return STEP_NONE;

@@ -110,7 +110,7 @@ static void check_dry_run(size_t row, const struct dry_run_case *c)
 	json_t *old_pod = parse(c->old_pod ? c->old_pod : BARE), *request = parse(c->request ? c->request : BARE);
 	json_t *response = parse_or_null(c->response), *control_response = parse_or_null(c->control_response);
 	json_t *quotas = parse_or_null(c->quotas), *sidecar = parse(SIDECAR);
-	const struct td_dry_run dry_run = {
+	const struct td_pod_trial trial = {
 		.template = &template,
 		.old_pod = c->pod_is_missing ? NULL : old_pod,
 		.request = request,
@@ -124,9 +124,9 @@ static void check_dry_run(size_t row, const struct dry_run_case *c)
 	};
 	struct td_condition condition;
 
-	if (td_dry_run_control(&dry_run) != c->control)
-		fail_msg("row %zu: control %d", row, td_dry_run_control(&dry_run));
-	td_condition_pod_admitted(&condition, &dry_run);
+	if (td_pod_trial_control(&trial) != c->control)
+		fail_msg("row %zu: control %d", row, td_pod_trial_control(&trial));
+	td_condition_pod_admitted(&condition, &trial);
 	assert_condition(row, &condition, &c->admitted);
 	json_decref(old_pod);
 	json_decref(request);
@@ -285,11 +285,11 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		json_t *request = parse(cases[i].request), *response = parse_or_null(cases[i].response),
 		       *owner = parse_or_null(cases[i].owner);
-		const struct td_dry_run dry_run = {
+		const struct td_pod_trial trial = {
 			.template = &template, .old_pod = old_pod, .request = request, .response = response};
 		struct td_condition condition;
 
-		td_condition_ticdc_unchanged(&condition, &dry_run, owner);
+		td_condition_ticdc_unchanged(&condition, &trial, owner);
 		assert_condition(i, &condition, &cases[i].unchanged);
 		json_decref(request);
 		json_decref(response);
@@ -322,7 +322,7 @@ static void a_grace_period_that_a_policy_cuts(void **state)
 		struct td_condition condition;
 
 		td_condition_grace_period_kept(&condition,
-					       &(struct td_dry_run){.template = &template, .response = response});
+					       &(struct td_pod_trial){.template = &template, .response = response});
 		assert_condition(i, &condition, &cases[i].kept);
 		json_decref(response);
 	}

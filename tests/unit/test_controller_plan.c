@@ -112,7 +112,7 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 	if (has(words, "unreachable"))
 		pod->process = TD_PROCESS_UNREACHABLE;
 	if (has(words, "unseen"))
-		pod->dry_drain = TD_DRY_DRAIN_PENDING;
+		pod->preview = TD_PREVIEW_PENDING;
 	make_drain(words, &pod->drain);
 }
 

@@ -16,7 +16,7 @@ struct test {
 	struct td_context context;
 	struct td_queue queue;
 	struct td_event_recorder events;
-	struct td_status_writer writer;
+	struct td_template_writer writer;
 	struct td_plan plan;
 };
 
@@ -66,7 +66,7 @@ static void the_status_is_written_after_etcd_was_restored(void **state)
 	test.context = (struct td_context){.loop = test.peer.loop, .kube = test.peer.client, .namespace_ = "ns"};
 	td_queue_init(&test.queue, &test.context, reconcile, &test);
 	test.events.queue = &test.queue;
-	test.writer = (struct td_status_writer){.queue = &test.queue, .events = &test.events};
+	test.writer = (struct td_template_writer){.queue = &test.queue, .events = &test.events};
 
 	test.plan.situation = TD_SITUATION_POD_STARTING;
 	store(&test, 100, NULL);

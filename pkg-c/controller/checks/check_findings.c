@@ -28,7 +28,7 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 	td_workloads_summarize(&prechecks->workloads, &prechecks->cache, &prechecks->filter);
 }
 
-static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
+static struct td_pod_trial describe_trial(const struct td_prechecks *prechecks)
 {
 	const struct check *checks = prechecks->checks;
 	const json_t *sidecar =
@@ -37,7 +37,7 @@ static struct td_dry_run describe_dry_run(const struct td_prechecks *prechecks)
 	/* A pod that only a stale watch still shows frees no quota. */
 	bool has_old_pod = !prechecks->pod_is_missing && checks[TD_CHECK_PODS].answer.kept;
 
-	return (struct td_dry_run){
+	return (struct td_pod_trial){
 		.template = &prechecks->template,
 		.old_pod = has_old_pod ? prechecks->pod : NULL,
 		.request = prechecks->answered_pod,
@@ -83,16 +83,16 @@ static bool needs_confirmation(const struct td_prechecks *prechecks,
 static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
 {
 	struct td_condition *conditions = prechecks->conditions;
-	struct td_dry_run dry_run = describe_dry_run(prechecks);
+	struct td_pod_trial trial = describe_trial(prechecks);
 	bool was_sent = td_check_is_answered(prechecks, TD_CHECK_ADMISSION);
 	struct td_condition admitted = {0};
 
-	prechecks->control = was_sent ? td_dry_run_control(&dry_run) : TD_CONTROL_NONE;
+	prechecks->control = was_sent ? td_pod_trial_control(&trial) : TD_CONTROL_NONE;
 	if (!td_checks_are_valid(prechecks, ADMISSION_CHECKS, now_ms))
 		return;
-	dry_run = describe_dry_run(prechecks);
+	trial = describe_trial(prechecks);
 	if (was_sent)
-		td_condition_pod_admitted(&admitted, &dry_run);
+		td_condition_pod_admitted(&admitted, &trial);
 	follow_refusal(prechecks, ADMISSION_CHECKS, admitted.status == TD_STATUS_FALSE, now_ms);
 	td_streak_update(&prechecks->sidecar_refusals, admitted.cause == TD_CAUSE_SIDECAR_REFUSED,
 			 now_ms);
@@ -102,9 +102,9 @@ static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
 	conditions[TD_CONDITION_POD_ADMITTED] = admitted;
 	if (!was_sent)
 		return;
-	td_condition_ticdc_unchanged(&conditions[TD_CONDITION_TICDC_UNCHANGED], &dry_run,
+	td_condition_ticdc_unchanged(&conditions[TD_CONDITION_TICDC_UNCHANGED], &trial,
 				     td_workloads_owner(&prechecks->cache, prechecks->pod));
-	td_condition_grace_period_kept(&conditions[TD_CONDITION_GRACE_PERIOD_KEPT], &dry_run);
+	td_condition_grace_period_kept(&conditions[TD_CONDITION_GRACE_PERIOD_KEPT], &trial);
 }
 
 static bool is_false(const struct td_prechecks *prechecks, enum td_condition_type type)

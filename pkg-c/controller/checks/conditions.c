@@ -118,9 +118,9 @@ static void describe_no_container(struct td_condition *ret, const json_t *pod, c
 
 /* ---- PodAdmitted: the dry run has failed ---- */
 
-static bool wants_sidecar(const struct td_dry_run *dry_run)
+static bool wants_sidecar(const struct td_pod_trial *trial)
 {
-	return dry_run->template->mode != TD_ROLLOUT_REMOVE;
+	return trial->template->mode != TD_ROLLOUT_REMOVE;
 }
 
 static bool declines_sidecar(const json_t *pod)
@@ -129,44 +129,44 @@ static bool declines_sidecar(const json_t *pod)
 }
 
 /* The first quota that has no room for new_pod once the old pod is gone. NULL: all have room. */
-static const json_t *find_exceeded_quota(const struct td_dry_run *dry_run, const json_t *new_pod)
+static const json_t *find_exceeded_quota(const struct td_pod_trial *trial, const json_t *new_pod)
 {
 	const json_t *quota;
 	size_t i;
 
-	json_array_foreach (td_json_get_path(dry_run->quotas, "items"), i, quota)
-		if (td_quota_exceeded_resource(quota, dry_run->old_pod, new_pod))
+	json_array_foreach (td_json_get_path(trial->quotas, "items"), i, quota)
+		if (td_quota_exceeded_resource(quota, trial->old_pod, new_pod))
 			return quota;
 	return NULL;
 }
 
 /* Returns a copy of the dry run's pod, with the sidecar that admission would add. */
-static json_t *injected_pod_new(const struct td_dry_run *dry_run)
+static json_t *injected_pod_new(const struct td_pod_trial *trial)
 {
-	json_t *pod = json_deep_copy(dry_run->request);
+	json_t *pod = json_deep_copy(trial->request);
 
-	if (wants_sidecar(dry_run) && !declines_sidecar(pod) && !td_pod_find_sidecar(pod))
+	if (wants_sidecar(trial) && !declines_sidecar(pod) && !td_pod_find_sidecar(pod))
 		(void)json_array_append_new(td_json_get_path(pod, "spec.containers"),
-					    json_deep_copy(dry_run->sidecar));
+					    json_deep_copy(trial->sidecar));
 	return pod;
 }
 
 /* Computes PodAdmitted after a ResourceQuota has rejected the dry-run pod only because the old pod
  * still counts against it. The API server names just the first exceeded quota, so the others are
  * checked here. */
-static void judge_full_quota(struct td_condition *ret, const struct td_dry_run *dry_run)
+static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	json_t *pod = injected_pod_new(dry_run);
-	const json_t *quota = find_exceeded_quota(dry_run, pod);
+	json_t *pod = injected_pod_new(trial);
+	const json_t *quota = find_exceeded_quota(trial, pod);
 	const char *name = td_json_get_string_or(quota, "metadata.name", "");
 
 	if (quota) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
 				 "the new pod would exceed the quota %s, even without the old pod. "
 				 "Raise its %s:",
-				 name, td_quota_exceeded_resource(quota, dry_run->old_pod, pod));
+				 name, td_quota_exceeded_resource(quota, trial->old_pod, pod));
 		td_cure_command(ret, "kubectl edit resourcequota", name, "");
-		if (!find_exceeded_quota(dry_run, dry_run->request))
+		if (!find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
 		td_condition_set(
@@ -191,30 +191,30 @@ static void suggest_resources(struct td_condition *condition, const struct td_er
 			       resource, quantity, resource, quantity);
 }
 
-static bool is_control_admitted(const struct td_dry_run *dry_run)
+static bool is_control_admitted(const struct td_pod_trial *trial)
 {
-	if (dry_run->control_response)
+	if (trial->control_response)
 		return true;
-	return dry_run->control_err &&
-	       td_quota_fits_after_delete(dry_run->control_err->text, dry_run->old_pod);
+	return trial->control_err &&
+	       td_quota_fits_after_delete(trial->control_err->text, trial->old_pod);
 }
 
-static void judge_failure(struct td_condition *ret, const struct td_dry_run *dry_run)
+static void judge_failure(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	if (td_quota_fits_after_delete(dry_run->err->text, dry_run->old_pod)) {
-		judge_full_quota(ret, dry_run);
+	if (td_quota_fits_after_delete(trial->err->text, trial->old_pod)) {
+		judge_full_quota(ret, trial);
 		return;
 	}
-	if (td_dry_run_control(dry_run) == TD_CONTROL_OPTED_OUT && is_control_admitted(dry_run)) {
+	if (td_pod_trial_control(trial) == TD_CONTROL_OPTED_OUT && is_control_admitted(trial)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
 				 "the API server accepts a new pod only without the sidecar (%s).",
-				 dry_run->err->text);
+				 trial->err->text);
 		td_cure(ret, "Change that rule, or the sidecar's values");
 		ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		describe_error(ret, dry_run->err);
+		describe_error(ret, trial->err);
 	}
-	suggest_resources(ret, dry_run->err);
+	suggest_resources(ret, trial->err);
 }
 
 /* ---- PodAdmitted: the dry run has succeeded ---- */
@@ -228,32 +228,31 @@ static bool has_default_label(const json_t *pod)
 
 /* True if the dry run can be repeated with app.kubernetes.io/component=ticdc added. By default the
  * webhook sees only pods with that label, so its absence may explain a missing sidecar. */
-static bool can_try_default_label(const struct td_dry_run *dry_run)
+static bool can_try_default_label(const struct td_pod_trial *trial)
 {
 	/* If podSelector uses the same label key, changing its value would make the SidecarTemplate
 	 * stop selecting the pod. */
-	return !has_default_label(dry_run->request) &&
-	       !strstr(dry_run->selector, TD_DEFAULT_LABEL_KEY "=");
+	return !has_default_label(trial->request) &&
+	       !strstr(trial->selector, TD_DEFAULT_LABEL_KEY "=");
 }
 
-static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run)
+static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	static const char add_to_pods[] =
 		"Add a label of theirs to the value pods of the system chart ticdc-drain-system: "
 		"for the label app=cdc, --set 'pods[0].app=cdc' (docs/system-chart.md)";
-	bool default_label_works = td_pod_find_sidecar(dry_run->control_response) != NULL;
-	bool default_label_was_tried =
-		has_default_label(dry_run->request) || dry_run->control_response;
+	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
+	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
 
-	if (!find_container(dry_run->request, dry_run->template->container)) {
-		describe_no_container(ret, dry_run->request, dry_run->template->container);
+	if (!find_container(trial->request, trial->template->container)) {
+		describe_no_container(ret, trial->request, trial->template->container);
 		return;
 	}
 	if (default_label_works) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 				 "the webhook works, but does not cover pods with the labels %s, "
 				 "so a new pod gets no sidecar.",
-				 dry_run->selector);
+				 trial->selector);
 		td_cure(ret, add_to_pods);
 	} else if (default_label_was_tried) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
@@ -268,7 +267,7 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 			ret, TD_STATUS_FALSE, "NoSidecar",
 			"the API server adds no sidecar to a new pod. If the webhook is installed "
 			"and its pods are Ready, it does not cover pods with the labels %s.",
-			dry_run->selector);
+			trial->selector);
 		td_cure(ret, add_to_pods);
 	}
 	ret->cause = TD_CAUSE_NO_SIDECAR;
@@ -276,43 +275,42 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_dry_ru
 
 /* Computes the condition PodAdmitted when the dry-run pod opts out of injection, by its annotation
  * or its restartPolicy. */
-static void describe_opted_out(struct td_condition *ret, const struct td_dry_run *dry_run)
+static void describe_opted_out(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	/* Block the rollout only if the existing pod does not opt out. That pod should have a
 	 * sidecar, but its replacement would get none. */
-	bool is_change = dry_run->old_pod && !declines_sidecar(dry_run->old_pod);
+	bool is_change = trial->old_pod && !declines_sidecar(trial->old_pod);
 
 	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
 			 "a new pod gets no sidecar, because its owner gives it %s",
-			 td_pod_opts_out(dry_run->request) ? "the annotation " TD_INJECT
-							     ": \"false\""
-							   : "a restartPolicy other than Always");
+			 td_pod_opts_out(trial->request) ? "the annotation " TD_INJECT ": \"false\""
+							 : "a restartPolicy other than Always");
 	ret->cause = TD_CAUSE_OPTED_OUT;
 }
 
 /* True if injection would overwrite the user's own preStop hook on TiCDC's container. */
-static bool replaces_hook(const struct td_dry_run *dry_run)
+static bool replaces_hook(const struct td_pod_trial *trial)
 {
-	const json_t *ticdc = find_container(dry_run->old_pod, dry_run->template->container);
+	const json_t *ticdc = find_container(trial->old_pod, trial->template->container);
 
-	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->old_pod) &&
+	return wants_sidecar(trial) && !td_pod_find_sidecar(trial->old_pod) &&
 	       td_json_get_path(ticdc, "lifecycle.preStop");
 }
 
-static void describe_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
+static void describe_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
-			 replaces_hook(dry_run) ? ". In it, the sidecar's preStop hook replaces "
-						  "the hook that TiCDC's container has now"
-						: "");
+			 replaces_hook(trial) ? ". In it, the sidecar's preStop hook replaces "
+						"the hook that TiCDC's container has now"
+					      : "");
 }
 
 /* Computes PodAdmitted after the dry run has returned a pod with an injected sidecar. */
-static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry_run *dry_run,
+static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod_trial *trial,
 				   const char *made_with)
 {
-	const struct td_sidecartemplate *template = dry_run->template;
-	const char *mode = td_json_get_map_value(dry_run->response, "metadata.annotations",
+	const struct td_sidecartemplate *template = trial->template;
+	const char *mode = td_json_get_map_value(trial->response, "metadata.annotations",
 						 "drain.ticdc.dev/rollout");
 
 	/* The webhook or admission policy copies spec.rollout into the annotation
@@ -324,7 +322,7 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 			"do not know spec.rollout. Install or upgrade the system chart "
 			"ticdc-drain-system (docs/system-chart.md)");
 		ret->cause = TD_CAUSE_TOO_OLD;
-	} else if (!wants_sidecar(dry_run)) {
+	} else if (!wants_sidecar(trial)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
 				 "the API server still adds a sidecar to new pods");
 	} else if (strcmp(made_with, template->made_with) != 0 ||
@@ -334,49 +332,48 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_dry
 				 "the SidecarTemplate. Does another one select the same pods? "
 				 "kubectl get sidecartemplates");
 	} else {
-		describe_admitted(ret, dry_run);
+		describe_admitted(ret, trial);
 	}
 }
 
-static bool lacks_wanted_sidecar(const struct td_dry_run *dry_run)
+static bool lacks_wanted_sidecar(const struct td_pod_trial *trial)
 {
-	return wants_sidecar(dry_run) && !td_pod_find_sidecar(dry_run->response);
+	return wants_sidecar(trial) && !td_pod_find_sidecar(trial->response);
 }
 
-void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run)
+void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	/* Injection sets the annotation drain.ticdc.dev/made-with. A sidecar without that
 	 * annotation was written into the pod template by the user. */
 	const char *made_with =
-		td_json_get_map_value(dry_run->response, "metadata.annotations", TD_MADE_WITH);
+		td_json_get_map_value(trial->response, "metadata.annotations", TD_MADE_WITH);
 
-	if (!dry_run->response)
-		judge_failure(ret, dry_run);
-	else if (made_with && td_pod_find_sidecar(dry_run->response))
-		judge_injected_sidecar(ret, dry_run, made_with);
-	else if (!lacks_wanted_sidecar(dry_run))
-		describe_admitted(ret, dry_run);
-	else if (declines_sidecar(dry_run->request))
-		describe_opted_out(ret, dry_run);
+	if (!trial->response)
+		judge_failure(ret, trial);
+	else if (made_with && td_pod_find_sidecar(trial->response))
+		judge_injected_sidecar(ret, trial, made_with);
+	else if (!lacks_wanted_sidecar(trial))
+		describe_admitted(ret, trial);
+	else if (declines_sidecar(trial->request))
+		describe_opted_out(ret, trial);
 	else
-		describe_no_sidecar(ret, dry_run);
+		describe_no_sidecar(ret, trial);
 }
 
-enum td_control td_dry_run_control(const struct td_dry_run *dry_run)
+enum td_control td_pod_trial_control(const struct td_pod_trial *trial)
 {
-	const json_t *request = dry_run->request;
+	const json_t *request = trial->request;
 
-	if (!wants_sidecar(dry_run) || declines_sidecar(request) || td_pod_find_sidecar(request))
+	if (!wants_sidecar(trial) || declines_sidecar(request) || td_pod_find_sidecar(request))
 		return TD_CONTROL_NONE;
-	if (dry_run->response) {
-		bool suspects_labels =
-			lacks_wanted_sidecar(dry_run) && can_try_default_label(dry_run);
+	if (trial->response) {
+		bool suspects_labels = lacks_wanted_sidecar(trial) && can_try_default_label(trial);
 
 		return suspects_labels ? TD_CONTROL_DEFAULT_LABEL : TD_CONTROL_NONE;
 	}
-	if (td_quota_fits_after_delete(dry_run->err->text, dry_run->old_pod))
+	if (td_quota_fits_after_delete(trial->err->text, trial->old_pod))
 		return TD_CONTROL_NONE;
-	return is_rejection(dry_run->err) ? TD_CONTROL_OPTED_OUT : TD_CONTROL_NONE;
+	return is_rejection(trial->err) ? TD_CONTROL_OPTED_OUT : TD_CONTROL_NONE;
 }
 
 /* ---- side effects of a replacement ---- */
@@ -391,31 +388,30 @@ static bool is_outdated(const json_t *pod, const json_t *owner)
 	return revision && update_revision && strcmp(revision, update_revision) != 0;
 }
 
-static const char *ticdc_image(const struct td_dry_run *dry_run, const json_t *pod)
+static const char *ticdc_image(const struct td_pod_trial *trial, const json_t *pod)
 {
-	return td_json_get_string_or(find_container(pod, dry_run->template->container), "image",
-				     "");
+	return td_json_get_string_or(find_container(pod, trial->template->container), "image", "");
 }
 
-void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run,
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,
 				  const json_t *owner)
 {
-	const char *name = td_json_get_string_or(dry_run->old_pod, "metadata.name", "");
-	const char *old_image = ticdc_image(dry_run, dry_run->old_pod);
-	const char *new_image = ticdc_image(dry_run, dry_run->response);
+	const char *name = td_json_get_string_or(trial->old_pod, "metadata.name", "");
+	const char *old_image = ticdc_image(trial, trial->old_pod);
+	const char *new_image = ticdc_image(trial, trial->response);
 	/* Compare the old pod with the pod that the dry run returned, not with the pod that was
 	 * sent. Admission webhooks may rewrite image names. */
-	bool is_comparable = owner && dry_run->old_pod && dry_run->response;
+	bool is_comparable = owner && trial->old_pod && trial->response;
 
 	if (is_comparable && strcmp(old_image, new_image) != 0)
 		td_condition_set(ret, TD_STATUS_FALSE, "NewImage",
 				 "replacing %s also changes TiCDC's image from %s to %s", name,
 				 old_image, new_image);
-	else if (is_outdated(dry_run->old_pod, owner))
+	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
 				 "replacing %s also applies a pending change of its owner's pod "
 				 "template. TiCDC's image in it is %s",
-				 name, ticdc_image(dry_run, dry_run->request));
+				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
 				 "a new pod runs the same TiCDC as the old pod");
@@ -423,15 +419,15 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_
 		*ret = (struct td_condition){0};
 }
 
-void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run)
+void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	long long wanted_s = dry_run->template->grace_s;
-	bool is_injected = td_json_get_map_value(dry_run->response, "metadata.annotations",
+	long long wanted_s = trial->template->grace_s;
+	bool is_injected = td_json_get_map_value(trial->response, "metadata.annotations",
 						 TD_MADE_WITH) != NULL;
 	int64_t granted_s;
 
 	if (!is_injected ||
-	    !td_json_get_int(dry_run->response, "spec.terminationGracePeriodSeconds", &granted_s))
+	    !td_json_get_int(trial->response, "spec.terminationGracePeriodSeconds", &granted_s))
 		*ret = (struct td_condition){0};
 	else if (granted_s >= wanted_s)
 		td_condition_set(ret, TD_STATUS_TRUE, "Kept",

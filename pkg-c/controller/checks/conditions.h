@@ -11,8 +11,9 @@
 void td_condition_pod_recreated(struct td_condition *ret, const struct td_workload_cache *cache,
 				const struct td_workload_filter *filter, const json_t *pod);
 
-/* The dry run of a replacement pod. All members are borrowed. */
-struct td_dry_run {
+/* The "trial" of a replacement pod: its dry-run create, and what was found out about it. All
+ * members are borrowed. */
+struct td_pod_trial {
 	const struct td_sidecartemplate *template;
 	/* The pod that would be replaced. NULL if the dry run simulates the creation of a missing
 	 * replica. */
@@ -36,22 +37,22 @@ struct td_dry_run {
 };
 
 /* Decides whether a problem calls for a control experiment: a second dry run that differs in one
- * respect, such as leaving out the sidecar. Does not read the control_* members of dry_run. */
-enum td_control td_dry_run_control(const struct td_dry_run *dry_run);
+ * respect, such as leaving out the sidecar. Does not read the control_* members of `trial`. */
+enum td_control td_pod_trial_control(const struct td_pod_trial *trial);
 
 /* Computes the condition PodAdmitted: whether a dry-run create of the replacement pod succeeds,
  * with the right sidecar. It is Unknown if a ResourceQuota has no room until the old pod is
  * gone. */
-void td_condition_pod_admitted(struct td_condition *ret, const struct td_dry_run *dry_run);
+void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_trial *trial);
 
 /* These functions compute two warnings, which never block a rollout. TiCDCUnchanged is False if
  * replacing the pod would also change TiCDC, such as its image. GracePeriodKept is False if
  * admission would shorten the new pod's grace period.
  *
  * A condition stays UNSET if the dry run gives no answer. `owner` is the pod's workload. */
-void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_dry_run *dry_run,
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,
 				  const json_t *owner);
-void td_condition_grace_period_kept(struct td_condition *ret, const struct td_dry_run *dry_run);
+void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial);
 
 /* Computes the condition EvictionAllowed from the result of a real or dry-run eviction. */
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err);

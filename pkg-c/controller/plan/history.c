@@ -217,9 +217,9 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	}
 }
 
-void td_history_follow_dry_drain(struct td_pod_history *history,
-				 const struct td_drainrequest *request, int64_t now_ms,
-				 struct td_pod_snapshot *ret)
+void td_history_follow_preview(struct td_pod_history *history,
+			       const struct td_drainrequest *request, int64_t now_ms,
+			       struct td_pod_snapshot *ret)
 {
 	bool has_ended = request && request->is_finished;
 	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating &&
@@ -228,16 +228,15 @@ void td_history_follow_dry_drain(struct td_pod_history *history,
 	/* Remember whether the finished dry run found TiCDC unresponsive, so that the result can
 	 * still be reported while the next dry run is in progress. */
 	if (has_ended)
-		history->dry_drain =
-			request->is_unresponsive ? TD_DRY_DRAIN_UNRESPONSIVE : TD_DRY_DRAIN_ENDED;
+		history->preview =
+			request->is_unresponsive ? TD_PREVIEW_UNRESPONSIVE : TD_PREVIEW_ENDED;
 	if (!is_needed)
-		ret->dry_drain = TD_DRY_DRAIN_NOT_NEEDED;
-	else if (history->dry_drain == TD_DRY_DRAIN_NOT_NEEDED)
-		ret->dry_drain = TD_DRY_DRAIN_PENDING;
+		ret->preview = TD_PREVIEW_NOT_NEEDED;
+	else if (history->preview == TD_PREVIEW_NOT_NEEDED)
+		ret->preview = TD_PREVIEW_PENDING;
 	else
-		ret->dry_drain = history->dry_drain;
-	td_streak_update(&history->dry_drain_pending, ret->dry_drain == TD_DRY_DRAIN_PENDING,
-			 now_ms);
+		ret->preview = history->preview;
+	td_streak_update(&history->preview_pending, ret->preview == TD_PREVIEW_PENDING, now_ms);
 }
 
 /* ---- the results of requests that update, drain or evict the pod ---- */

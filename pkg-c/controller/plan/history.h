@@ -43,9 +43,9 @@ struct td_pod_history {
 	struct td_streak drain_unconfirmed;
 
 	/* The result of the pod's last DrainRequest with spec.dryRun. The zero value,
-	 * TD_DRY_DRAIN_NOT_NEEDED, doubles as "no result yet". */
-	enum td_dry_drain dry_drain;
-	struct td_streak dry_drain_pending;
+	 * TD_PREVIEW_NOT_NEEDED, doubles as "no result yet". */
+	enum td_preview_state preview;
+	struct td_streak preview_pending;
 
 	/* How many requests to update, drain or evict this pod have failed in a row. After several
 	 * failures, action_error holds the last error, which the status then reports. */
@@ -86,11 +86,11 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
  * container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
-/* Records the result of the pod's dry-run DrainRequest, and sets ret->dry_drain. request is NULL if
+/* Records the result of the pod's dry-run DrainRequest, and sets ret->preview. request is NULL if
  * the pod has no such request. */
-void td_history_follow_dry_drain(struct td_pod_history *history,
-				 const struct td_drainrequest *request, int64_t now_ms,
-				 struct td_pod_snapshot *ret);
+void td_history_follow_preview(struct td_pod_history *history,
+			       const struct td_drainrequest *request, int64_t now_ms,
+			       struct td_pod_snapshot *ret);
 
 void td_history_record_action(struct td_pod_history *history, enum td_action action,
 			      const struct td_error *err, int64_t now_ms);

@@ -282,8 +282,7 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 			      pod);
 	/* TiCDC in this pod does not respond, so a drain would probably fail. Wait for the result
 	 * of the pod's dry-run DrainRequest, which can tell the user why. */
-	if (!ticdc_responds && pod->dry_drain == TD_DRY_DRAIN_PENDING &&
-	    !snapshot->dry_drain_overdue)
+	if (!ticdc_responds && pod->preview == TD_PREVIEW_PENDING && !snapshot->preview_overdue)
 		return report(TD_SITUATION_CHECKING, pod);
 	return drain_and_evict(snapshot, pod);
 }
@@ -343,15 +342,15 @@ static bool keeps_sidecar(const struct td_pod_snapshot *pod)
 	return is_outdated(pod) || pod->is_merged;
 }
 
-static bool awaits_dry_drain(const struct td_pod_snapshot *pod)
+static bool awaits_preview(const struct td_pod_snapshot *pod)
 {
-	return pod->dry_drain == TD_DRY_DRAIN_PENDING;
+	return pod->preview == TD_PREVIEW_PENDING;
 }
 
 static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *subject = td_plan_subject(snapshot);
-	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_dry_drain);
+	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_preview);
 	const struct td_condition *failed;
 
 	if (!subject || snapshot->missing_overdue)
@@ -364,8 +363,8 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 	if (!find_pod(snapshot, is_included))
 		return report(TD_SITUATION_WRONG_OWNER, NULL);
 	if (unseen)
-		return report(snapshot->dry_drain_overdue ? TD_SITUATION_DRY_DRAIN_OVERDUE
-							  : TD_SITUATION_CHECKING,
+		return report(snapshot->preview_overdue ? TD_SITUATION_PREVIEW_OVERDUE
+							: TD_SITUATION_CHECKING,
 			      unseen);
 	return report(TD_SITUATION_LOOKING, NULL);
 }

@@ -359,7 +359,7 @@ static const struct {
 				       .describe = describe_failed_check},
 	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED,
 					    .describe = describe_failed_check},
-	[TD_SITUATION_DRY_DRAIN_OVERDUE] =
+	[TD_SITUATION_PREVIEW_OVERDUE] =
 		{"Refused", TD_HEALTH_STALLED,
 		 .text = "the dry run of a drain of $pod does not end: kubectl get drains -o wide"},
 	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,

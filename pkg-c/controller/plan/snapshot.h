@@ -33,13 +33,13 @@ enum td_load_state {
 	TD_LOAD_HAS_WORK,
 };
 
-/* The state of the pod's dry-run DrainRequest, which tests a drain without moving any work. The
- * rollout needs this test only for a Ready pod that has no sidecar yet. */
-enum td_dry_drain {
-	TD_DRY_DRAIN_NOT_NEEDED,
-	TD_DRY_DRAIN_PENDING,
-	TD_DRY_DRAIN_ENDED,
-	TD_DRY_DRAIN_UNRESPONSIVE,
+/* The state of the pod's "preview": the dry-run DrainRequest that tests a drain without moving any
+ * work. The rollout needs a preview only for a Ready pod that has no sidecar yet. */
+enum td_preview_state {
+	TD_PREVIEW_NOT_NEEDED,
+	TD_PREVIEW_PENDING,
+	TD_PREVIEW_ENDED,
+	TD_PREVIEW_UNRESPONSIVE,
 };
 
 struct td_drain_snapshot {
@@ -118,7 +118,7 @@ struct td_pod_snapshot {
 	bool image_was_changed;
 
 	struct td_drain_snapshot drain;
-	enum td_dry_drain dry_drain;
+	enum td_preview_state preview;
 	/* True if the controller is replacing this pod. Also true for a new pod that still does not
 	 * match the SidecarTemplate, and so must be replaced again. */
 	bool is_target;
@@ -216,7 +216,7 @@ struct td_snapshot {
 	/* True if there have been fewer pods than `expected` for at least a minute. */
 	bool missing_overdue;
 	/* True if a dry-run DrainRequest has been open for too long. */
-	bool dry_drain_overdue;
+	bool preview_overdue;
 
 	/* The name and uid of the pod that is terminating or gone, and whose replacement does not
 	 * exist yet. Both are "" if there is none. */

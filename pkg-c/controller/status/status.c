@@ -80,7 +80,7 @@ void td_stored_status_from_json(const json_t *object, void *value)
 }
 
 /* True if the response to the last write is newer than what the watch has shown. */
-static bool response_is_newer(const struct td_status_writer *writer,
+static bool response_is_newer(const struct td_template_writer *writer,
 			      const struct td_kube_object *template)
 {
 	int64_t written, watched;
@@ -89,13 +89,13 @@ static bool response_is_newer(const struct td_status_writer *writer,
 	       td_parse_int64(template->version, 0, INT64_MAX, &watched) && written > watched;
 }
 
-const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
+const struct td_stored_status *td_status_stored(struct td_template_writer *writer,
 						const struct td_kube_object *template)
 {
 	if (strcmp(writer->uid, template->uid) != 0) {
 		td_queue_cancel(&writer->call);
-		*writer =
-			(struct td_status_writer){.queue = writer->queue, .events = writer->events};
+		*writer = (struct td_template_writer){.queue = writer->queue,
+						      .events = writer->events};
 		(void)td_strlcpy_utf8(writer->name, sizeof(writer->name), template->name);
 		(void)td_strlcpy_utf8(writer->uid, sizeof(writer->uid), template->uid);
 	}
@@ -195,7 +195,7 @@ static struct td_status_summary summarize(const struct td_sidecartemplate_status
 
 /* ---- writing the status ---- */
 
-static void announce(struct td_status_writer *writer)
+static void announce(struct td_template_writer *writer)
 {
 	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate",
 						    writer->name, writer->uid};
@@ -214,7 +214,7 @@ static void announce(struct td_status_writer *writer)
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
 {
-	struct td_status_writer *writer = userdata;
+	struct td_template_writer *writer = userdata;
 	int64_t now_ms = td_loop_now_ms(writer->queue->context->loop);
 	bool is_conflict = err->http_status == 409;
 	int64_t first_ms = is_conflict ? CONFLICT_RETRY_FIRST_MS : RETRY_FIRST_MS;
@@ -247,7 +247,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 			      td_json_get_string(object, "metadata.resourceVersion"));
 }
 
-static void send_status(struct td_status_writer *writer, const struct td_kube_object *template,
+static void send_status(struct td_template_writer *writer, const struct td_kube_object *template,
 			const struct td_sidecartemplate_status *status, int64_t wall_ms)
 {
 	const struct td_stored_status *stored = td_status_stored(writer, template);
@@ -271,7 +271,7 @@ static void send_status(struct td_status_writer *writer, const struct td_kube_ob
 /* True if the controller must wait before it overwrites the status, because a second controller
  * wrote that status. Two controllers can run during an upgrade. Schedules a reconcile for the end
  * of the wait. */
-static bool yields_or_wake(struct td_status_writer *writer, const struct td_stored_status *stored,
+static bool yields_or_wake(struct td_template_writer *writer, const struct td_stored_status *stored,
 			   const struct td_snapshot *snapshot, bool has_changed,
 			   struct td_clock *clock)
 {
@@ -297,7 +297,7 @@ static bool yields_or_wake(struct td_status_writer *writer, const struct td_stor
 
 /* True if the pods must be listed before this status is written. The LIST confirms that the pod
  * watch is up to date. With a stale watch, the status could wrongly say Ready or Stalled. */
-static bool needs_pod_list(const struct td_status_writer *writer, const struct td_plan *plan,
+static bool needs_pod_list(const struct td_template_writer *writer, const struct td_plan *plan,
 			   const struct td_status_summary *summary)
 {
 	bool is_ready_or_stalled = td_situation_health(plan->situation) != TD_HEALTH_PROGRESSING;
@@ -314,7 +314,7 @@ static bool needs_pod_list(const struct td_status_writer *writer, const struct t
 	return writer->failures > 0 || (is_ready_or_stalled && is_new_state);
 }
 
-enum td_status_sync td_status_sync(struct td_status_writer *writer,
+enum td_status_sync td_status_sync(struct td_template_writer *writer,
 				   const struct td_kube_object *template,
 				   const struct td_status_report *report, struct td_clock *clock)
 {

@@ -55,7 +55,7 @@ struct td_status_summary {
 
 /* Writes the SidecarTemplate's status. To initialize the struct, set queue and events, and zero the
  * other members. */
-struct td_status_writer {
+struct td_template_writer {
 	struct td_queue *queue;
 	struct td_event_recorder *events;
 
@@ -98,7 +98,7 @@ struct td_status_writer {
 
 /* Returns the newest known status of the SidecarTemplate: from the watch, or from the response to
  * the last write if that is newer. The result is valid until the next status write returns. */
-const struct td_stored_status *td_status_stored(struct td_status_writer *writer,
+const struct td_stored_status *td_status_stored(struct td_template_writer *writer,
 						const struct td_kube_object *template);
 
 enum td_status_sync {
@@ -110,7 +110,7 @@ enum td_status_sync {
 	TD_STATUS_NEEDS_POD_LIST,
 };
 
-enum td_status_sync td_status_sync(struct td_status_writer *writer,
+enum td_status_sync td_status_sync(struct td_template_writer *writer,
 				   const struct td_kube_object *template,
 				   const struct td_status_report *report, struct td_clock *clock);
 

@@ -1,6 +1,6 @@
 /* Maintains the DrainRequests with spec.dryRun that test whether a pod could be drained. Each
  * reconcile creates one missing request, or deletes one outdated request. */
-#include "controller/dry_runs.h"
+#include "controller/previewer.h"
 
 #include "base/hash.h"
 #include "base/log.h"
@@ -23,20 +23,21 @@ static void name_request(char into[TD_NAME_MAX], const char *pod)
 	(void)snprintf(into, TD_NAME_MAX, PREFIX "%.200s", pod);
 }
 
-static bool is_renewed(const struct td_dry_runs *dry_runs, const char *pod)
+static bool is_renewed(const struct td_previewer *previewer, const char *pod)
 {
-	return strcmp(pod, dry_runs->renewed_through) <= 0;
+	return strcmp(pod, previewer->renewed_through) <= 0;
 }
 
-const struct td_drainrequest *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod)
+const struct td_drainrequest *td_previewer_find(const struct td_previewer *previewer,
+						const char *pod)
 {
 	const struct td_kube_object *request;
 	char name[TD_NAME_MAX];
 
-	if (!is_renewed(dry_runs, pod))
+	if (!is_renewed(previewer, pod))
 		return NULL;
 	name_request(name, pod);
-	request = td_informer_get(dry_runs->queue->context->drains, name);
+	request = td_informer_get(previewer->queue->context->drains, name);
 	return request ? td_drainrequest_of(request) : NULL;
 }
 
@@ -60,61 +61,63 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 
 /* True if the API request with the hash `key` may be sent now, which the caller must then do. A
  * repeated request must first wait out a backoff. If false, a later reconcile is scheduled. */
-static bool take_turn_or_wake(struct td_dry_runs *dry_runs, uint64_t key, struct td_clock *clock)
+static bool take_turn_or_wake(struct td_previewer *previewer, uint64_t key, struct td_clock *clock)
 {
-	bool is_repeat = key == dry_runs->request_key;
+	bool is_repeat = key == previewer->request_key;
 
-	if (is_repeat && !td_clock_reached_or_wake(clock, dry_runs->repeat_ms))
+	if (is_repeat && !td_clock_reached_or_wake(clock, previewer->repeat_ms))
 		return false;
-	if (!td_queue_has_spare_or_wake(dry_runs->queue, clock))
+	if (!td_queue_has_spare_or_wake(previewer->queue, clock))
 		return false;
-	dry_runs->request_key = key;
-	dry_runs->repeats = is_repeat ? dry_runs->repeats + 1 : 1;
-	dry_runs->repeat_ms =
-		clock->now_ms + td_backoff_ms(dry_runs->repeats, REPEAT_FIRST_MS, REPEAT_MAX_MS);
+	previewer->request_key = key;
+	previewer->repeats = is_repeat ? previewer->repeats + 1 : 1;
+	previewer->repeat_ms =
+		clock->now_ms + td_backoff_ms(previewer->repeats, REPEAT_FIRST_MS, REPEAT_MAX_MS);
 	return true;
 }
 
-static void delete_request(struct td_dry_runs *dry_runs, const struct td_kube_object *object,
+static void delete_request(struct td_previewer *previewer, const struct td_kube_object *object,
 			   struct td_clock *clock)
 {
 	const struct td_kube_request request = {
 		.verb = TD_KUBE_DELETE, .resource = &td_drainrequests, .name = object->name};
 
-	if (take_turn_or_wake(dry_runs, td_hash_add_text(TD_KUBE_DELETE, object->uid), clock))
-		td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
+	if (take_turn_or_wake(previewer, td_hash_add_text(TD_KUBE_DELETE, object->uid), clock))
+		td_queue_send(previewer->queue, &previewer->call, &request, on_response, previewer);
 }
 
-static void warn_of_missing_sidecar(struct td_dry_runs *dry_runs, const struct td_kube_object *pod)
+static void warn_of_missing_sidecar(struct td_previewer *previewer,
+				    const struct td_kube_object *pod)
 {
 	const struct td_object_reference subject = {"v1", "Pod", pod->name, pod->uid};
 	const struct td_kube_object *other;
 
-	if (strcmp(dry_runs->warned_uid, pod->uid) == 0)
+	if (strcmp(previewer->warned_uid, pod->uid) == 0)
 		return;
-	for (size_t i = 0; (other = td_informer_at(dry_runs->queue->context->pods, i)); i++) {
+	for (size_t i = 0; (other = td_informer_at(previewer->queue->context->pods, i)); i++) {
 		if (td_pod_of(other)->sidecar == TD_SIDECAR_NONE)
 			continue;
-		(void)td_strlcpy_utf8(dry_runs->warned_uid, sizeof(dry_runs->warned_uid), pod->uid);
-		td_events_record(dry_runs->events, &subject, "Warning", "NoSidecar",
+		(void)td_strlcpy_utf8(previewer->warned_uid, sizeof(previewer->warned_uid),
+				      pod->uid);
+		td_events_record(previewer->events, &subject, "Warning", "NoSidecar",
 				 "Other TiCDC pods have a drain sidecar and this one has none, so "
 				 "it would stop undrained: kubectl ticdc-drain rollout");
 		return;
 	}
 }
 
-static void create_request(struct td_dry_runs *dry_runs, const char *name,
+static void create_request(struct td_previewer *previewer, const char *name,
 			   const struct td_kube_object *pod, bool injection_enabled,
 			   struct td_clock *clock)
 {
 	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests};
 
-	if (!take_turn_or_wake(dry_runs, td_hash_add_text(TD_KUBE_CREATE, pod->uid), clock))
+	if (!take_turn_or_wake(previewer, td_hash_add_text(TD_KUBE_CREATE, pod->uid), clock))
 		return;
 	if (injection_enabled)
-		warn_of_missing_sidecar(dry_runs, pod);
+		warn_of_missing_sidecar(previewer, pod);
 	request.body = td_drainrequest_new_dry_run(name, pod->name, KEPT_S);
-	td_queue_send(dry_runs->queue, &dry_runs->call, &request, on_response, dry_runs);
+	td_queue_send(previewer->queue, &previewer->call, &request, on_response, previewer);
 }
 
 /* ---- what is outdated ---- */
@@ -142,7 +145,7 @@ static const struct td_kube_object *find_orphan(const struct td_context *context
 	return NULL;
 }
 
-static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs,
+static bool is_outdated_or_wake(const struct td_previewer *previewer,
 				const struct td_kube_object *pod,
 				const struct td_drainrequest *drain, struct td_clock *clock)
 {
@@ -150,23 +153,23 @@ static bool is_outdated_or_wake(const struct td_dry_runs *dry_runs,
 
 	if (!drain->is_finished)
 		return false;
-	if (!is_renewed(dry_runs, pod->name))
+	if (!is_renewed(previewer, pod->name))
 		return true;
 	return !drain->is_dry_run && td_clock_reached_or_wake(clock, over_ms + FAILED_KEPT_MS);
 }
 
-void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
-			   struct td_clock *clock)
+void td_previewer_reconcile(struct td_previewer *previewer, bool injection_enabled,
+			    struct td_clock *clock)
 {
-	const struct td_context *context = dry_runs->queue->context;
+	const struct td_context *context = previewer->queue->context;
 	const struct td_kube_object *pod, *request;
 	char name[TD_NAME_MAX];
 
-	if (td_queue_is_busy(&dry_runs->call))
+	if (td_queue_is_busy(&previewer->call))
 		return;
 	request = find_orphan(context);
 	if (request) {
-		delete_request(dry_runs, request, clock);
+		delete_request(previewer, request, clock);
 		return;
 	}
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
@@ -175,17 +178,17 @@ void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
 		name_request(name, pod->name);
 		request = td_informer_get(context->drains, name);
 		if (request &&
-		    is_outdated_or_wake(dry_runs, pod, td_drainrequest_of(request), clock)) {
-			delete_request(dry_runs, request, clock);
+		    is_outdated_or_wake(previewer, pod, td_drainrequest_of(request), clock)) {
+			delete_request(previewer, request, clock);
 			return;
 		}
-		if (!is_renewed(dry_runs, pod->name))
-			(void)td_strlcpy_utf8(dry_runs->renewed_through,
-					      sizeof(dry_runs->renewed_through), pod->name);
+		if (!is_renewed(previewer, pod->name))
+			(void)td_strlcpy_utf8(previewer->renewed_through,
+					      sizeof(previewer->renewed_through), pod->name);
 		if (!request) {
-			create_request(dry_runs, name, pod, injection_enabled, clock);
+			create_request(previewer, name, pod, injection_enabled, clock);
 			return;
 		}
 	}
-	dry_runs->request_key = 0;
+	previewer->request_key = 0;
 }

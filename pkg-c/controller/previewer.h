@@ -5,15 +5,15 @@
  * - after its TTL of ten minutes has expired,
  * - 30 s after it has failed,
  * - when the controller starts, because the settings may have changed. */
-#ifndef TD_CONTROLLER_DRY_RUNS_H
-#define TD_CONTROLLER_DRY_RUNS_H
+#ifndef TD_CONTROLLER_PREVIEWER_H
+#define TD_CONTROLLER_PREVIEWER_H
 
 #include "api/drainrequest.h"
 #include "controller/status/events.h"
 
 /* Maintains the dry-run DrainRequests. To initialize the struct, set queue and events, and zero the
  * other members. */
-struct td_dry_runs {
+struct td_previewer {
 	struct td_queue *queue;
 	struct td_event_recorder *events;
 	struct td_queue_call call;
@@ -33,11 +33,12 @@ struct td_dry_runs {
  *
  * If injection_enabled is true, it also records the Event NoSidecar for a pod that lacks a sidecar
  * while other pods have one. */
-void td_dry_runs_reconcile(struct td_dry_runs *dry_runs, bool injection_enabled,
-			   struct td_clock *clock);
+void td_previewer_reconcile(struct td_previewer *previewer, bool injection_enabled,
+			    struct td_clock *clock);
 
 /* Returns the pod's dry-run DrainRequest. Returns NULL if there is none, or if it is left over from
  * before this controller started. */
-const struct td_drainrequest *td_dry_runs_find(const struct td_dry_runs *dry_runs, const char *pod);
+const struct td_drainrequest *td_previewer_find(const struct td_previewer *previewer,
+						const char *pod);
 
 #endif
