@@ -222,6 +222,8 @@ static void assert_examples(const struct example *examples, size_t count)
 				 marks[td_situation_health(plan.situation)]);
 		if (strcmp(state, example->state) != 0 || plan.action != example->action || !strstr(message, example->says))
 			fail_msg("%s: %s, action %d: %s", example->claim, state, plan.action, message);
+		if (strchr(message, '$'))
+			fail_msg("%s: a placeholder has no value: %s", example->claim, message);
 	}
 }
 
@@ -420,13 +422,19 @@ static void pods_that_leave_or_are_being_replaced_are_not_up_to_date(void **stat
 }
 
 /* The compiler accepts a missing row in the table of plan_text.c, and fills it with NULL. */
-static void every_situation_has_a_reason_and_a_message(void **state)
+static void every_situation_has_a_reason_and_a_message_with_known_placeholders(void **state)
 {
 	const struct td_condition check = {.status = TD_STATUS_FALSE, .message = "it has failed"};
 	struct world world;
 
 	(void)state;
 	make_world(&(struct example){.mode = ALL, .pods = "old | -", .surroundings = ""}, &world);
+	td_snprintf_utf8(world.pods[0].drain.name, sizeof(world.pods[0].drain.name), "request");
+	world.pods[0].image_refusal = "it is forbidden";
+	world.snapshot.only = "ticdc";
+	world.snapshot.conflicting_template = "other";
+	world.snapshot.checks.error = "it has timed out";
+	world.snapshot.ticdc.stuck_changefeeds = "orders";
 	for (enum td_situation situation = 0; situation < TD_SITUATION_COUNT; situation++) {
 		const struct td_plan plan = {.situation = situation, .pod = world.pods, .check = &check};
 		char message[TD_PLAN_MESSAGE_MAX];
@@ -436,6 +444,8 @@ static void every_situation_has_a_reason_and_a_message(void **state)
 		td_plan_message(&world.snapshot, &plan, message);
 		if (!message[0])
 			fail_msg("situation %d has an empty message", situation);
+		if (strchr(message, '$'))
+			fail_msg("situation %d has an unknown placeholder: %s", situation, message);
 	}
 }
 
@@ -448,7 +458,7 @@ int main(void)
 		cmocka_unit_test(the_status_is_true_now),
 		cmocka_unit_test(a_rollout_that_does_not_help_stops_and_goes_on),
 		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
-		cmocka_unit_test(every_situation_has_a_reason_and_a_message),
+		cmocka_unit_test(every_situation_has_a_reason_and_a_message_with_known_placeholders),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "controller/plan/rules.h"
 
-#include <assert.h>
 #include <string.h>
 
 int64_t td_count_pods(const struct td_snapshot *snapshot)
@@ -317,7 +316,8 @@ static const char unselected_sidecars[] =
 static const struct {
 	const char *reason;
 	enum td_health health;
-	/* status.message, with the variables of expand(). NULL if the wording varies. */
+	/* status.message, with the placeholders of placeholder_value(). NULL if the wording varies.
+	 */
 	const char *text;
 	/* Appends a message whose wording varies. */
 	void (*describe)(const struct facts *facts, char *message);
@@ -442,13 +442,13 @@ enum td_health td_situation_health(enum td_situation situation)
 	return states[situation].health;
 }
 
-/* Appends `text`, with each variable, such as $pod, replaced by its value. */
-static void expand(const char *text, const struct facts *facts, char *message)
+/* Returns the value of the placeholder that is the first `len` bytes of `name`, or NULL. */
+static const char *placeholder_value(const char *name, size_t len, const struct facts *facts)
 {
 	const struct {
 		const char *name;
 		const char *value;
-	} variables[] = {
+	} placeholders[] = {
 		{"$pod", facts->pod->name},
 		{"$drain", facts->pod->drain.name},
 		{"$refusal", facts->pod->image_refusal},
@@ -459,15 +459,27 @@ static void expand(const char *text, const struct facts *facts, char *message)
 		{"$changefeeds", facts->snapshot->ticdc.stuck_changefeeds},
 	};
 
-	for (const char *at; (at = strchr(text, '$'));) {
-		size_t i = 0;
+	for (size_t i = 0; i < sizeof(placeholders) / sizeof(placeholders[0]); i++)
+		if (strlen(placeholders[i].name) == len &&
+		    strncmp(placeholders[i].name, name, len) == 0)
+			return placeholders[i].value;
+	return NULL;
+}
 
-		while (strncmp(at, variables[i].name, strlen(variables[i].name)) != 0) {
-			i++;
-			assert(i < sizeof(variables) / sizeof(variables[0]));
-		}
-		append(message, "%.*s%s", (int)(at - text), text, variables[i].value);
-		text = at + strlen(variables[i].name);
+/* Appends `text`, with each placeholder, such as $pod, replaced by its value. A placeholder without
+ * a value stays as it is written, where a test of all messages finds it. */
+static void expand(const char *text, const struct facts *facts, char *message)
+{
+	for (const char *at; (at = strchr(text, '$'));) {
+		size_t len = 1 + strspn(at + 1, "abcdefghijklmnopqrstuvwxyz_");
+		const char *value = placeholder_value(at, len, facts);
+
+		append(message, "%.*s", (int)(at - text), text);
+		if (value && value[0])
+			append(message, "%s", value);
+		else
+			append(message, "%.*s", (int)len, at);
+		text = at + len;
 	}
 	append(message, "%s", text);
 }
