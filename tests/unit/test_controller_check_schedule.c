@@ -18,7 +18,7 @@ static int64_t due_ms(enum td_check check, struct td_check_result *result, enum 
 	struct td_check_demand demand = {pace, TD_NEVER_MS, td_check_types[check].timing};
 
 	if (owner_kinds)
-		demand.timing.idle_s = 80 * (int)owner_kinds;
+		demand.timing = td_owner_list_timing((int)owner_kinds);
 	return td_check_schedule(result, KEY, &demand);
 }
 
@@ -122,6 +122,26 @@ static void errors_of_a_starting_api_server_do_not_count_at_once(void **state)
 	}
 }
 
+/* With one pod, the hash of the set of pods equals the hash of the pod that is checked. */
+static void a_new_generation_drops_every_result_for_a_single_pod(void **state)
+{
+	static struct td_prechecks prechecks;
+
+	(void)state;
+	prechecks.pod_set_key = td_hash_add_text(0, "uid-of-ticdc-0");
+	prechecks.pod_key = prechecks.pod_set_key;
+	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
+		const struct check check = {.prechecks = &prechecks, .type = &td_check_types[id]};
+		uint64_t before;
+
+		prechecks.spec_key = td_hash_add_text(1, "uid-of-the-template");
+		before = td_check_key(&check);
+		prechecks.spec_key = td_hash_add_text(2, "uid-of-the-template");
+		if (td_check_key(&check) == before)
+			fail_msg("check %d keeps its key", id);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -131,6 +151,7 @@ int main(void)
 		cmocka_unit_test(refusals_and_errors_are_repeated_with_backoff),
 		cmocka_unit_test(a_late_response_is_old_unless_the_peer_is_always_slow),
 		cmocka_unit_test(errors_of_a_starting_api_server_do_not_count_at_once),
+		cmocka_unit_test(a_new_generation_drops_every_result_for_a_single_pod),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -259,7 +259,7 @@ static bool try_control(struct check *check)
 /* The inputs and the checks from which the replacement of a pod is predicted. */
 #define REPLACEMENT (POD_SET | SUBJECT | OWNERS)
 #define POD_AND_OWNERS (CHECK(TEMPLATE) | CHECK(PODS) | WORKLOAD_CHECKS)
-/* A kind of workload that may own the pods is listed more often: see timing_of(). */
+/* A kind of workload that may own the pods is listed more often: see td_owner_list_timing(). */
 #define WORKLOAD_LIST                                                                              \
 	{                                                                                          \
 		.send = list_workloads, .stored = owners_stored, .inputs = POD_SET,                \
@@ -321,3 +321,8 @@ const struct td_check_type td_check_types[TD_CHECK_COUNT] = {
 			      .timing = {RARELY_S, 30, 10, .guards_action = true, .is_slow = true},
 			      .on_error = ERROR_IS_ANSWER},
 };
+
+struct td_check_timing td_owner_list_timing(int kinds)
+{
+	return (struct td_check_timing){80 * kinds, 20, 20, .guards_action = true};
+}

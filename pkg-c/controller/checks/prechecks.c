@@ -28,7 +28,7 @@ static bool may_own_pods(const struct td_prechecks *prechecks, enum td_workload_
 }
 
 /* Returns the check's periods. The kinds of workload that may own the pods are listed more often
- * than the table says. While the rollout is idle, they share one LIST in 80 s. */
+ * than the table says. */
 static struct td_check_timing timing_of(const struct td_prechecks *prechecks, enum td_check id)
 {
 	const struct check *check = &prechecks->checks[id];
@@ -38,7 +38,7 @@ static struct td_check_timing timing_of(const struct td_prechecks *prechecks, en
 		return check->type->timing;
 	for (enum td_workload_kind kind = 0; kind < TD_WORKLOAD_KIND_COUNT; kind++)
 		kinds += may_own_pods(prechecks, kind);
-	return (struct td_check_timing){80 * kinds, 20, 20, .guards_action = true};
+	return td_owner_list_timing(kinds);
 }
 
 /* Returns when an extra LIST of the pods is due, or INT64_MAX if none is needed. An extra LIST

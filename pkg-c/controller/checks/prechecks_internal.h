@@ -80,6 +80,10 @@ struct td_check_type {
 
 extern const struct td_check_type td_check_types[TD_CHECK_COUNT];
 
+/* Returns the periods for the LIST of a kind of workload that may own the pods, if there are
+ * `kinds` such kinds. While the rollout is idle, they share one LIST in 80 s. */
+struct td_check_timing td_owner_list_timing(int kinds);
+
 /* The parts of an API server's response that a check stores. */
 struct payload {
 	/* The response's JSON. Large LISTs are not stored whole. From a LIST of pods only the pod
