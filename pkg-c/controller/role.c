@@ -3,11 +3,15 @@
  * them against. */
 #include "controller/role.h"
 
+#include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "controller/controller.h"
 #include "controller/objects/pod_info.h"
+#include "daemon/pod_list.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* When a pod needs another pod to drain it, the other sidecars try in turn, 10 s apart. The
  * controller waits for at most this many turns before it tries itself.
@@ -15,12 +19,45 @@
  * All sidecars share one TiCDC password. If two have failed, the rest will probably fail too, but
  * the controller may still succeed. */
 #define SIDECAR_TURNS_MAX 2
+/* A controller that is not ready says why in an Event, and checks at this interval whether the
+ * reason has changed. */
+#define NOT_READY_MS 10000
 
 struct process {
 	struct td_daemon daemon;
 	struct td_config config;
 	struct td_controller *controller;
+	struct td_timer *not_ready_timer;
+	/* Why the controller is not ready, and the reason that its last Event gave. */
+	char not_ready[TD_TEXT_MAX];
+	char recorded[TD_TEXT_MAX];
 };
+
+/* Returns why the controller is not ready, or NULL. Once ready, it stays ready. */
+static const char *not_ready_reason(struct process *process)
+{
+	bool *was_ready = &process->daemon.args.shared->was_ready;
+
+	if (!*was_ready)
+		*was_ready =
+			!td_pod_list_is_missing(process->daemon.context.pods, process->not_ready);
+	return *was_ready ? NULL : process->not_ready;
+}
+
+static void record_not_ready(void *userdata)
+{
+	struct process *process = userdata;
+	const char *reason = not_ready_reason(process);
+
+	if (!reason)
+		return;
+	td_timer_arm(process->not_ready_timer, NOT_READY_MS);
+	if (strcmp(reason, process->recorded) == 0)
+		return;
+	(void)td_strlcpy_utf8(process->recorded, sizeof(process->recorded), reason);
+	td_log(TD_LOG_WARN, "readiness", "reason", "NotReady", "message", reason, NULL);
+	td_event_record(&process->daemon.context, "Warning", "NotReady", reason);
+}
 
 static void enqueue(void *userdata)
 {
@@ -31,8 +68,10 @@ static void enqueue(void *userdata)
 
 static void add_state(struct td_endpoints_state *state, void *userdata)
 {
-	const struct process *process = userdata;
+	struct process *process = userdata;
 
+	state->not_ready = not_ready_reason(process);
+	state->not_drainable = state->not_ready;
 	state->knows_protection = true;
 	state->protection_lost = td_controller_protection_lost(process->controller);
 }
@@ -40,7 +79,6 @@ static void add_state(struct td_endpoints_state *state, void *userdata)
 static const struct td_daemon_role role = {
 	.pod_size = sizeof(struct td_pod_info),
 	.pod_from_json = td_pod_info_from_json,
-	.readiness = TD_READY_WHEN_PODS_LISTED,
 	.remote_drain = {.needs_ready_pod = false, .rank_max = SIDECAR_TURNS_MAX},
 	.enqueue = enqueue,
 	.add_state = add_state,
@@ -65,5 +103,7 @@ bool td_controller_start(const struct td_daemon_args *args, struct td_error *err
 	if (!td_daemon_init(&process->daemon, args, &process->config, &role, process, err))
 		return false;
 	process->controller = td_controller_new(&process->daemon.context, made_with, token_file);
+	process->not_ready_timer = td_timer_new(args->loop, record_not_ready, process);
+	td_timer_arm(process->not_ready_timer, NOT_READY_MS);
 	return td_daemon_start(&process->daemon, err);
 }

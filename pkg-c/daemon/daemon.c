@@ -137,15 +137,14 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 	const struct td_daemon *daemon = userdata;
 	const char *failure = first_failure(daemon);
 
-	*ret = (struct td_endpoints_state){
-		.version = daemon->args.version,
-		.not_ready = td_readiness_not_ready_reason(daemon->readiness),
-		.not_drainable = td_readiness_not_drainable_reason(daemon->readiness),
-		.core = &idle_core,
-		.drains = daemon->context.drains,
-		.wall_ms = td_loop_wall_ms(daemon->args.loop),
-		.kube_failures = daemon->kube_failures,
-		.settings_are_valid = td_settings_file_is_valid(daemon->settings)};
+	*ret = (struct td_endpoints_state){.version = daemon->args.version,
+					   .core = &idle_core,
+					   .drains = daemon->context.drains,
+					   .wall_ms = td_loop_wall_ms(daemon->args.loop),
+					   .kube_failures = daemon->kube_failures,
+					   .settings_are_valid =
+						   td_settings_file_is_valid(daemon->settings)};
+	daemon->role->add_state(ret, daemon->userdata);
 	/* A startup error, such as a port in use, is the likely cause of any other problem, so
 	 * report it instead. */
 	if (failure)
@@ -153,7 +152,6 @@ static void get_endpoints_state(struct td_endpoints_state *ret, void *userdata)
 	/* A Ready pod stays Ready despite the error. */
 	if (failure && ret->not_ready)
 		ret->not_ready = failure;
-	daemon->role->add_state(ret, daemon->userdata);
 }
 
 static const char *null_if_empty(const char *option)
@@ -311,8 +309,6 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 	*context = td_daemon_new_context(daemon, config, &daemon->local_endpoint);
 	start_informers(daemon);
 	watch_settings(daemon);
-	daemon->readiness =
-		td_readiness_new(context, role->readiness, &shared->was_ready, &shared->family);
 	daemon->request_gc = td_request_gc_new(context);
 	daemon->remote_drain = td_remote_drain_new(context, &role->remote_drain);
 	daemon->still_running = td_still_running_new(context);

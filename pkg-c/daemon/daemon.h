@@ -9,7 +9,6 @@
 
 #include "api/pod_endpoint.h"
 #include "daemon/endpoints.h"
-#include "daemon/readiness.h"
 #include "peers/remote_drain.h"
 #include "drain/termination.h"
 #include "kube/config.h"
@@ -57,11 +56,11 @@ struct td_daemon_role {
 	 * The value must begin with a struct td_pod. */
 	size_t pod_size;
 	void (*pod_from_json)(const json_t *object, void *value);
-	enum td_readiness_scope readiness;
 	struct td_remote_drain_options remote_drain;
 	/* Is called when a pod or a DrainRequest has changed. */
 	void (*enqueue)(void *userdata);
-	/* Adds sidecar- or controller-specific data to the health and metrics responses. */
+	/* Adds what only the role knows to the health and metrics responses, such as whether it is
+	 * ready. */
 	void (*add_state)(struct td_endpoints_state *state, void *userdata);
 	/* Opens the sidecar's or controller's own port, and is retried until it succeeds. NULL if
 	 * there is no such port. */
@@ -71,12 +70,11 @@ struct td_daemon_role {
 /* The parts of a daemon that can fail to start. A failed part is retried. */
 enum td_daemon_part { TD_PART_ROLE_PORT, TD_PART_SERVICE_ACCOUNT, TD_PART_SERVER, TD_PART_COUNT };
 
-/* The code of the sidecar and of the controller may read `args`, `context` and `readiness`. The
- * other fields are private to daemon.c. */
+/* The code of the sidecar and of the controller may read `args` and `context`. The other
+ * fields are private to daemon.c. */
 struct td_daemon {
 	struct td_daemon_args args;
 	struct td_context context;
-	struct td_readiness *readiness;
 
 	const struct td_daemon_role *role;
 	void *userdata;

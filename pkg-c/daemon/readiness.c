@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "daemon/replication_lag.h"
 #include "daemon/pod_checks.h"
+#include "daemon/pod_list.h"
 #include "api/drainrequest.h"
 #include "api/message.h"
 #include "api/pod.h"
@@ -59,7 +60,6 @@ enum step {
 
 struct td_readiness {
 	const struct td_context *context;
-	enum td_readiness_scope scope;
 	/* The sidecar's port and path, such as ":8321/stop". TiCDC's preStop hook is checked for
 	 * this string, to verify that it calls the sidecar. */
 	char hook[32];
@@ -140,8 +140,7 @@ static void become_ready(struct td_readiness *readiness)
 	readiness->has_been_ready = true;
 	readiness->is_recorded = false;
 	readiness->missing[0] = '\0';
-	if (readiness->scope == TD_READY_WHEN_DRAINABLE)
-		td_timer_arm(readiness->timer, RECHECK_MS);
+	td_timer_arm(readiness->timer, RECHECK_MS);
 }
 
 /* True if the pod is new, and has to wait for the changefeeds to catch up. */
@@ -175,34 +174,13 @@ static void skip_remaining_checks(struct td_readiness *readiness)
 
 /* ---- the pod, and the sidecar's permissions ---- */
 
-static void retry_listing(struct td_readiness *readiness, const struct td_error *err)
-{
-	/* A 401 means that the token in the sidecar's Secret is not valid. The API server's signing
-	 * keys may have been replaced, or the Secret may belong to another Helm release. */
-	if (err->http_status == 401)
-		retry(readiness,
-		      "pods cannot be listed: the Kubernetes API does not accept the sidecar's "
-		      "token. Delete its Secret, "
-		      "and "
-		      "apply the release's objects again: %s",
-		      err->text);
-	else if (err->http_status)
-		retry(readiness, "pods cannot be listed (a missing right?): %s", err->text);
-	else
-		retry(readiness, "pods cannot be listed: the Kubernetes API does not answer (a "
-				 "NetworkPolicy?)");
-}
-
 static void check_selector(struct td_readiness *readiness)
 {
 	const struct td_context *context = readiness->context;
+	char text[TD_TEXT_MAX];
 
-	if (td_informer_staleness_ms(context->pods) < 0) {
-		retry_listing(readiness, td_informer_last_error(context->pods));
-		return;
-	}
-	if (readiness->scope == TD_READY_WHEN_PODS_LISTED)
-		skip_remaining_checks(readiness);
+	if (td_pod_list_is_missing(context->pods, text))
+		retry(readiness, "%s", text);
 	else if (td_informer_get(context->pods, context->pod_name))
 		advance(readiness);
 	else
@@ -515,14 +493,12 @@ static void run_check(void *userdata)
 	}
 }
 
-struct td_readiness *td_readiness_new(const struct td_context *context,
-				      enum td_readiness_scope scope, bool *was_ready,
+struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
 				      enum td_family *family)
 {
 	struct td_readiness *readiness = td_alloc(sizeof(*readiness));
 
 	*readiness = (struct td_readiness){.context = context,
-					   .scope = scope,
 					   .was_ready = was_ready,
 					   .family = family,
 					   .began_ms = td_loop_now_ms(context->loop),

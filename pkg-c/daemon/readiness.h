@@ -11,19 +11,10 @@
 
 struct td_readiness;
 
-enum td_readiness_scope {
-	/* Run all checks. This is for the sidecar in a TiCDC pod. */
-	TD_READY_WHEN_DRAINABLE,
-	/* Check only that pods can be listed. This is for the controller, whose pod has no
-	 * TiCDC. */
-	TD_READY_WHEN_PODS_LISTED,
-};
-
 /* Starts the readiness checks. They set *was_ready when they have passed, and set *family to the
  * way in which this TiCDC can be drained. Keep both variables in struct td_shared_state, which
  * survives a crash of this process. */
-struct td_readiness *td_readiness_new(const struct td_context *context,
-				      enum td_readiness_scope scope, bool *was_ready,
+struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
 				      enum td_family *family);
 struct td_readiness *td_readiness_free(struct td_readiness *readiness);
 

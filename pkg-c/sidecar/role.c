@@ -1,9 +1,10 @@
-/* The sidecar is a daemon with three more parts: the server for the preStop hooks, the drain of the
- * local pod, and the probe that tests new connection settings. */
+/* The sidecar is a daemon with four more parts: the server for the preStop hooks, the drain of the
+ * local pod, the readiness checks, and the probe that tests new connection settings. */
 #include "sidecar/role.h"
 
 #include "base/memory.h"
 #include "sidecar/local_drain.h"
+#include "daemon/readiness.h"
 #include "sidecar/settings_probe.h"
 
 #include <limits.h>
@@ -22,6 +23,7 @@ struct sidecar {
 	/* New settings are tested against TiCDC before they are used. This is the test's error, or
 	 * TD_OK if no failure is known. */
 	struct td_error candidate_error;
+	struct td_readiness *readiness;
 	struct td_gate *gate;
 	struct td_local_drain *local_drain;
 };
@@ -41,6 +43,8 @@ static void add_state(struct td_endpoints_state *state, void *userdata)
 {
 	const struct sidecar *sidecar = userdata;
 
+	state->not_ready = td_readiness_not_ready_reason(sidecar->readiness);
+	state->not_drainable = td_readiness_not_drainable_reason(sidecar->readiness);
 	state->core = td_local_drain_core(sidecar->local_drain);
 	state->hook_waits = td_gate_waiting_since_ms(sidecar->gate, TD_HOOK_TICDC) != INT64_MAX;
 	if (sidecar->candidate_error.code != TD_OK)
@@ -57,7 +61,6 @@ static bool listen_at_gate(void *userdata, struct td_error *err)
 static const struct td_daemon_role role = {
 	.pod_size = sizeof(struct td_pod),
 	.pod_from_json = td_pod_from_json,
-	.readiness = TD_READY_WHEN_DRAINABLE,
 	.remote_drain = {.needs_ready_pod = true, .rank_max = UINT_MAX},
 	.enqueue = enqueue,
 	.add_state = add_state,
@@ -85,7 +88,7 @@ static void on_candidate_probed(const struct td_error *err, void *userdata)
 	if (err->code == TD_OK) {
 		daemon->args.shared->connection_settings = daemon->args.shared->settings;
 		td_daemon_restart(daemon);
-	} else if (is_new_error && td_readiness_ticdc_responds(daemon->readiness)) {
+	} else if (is_new_error && td_readiness_ticdc_responds(sidecar->readiness)) {
 		td_daemon_reject_settings(daemon, err);
 		sidecar->candidate_error = *err;
 	}
@@ -121,6 +124,8 @@ bool td_sidecar_start(const struct td_daemon_args *args, struct td_error *err)
 	load_settings(sidecar, args);
 	if (!td_daemon_init(&sidecar->daemon, args, &sidecar->config, &role, sidecar, err))
 		return false;
+	sidecar->readiness = td_readiness_new(&sidecar->daemon.context, &args->shared->was_ready,
+					      &args->shared->family);
 	create_local_drain(sidecar, args->shared);
 	if (!td_config_connection_equal(&sidecar->config, &sidecar->candidate))
 		probe_candidate(sidecar);

@@ -38,8 +38,7 @@ struct test {
 	enum td_family family;
 	int64_t wait_ms, lag_ms; /* for replication; of the one changefeed */
 	const char *drains_json;
-	const char *selected; /* instead of my pod */
-	enum td_readiness_scope scope;
+	const char *selected;	   /* instead of my pod */
 	const char *said_of_ticdc; /* by the kubelet */
 	char *user;
 	int grace_s;
@@ -168,7 +167,7 @@ static void start(struct test *test)
 				       .process.name = test->peer.server + strlen("http://")};
 	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
 	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed}, &test->pods, &test->drains);
-	test->ready = td_readiness_new(context, test->scope, &test->was_ready, &test->family);
+	test->ready = td_readiness_new(context, &test->was_ready, &test->family);
 	assert_non_null(test->ready);
 }
 
@@ -292,17 +291,6 @@ static void a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_noth
 	assert_null(td_readiness_not_ready_reason(enough.ready));
 	assert_int_equal(enough.events, 0);
 	stop(&enough);
-}
-
-static void the_controller_is_ready_before_there_is_a_ticdc(void **state)
-{
-	struct test test = {.selected = "", .scope = TD_READY_WHEN_PODS_LISTED};
-
-	(void)state;
-	start(&test);
-	peer_run_for(&test.peer, 5000);
-	assert_null(td_readiness_not_ready_reason(test.ready));
-	stop(&test);
 }
 
 static void who_has_not_joined_for_a_minute_does_not_stop_the_rollout(void **state)
@@ -448,7 +436,6 @@ int main(void)
 		cmocka_unit_test(a_ticdc_that_does_not_run_is_told_from_a_wrong_port),
 		cmocka_unit_test(a_refused_user_is_told_from_a_missing_one),
 		cmocka_unit_test(a_grace_period_shorter_than_the_reserve_needs_is_told_and_stops_nothing),
-		cmocka_unit_test(the_controller_is_ready_before_there_is_a_ticdc),
 		cmocka_unit_test(who_has_not_joined_for_a_minute_does_not_stop_the_rollout),
 		cmocka_unit_test(an_unclear_answer_does_not_stop_the_rollout_and_a_refused_user_does),
 		cmocka_unit_test(it_waits_for_changefeeds_that_replicated_when_its_predecessor_left),

@@ -1,0 +1,30 @@
+/* Explains why the pods cannot be listed, from the informer's last error. */
+#include "daemon/pod_list.h"
+
+#include "api/message.h"
+#include "base/text.h"
+
+bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MAX])
+{
+	const struct td_error *err = td_informer_last_error(pods);
+
+	if (td_informer_staleness_ms(pods) >= 0)
+		return false;
+	/* A 401 means that the token in the sidecar's Secret is not valid. The API server's signing
+	 * keys may have been replaced, or the Secret may belong to another Helm release. */
+	if (err->http_status == 401)
+		td_snprintf_utf8(into, TD_TEXT_MAX,
+				 "pods cannot be listed: the Kubernetes API does not accept the "
+				 "sidecar's token. Delete its Secret, and apply the release's "
+				 "objects again: %s",
+				 err->text);
+	else if (err->http_status)
+		td_snprintf_utf8(into, TD_TEXT_MAX, "pods cannot be listed (a missing right?): %s",
+				 err->text);
+	else
+		td_snprintf_utf8(into, TD_TEXT_MAX,
+				 "pods cannot be listed: the Kubernetes API does not answer (a "
+				 "NetworkPolicy?)");
+	td_message_sanitize(into);
+	return true;
+}

@@ -1,0 +1,11 @@
+/* The first readiness check of both roles: neither can work before it has listed the pods. */
+#ifndef TD_DAEMON_POD_LIST_H
+#define TD_DAEMON_POD_LIST_H
+
+#include "coordinator/types.h"
+#include "kube/informer.h"
+
+/* True if the pods have never been listed. `into` then receives the cause and the fix. */
+bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MAX]);
+
+#endif
