@@ -4,7 +4,7 @@
 
 #include "base/memory.h"
 #include "sidecar/local_drain.h"
-#include "daemon/readiness.h"
+#include "sidecar/readiness.h"
 #include "sidecar/settings_probe.h"
 
 #include <limits.h>

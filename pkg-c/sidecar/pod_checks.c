@@ -1,5 +1,5 @@
 /* Implements pod_checks.h. Each message names the cause and the fix. */
-#include "daemon/pod_checks.h"
+#include "sidecar/pod_checks.h"
 
 #include "base/json.h"
 #include "api/message.h"

@@ -1,5 +1,5 @@
 /* Whom a new pod waits for. My pod started at second 0, its predecessor began to leave 20 s before. */
-#include "daemon/replication_lag.h"
+#include "sidecar/replication_lag.h"
 
 #include "base_test.h"
 

@@ -1,8 +1,8 @@
 /* Finds problems in a pod's spec and status that would hinder its drain. It does no I/O. Each
  * function returns true if it finds its problem, and then writes a message with the fix to
  * `into`. */
-#ifndef TD_DAEMON_POD_CHECKS_H
-#define TD_DAEMON_POD_CHECKS_H
+#ifndef TD_SIDECAR_POD_CHECKS_H
+#define TD_SIDECAR_POD_CHECKS_H
 
 #include "coordinator/types.h"
 

@@ -1,13 +1,13 @@
 /* Runs the checks of readiness.h in order. A check that fails is retried every 2 s. Its reason is
  * recorded once as an Event, because users run `kubectl describe pod` when a rollout stands
  * still. */
-#include "daemon/readiness.h"
+#include "sidecar/readiness.h"
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "daemon/replication_lag.h"
-#include "daemon/pod_checks.h"
+#include "sidecar/replication_lag.h"
+#include "sidecar/pod_checks.h"
 #include "daemon/pod_list.h"
 #include "api/drainrequest.h"
 #include "api/message.h"

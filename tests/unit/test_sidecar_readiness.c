@@ -3,7 +3,7 @@
 #include "kube_peer.h"
 
 #include "base/date.h"
-#include "daemon/readiness.h"
+#include "sidecar/readiness.h"
 
 #define WITH_HOOK(command) "{\"lifecycle\":{\"preStop\":{\"exec\":{\"command\":[" command "]}}}}"
 

@@ -1,5 +1,5 @@
 /* Decides from the changefeeds' checkpoints whether replication has caught up. */
-#include "daemon/replication_lag.h"
+#include "sidecar/replication_lag.h"
 
 #include "base/text.h"
 

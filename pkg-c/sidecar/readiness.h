@@ -4,8 +4,8 @@
  * The checks run when the pod starts, so that a fault stops a rollout at its first pod. Once ready,
  * the pod stays ready, because it would otherwise lose its traffic. After a restart of the
  * sidecar's container all checks run again, except for the wait for the changefeeds. */
-#ifndef TD_DAEMON_READINESS_H
-#define TD_DAEMON_READINESS_H
+#ifndef TD_SIDECAR_READINESS_H
+#define TD_SIDECAR_READINESS_H
 
 #include "api/context.h"
 

@@ -9,8 +9,8 @@
  * the changefeeds stop catching up. This is measured in "laps": a lap that begins at 12:00 ends
  * when the checkpoint reaches 12:00. While the backlog shrinks, each lap is shorter than the
  * last. */
-#ifndef TD_DAEMON_REPLICATION_LAG_H
-#define TD_DAEMON_REPLICATION_LAG_H
+#ifndef TD_SIDECAR_REPLICATION_LAG_H
+#define TD_SIDECAR_REPLICATION_LAG_H
 
 #include "ticdc/client.h"
 

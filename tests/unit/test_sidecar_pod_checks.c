@@ -1,5 +1,5 @@
 /* What people are told of a pod whose own text or state is the trouble. */
-#include "daemon/pod_checks.h"
+#include "sidecar/pod_checks.h"
 
 #include "base_test.h"
 
