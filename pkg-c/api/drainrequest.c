@@ -355,14 +355,6 @@ json_t *td_drainrequest_finished_patch(const char *phase)
 	return json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", FINISHED_ANNOTATION, phase);
 }
 
-void td_drainrequest_require_version(json_t *patch, const char *version)
-{
-	if (!json_object_get(patch, "metadata"))
-		(void)json_object_set_new(patch, "metadata", json_object());
-	(void)json_object_set_new(json_object_get(patch, "metadata"), "resourceVersion",
-				  td_json_string(version));
-}
-
 /* Formats status.tables or status.changefeeds as "moved/total", such as "24/40". A dry run moves
  * nothing, so it shows only the total, such as "40". */
 static json_t *format_progress(const struct td_core *core, uint32_t now, uint32_t initial)

@@ -175,7 +175,4 @@ json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *
  * restored from a backup, which may drop the status. */
 json_t *td_drainrequest_finished_patch(const char *phase);
 
-/* Makes the API server reject this patch unless the object has this resourceVersion. */
-void td_drainrequest_require_version(json_t *patch, const char *version);
-
 #endif

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "kube/reflector.h"
+#include "kube/version.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,10 +39,8 @@ struct selection {
 	bool exists;
 	bool must_read;
 	struct td_drainrequest copy;
-	/* The resourceVersion of `copy`, the writer's copy of the DrainRequest. */
-	char version[TD_REFLECTOR_VERSION_MAX];
-	/* The resourceVersion that was last seen in the informer's cache. */
-	char cached_version[TD_REFLECTOR_VERSION_MAX];
+	/* version.newest is the resourceVersion of `copy`. */
+	struct td_known_version version;
 
 	struct content sent;
 	/* True if the API server has accepted `sent`, the status that was last sent. */
@@ -74,28 +72,28 @@ struct td_status_writer {
 
 /* ---- the writer's copy of the DrainRequest ---- */
 
-/* True if the resourceVersion `version` is newer than `than`. Kubernetes calls resourceVersions
- * opaque, but this function compares them as decimal numbers. A wrong result only causes a write
- * conflict. */
-static bool is_newer(const char *version, const char *than)
+/* False if the DrainRequest was deleted, and `object` is another one of the same name. */
+static bool is_selected(const struct selection *selected, const struct td_kube_object *object)
 {
-	if (strlen(version) != strlen(than))
-		return strlen(version) > strlen(than);
-	return strcmp(version, than) > 0;
+	return selected->is_report || strcmp(object->uid, selected->uid) == 0;
+}
+
+static void take_copy(struct selection *selected, const struct td_kube_object *object)
+{
+	memcpy(&selected->copy, td_drainrequest_of(object), sizeof(selected->copy));
+	selected->exists = true;
+	selected->must_read = false;
 }
 
 void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object)
 {
 	struct selection *selected = &writer->selected;
 
-	if (!selected->is_report && strcmp(object->uid, selected->uid) != 0)
+	if (!is_selected(selected, object) ||
+	    !td_version_is_newer(object->version, selected->version.newest))
 		return;
-	if (!is_newer(object->version, selected->version))
-		return;
-	memcpy(&selected->copy, td_drainrequest_of(object), sizeof(selected->copy));
-	(void)td_strlcpy_utf8(selected->version, sizeof(selected->version), object->version);
-	selected->exists = true;
-	selected->must_read = false;
+	td_known_version_set(&selected->version, object->version);
+	take_copy(selected, object);
 }
 
 /* Updates the writer's copy of the DrainRequest from the informer's cache, if the cache is
@@ -106,21 +104,18 @@ static void observe_cache(struct td_status_writer *writer)
 	const struct td_kube_object *cached =
 		td_informer_get(writer->context->drains, selected->name);
 
-	/* Use each cached resourceVersion only once. An etcd restore makes resourceVersions go
-	 * backwards, so a stale cached object could keep overwriting the writer's fresher copy. */
-	if (!cached || writer->call || strcmp(cached->version, selected->cached_version) == 0)
+	if (!cached || writer->call || !is_selected(selected, cached))
 		return;
-	(void)td_strlcpy_utf8(selected->cached_version, sizeof(selected->cached_version),
-			      cached->version);
-	td_status_writer_observe(writer, cached);
+	if (td_known_version_observe_cache(&selected->version, cached->version))
+		take_copy(selected, cached);
 }
 
 static void observe_response(struct selection *selected, const json_t *object)
 {
 	memset(&selected->copy, 0, sizeof(selected->copy));
 	td_drainrequest_from_json(object, &selected->copy);
-	(void)td_strlcpy_utf8(selected->version, sizeof(selected->version),
-			      td_json_get_string(object, "metadata.resourceVersion"));
+	td_known_version_set(&selected->version,
+			     td_json_get_string(object, "metadata.resourceVersion"));
 	selected->exists =
 		selected->is_report || td_json_string_equals(object, "metadata.uid", selected->uid);
 	selected->must_read = false;
@@ -316,7 +311,7 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 						    : NULL);
 	}
 	if (request.verb == TD_KUBE_MERGE_PATCH)
-		td_drainrequest_require_version(request.body, selected->version);
+		td_patch_require_version(request.body, selected->version.newest);
 	selected->sent_ms = td_loop_now_ms(context->loop);
 	selected->must_pause = false;
 	writer->call = td_kube_start(context->kube, &request, on_response, writer);
@@ -375,7 +370,7 @@ const struct td_drainrequest *td_status_writer_object(const struct td_status_wri
 
 const char *td_status_writer_version(const struct td_status_writer *writer)
 {
-	return writer->selected.version;
+	return writer->selected.version.newest;
 }
 
 enum td_flush td_status_writer_flush_state(const struct td_status_writer *writer)

@@ -18,6 +18,7 @@
 #include "api/drainrequest.h"
 #include "api/message.h"
 #include "api/pod.h"
+#include "kube/version.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -308,7 +309,7 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 		request.body = td_drainrequest_status_patch(&input);
 		/* The garbage collectors of several pods may send this write. Only the first
 		 * succeeds. */
-		td_drainrequest_require_version(request.body, object->version);
+		td_patch_require_version(request.body, object->version);
 		td_log(TD_LOG_INFO, "request_closed", "request", object->name, "reason",
 		       action->status.reason, "message", action->status.message, NULL);
 	}

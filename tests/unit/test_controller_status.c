@@ -11,7 +11,7 @@ struct test {
 	char version[16];
 	struct td_stored_status cached;
 	struct td_kube_object object;
-	int accepted_writes, conflicts;
+	int accepted_writes;
 
 	struct td_context context;
 	struct td_queue queue;
@@ -35,7 +35,6 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	json_t *template = json_loads(request->body, 0, NULL);
 
 	if (!td_json_string_equals(template, "metadata.resourceVersion", test->version)) {
-		test->conflicts++;
 		peer_refuse(request, 409, "Conflict", "the object has been modified");
 		json_decref(template);
 		return;
@@ -56,38 +55,60 @@ static void reconcile(struct td_clock *clock, void *userdata)
 	(void)td_status_sync(&test->writer, &test->object, &report, clock);
 }
 
-/* A restored object has the resourceVersion that it had in the backup. */
-static void the_status_is_written_after_etcd_was_restored(void **state)
+static void start(struct test *test)
 {
-	struct test test = {.object = {.name = "drain", .uid = "u", .version = test.version, .value = &test.cached}};
+	test->object =
+		(struct td_kube_object){.name = "drain", .uid = "u", .version = test->version, .value = &test->cached};
+	peer_start(&test->peer, on_request, test);
+	test->context = (struct td_context){.loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns"};
+	td_queue_init(&test->queue, &test->context, reconcile, test);
+	test->events.queue = &test->queue;
+	test->writer = (struct td_template_writer){.queue = &test->queue, .events = &test->events};
+
+	test->plan.situation = TD_SITUATION_POD_STARTING;
+	store(test, 100, NULL);
+	peer_run_for(&test->peer, 1000);
+	assert_int_equal(test->accepted_writes, 1);
+}
+
+static void stop(struct test *test)
+{
+	td_events_done(&test->events);
+	td_queue_done(&test->queue);
+	peer_stop(&test->peer);
+}
+
+/* A restored object has the resourceVersion that it had in the backup. */
+static void a_new_status_is_written_after_etcd_was_restored(void **state)
+{
+	struct test test = {0};
 
 	(void)state;
-	peer_start(&test.peer, on_request, &test);
-	test.context = (struct td_context){.loop = test.peer.loop, .kube = test.peer.client, .namespace_ = "ns"};
-	td_queue_init(&test.queue, &test.context, reconcile, &test);
-	test.events.queue = &test.queue;
-	test.writer = (struct td_template_writer){.queue = &test.queue, .events = &test.events};
-
-	test.plan.situation = TD_SITUATION_POD_STARTING;
-	store(&test, 100, NULL);
-	peer_run_for(&test.peer, 1000);
-	assert_int_equal(test.accepted_writes, 1);
-
+	start(&test);
 	test.plan.situation = TD_SITUATION_POD_TERMINATING;
 	store(&test, 100, NULL);
-	peer_run_for(&test.peer, 600000);
-	print_message("%d conflicts in 10 minutes\n", test.conflicts);
+	peer_run_for(&test.peer, 10000);
 	assert_int_equal(test.accepted_writes, 2);
+	stop(&test);
+}
 
-	td_events_done(&test.events);
-	td_queue_done(&test.queue);
-	peer_stop(&test.peer);
+static void an_unchanged_status_is_written_again_after_etcd_was_restored(void **state)
+{
+	struct test test = {0};
+
+	(void)state;
+	start(&test);
+	store(&test, 100, NULL);
+	peer_run_for(&test.peer, 10000);
+	assert_int_equal(test.accepted_writes, 2);
+	stop(&test);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_status_is_written_after_etcd_was_restored),
+		cmocka_unit_test(a_new_status_is_written_after_etcd_was_restored),
+		cmocka_unit_test(an_unchanged_status_is_written_again_after_etcd_was_restored),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

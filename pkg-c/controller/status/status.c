@@ -79,16 +79,6 @@ void td_stored_status_from_json(const json_t *object, void *value)
 			    has_reason(ret, TD_SITUATION_FUTILE);
 }
 
-/* True if the response to the last write is newer than what the watch has shown. */
-static bool response_is_newer(const struct td_template_writer *writer,
-			      const struct td_kube_object *template)
-{
-	int64_t written, watched;
-
-	return td_parse_int64(writer->response_version, 0, INT64_MAX, &written) &&
-	       td_parse_int64(template->version, 0, INT64_MAX, &watched) && written > watched;
-}
-
 const struct td_stored_status *td_status_stored(struct td_template_writer *writer,
 						const struct td_kube_object *template)
 {
@@ -99,7 +89,10 @@ const struct td_stored_status *td_status_stored(struct td_template_writer *write
 		(void)td_strlcpy_utf8(writer->name, sizeof(writer->name), template->name);
 		(void)td_strlcpy_utf8(writer->uid, sizeof(writer->uid), template->uid);
 	}
-	return response_is_newer(writer, template) ? &writer->response : template->value;
+	(void)td_known_version_observe_cache(&writer->version, template->version);
+	if (td_version_is_newer(writer->version.newest, template->version))
+		return &writer->response;
+	return template->value;
 }
 
 /* ---- building the new status ---- */
@@ -216,6 +209,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 {
 	struct td_template_writer *writer = userdata;
 	int64_t now_ms = td_loop_now_ms(writer->queue->context->loop);
+	const char *version = td_json_get_string_or(object, "metadata.resourceVersion", "");
 	bool is_conflict = err->http_status == 409;
 	int64_t first_ms = is_conflict ? CONFLICT_RETRY_FIRST_MS : RETRY_FIRST_MS;
 
@@ -229,7 +223,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		/* The remembered version is not the stored one. After a restore of etcd the watch
 		 * may never pass it, so go by the watch from now on. */
 		if (is_conflict)
-			writer->response_version[0] = '\0';
+			writer->version = (struct td_known_version){0};
 		writer->failures++;
 		writer->retry_ms = now_ms + td_backoff_ms(writer->failures, first_ms, RETRY_MAX_MS);
 		/* A failed write may still have taken effect. Forget the hash of the last write, so
@@ -243,16 +237,15 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	writer->may_have_written = false;
 	memset(&writer->response, 0, sizeof(writer->response));
 	td_stored_status_from_json(object, &writer->response);
-	(void)td_strlcpy_utf8(writer->response_version, sizeof(writer->response_version),
-			      td_json_get_string(object, "metadata.resourceVersion"));
+	/* The watch may have shown a later version while the write was in flight. */
+	if (td_version_is_newer(version, writer->version.newest))
+		td_known_version_set(&writer->version, version);
 }
 
 static void send_status(struct td_template_writer *writer, const struct td_kube_object *template,
 			const struct td_sidecartemplate_status *status, int64_t wall_ms)
 {
 	const struct td_stored_status *stored = td_status_stored(writer, template);
-	const char *version =
-		response_is_newer(writer, template) ? writer->response_version : template->version;
 	struct td_last_transition transitions[TD_CONDITION_COUNT];
 	struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH,
 					  .resource = &td_sidecartemplates,
@@ -261,8 +254,7 @@ static void send_status(struct td_template_writer *writer, const struct td_kube_
 
 	memcpy(transitions, stored->template.last_transition, sizeof(transitions));
 	request.body = td_sidecartemplate_status_patch(status, transitions, wall_ms);
-	(void)json_object_set_new(request.body, "metadata",
-				  json_pack("{s:s}", "resourceVersion", version));
+	td_patch_require_version(request.body, writer->version.newest);
 	(void)td_strlcpy_utf8(writer->sent_message, sizeof(writer->sent_message), status->message);
 	writer->sent_over_complete = stored->is_complete;
 	td_queue_send(writer->queue, &writer->call, &request, on_response, writer);

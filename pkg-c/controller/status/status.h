@@ -9,6 +9,7 @@
 
 #include "controller/status/events.h"
 #include "controller/plan/plan.h"
+#include "kube/version.h"
 
 /* The informer's cache entry for a SidecarTemplate: its spec and its stored status. */
 struct td_stored_status {
@@ -68,7 +69,7 @@ struct td_template_writer {
 	/* The SidecarTemplate as the API server returned it after the last status write. The watch
 	 * may not show this version yet. */
 	struct td_stored_status response;
-	char response_version[32];
+	struct td_known_version version;
 
 	struct td_queue_call call;
 	struct td_status_summary sent;
