@@ -15,6 +15,9 @@
 #include <string.h>
 
 #define FINISHED_ANNOTATION "drain.ticdc.dev/ended"
+/* The spec.reason of the controller's requests. A controller must recognize the requests of the
+ * release before it, so this text must not change. */
+#define ROLLOUT_REASON "the pod is to be replaced"
 /* The limit of each duration in the spec: a week. */
 #define SECONDS_MAX 604800
 
@@ -78,6 +81,7 @@ static void read_spec(struct td_drainrequest *drain, const json_t *spec)
 	drain->timeout_s = read_number(drain, spec, "timeoutSeconds", 1, 0);
 	drain->ttl_s = read_number(drain, spec, "ttlSecondsAfterFinished", 0, -1);
 	drain->dry_run = json_is_true(dry_run);
+	drain->has_rollout_reason = td_json_string_equals(spec, "reason", ROLLOUT_REASON);
 	if (dry_run && !json_is_boolean(dry_run))
 		set_invalid(drain, "spec.dryRun: %s is neither true nor false",
 			    format_value(dry_run, formatted));
@@ -266,6 +270,26 @@ const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_info
 	return chosen;
 }
 
+void td_drainrequest_rollout_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX])
+{
+	(void)snprintf(into, TD_NAME_MAX, "rollout-%.200s-%.8s", pod, pod_uid);
+}
+
+bool td_drainrequest_is_of_rollout(const struct td_kube_object *object)
+{
+	const struct td_drainrequest *drain = td_drainrequest_of(object);
+	const char *last_dash = strrchr(object->name, '-');
+	const char *uid = last_dash ? last_dash + 1 : "";
+	char name[TD_NAME_MAX];
+
+	if (!drain->has_rollout_reason || strlen(uid) != 8)
+		return false;
+	/* The uid is not compared with the pod's. A request selects its pod by name, so it may
+	 * drain a recreated pod with another uid. The controller must finish that drain, too. */
+	td_drainrequest_rollout_name(drain->pod, uid, name);
+	return strcmp(object->name, name) == 0;
+}
+
 void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX])
 {
 	(void)snprintf(into, TD_NAME_MAX, "%.200s-%.8s", pod, pod_uid);
@@ -347,7 +371,7 @@ json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64
 {
 	return new_object(name, json_pack("{s:s, s:I, s:i, s:s}", "podName", pod, "timeoutSeconds",
 					  (json_int_t)timeout_s, "ttlSecondsAfterFinished", ttl_s,
-					  "reason", "the pod is to be replaced"));
+					  "reason", ROLLOUT_REASON));
 }
 
 json_t *td_drainrequest_finished_patch(const char *phase)

@@ -41,6 +41,8 @@ struct td_drainrequest {
 	 * that terminating pod, and never starts a drain. */
 	char report_of[TD_UID_MAX];
 	bool dry_run;
+	/* True if spec.reason is the text that the controller writes. */
+	bool has_rollout_reason;
 	/* spec.timeoutSeconds, or 0 for no limit. */
 	int64_t timeout_s;
 	/* spec.ttlSecondsAfterFinished, or -1 if the object is kept. */
@@ -96,6 +98,14 @@ const struct td_kube_object *
 td_drainrequest_active_for_pod(const struct td_informer *drains, const char *pod,
 			       const char *pod_uid, const char *capture,
 			       const struct td_kube_object **ret_other);
+
+/* Computes the name of the DrainRequest with which the controller drains a pod before it evicts it.
+ * The name contains the start of the pod's uid, because a later pod may have the same name. */
+void td_drainrequest_rollout_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX]);
+
+/* True if the controller, and not a user, has created the DrainRequest: it has the controller's
+ * form of name, and its spec.reason. */
+bool td_drainrequest_is_of_rollout(const struct td_kube_object *object);
 
 /* Each terminating pod gets a DrainRequest that shows its drain (its "report"). The first function
  * computes that object's name. The second returns the object from the cache, or NULL. */

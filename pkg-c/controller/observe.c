@@ -12,7 +12,6 @@
 #include "controller/plan/rules.h"
 #include "controller/objects/templates.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,8 +25,6 @@
 /* After the last pod became Ready, the changefeeds' checkpoints must advance within this time.
  * Otherwise the rollout is reported as stalled. */
 #define PROGRESS_MS 30000
-
-#define REQUEST_PREFIX "rollout-"
 
 /* ---- selecting the TiCDC pods ---- */
 
@@ -87,23 +84,6 @@ static uint64_t compute_pod_set_key(const struct td_observer *observer)
 
 /* ---- reading the state of one pod ---- */
 
-/* Builds the name of the controller's DrainRequest for a pod. It contains the start of the pod's
- * uid, because a later pod may have the same name. */
-static void name_request(char into[TD_NAME_MAX], const char *pod, const char *uid)
-{
-	(void)snprintf(into, TD_NAME_MAX, REQUEST_PREFIX "%.200s-%.8s", pod, uid);
-}
-
-/* True if the controller, and not a user, has created the DrainRequest.
- *
- * Only the name's prefix is compared, not the pod uid at its end. A request selects its pod by
- * name, so it may drain a recreated pod with another uid. The controller must finish that drain,
- * too. */
-static bool is_own_request(const struct td_kube_object *request)
-{
-	return strncmp(request->name, REQUEST_PREFIX, strlen(REQUEST_PREFIX)) == 0;
-}
-
 static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 {
 	if (drain->is_drained)
@@ -123,7 +103,7 @@ static void read_request(const struct td_informer *drains, const struct td_kube_
 	const struct td_drainrequest *drain;
 
 	*ret = (struct td_drain_snapshot){.uid = "", .capture = ""};
-	name_request(ret->name, pod->name, pod->uid);
+	td_drainrequest_rollout_name(pod->name, pod->uid, ret->name);
 	request = td_informer_get(drains, ret->name);
 	if (!request || td_drainrequest_of(request)->is_finished) {
 		const struct td_kube_object *open =
@@ -137,7 +117,7 @@ static void read_request(const struct td_informer *drains, const struct td_kube_
 	drain = td_drainrequest_of(request);
 	(void)td_strlcpy_utf8(ret->name, sizeof(ret->name), request->name);
 	ret->uid = request->uid;
-	ret->is_external = !is_own_request(request);
+	ret->is_external = !td_drainrequest_is_of_rollout(request);
 	ret->phase = phase_of(drain);
 	ret->created_wall_ms = drain->created_wall_ms;
 	ret->capture = ret->phase == TD_DRAIN_DONE ? drain->process : "";
@@ -254,7 +234,7 @@ static int64_t find_last_drain_wall_ms(const struct td_context *context)
 	for (size_t i = 0; (request = td_informer_at(context->drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(request);
 
-		if (is_own_request(request) && drain->created_wall_ms > last_ms &&
+		if (td_drainrequest_is_of_rollout(request) && drain->created_wall_ms > last_ms &&
 		    !td_pod_find(context->pods, drain->pod, drain->taken_by))
 			last_ms = drain->created_wall_ms;
 	}
@@ -276,8 +256,10 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	};
 	char name[TD_NAME_MAX];
 
-	name_request(name, status->pod, status->pod_uid);
+	td_drainrequest_rollout_name(status->pod, status->pod_uid, name);
 	request = td_informer_get(observer->context->drains, name);
+	if (request && !td_drainrequest_is_of_rollout(request))
+		request = NULL;
 	if (request || stored->names_target) {
 		record.target_name = status->pod;
 		record.target_uid = status->pod_uid;

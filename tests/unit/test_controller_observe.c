@@ -1,0 +1,49 @@
+/* Which DrainRequests the controller takes for its own. It evicts the pod of such a request in every mode. */
+#include "base_test.h"
+#include "controller_caches.h"
+
+#include "controller/observe.h"
+
+#define REQUEST(name, more) "{'metadata': {'name': '" name "', 'uid': 'r'}, 'spec': {'podName': 'ticdc-0'" more "}}"
+/* The spec.reason that the controllers of all releases write. */
+#define REASON ", 'reason': 'the pod is to be replaced'"
+
+static void only_name_and_reason_together_make_a_request_the_controllers(void **state)
+{
+	static const struct {
+		const char *request;
+		bool is_own;
+	} cases[] = {
+		{REQUEST("rollout-ticdc-0-12345678", REASON), true},
+		/* It was created for an earlier pod of this name. */
+		{REQUEST("rollout-ticdc-0-abcdef01", REASON), true},
+		{REQUEST("rollout-ticdc-0-12345678", ""), false},
+		{REQUEST("rollout-ticdc-0-12345678", ", 'reason': 'new disks'"), false},
+		{REQUEST("rollout-ticdc-0", ", 'reason': 'kubectl ticdc-drain rollout'"), false},
+		{REQUEST("rollout-of-the-new-kernel", REASON), false},
+		{REQUEST("rollout-ticdc-0-tonight", REASON), false},
+		{REQUEST("maintenance", REASON), false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct caches caches = {.pod_items = "{'metadata': {'name': 'ticdc-0', 'uid': '12345678-0000'}}",
+					.drain_items = cases[i].request};
+		bool is_own;
+
+		caches_start(&caches);
+		is_own = td_find_drained_pod(&caches.context) != NULL;
+		caches_stop(&caches);
+		if (is_own != cases[i].is_own)
+			fail_msg("%s", cases[i].request);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_name_and_reason_together_make_a_request_the_controllers),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
