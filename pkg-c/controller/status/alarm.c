@@ -19,8 +19,10 @@ static bool is_exposed(const struct td_alarm *alarm, const struct td_pod_info *p
 	const struct td_kube_object *own = td_informer_get(alarm->templates, alarm->template_name);
 	const struct td_kube_object *source = td_template_of_sidecar(alarm->templates, pod);
 	bool is_injected = pod->made_with[0] && pod->pod.sidecar != TD_SIDECAR_NONE;
+	bool is_ending = pod->pod.is_terminal || pod->pod.is_meant_to_end ||
+			 pod->pod.deletion_deadline_wall_ms;
 
-	if (!is_injected || pod->pod.is_terminal || pod->pod.is_meant_to_end || pod->opted_out)
+	if (!is_injected || is_ending || pod->opted_out)
 		return false;
 	return (!source || source == own) && !td_template_injecting(alarm->templates, pod, own);
 }
