@@ -414,7 +414,10 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 	struct td_snapshot *snapshot = &observer->snapshot;
 	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
 	struct td_prechecks_subject subject = {
-		.pod = pod, .pod_is_missing = (int64_t)snapshot->count < snapshot->expected};
+		.pod = pod,
+		.pod_is_missing = (int64_t)snapshot->count < snapshot->expected,
+		.sidecar_is_left_out = snapshot->sidecar_is_left_out,
+	};
 	enum td_destination destination;
 
 	for (size_t i = 0; i < snapshot->count; i++)

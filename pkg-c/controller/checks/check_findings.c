@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "controller/checks/quota.h"
 
 /* Admission may need this long to see a changed SidecarTemplate. If a dry-run pod gets the wrong
  * sidecar within this time, the dry run is repeated and no error is reported. */
@@ -28,6 +29,17 @@ void td_checks_evaluate_owners(struct td_prechecks *prechecks)
 	td_workloads_summarize(&prechecks->workloads, &prechecks->cache, &prechecks->filter);
 }
 
+/* True if a LIST has shown, after the trial was sent, that no pod is about to free its share of a
+ * quota. The watch cannot show that, because it may be stale. */
+static bool is_usage_confirmed(const struct td_prechecks *prechecks)
+{
+	const struct check *pods = &prechecks->checks[TD_CHECK_PODS];
+	const struct check *trial = &prechecks->checks[TD_CHECK_ADMISSION];
+
+	return pods->result.time.sent_ms >= trial->result.time.sent_ms &&
+	       !pods->answer.has_terminating_pod;
+}
+
 static struct td_pod_trial describe_trial(const struct td_prechecks *prechecks)
 {
 	const struct check *checks = prechecks->checks;
@@ -36,10 +48,15 @@ static struct td_pod_trial describe_trial(const struct td_prechecks *prechecks)
 	bool has_control = td_check_is_answered(prechecks, TD_CHECK_CONTROL);
 	/* A pod that only a stale watch still shows frees no quota. */
 	bool has_old_pod = !prechecks->pod_is_missing && checks[TD_CHECK_PODS].answer.kept;
+	/* Doubt never turns injection off. Nor does it turn injection back on: the quota would then
+	 * refuse the successor of a terminating pod. */
+	bool is_already_blamed =
+		prechecks->sidecar_is_left_out || prechecks->sidecar_refusals.is_running;
 
 	return (struct td_pod_trial){
 		.template = &prechecks->template,
 		.old_pod = has_old_pod ? prechecks->pod : NULL,
+		.usage_is_uncertain = !is_already_blamed && !is_usage_confirmed(prechecks),
 		.request = prechecks->answered_pod,
 		.response = checks[TD_CHECK_ADMISSION].answer.kept,
 		.err = &checks[TD_CHECK_ADMISSION].answer_err,
@@ -86,6 +103,8 @@ static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
 	struct td_pod_trial trial = describe_trial(prechecks);
 	bool was_sent = td_check_is_answered(prechecks, TD_CHECK_ADMISSION);
 	struct td_condition admitted = {0};
+	bool is_refused;
+	bool awaits_pod_list;
 
 	prechecks->control = was_sent ? td_pod_trial_control(&trial) : TD_CONTROL_NONE;
 	if (!td_checks_are_valid(prechecks, ADMISSION_CHECKS, now_ms))
@@ -93,7 +112,10 @@ static void evaluate_admission(struct td_prechecks *prechecks, int64_t now_ms)
 	trial = describe_trial(prechecks);
 	if (was_sent)
 		td_condition_pod_admitted(&admitted, &trial);
-	follow_refusal(prechecks, ADMISSION_CHECKS, admitted.status == TD_STATUS_FALSE, now_ms);
+	is_refused = admitted.status == TD_STATUS_FALSE;
+	awaits_pod_list = trial.usage_is_uncertain && td_quota_is_exceeded(trial.err->text);
+	follow_refusal(prechecks, ADMISSION_CHECKS, is_refused, now_ms);
+	follow_refusal(prechecks, CHECK(PODS), is_refused && awaits_pod_list, now_ms);
 	td_streak_update(&prechecks->sidecar_refusals, admitted.cause == TD_CAUSE_SIDECAR_REFUSED,
 			 now_ms);
 	prechecks->admission_is_unconfirmed = needs_confirmation(prechecks, &admitted);

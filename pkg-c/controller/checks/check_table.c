@@ -89,6 +89,8 @@ static void on_pod(json_t *pod, void *userdata)
 
 	check->incoming.versions +=
 		version_key(uid, td_json_get_string_or(pod, "metadata.resourceVersion", ""));
+	if (td_json_get_string(pod, "metadata.deletionTimestamp"))
+		check->incoming.has_terminating_pod = true;
 	if (strcmp(uid, check->prechecks->pod_uid) == 0)
 		replace_json(&check->incoming.kept, pod);
 }

@@ -166,7 +166,7 @@ static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial
 				 "Raise its %s:",
 				 name, td_quota_exceeded_resource(quota, trial->old_pod, pod));
 		td_cure_command(ret, "kubectl edit resourcequota", name, "");
-		if (!find_exceeded_quota(trial, trial->request))
+		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
 		td_condition_set(
@@ -195,6 +195,11 @@ static bool is_control_admitted(const struct td_pod_trial *trial)
 {
 	if (trial->control_response)
 		return true;
+	/* Quotas are checked last, so a control that only a quota refuses has passed any other rule
+	 * that refused the sidecar. If a quota has refused both pods, only arithmetic tells them
+	 * apart. */
+	if (trial->usage_is_uncertain && td_quota_is_exceeded(trial->err->text))
+		return false;
 	return trial->control_err &&
 	       td_quota_fits_after_delete(trial->control_err->text, trial->old_pod);
 }

@@ -18,6 +18,9 @@ struct td_pod_trial {
 	/* The pod that would be replaced. NULL if the dry run simulates the creation of a missing
 	 * replica. */
 	const json_t *old_pod;
+	/* True if the quotas may count other pods than the controller assumes. Subtracting the old
+	 * pod's usage then cannot show that the sidecar is what exceeds a quota. */
+	bool usage_is_uncertain;
 	/* The pod that was sent in the dry-run create. */
 	const json_t *request;
 	/* The pod after admission. NULL: the request failed with err. */

@@ -147,6 +147,7 @@ static void set_subject(struct td_prechecks *prechecks, const struct td_precheck
 	prechecks->pod_is_drained = pod && td_replacement_started(pod);
 	prechecks->pod_is_missing = subject->pod_is_missing;
 	prechecks->ready_pods = subject->ready_pods;
+	prechecks->sidecar_is_left_out = subject->sidecar_is_left_out;
 }
 
 static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,

@@ -43,6 +43,8 @@ struct td_prechecks_subject {
 	bool pod_is_missing;
 	/* The number of Ready pods. A PodDisruptionBudget's decision depends on it. */
 	size_t ready_pods;
+	/* True if the stored status has turned injection off. */
+	bool sidecar_is_left_out;
 	/* The input for the condition PodsFound. Leave its members `cache`, `filter` and `pod`
 	 * unset: td_prechecks_report() fills them in. */
 	struct td_pods_found_input pods_found;

@@ -96,6 +96,8 @@ struct payload {
 	 * sidecar, but no SidecarTemplate selects them. If podSelector matches nothing, any pod
 	 * with a TiCDC container counts, too. */
 	int64_t stray_pods;
+	/* True if a pod in the LIST of the selected pods is terminating. */
+	bool has_terminating_pod;
 };
 
 struct check {
@@ -144,6 +146,7 @@ struct td_prechecks {
 	bool pod_is_drained;
 	bool pod_is_missing;
 	size_t ready_pods;
+	bool sidecar_is_left_out;
 
 	/* The JSON of the pod being checked. It is kept after that pod is deleted, as the basis for
 	 * the dry-run create. */

@@ -13,6 +13,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define RESOURCE_MAX 254
+#define EXCEEDED "exceeded quota: "
 
 /* Parses a quantity such as "2", "0.1", "100m", "1Gi" or "1e3". Returns NAN if the text is NULL or
  * malformed. */
@@ -151,10 +152,15 @@ static double find_amount(const char *list, const char *wanted)
 	return NAN;
 }
 
+bool td_quota_is_exceeded(const char *error_text)
+{
+	return strstr(error_text, EXCEEDED) != NULL;
+}
+
 bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod)
 {
 	bool is_truncated = strlen(error_text) >= sizeof(((struct td_error *)NULL)->text) - 1;
-	const char *text = after(error_text, "exceeded quota: ");
+	const char *text = after(error_text, EXCEEDED);
 	const char *list = after(text, ", requested: ");
 	char resource[RESOURCE_MAX];
 	double requested;

@@ -8,6 +8,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* True if error_text is the API server's "exceeded quota" error. */
+bool td_quota_is_exceeded(const char *error_text);
+
 /* True if error_text is the API server's "exceeded quota" error, and deleting old_pod would free
  * enough of that quota for the new pod. False if the text is malformed or truncated. */
 bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod);

@@ -1,0 +1,91 @@
+/* When the answers of the checks blame the sidecar for a full quota, which turns injection off. */
+#include "base_test.h"
+#include "json_text.h"
+
+#include "controller/checks/prechecks_internal.h"
+
+#define POD                                                                                                                 \
+	"{'metadata': {'name': 'p'}, 'spec': {'containers': [{'name': 'ticdc', 'resources': {'requests': {'cpu': '1'}}}]}}"
+/* Without the old pod there is room for TiCDC's 1000m, but not for the sidecar's 10m. */
+#define EXCEEDED(requested) "exceeded quota: q, requested: cpu=" requested ", used: cpu=2, limited: cpu=2"
+#define TRIAL_MS 5000
+
+struct example {
+	const char *claim;
+	int64_t pods_listed_ms;
+	bool pod_is_gone, a_pod_terminates, is_left_out;
+	bool blames_sidecar;
+};
+
+static void answer(struct td_prechecks *prechecks, enum td_check id, int64_t sent_ms)
+{
+	struct check *check = &prechecks->checks[id];
+
+	check->result = (struct td_check_result){.kind = TD_RESULT_ANSWERED,
+						 .key = td_check_key(check),
+						 .time = {.sent_ms = sent_ms, .observed_ms = sent_ms},
+						 .expires_ms = INT64_MAX};
+}
+
+static void exceed_quota(struct check *check, const char *text)
+{
+	(void)td_error_set(&check->answer_err, TD_ERR_HTTP, "403 Forbidden: %s", text);
+	check->answer_err.http_status = 403;
+}
+
+static bool blames_sidecar(const struct example *example)
+{
+	static struct td_prechecks prechecks;
+	json_t *pod = parse(POD);
+
+	prechecks = (struct td_prechecks){.template = {.mode = TD_ROLLOUT_ALL_PODS, .container = "ticdc"},
+					  .filter = {"app=ticdc", "ticdc"},
+					  .pod = pod,
+					  .answered_pod = pod,
+					  .sidecar_is_left_out = example->is_left_out,
+					  .control = TD_CONTROL_OPTED_OUT};
+	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
+		prechecks.checks[id] = (struct check){.prechecks = &prechecks, .type = &td_check_types[id]};
+	prechecks.checks[TD_CHECK_PODS].answer = (struct payload){.kept = example->pod_is_gone ? NULL : pod,
+								  .has_terminating_pod = example->a_pod_terminates};
+	exceed_quota(&prechecks.checks[TD_CHECK_ADMISSION], EXCEEDED("1010m"));
+	exceed_quota(&prechecks.checks[TD_CHECK_CONTROL], EXCEEDED("1"));
+	answer(&prechecks, TD_CHECK_PODS, example->pods_listed_ms);
+	/* A refusal of the sidecar counts when a second trial confirms it. */
+	for (int64_t now_ms = TRIAL_MS; now_ms <= TRIAL_MS + 2000; now_ms += 2000) {
+		answer(&prechecks, TD_CHECK_ADMISSION, now_ms);
+		answer(&prechecks, TD_CHECK_QUOTAS, now_ms);
+		answer(&prechecks, TD_CHECK_CONTROL, now_ms);
+		td_checks_evaluate(&prechecks, now_ms);
+	}
+	json_decref(pod);
+	assert_int_equal(prechecks.conditions[TD_CONDITION_POD_ADMITTED].status, TD_STATUS_FALSE);
+	return prechecks.conditions[TD_CONDITION_POD_ADMITTED].cause == TD_CAUSE_SIDECAR_REFUSED;
+}
+
+static void an_uncertain_prediction_never_turns_injection_off(void **state)
+{
+	static const struct example examples[] = {
+		{"a LIST after the trial shows the old pod", TRIAL_MS, .blames_sidecar = true},
+		{"the old pod may have gone since the LIST", TRIAL_MS - 1, .blames_sidecar = false},
+		{"only a stale watch shows the old pod", TRIAL_MS, .pod_is_gone = true, .blames_sidecar = false},
+		{"a terminating pod is about to free its share", TRIAL_MS, .a_pod_terminates = true,
+		 .blames_sidecar = false},
+		{"injection stays off for the successor of a deleted pod", TRIAL_MS, .a_pod_terminates = true,
+		 .is_left_out = true, .blames_sidecar = true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(examples); i++)
+		if (blames_sidecar(&examples[i]) != examples[i].blames_sidecar)
+			fail_msg("%s", examples[i].claim);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_uncertain_prediction_never_turns_injection_off),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
