@@ -56,3 +56,8 @@ certificate:
   renewal: ""
   # Set this if cert-manager creates and renews the certificate: its issuer, {kind: ClusterIssuer, name: NAME}.
   issuer: {}
+  # Set both if you bring the certificate. Each rendering of the chart is then the same, as Argo CD needs it.
+  # A Secret in the release's namespace, with tls.crt and tls.key for the name ticdc-drain-system.NAMESPACE.svc.
+  secretName: ""
+  # The certificates that the API server trusts: the one that signed tls.crt, or a self-signed tls.crt itself. PEM, or its base64.
+  caBundle: ""

@@ -1,6 +1,7 @@
 """charts/ticdc-drain-system as Helm renders it without a cluster. What it reads from a cluster is tested in
 tests/cluster/scenarios_system.py.
 """
+import base64
 import json
 import os
 import shutil
@@ -14,11 +15,17 @@ DEFAULT_LABEL = {"app.kubernetes.io/component": "ticdc"}
 POLICY, WEBHOOK = "MutatingAdmissionPolicy", "MutatingWebhookConfiguration"
 ADMISSION_API = "--api-versions=admissionregistration.k8s.io/v1/"
 ISSUER = "--set=certificate.issuer.name=ca"  # makes a rendering quick and repeatable: Helm generates no key
+CERTIFICATE = "-----BEGIN CERTIFICATE-----\nAAAA\nAA==\n-----END CERTIFICATE-----\n"
 
 
 def template(*args, version="1.34.0", chart=SYSTEM):
     return run("helm", "template", "ticdc-drain-system", chart, "-n", "ticdc-drain", f"--kube-version={version}",
                ISSUER, *args)
+
+
+def with_certificate(**certificate):
+    return run("helm", "template", "ticdc-drain-system", SYSTEM, "-n", "ticdc-drain", "--kube-version=1.34.0",
+               f"--set-json=certificate={json.dumps(certificate)}")
 
 
 def objects(*args, **options):
@@ -107,6 +114,36 @@ class SystemChart(unittest.TestCase):
                 done = template(*options)
                 self.assertNotEqual(done.returncode, 0)
                 self.assertRegex(done.stderr, words)
+
+    def test_own_certificate_is_served_and_trusted(self):
+        two = CERTIFICATE + "# the former one\n" + CERTIFICATE
+        encoded = base64.encodebytes(two.encode()).decode()
+        for given, trusted in (CERTIFICATE, CERTIFICATE), (two, two), (encoded, two):
+            done = with_certificate(secretName="1", caBundle=given)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            items = parse(done.stdout)
+            bundles = {webhook["clientConfig"]["caBundle"] for item in items for webhook in item.get("webhooks", [])}
+            self.assertEqual([base64.b64decode(bundle).decode() for bundle in bundles], [trusted])
+            self.assertFalse({"Secret", "Certificate"} & {item["kind"] for item in items})
+            pod = by_name(items)["Deployment", "ticdc-drain-system"]["spec"]["template"]["spec"]
+            self.assertEqual(pod["volumes"], [{"name": "tls", "secret": {"secretName": "1"}}])
+            self.assertIn("--tls-key=/tls/tls.key", pod["containers"][0]["args"])
+
+    def test_own_certificate_is_refused_if_it_cannot_work(self):
+        whole = {"secretName": "own", "caBundle": CERTIFICATE}
+        for change, words in (
+            ({"secretName": ""}, "secretName is missing"),
+            ({"secretName": "A b"}, "secretName.*pattern"),
+            ({"secretName": "ticdc-drain-system"}, "Choose another name"),
+            ({"issuer": {"name": "ca"}}, "remove one of them"),
+            ({"caBundle": ""}, "caBundle is missing"),
+            ({"caBundle": "ca.crt"}, '"ca.crt" is not .* --set-file'),
+            ({"caBundle": CERTIFICATE.replace("\n", " ")}, "is not a list of certificates"),
+            ({"caBundle": CERTIFICATE + CERTIFICATE[:32]}, "is not a list of certificates"),
+            ({"caBundle": CERTIFICATE + CERTIFICATE.replace("CERTIFICATE", "PRIVATE KEY")}, "contains a private key"),
+        ):
+            with self.subTest(change=change):
+                self.assertRegex(with_certificate(**{**whole, **change}).stderr, words)
 
     def test_package_is_whole_and_quiet(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -20,3 +20,28 @@
 {{- end -}}
 {{- toYaml $data -}}
 {{- end }}
+
+{{/* certificate.caBundle as PEM, if the user brings the certificate. Otherwise empty. The webhook fails open, so a wrong value would show only in pods
+     without a sidecar: it is refused here. */}}
+{{- define "ticdc-drain-webhook.givenAuthorities" -}}
+{{- $secret := .Values.certificate.secretName | default "" -}}
+{{- $given := .Values.certificate.caBundle | default "" -}}
+{{- if or $secret $given -}}
+{{- $pem := contains "-----BEGIN" $given | ternary $given (nospace $given | b64dec) -}}
+{{- $certificates := `^([^-]|-[^-])*(-----BEGIN CERTIFICATE-----\r?\n([A-Za-z0-9+/=]+\r?\n)+-----END CERTIFICATE-----([^-]|-[^-])*)+$` -}}
+{{- if not $secret -}}
+{{- fail "certificate.caBundle is set, but certificate.secretName is missing: set it to the Secret with tls.crt and tls.key" -}}
+{{- else if .Values.certificate.issuer -}}
+{{- fail (printf "certificate.secretName is %s, and certificate.issuer is set, too: remove one of them" $secret) -}}
+{{- else if eq $secret .name -}}
+{{- fail (printf "certificate.secretName: %s is the name of the chart's own Secret, which an upgrade deletes. Choose another name" $secret) -}}
+{{- else if not $given -}}
+{{- fail (printf "certificate.secretName is %s, but certificate.caBundle is missing: add --set-file certificate.caBundle=ca.crt" $secret) -}}
+{{- else if contains "PRIVATE KEY" $pem -}}
+{{- fail "certificate.caBundle contains a private key, which would be stored outside a Secret. Give only certificates" -}}
+{{- else if not (regexMatch $certificates $pem) -}}
+{{- fail (printf "certificate.caBundle: %q is not a list of certificates in PEM, or its base64. Use --set-file certificate.caBundle=ca.crt" (abbrev 40 $given)) -}}
+{{- end -}}
+{{- $pem -}}
+{{- end -}}
+{{- end }}

@@ -9,8 +9,11 @@
 {{- $issuer := .Values.certificate.issuer -}}
 {{- $files := dict -}}
 {{- $served := "tls" -}}
-{{- $trusted := "" -}}
-{{- if not $issuer -}}
+{{- $trusted := include "ticdc-drain-webhook.givenAuthorities" . -}}
+{{- $secret := .Values.certificate.secretName | default $name -}}
+{{- if $issuer -}}
+{{- $secret = print $name "-issued" -}}
+{{- else if not $trusted -}}
 {{- $files = include "ticdc-drain-webhook.certificates" . | fromYaml -}}
 {{- $served = get $files "current" | b64dec -}}
 {{- range $file, $content := $files -}}
@@ -25,19 +28,20 @@
 {{- include "ticdc-drain-webhook.configuration" (dict "root" . "name" (print "00-" $name) "tries" (list "first" "second" "third") "trusted" $trusted) }}
 ---
 {{ include "ticdc-drain-webhook.configuration" (dict "root" . "name" $name "tries" (list "first" "second") "trusted" $trusted) }}
----
 {{- if $issuer }}
+---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
 spec:
-  secretName: {{ $name }}-issued
+  secretName: {{ $secret }}
   dnsNames: [{{ $name }}.{{ .Release.Namespace }}.svc]
   issuerRef:
     {{- toYaml $issuer | nindent 4 }}
-{{- else }}
+{{- else if $files }}
+---
 apiVersion: v1
 kind: Secret
 metadata:
@@ -134,7 +138,7 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: {{ $name }}{{ if $issuer }}-issued{{ end }}}
+          secret: {secretName: {{ quote $secret }}}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
