@@ -52,32 +52,39 @@ archive() { # IMAGE NAME
 old_packages="gcc make pkg-config libc6-dev libcurl4-openssl-dev libjansson-dev libyaml-dev libssl-dev libevent-dev libcmocka-dev python3 openssl curl"
 
 # An older version that people still have: its image, with NAME as tag, and its tree in CACHE/NAME.
-build_old() { # NAME COMMIT
+build_old() { # NAME COMMIT [flags of the build]
   commit=$(git rev-parse --quiet --verify "$2^{commit}") || {
     say "$2 is not in this history, and the scenarios that start from it will fail. Fetch it: git fetch --unshallow --tags" >&2
     rm -rf "${cache:?}/$1"
     return
   }
   [ "$(cat "$cache/$1/commit" 2>/dev/null)" != "$commit" ] || [ ! -e "$cache/images/ticdc-drain-$1.tar" ] || return 0
-  rm -rf "${cache:?}/$1"
-  mkdir "$cache/$1"
-  git -c tar.umask=user archive "$commit" | tar -x -C "$cache/$1"
-  # The base has what these versions' Dockerfiles install, so that it is installed once and not for each.
-  make_base bookworm --include="$old_packages"
-  build "docker.io/library/ticdc-drain:$1" "$cache/$1" Dockerfile --build-arg VERSION="$(git describe --always "$commit")"
-  archive "docker.io/library/ticdc-drain:$1" "ticdc-drain-$1"
-  echo "$commit" >"$cache/$1/commit"
+  name=$1
+  shift 2
+  rm -rf "${cache:?}/$name"
+  mkdir "$cache/$name"
+  git -c tar.umask=user archive "$commit" | tar -x -C "$cache/$name"
+  # The base has what the Dockerfiles up to 0.3.0 install, so that it is installed once and not for each.
+  ! grep -q debian:bookworm "$cache/$name/Dockerfile" || make_base bookworm --include="$old_packages"
+  build "docker.io/library/ticdc-drain:$name" "$cache/$name" Dockerfile --build-arg VERSION="$(git describe --always "$commit")" "$@"
+  archive "docker.io/library/ticdc-drain:$name" "ticdc-drain-$name"
+  echo "$commit" >"$cache/$name/commit"
 }
 
 build_older_versions() {
   # These builds delete their intermediate images. In a shared store, that can fail a build with --layers that runs beside them.
   store=$cache/older-layers
-  # What people upgrade from, and roll back to: the newest tag below HEAD, and until there is one, what was given out last.
-  tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
-  build_old last "${tag:-0816bc0}"
+  build_old 0.3.0 0816bc0 # the last version without the system chart
   build_old released 63f47e8 # 0.2.0: its plugin brought the sidecars into the pods
   build_old first 63cea1d # given out first: its sidecars came by text that was merged into StatefulSets
   buildah rm --all >/dev/null
+}
+
+# What people upgrade from, and go back to: the newest tag below HEAD, and until there is one, 0.4.0. It shares the
+# layer with the compiler and the libraries with the current image.
+build_last_version() {
+  tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
+  build_old last "${tag:-53c2147}" --layers
 }
 
 build_current() {
@@ -103,6 +110,7 @@ mkdir -p "$cache/images"
 older=$!
 trap wait EXIT
 build_current
+[ "${2:-}" = current ] || build_last_version
 build_pause
 wait "$older"
 buildah rm --all >/dev/null

@@ -44,7 +44,7 @@ def roll_out_with_retry(world, values):
 def scenario_gitops(name):
     """A timeout costs no further replacement, and the removal leaves no token, although the first chart kept it."""
     with Rollout(name, rollout=None, pods=2) as world:
-        world.kubectl("install", "ticdc-drain", str(CACHE / "last" / "charts" / "ticdc-drain"), "--skip-crds",
+        world.kubectl("install", "ticdc-drain", str(CACHE / "0.3.0" / "charts" / "ticdc-drain"), "--skip-crds",
                       "--set=preflight.enabled=false", program="helm")
         values = values_of_example()
         roll_out_with_retry(world, values)

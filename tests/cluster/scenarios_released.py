@@ -82,14 +82,14 @@ def old_ways(name):
     yield with_plugin, lambda: (with_plugin.upgrade(), plugin(with_plugin, "upgrade"))
     with_value = OldWorld(name + "-value", sidecarTemplate_enabled="true")
     yield with_value, lambda: (with_value.upgrade(), wait_for_template(with_value))
-    cluster_part(CACHE / "last" / "charts" / "ticdc-drain", "apply")
-    all_pods = OldWorld(name + "-all-pods", "last", sidecarTemplate_rollout="AllPods")
+    cluster_part(CACHE / "0.3.0" / "charts" / "ticdc-drain", "apply")
+    all_pods = OldWorld(name + "-all-pods", "0.3.0", sidecarTemplate_rollout="AllPods")
     yield all_pods, lambda: (all_pods.upgrade(), wait_for_template(all_pods))
 
 
 @runs(when=OWN_CLUSTER, seconds=130)
 def scenario_released_rollout(name):
-    """Three releases of the last two versions are upgraded: running sidecars get the new image, and no TiCDC restarts."""
+    """Three releases of 0.2.0 and 0.3.0 are upgraded: running sidecars get the new image, and no TiCDC restarts."""
     cluster_part(OLD, "apply")
     rows, ways = [], list(old_ways(name))
     try:

@@ -14,7 +14,7 @@ from schedule import OWN_CLUSTER, runs
 from world import ROOT, SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
 
 CHART = ROOT / "charts" / "ticdc-drain"
-LAST_CHART = CACHE / "last" / "charts" / "ticdc-drain"
+OLD_CHART = CACHE / "0.3.0" / "charts" / "ticdc-drain"
 HAS_POLICIES = KUBERNETES == "1.37"
 DEFAULT_LABEL = {"app.kubernetes.io/component": "ticdc"}
 
@@ -48,13 +48,13 @@ def install_old_webhook(chart, tag, *options):
          "--reset-then-reuse-values", f"--set=image=ticdc-drain:{tag}", "--wait", *options)
 
 
-def install_last_release(*webhook_options):
-    """What the docs of the last release tell an administrator to install on this Kubernetes."""
+def install_loose_files(*webhook_options):
+    """What the docs of 0.3.0 tell an administrator to install on this Kubernetes."""
     if HAS_POLICIES:
-        kubectl("apply", "-f", f"{LAST_CHART}/crds", "-f", f"{LAST_CHART}/cluster")
+        kubectl("apply", "-f", f"{OLD_CHART}/crds", "-f", f"{OLD_CHART}/cluster")
     else:
-        kubectl("apply", "-f", f"{LAST_CHART}/crds", "-f", f"{LAST_CHART}/cluster/crd.yaml")
-        install_old_webhook(LAST_CHART, "last", *webhook_options)
+        kubectl("apply", "-f", f"{OLD_CHART}/crds", "-f", f"{OLD_CHART}/cluster/crd.yaml")
+        install_old_webhook(OLD_CHART, "0.3.0", *webhook_options)
 
 
 class EveryPodGetsASidecar(threading.Thread):
@@ -172,11 +172,11 @@ def remove_and_install_again(world):
 
 @runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=150)
 def scenario_takeover(name):
-    """The last release is taken over and upgraded. No TiCDC restarts, and no new pod lacks its sidecar."""
-    install_last_release("--set=pods[0].team=old,pullSecrets={registry}")
+    """An installation of 0.3.0 is taken over and upgraded. No TiCDC restarts, and no new pod lacks its sidecar."""
+    install_loose_files("--set=pods[0].team=old,pullSecrets={registry}")
     with World(name, pods=2, install_with=None, start=False, labels={"team": "old"}) as world:
-        helm("install", "ticdc-drain", LAST_CHART, "-n", name, "--skip-crds",
-             "--set=image.tag=last,sidecarTemplate.rollout=AllPods")
+        helm("install", "ticdc-drain", OLD_CHART, "-n", name, "--skip-crds",
+             "--set=image.tag=0.3.0,sidecarTemplate.rollout=AllPods")
         wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
         world.deploy_bare()
         apply(world, "before", podName="ticdc-1", dryRun=True)
