@@ -12,6 +12,7 @@ def scenario_install_guide(name):
         world.deploy_bare()
         steps = guide.blocks()
         upgrade, = steps.pop("Upgrade")
+        del steps["Go back"]  # it needs an older version in the registry
         remove, uninstall = steps.pop("Removal")
         works = steps.pop("See that it works")
         said = ""
