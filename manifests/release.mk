@@ -25,7 +25,7 @@ sign: ## sign with cosign what make publish has pushed, and the checksums of mak
 	[ ! -e build/dist/SHA256SUMS ] || cosign sign-blob --yes $(COSIGN_FLAGS) --bundle build/dist/SHA256SUMS.sigstore.json build/dist/SHA256SUMS
 
 skopeo:
-	@command -v skopeo >/dev/null || $(MAKE) --no-print-directory PACKAGES=skopeo BUILD=build/skopeo deps
+	@$(NEED) skopeo
 
 # ---- for .github/workflows ----
 

@@ -192,13 +192,13 @@ class ArgoCdHealth(unittest.TestCase):
             obj = {as_lua({"metadata": {"generation": 2}, **parts})}
             local health = check()
             print(health.status .. "|" .. health.message)"""
-        done = subprocess.run(["lua5.1", "-"], input=program, capture_output=True, text=True, check=False)
+        done = subprocess.run(["luajit", "-"], input=program, capture_output=True, text=True, check=False)
         self.assertEqual(done.stderr, "")
         return tuple(done.stdout.strip().split("|"))
 
     def test_each_state_of_the_controller(self):
         expected = {"READY": "Healthy", "STALLED": "Degraded", "PROGRESSING": "Progressing"}
-        states = set(re.findall(r'\{"(\w+)", TD_HEALTH_(\w+)', read("pkg-c", "controller", "plan_text.c")))
+        states = set(re.findall(r'\{"(\w+)", TD_HEALTH_(\w+)', read("pkg-c", "controller", "plan", "plan_text.c")))
         self.assertEqual({health for _, health in states}, set(expected))
         for reason, health in states:
             self.assertEqual(self.health(status=controller_status(reason, health)),

@@ -29,12 +29,15 @@ def tar_of(files):
         for name, data in files.items():
             member = tarfile.TarInfo(name)
             member.size, member.uid, member.gid = len(data), os.getuid(), os.getgid()
+            if name.endswith("/"):
+                member.type, member.mode = tarfile.DIRTYPE, 0o755
             tar.addfile(member, io.BytesIO(data))
     return content.getvalue()
 
 
 def write_archive(path, platforms):
-    files = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}'}
+    # skopeo tries to give a folder without an entry to root, which fails for other users.
+    files = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}', "blobs/": b"", "blobs/sha256/": b""}
 
     def blob(kind, data):
         data = data if isinstance(data, bytes) else json.dumps(data).encode()

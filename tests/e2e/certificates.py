@@ -11,7 +11,7 @@ def _openssl(*args):
 def make_authority(folder, name="ca"):
     key, certificate = os.path.join(folder, f"{name}.key"), os.path.join(folder, f"{name}.crt")
     _openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj", f"/CN={name}",
-             "-keyout", key, "-out", certificate)
+             "-addext", "keyUsage=critical,keyCertSign", "-keyout", key, "-out", certificate)  # Python 3.13 demands the key usage
     return certificate
 
 

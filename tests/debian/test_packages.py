@@ -1,0 +1,88 @@
+"""`make deps` and the targets that call it, with stand-ins for apt, dpkg and sudo. `make test-debian` has real ones."""
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+REAL_PROGRAMS = ("sh", "make", "env", "grep", "sed", "flock", "uname", "mkdir", "rmdir", "touch", "sleep")
+# A file in HOME/installed stands for a package. As the real one, this apt-get fails while another one runs.
+APT_GET = """
+mkdir "$HOME/lock" || exit 100
+sleep 0.2
+for word; do touch "$HOME/installed/$word"; done
+rmdir "$HOME/lock"
+"""
+DPKG_QUERY = 'for package; do :; done; [ -e "$HOME/installed/$package" ] && echo installed'
+
+
+class Packages(unittest.TestCase):
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.tree = self.home / "tree"
+        for folder in "bin", "installed", "tree/tests/debian":
+            (self.home / folder).mkdir(parents=True)
+        shutil.copy(ROOT / "Makefile", self.tree)
+        # The real lock stays free for the makes that run beside this test.
+        script = (ROOT / "tests/debian/packages.sh").read_text().replace("/var/lib/apt", str(self.home))
+        (self.tree / "tests/debian/packages.sh").write_text(script)
+        for name in REAL_PROGRAMS:
+            (self.home / "bin" / name).symlink_to(shutil.which(name))
+
+    def add_program(self, name, text):
+        path = self.home / "bin" / name
+        path.write_text(f"#!/bin/sh\n{text}\n")
+        path.chmod(0o755)
+
+    def be_debian(self, uid, sudo=None):
+        self.add_program("apt-get", APT_GET)
+        self.add_program("dpkg-query", DPKG_QUERY)
+        self.add_program("id", f"echo {uid}")
+        self.add_program("pkg-config", "true")
+        if sudo:
+            self.add_program("sudo", sudo)
+
+    def make(self, *arguments):
+        return subprocess.run(["make", *arguments], cwd=self.tree, capture_output=True, text=True, check=False,
+                              env={"PATH": str(self.home / "bin"), "HOME": str(self.home)}, timeout=60)
+
+    def installed(self):
+        return set(os.listdir(self.home / "installed"))
+
+    def test_parallel_jobs_take_turns(self):
+        self.be_debian(uid=0)
+        done = self.make("-j2", "deps", "lint-deps")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertLessEqual({"gcc", "shellcheck"}, self.installed())
+
+    def test_a_user_installs_with_sudo(self):
+        self.be_debian(uid=1000, sudo='touch "$HOME/sudo"; exec "$@"')
+        self.assertEqual(self.make("deps").returncode, 0)
+        self.assertIn("gcc", self.installed())
+        (self.home / "sudo").unlink()
+        self.assertEqual(self.make("deps").returncode, 0)
+        self.assertFalse((self.home / "sudo").exists(), "sudo was called although nothing was missing")
+
+    def test_without_sudo_make_test_lists_all_its_packages_each_time(self):
+        (self.home / "installed/gcc").touch()
+        for sudo in None, "exit 1":
+            self.be_debian(uid=1000, sudo=sudo)
+            done = self.make("test")
+            self.assertNotEqual(done.returncode, 0)
+            self.assertRegex(done.stderr, "apt-get install .* libcmocka-dev .* npm .* skopeo\n")
+            self.assertNotIn("gcc", done.stderr)
+            self.assertEqual(self.installed(), {"gcc"})
+            self.assertFalse((self.tree / "build").exists())
+
+    def test_a_system_without_apt_needs_the_libraries_and_programs(self):
+        self.add_program("pkg-config", '[ "$2" != jansson ]')
+        done = self.make("deps", "PACKAGES=make libyaml-dev libjansson-dev npm")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("CONTRIBUTING.md:\n  Jansson with its headers\n  npm\n", done.stderr)
+        self.assertEqual(self.make("deps", "PACKAGES=make libyaml-dev").returncode, 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
