@@ -10,7 +10,7 @@ from scenarios_plugin import plugin
 from scenarios_pods import scenario_pods_of_a_controller, sidecars
 from scenarios_rollout import Rollout
 from scenarios_stops import delete, evict, expect_drained
-from scenarios_system import CHART, EveryPodGetsASidecar, install_last_release, install_old_webhook, run_documented, webhook_pods
+from scenarios_system import CHART, EveryPodGetsASidecar, install_loose_files, install_old_webhook, run_documented, webhook_pods
 from schedule import OWN_CLUSTER, runs
 from world import SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
 
@@ -56,7 +56,7 @@ def says(world, words):
 def scenario_webhook(name):
     """The webhook's own chart is upgraded, then taken over. A rollout, an eviction, and an operator that writes its pods again and again. The webhook's pods
     are evicted and its certificate is renewed, without a pod that lacks its sidecar. TiCDC starts while no webhook is there, and where its sidecar is refused."""
-    install_last_release()
+    install_loose_files()
     kubectl("apply", "-f", f"{CHART}/crds", "-f", f"{CHART}/cluster/crd.yaml")
     with World(name, pods=2, values={"preflight.enabled": "true"}, start=False) as world:
         world.deploy_bare()
