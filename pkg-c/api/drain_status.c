@@ -458,6 +458,17 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 			    pod, format_last_read(core, work));
 }
 
+void td_drain_status_for_refilled_pod(const struct td_core *core, const char *pod,
+				      struct td_drain_status *ret)
+{
+	char work[96];
+
+	*ret = (struct td_drain_status){
+		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
+	set_message(ret, "%s stops UNDRAINED: it got work again after it was allowed to stop. %s",
+		    pod, format_last_read(core, work));
+}
+
 void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 					   struct td_drain_status *ret)
 {

@@ -62,6 +62,10 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod,
 				     struct td_drain_status *ret);
 
+/* Computes the status of a pod that was allowed to stop as empty, and has got work since. */
+void td_drain_status_for_refilled_pod(const struct td_core *core, const char *pod,
+				      struct td_drain_status *ret);
+
 /* Computes the final status of a DrainRequest whose TiCDC process has restarted. */
 void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 					   struct td_drain_status *ret);

@@ -85,17 +85,24 @@ static bool has_old_proof(const struct td_outcome_input *input)
 	return core->clock.now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
 }
 
-/* True if the pod was drained earlier, but cannot be checked again, for example because it has
- * stopped. The status then stays Drained, and says that the pod was empty at the last check. */
-static bool keeps_previous_proof(const struct td_outcome_input *input)
+/* True if the DrainRequest says Drained, and neither work nor a new process was seen since. */
+static bool has_previous_proof(const struct td_outcome_input *input)
 {
-	if (has_old_proof(input))
-		return true;
-	if (!is_terminating(input) || !input->previous || !input->previous->is_drained ||
-	    has_counts(input->core))
+	const struct td_drainrequest *previous = input->previous;
+	const struct td_core *core = input->core;
+	const char *running = core->status.id;
+	bool has_new_work = td_work_counts_nonzero(&core->counts) &&
+			    core->polls[TD_REQUEST_COUNTS].fresh_ms >= input->helper_proof_ms;
+
+	if (!previous || !previous->is_drained || has_new_work)
 		return false;
-	return input->core->state == TD_STATE_UNRESPONSIVE || input->pod->is_node_lost ||
-	       input->is_gone;
+	return !running[0] || strcmp(running, previous->process) == 0;
+}
+
+static void describe_last_proof(const char *pod, struct td_drain_status *status)
+{
+	*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "ProvenEmpty"};
+	set_message(status, "%s was empty at its last report", pod);
 }
 
 static void describe_capture_gone(const char *pod, const char *more, struct td_drain_status *status)
@@ -127,10 +134,10 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	bool is_overdue =
 		input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
 
-	if (keeps_previous_proof(input)) {
-		*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED,
-						   .reason = "ProvenEmpty"};
-		set_message(status, "%s was empty at its last report", input->pod_name);
+	if (input->is_refilled && status->phase != TD_PHASE_DRAINED) {
+		td_drain_status_for_refilled_pod(core, input->pod_name, status);
+	} else if (has_old_proof(input)) {
+		describe_last_proof(input->pod_name, status);
 	} else if (has_vanished(input)) {
 		describe_capture_gone(input->pod_name, "", status);
 	} else if (input->is_gone) {
@@ -141,6 +148,24 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	} else if (is_overdue && !td_state_is_terminal(core->state) &&
 		   status->phase != TD_PHASE_DRAINED) {
 		status->reason = "TimedOut";
+	}
+}
+
+/* Keeps the phase Drained while the capture is verified again, as it is when its preStop hook
+ * arrives or another daemon resumes the drain. If that verification fails, a terminating pod keeps
+ * the phase, too. A request for a running pod then ends with the failure. */
+static void keep_drained(const struct td_outcome_input *input, struct td_drain_status *status)
+{
+	if (td_phase_is_progressing(status->phase)) {
+		status->phase = TD_PHASE_DRAINED;
+		status->reason = "ProvenEmpty";
+		set_message(status, "%s was empty, and is checked again: %s", input->pod_name,
+			    status->message);
+	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
+		describe_last_proof(input->pod_name, status);
+		if (!input->is_gone && td_core_looks_empty(input->core))
+			set_message(status, "%s was proven empty earlier, and still looked empty",
+				    input->pod_name);
 	}
 }
 
@@ -232,6 +257,8 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,
 				&ret->status);
 	correct_verdict(input, &ret->status);
+	if (has_previous_proof(input))
+		keep_drained(input, &ret->status);
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);
 	add_advice(input, &ret->status);

@@ -15,10 +15,16 @@ struct td_outcome_input {
 	const struct td_pod *pod;
 	/* The DrainRequest with the last written status of this drain, or NULL. */
 	const struct td_drainrequest *previous;
+	/* When the pod's own sidecar saw that a helper had written Drained, or 0. Work that it has
+	 * read before that time is gone. */
+	int64_t helper_proof_ms;
 	/* The changefeeds that have tables in the pod, NULL-terminated. */
 	const char *const *changefeeds;
 	/* True if all containers of the pod have ended. */
 	bool is_gone;
+	/* True if the capture has been read with work since the pod was allowed to stop as empty.
+	 */
+	bool is_refilled;
 	/* True if the pod that blocks this drain can be deleted, because an open DrainRequest shows
 	 * it as Drained. A pod can block another because TiCDC drains one capture at a time. */
 	bool slot_pod_is_safe_to_delete;

@@ -63,6 +63,11 @@ struct td_target {
 	struct td_outcome shown;
 	/* Whether the status in `shown` is in progress, provisional or final. */
 	enum td_finality finality;
+	/* The capture that was read with work after its pod was allowed to stop as empty, or "". A
+	 * pod runs on after that if its kubelet is lost. */
+	char refilled_capture[TD_ID_MAX];
+	/* See td_outcome_input. */
+	int64_t helper_proof_ms;
 
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
 	bool must_step_back;
@@ -279,6 +284,41 @@ static void set_desired(struct td_target *target, bool hook_waits)
 		td_driver_set_desired(target->driver, &desired);
 }
 
+/* True if the pod's own sidecar has ended the drain as Drained. The report also shows that after a
+ * restart of the sidecar. */
+static bool has_ended_as_drained(const struct td_target *target)
+{
+	const struct td_drainrequest *report = previous_status(target);
+
+	if (target->context->is_remote || !target->termination.is_terminating)
+		return false;
+	if (target->finality == TD_FINAL)
+		return target->shown.status.phase == TD_PHASE_DRAINED;
+	return report && report->is_finished && report->is_drained && report->help == TD_HELP_NONE;
+}
+
+static void observe_refill(struct td_target *target)
+{
+	const struct td_core *core = td_target_core(target);
+
+	/* A waiting hook holds the pod again, so that an ordinary drain follows. */
+	if (core->desired.hook_waits || strcmp(target->refilled_capture, core->status.id) != 0)
+		target->refilled_capture[0] = '\0';
+	if (!core->desired.hook_waits && has_ended_as_drained(target) &&
+	    td_work_counts_nonzero(&core->counts))
+		memcpy(target->refilled_capture, core->status.id, sizeof(core->status.id));
+}
+
+static void observe_helper_proof(struct td_target *target)
+{
+	const struct td_drainrequest *previous = previous_status(target);
+
+	if (!previous || !previous->is_drained || target->context->is_remote)
+		target->helper_proof_ms = 0;
+	else if (previous->help == TD_HELP_GIVEN && !target->helper_proof_ms)
+		target->helper_proof_ms = td_loop_now_ms(target->context->loop);
+}
+
 static void compute_outcome(struct td_target *target, bool is_gone)
 {
 	static const char *const no_changefeeds[] = {NULL};
@@ -290,9 +330,11 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 		.pod_name = context->pod_name,
 		.pod = &target->pod,
 		.previous = previous_status(target),
+		.helper_proof_ms = target->helper_proof_ms,
 		.changefeeds =
 			target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
 		.is_gone = is_gone,
+		.is_refilled = target->refilled_capture[0],
 		.slot_pod_is_safe_to_delete =
 			core->peers.slot_pod_stays &&
 			td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
@@ -329,6 +371,8 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
 		select_report(target);
 	select_request(target);
 	set_desired(target, hook_waits);
+	observe_refill(target);
+	observe_helper_proof(target);
 	compute_outcome(target, false);
 	log_state(target);
 }
@@ -388,6 +432,7 @@ static enum td_write sync_report(struct td_target *target)
 {
 	const struct td_write_input input = {.access = shown_access(target),
 					     .is_outdated = is_report_outdated(target),
+					     .is_refilled = target->refilled_capture[0],
 					     .is_unchanged = is_unchanged(target, target->report)};
 	struct td_status_update update = {.status = &target->shown.status,
 					  .finality = target->finality};
@@ -524,11 +569,13 @@ static bool may_follow_report(const struct td_target *target)
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
 {
+	bool is_refilled = target->refilled_capture[0];
 	enum td_write decision;
 
-	if (finality != TD_FINAL || target->finality != TD_FINAL)
+	if (finality != TD_FINAL || target->finality != TD_FINAL || is_refilled)
 		target->shown = target->outcome;
-	target->finality = finality;
+	/* A refilled pod and its sidecar may stop at any moment, so the report stays closed. */
+	target->finality = is_refilled ? TD_FINAL : finality;
 	if (!target->termination.is_terminating) {
 		td_status_writer_sync(target->report, NULL);
 		decision = sync_request(target, false);

@@ -30,7 +30,8 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
 
 /* Writes the status from the last reconcile to the pod's DrainRequests. `finality` says whether the
  * drain is over. After TD_FINAL the status is frozen, so that TiCDC's shutdown after the drain does
- * not change the result. */
+ * not change the result. Only work in a capture that was empty does: see td_outcome_input's
+ * is_refilled. */
 void td_target_sync_status(struct td_target *target, enum td_finality finality);
 
 /* Returns the state of the status writes (pending, failing or done), as of the last

@@ -45,7 +45,7 @@ static bool is_closed(const struct td_write_input *input)
 		return true;
 	if (object->help == TD_HELP_GIVEN)
 		return input->helper && object->has_finished_annotation;
-	if (input->helper || !input->has_written)
+	if (input->helper || !(input->has_written || input->is_refilled))
 		return true;
 	/* The pod's own sidecar may revise its final status, for example after TiCDC has restarted.
 	 * After a forced deletion of the pod, the new status must be final too, because

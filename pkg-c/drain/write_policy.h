@@ -23,7 +23,8 @@ enum td_finality {
 	 * again. Only for a drain that was taken over: unlike the pod's own sidecar, another pod
 	 * cannot release the preStop hook to let the pod stop. */
 	TD_PROVISIONAL,
-	/* The status will not change again for this TiCDC process. */
+	/* The pod may stop. The status changes again only for another TiCDC process, or if a
+	 * capture that was empty gets work. */
 	TD_FINAL,
 };
 
@@ -51,6 +52,8 @@ struct td_write_input {
 	enum td_finality finality;
 	/* The DrainRequest's status describes an earlier TiCDC process in the same pod. */
 	bool is_outdated;
+	/* The capture has been read with work since the pod was allowed to stop as empty. */
+	bool is_refilled;
 	/* The caller has written the DrainRequest's status before. */
 	bool has_written;
 	/* The DrainRequest has not changed since the caller decided to take over the drain. */

@@ -123,9 +123,37 @@ static void an_earlier_proof_stands_until_something_newer_is_read(void **state)
 	(void)state;
 	start(&test, TD_STATE_UNRESPONSIVE);
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
-	test.previous.is_drained = true;
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
 	read_tables(&test, 3, 3);
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
+}
+
+static void work_that_was_read_before_a_helpers_proof_is_gone(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_MOVING);
+	read_tables(&test, 13, 13);
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
+	test.input.helper_proof_ms = 85000;
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
+	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 86000;
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Draining");
+}
+
+static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	read_tables(&test, 0, 0);
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
+	assert_ends_with(&test, "ticdc-1 was proven empty earlier, and still looked empty");
+	test.core.desired.pod_terminating = false;
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
 
@@ -233,6 +261,8 @@ int main(void)
 		cmocka_unit_test(an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_drain),
 		cmocka_unit_test(a_successor_that_loses_work_is_reported_with_its_own_numbers),
 		cmocka_unit_test(an_earlier_proof_stands_until_something_newer_is_read),
+		cmocka_unit_test(work_that_was_read_before_a_helpers_proof_is_gone),
+		cmocka_unit_test(a_second_proof_that_runs_out_of_time_leaves_the_first),
 		cmocka_unit_test(a_capture_that_vanished_with_work_is_not_called_drained),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
 		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),

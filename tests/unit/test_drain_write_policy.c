@@ -192,6 +192,24 @@ static void access_follows_from_what_ticdc_has_answered(void **state)
 	}
 }
 
+/* While it waits for a drained pod to stop, a sidecar sends no drain call. So it cannot know yet
+ * whether TiCDC accepts its password. */
+static void a_helper_stays_until_ticdc_has_accepted_a_drain_call_of_the_pods_own_sidecar(void **state)
+{
+	const struct td_drainrequest object = {.has_status = true, .help = TD_HELP_GIVEN};
+	struct td_core core = {.state = TD_STATE_ASKING};
+	struct td_write_input input = {.object = &object};
+
+	(void)state;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.polls[TD_REQUEST_DRAIN].failing_ms = INT64_MAX;
+	input.access = td_access_of(&core, &(struct td_drain_status){0}, 60000);
+	assert_int_equal(td_write_decide(&input), TD_WRITE_NOTHING);
+	core.polls[TD_REQUEST_DRAIN].fresh_ms = 60000;
+	input.access = td_access_of(&core, &(struct td_drain_status){0}, 60000);
+	assert_int_equal(td_write_decide(&input), TD_WRITE_STATUS);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -199,6 +217,7 @@ int main(void)
 		cmocka_unit_test(a_helper),
 		cmocka_unit_test(no_helper_replaces_a_helper_that_has_written_since),
 		cmocka_unit_test(access_follows_from_what_ticdc_has_answered),
+		cmocka_unit_test(a_helper_stays_until_ticdc_has_accepted_a_drain_call_of_the_pods_own_sidecar),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,259 @@
+/* What a status says after it has said Drained. The target is a sidecar's own, and its TiCDC has a
+ * native drain, and as many tables as the test says. */
+#include "drain_cluster.h"
+#include "drain_objects.h"
+
+#include "drain/target.h"
+
+#define OPEN_DRAINED "'phase':'Drained','captureID':'old','podUID':'u-0'"
+#define METRICS                                                                                                             \
+	"ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"                                                  \
+	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
+	"ticdc_owner_ownership_counter 0\n"
+#define REFILLED                                                                                                            \
+	"Undrained ticdc-0 stops UNDRAINED: it got work again after it was allowed to stop. When it was last asked it "     \
+	"held 0 changefeeds and "
+
+struct test {
+	struct cluster cluster; /* first, because requests find the test by it */
+	struct td_target *target;
+	struct td_termination termination;
+	bool hook_waits;
+	enum td_finality finality;
+	int tables;
+	const char *capture;
+	char coordinator_address[32]; /* a second port of the same server */
+};
+
+static json_t *listed(const char *capture, bool is_owner, const char *address)
+{
+	return json_pack("{s:s, s:b, s:s}", "id", capture, "is_owner", is_owner, "address", address);
+}
+
+static json_t *ticdc_response(const struct test *test, const struct peer_request *request)
+{
+	if (strcmp(peer_header(request, "Host"), test->coordinator_address) == 0)
+		return json_pack("{s:s, s:b, s:i}", "id", "coordinator", "is_owner", true, "liveness", TD_ALIVE);
+	if (strstr(request->uri, "/status"))
+		return json_pack("{s:s, s:b, s:i}", "id", test->capture, "is_owner", false, "liveness", TD_STOPPING);
+	if (strstr(request->uri, "/captures/drain"))
+		return json_pack("{s:i}", "current_table_count", test->tables);
+	return json_pack("[o, o]", listed(test->capture, false, test->cluster.config.ticdc_address),
+			 listed("coordinator", true, test->coordinator_address));
+}
+
+static void on_request(struct peer *peer, const struct peer_request *request)
+{
+	struct test *test = peer->test;
+	char metrics[400];
+
+	if (strstr(request->uri, "/namespaces/")) {
+		cluster_on_request(peer, request);
+	} else if (strcmp(request->uri, "/metrics") == 0) {
+		(void)snprintf(metrics, sizeof(metrics), METRICS, test->tables);
+		peer_set_header(request, "Content-Type", "text/plain");
+		peer_reply(request, 200, metrics);
+	} else if (strstr(request->body, "ticdc-drain-probe")) {
+		peer_set_header(request, "Content-Type", "application/json");
+		peer_reply(request, 400, "{\"error_code\":\"CDC:ErrCaptureNotExist\",\"error_msg\":\"no such capture\"}");
+	} else {
+		peer_set_header(request, "Content-Type", "application/json");
+		peer_reply_json(request, strstr(request->uri, "/drain") ? 202 : 200, ticdc_response(test, request));
+	}
+}
+
+static void reconcile(void *userdata)
+{
+	struct test *test = userdata;
+
+	td_target_reconcile(test->target, &test->termination, test->hook_waits);
+	td_target_sync_status(test->target, test->finality);
+}
+
+static void start_coordinator(struct test *test)
+{
+	struct evhttp_bound_socket *socket = evhttp_bind_socket_with_handle(test->cluster.peer.evhttp, "127.0.0.1", 0);
+	struct sockaddr_in address;
+	socklen_t size = sizeof(address);
+
+	assert_non_null(socket);
+	assert_int_equal(getsockname(evhttp_bound_socket_get_fd(socket), (struct sockaddr *)&address, &size), 0);
+	(void)snprintf(test->coordinator_address, sizeof(test->coordinator_address), "127.0.0.1:%d",
+		       ntohs(address.sin_port));
+}
+
+/* The capture "old" is empty, unless the caller has set other values. */
+static void start(struct test *test, const char *drains)
+{
+	int64_t now_ms;
+
+	cluster_start(&test->cluster, "", drains, reconcile, test);
+	test->cluster.peer.handler = on_request;
+	start_coordinator(test);
+	test->capture = test->capture ? test->capture : "old";
+	now_ms = td_loop_now_ms(test->cluster.peer.loop);
+	test->termination.since_ms = now_ms;
+	test->termination.until_ms = test->termination.deadline_ms = now_ms + 100000;
+	test->target = td_target_new(&test->cluster.context, NULL, reconcile, test);
+}
+
+static const char *run(struct test *test, int64_t ms)
+{
+	reconcile(test);
+	return cluster_run(&test->cluster, ms);
+}
+
+static const char *report_field(const struct test *test, const char *path)
+{
+	return cluster_field(&test->cluster, REPORT_NAME(0), path);
+}
+
+/* Drains a terminating pod, and ends as the release of its hook does. */
+static void start_released(struct test *test)
+{
+	*test = (struct test){.termination.is_terminating = true};
+	start(test, "");
+	(void)run(test, 10000);
+	test->finality = TD_FINAL;
+	assert_string_equal(run(test, 10000), "Drained ticdc-0 is empty, over; mark Drained; ");
+}
+
+static void stop(struct test *test)
+{
+	td_target_free(test->target);
+	cluster_stop(&test->cluster);
+}
+
+static void assert_only_drained(const char *writes)
+{
+	if (strstr(writes, "Pending") || strstr(writes, "Draining") || strstr(writes, "Undrained"))
+		fail_msg("%s", writes);
+}
+
+static void the_report_of_a_released_pod_follows_its_work_and_stays_closed(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start_released(&test);
+	test.tables = 3;
+	assert_string_equal(run(&test, 5000), REFILLED "3 tables, over; mark Undrained; ");
+	assert_string_equal(report_field(&test, "status.reason"), "Refilled");
+	assert_string_equal(td_json_get_string(json_array_get(test.cluster.events, 2), "type"), "Warning");
+	test.tables = 0;
+	assert_non_null(strstr(run(&test, 20000), "Drained ticdc-0 is empty: 0 changefeeds and 3 tables were moved, over"));
+	assert_string_equal(report_field(&test, "status.phase"), "Drained");
+	stop(&test);
+}
+
+static void work_that_returns_after_the_deadline_is_reported(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start_released(&test);
+	assert_string_equal(run(&test, 100000), "");
+	test.tables = 1;
+	assert_string_equal(run(&test, 5000), REFILLED "1 table, over; mark Undrained; ");
+	stop(&test);
+}
+
+static void work_that_returns_before_the_report_is_written_is_reported(void **state)
+{
+	struct test test = {.termination.is_terminating = true};
+
+	(void)state;
+	start(&test, "");
+	(void)run(&test, 10000);
+	test.cluster.api_status = 503;
+	test.finality = TD_FINAL;
+	(void)run(&test, 1000);
+	test.tables = 1;
+	(void)run(&test, 5000);
+	test.cluster.api_status = 0;
+	assert_string_equal(run(&test, 15000), REFILLED "1 table, over; mark Undrained; ");
+	stop(&test);
+}
+
+static void a_restarted_sidecar_corrects_its_closed_report_only_for_work(void **state)
+{
+	struct test test = {.termination.is_terminating = true};
+
+	(void)state;
+	start(&test, REPORT(0, CLOSED));
+	assert_string_equal(run(&test, 20000), "");
+	test.tables = 1;
+	assert_string_equal(run(&test, 5000), REFILLED "1 table, over; mark Undrained; ");
+	stop(&test);
+}
+
+static void a_new_process_in_a_refilled_pod_has_an_ordinary_drain(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start_released(&test);
+	test.tables = 3;
+	(void)run(&test, 5000);
+	test.capture = "new";
+	test.finality = TD_IN_PROGRESS;
+	(void)run(&test, 10000);
+	assert_string_equal(report_field(&test, "status.reason"), "MovingTables");
+	stop(&test);
+}
+
+/* An operator has emptied the pod before it deletes it, so the drain is faster than the kubelet. */
+static void a_late_hook_does_not_take_drained_back(void **state)
+{
+	static const int64_t delays_ms[] = {10000, 200000}; /* before and after the deadline */
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(delays_ms); i++) {
+		struct test test = {.termination.is_terminating = true};
+
+		start(&test, "");
+		(void)run(&test, delays_ms[i]);
+		assert_string_equal(report_field(&test, "status.phase"), "Drained");
+		test.hook_waits = true;
+		assert_only_drained(run(&test, 20000));
+		stop(&test);
+	}
+}
+
+static void a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_process(void **state)
+{
+	struct test test = {.termination.is_terminating = true};
+
+	(void)state;
+	start(&test, REPORT(0, OPEN_DRAINED));
+	assert_only_drained(run(&test, 20000));
+	test.tables = 3;
+	(void)run(&test, 5000);
+	assert_string_equal(report_field(&test, "status.phase"), "Draining");
+	stop(&test);
+
+	test = (struct test){.termination.is_terminating = true, .capture = "new"};
+	start(&test, REPORT(0, OPEN_DRAINED));
+	assert_non_null(strstr(run(&test, 20000), "Draining"));
+	stop(&test);
+
+	test = (struct test){0};
+	start(&test, REQUEST(0, "", OPEN_DRAINED));
+	assert_only_drained(run(&test, 20000));
+	stop(&test);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_report_of_a_released_pod_follows_its_work_and_stays_closed),
+		cmocka_unit_test(work_that_returns_after_the_deadline_is_reported),
+		cmocka_unit_test(work_that_returns_before_the_report_is_written_is_reported),
+		cmocka_unit_test(a_restarted_sidecar_corrects_its_closed_report_only_for_work),
+		cmocka_unit_test(a_new_process_in_a_refilled_pod_has_an_ordinary_drain),
+		cmocka_unit_test(a_late_hook_does_not_take_drained_back),
+		cmocka_unit_test(a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_process),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
