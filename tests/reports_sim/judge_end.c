@@ -12,15 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* True if the status is about the pod's last TiCDC process. */
-static bool is_about_last_process(const struct pod *pod, const json_t *status)
-{
-	char capture[TD_ID_MAX];
-
-	(void)snprintf(capture, sizeof(capture), "capture-%d", pod->capture);
-	return td_json_string_equals(status, "captureID", capture);
-}
-
 /* ---- reports ---- */
 
 static void judge_numbers(const struct pod *pod, const struct ending *ending, const json_t *status)
