@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,10 @@
 #define MESSAGE_MAX 16384
 
 #define DNS_NAME_MAX 253
+
+#define LISTED_NAMES_MAX 3
+/* A longer name is cut, so that all listed names fit. */
+#define LISTED_NAME_MAX 90
 
 bool td_is_dns_name(const char *name)
 {
@@ -78,4 +83,17 @@ json_t *td_message_with_namespace(const char *text, const char *namespace_)
 	td_buf_done(&out);
 	free(clean);
 	return message;
+}
+
+void td_name_list_add(struct td_name_list *list, const char *name)
+{
+	char *end = list->text + list->names_len;
+	size_t room = sizeof(list->text) - list->names_len;
+
+	if (++list->count > LISTED_NAMES_MAX) {
+		td_snprintf_utf8(end, room, " and %zu more", list->count - LISTED_NAMES_MAX);
+		return;
+	}
+	td_snprintf_utf8(end, LISTED_NAME_MAX, "%s%s", list->count > 1 ? ", " : "", name);
+	list->names_len += strlen(end);
 }

@@ -3,6 +3,8 @@
 #ifndef TD_API_MESSAGE_H
 #define TD_API_MESSAGE_H
 
+#include "coordinator/types.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 
@@ -24,5 +26,16 @@ void td_message_sanitize(char *text);
  * these commands, and their current namespace may have a pod of the same name. A command that
  * already names a namespace is not changed. */
 json_t *td_message_with_namespace(const char *text, const char *namespace_);
+
+/* Names for a message: the first three, and the number of the others. The struct starts zeroed. */
+struct td_name_list {
+	size_t count;
+	/* For example "a, b, c and 2 more". */
+	char text[TD_TEXT_MAX];
+	/* The length of the names in `text`, without the number of the others. */
+	size_t names_len;
+};
+
+void td_name_list_add(struct td_name_list *list, const char *name);
 
 #endif

@@ -22,9 +22,6 @@
 #define CONFIRMATION_MS 12000
 /* A dry-run DrainRequest that has not ended after this time is overdue. */
 #define PREVIEW_MS 180000
-/* After the last pod became Ready, the changefeeds' checkpoints must advance within this time.
- * Otherwise the rollout is reported as stalled. */
-#define PROGRESS_MS 30000
 
 /* ---- selecting the TiCDC pods ---- */
 
@@ -147,7 +144,8 @@ static uint64_t proof_key(const struct td_pod_history *history)
 }
 
 /* If the DrainRequest says Drained, checks that this is still true, and notes the result in *ret.
- * The pod must still run the same TiCDC process, and that process's metrics must show no work. */
+ * The pod must still run the same TiCDC process, TiCDC must have the same coordinator, and the
+ * process's metrics must show no work. */
 static void verify_proof(const struct td_observer *observer, struct td_pod_history *history,
 			 const struct td_process *process, struct td_clock *clock,
 			 struct td_drain_snapshot *ret)
@@ -157,8 +155,11 @@ static void verify_proof(const struct td_observer *observer, struct td_pod_histo
 
 	if (is_done && has_other_id && process->asked_ms >= history->drain_since_ms)
 		ret->process_changed = true;
-	if (is_done)
+	if (is_done) {
+		ret->coordinator_changed = td_ticdc_probe_saw_election(
+			observer->probe, history->drain_since_ms, ret->capture);
 		td_ticdc_probe_load(observer->probe, proof_key(history), clock->now_ms, ret);
+	}
 	td_streak_update(&history->drain_unconfirmed, is_done && ret->load != TD_LOAD_EMPTY,
 			 clock->now_ms);
 	ret->confirmation_overdue =
@@ -270,9 +271,9 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
-/* Catches up with a second controller, which can run during an upgrade. Notes any drain that the
- * second controller has started, and raises the local count of replaced pods to status.replaced. */
-static void adopt_foreign_work(struct td_observer *observer, const struct td_stored_status *stored)
+/* Catches up with a second controller, which can run during an upgrade: notes any drain that
+ * the second controller has started. */
+static void adopt_foreign_drain(struct td_observer *observer)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
 	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
@@ -280,8 +281,6 @@ static void adopt_foreign_work(struct td_observer *observer, const struct td_sto
 
 	if (is_being_replaced && !snapshot->replaced_pod[0])
 		td_ledger_commit(&observer->ledger, snapshot, pod, TD_ACTION_DRAIN);
-	if (stored->template.replaced > observer->ledger.replaced)
-		observer->ledger.replaced = stored->template.replaced;
 }
 
 /* ---- the SidecarTemplates ---- */
@@ -321,12 +320,21 @@ static bool has_silent_watch(const struct td_observer *observer)
 
 /* ---- the checks of the pod that is updated next ---- */
 
+/* True if the rollout watches the changefeeds: until it has ended, or, if it does not know its
+ * start, while there is a `next` pod to update. */
+static bool follows_progress(const struct td_observer *observer, const struct td_pod_snapshot *next)
+{
+	if (observer->snapshot.mode != TD_ROLLOUT_ALL_PODS ||
+	    observer->context->config->replication_wait_seconds == 0)
+		return false;
+	return next || observer->ledger.start_wall_ms;
+}
+
 static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject,
 			    uint64_t pod_set_key)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
 	struct td_probe_scope *scope = &observer->probe_scope;
-	bool replaces_pods = snapshot->mode == TD_ROLLOUT_ALL_PODS;
 
 	*scope = (struct td_probe_scope){
 		.snapshot = snapshot, .subject = subject, .survey_key = pod_set_key};
@@ -345,27 +353,48 @@ static void set_probe_scope(struct td_observer *observer, const struct td_pod_sn
 		if (pod == subject && pod->drain.phase == TD_DRAIN_DONE && pod->drain.capture[0])
 			scope->proof_key = proof_key(&observer->history.pods[i]);
 	}
-	scope->follows_progress = replaces_pods &&
-				  observer->context->config->replication_wait_seconds > 0 &&
-				  td_pod_need(snapshot->mode, subject) != TD_NEED_NOTHING;
 }
 
-static void observe_progress(struct td_observer *observer)
+/* True if the rollout waits for something other than the changefeeds. `next` is the next pod to
+ * update, or NULL. */
+static bool is_blocked_otherwise(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *next)
 {
-	const struct td_progress *progress = td_ticdc_probe_progress(observer->probe);
-	struct td_ticdc_snapshot *ticdc = &observer->snapshot.ticdc;
-	int64_t since_ms = TD_NEVER_MS;
+	if (td_find_unavailable_pod(snapshot, next) || td_pod_is_missing(snapshot))
+		return true;
+	return next && (td_replacement_started(next) || td_blocking_check(snapshot, next));
+}
 
-	ticdc->stuck_changefeeds = "";
-	if (!observer->probe_scope.follows_progress || !observer->ledger.drain_wall_ms)
+/* Finds out whether the rollout must wait for the changefeeds, and has the probe list them. */
+static void observe_progress(struct td_observer *observer, int64_t now_ms)
+{
+	const struct td_pod_snapshot *next = td_plan_next_pod(&observer->snapshot);
+	const struct td_checkpoints *checkpoints = td_ticdc_probe_checkpoints(observer->probe);
+	struct td_snapshot *snapshot = &observer->snapshot;
+	struct td_progress *progress = &snapshot->ticdc.progress;
+	struct td_probe_scope *scope = &observer->probe_scope;
+	struct td_streak *unblocked = &observer->unblocked;
+	bool is_blocked = is_blocked_otherwise(snapshot, next);
+	struct td_progress_input input = {
+		.start_wall_ms = observer->ledger.start_wall_ms,
+		.drain_wall_ms = observer->ledger.drain_wall_ms,
+		.ready_ms = td_history_last_readiness_change_ms(&observer->history),
+		.now_ms = now_ms,
+	};
+
+	td_streak_update(unblocked, !is_blocked, now_ms);
+	scope->follows_progress = follows_progress(observer, next);
+	if (!scope->follows_progress || !input.drain_wall_ms || !checkpoints)
 		return;
-	for (size_t i = 0; i < observer->history.count; i++)
-		if (observer->history.pods[i].ready_since_ms > since_ms)
-			since_ms = observer->history.pods[i].ready_since_ms;
-	td_progress_find_stuck(progress, observer->ledger.drain_wall_ms, since_ms,
-			       observer->stuck_changefeeds);
-	ticdc->stuck_changefeeds = observer->stuck_changefeeds;
-	ticdc->progress_overdue = progress->sample_ms - since_ms >= PROGRESS_MS;
+	/* An older CRD does not keep the rollout's start over a restart of the controller. */
+	if (!input.start_wall_ms)
+		input.start_wall_ms = input.drain_wall_ms;
+	/* The last drain may be that of an earlier rollout of the same generation. */
+	if (input.drain_wall_ms < input.start_wall_ms)
+		input.drain_wall_ms = input.start_wall_ms;
+	input.unblocked_ms = is_blocked ? INT64_MAX : unblocked->since_ms;
+	td_progress_assess(checkpoints, &input, progress);
+	scope->expects_progress = !is_blocked && progress->is_awaited && !progress->is_overdue;
 }
 
 static bool any_preview_had_no_answer(const struct td_snapshot *snapshot)
@@ -425,7 +454,6 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 	set_probe_scope(observer, pod, pod_set_key);
 	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms,
 					    &snapshot->ticdc);
-	observe_progress(observer);
 	subject.pods_found = (struct td_pods_found_input){
 		.wanted = td_count_pods(snapshot),
 		.present = (int64_t)snapshot->count,
@@ -471,12 +499,15 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 					   clock->now_ms);
 	for (size_t i = 0; i < snapshot->count; i++)
 		observe_pod(observer, template_object, i, owners.summary.min_ready_s * 1000, clock);
+	td_ledger_adopt(&observer->ledger, stored->template.replaced,
+			stored->template.start_wall_ms);
 	td_ledger_update(&observer->ledger, snapshot, observer->pods, owners.summary.replicas,
 			 owners.is_current, clock);
-	adopt_foreign_work(observer, stored);
+	adopt_foreign_drain(observer);
 
 	observe_values(observer, template);
 	observe_subject(observer, pod_set_key, clock->now_ms);
+	observe_progress(observer, clock->now_ms);
 	snapshot->watch_is_stale = has_silent_watch(observer) || snapshot->checks.watch_lags;
 }
 

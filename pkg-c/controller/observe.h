@@ -28,6 +28,8 @@ struct td_observer {
 	uint64_t spec_key;
 	struct td_history history;
 	struct td_ledger ledger;
+	/* Since when the rollout has had nothing to wait for but the changefeeds. */
+	struct td_streak unblocked;
 
 	/* The result of td_observe(). It borrows from the informers, so it is valid for one
 	 * reconcile. */
@@ -38,7 +40,6 @@ struct td_observer {
 	size_t capacity;
 	const struct td_kube_object **objects;
 	struct td_pod_snapshot *pods;
-	char stuck_changefeeds[TD_TEXT_MAX];
 	struct td_condition missing_values;
 };
 

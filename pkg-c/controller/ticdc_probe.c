@@ -17,8 +17,9 @@
 #define PODS_MAX 256
 #define OUTSIDERS_MAX 16
 #define PROGRESS_PERIOD_MS 5000
+#define EXPECTED_PROGRESS_PERIOD_MS 1000
 /* The checkpoints count as unknown once the changefeeds could not be listed for this long. */
-#define PROGRESS_KEPT_MS 30000
+#define UNLISTED_MS 30000
 
 static const int64_t survey_periods_ms[] = {[TD_PACE_IDLE] = 240000,
 					    [TD_PACE_WAITING] = 10000,
@@ -46,6 +47,10 @@ struct member {
 struct survey {
 	uint64_t key;
 	int64_t sent_ms;
+	int64_t sent_wall_ms;
+	/* True from the start of a survey that should list the changefeeds until it has the
+	 * list. */
+	bool lacks_changefeeds;
 	/* The TiCDC processes that this round of requests queries. NULL before the round starts. */
 	struct member *members;
 	size_t member_count;
@@ -57,6 +62,18 @@ struct survey {
 	 * false. */
 	bool has_no_leader;
 	char error[TD_TEXT_MAX];
+};
+
+/* The last change of TiCDC's coordinator that the surveys have shown. */
+struct election {
+	/* The capture IDs of the coordinator and of its predecessor, or "". */
+	char winner[TD_ID_MAX];
+	char predecessor[TD_ID_MAX];
+	/* When the first survey that showed the winner ended. */
+	int64_t seen_ms;
+	/* True if TiCDC has been without a coordinator since. The same capture may win again, and
+	 * has then forgotten all drains, too. */
+	bool is_open;
 };
 
 struct td_ticdc_probe {
@@ -76,8 +93,9 @@ struct td_ticdc_probe {
 	 * last list of captures, because TiCDC returns no list while it has no coordinator. */
 	char outsiders[OUTSIDERS_MAX][TD_ADDRESS_MAX];
 	size_t outsider_count;
-	struct td_progress progress;
-	bool progress_is_unknown;
+	struct election election;
+	struct td_checkpoints checkpoints;
+	struct td_streak unlisted;
 
 	struct td_ticdc_call *load_call;
 	uint64_t load_key;
@@ -137,6 +155,34 @@ static bool is_leaderless(const struct survey *survey)
 			return false;
 	}
 	return true;
+}
+
+/* Returns the capture ID of TiCDC's coordinator, or NULL if the survey shows none. */
+static const char *find_coordinator(const struct survey *survey)
+{
+	for (size_t i = 0; i < survey->capture_count; i++)
+		if (survey->captures[i].is_coordinator)
+			return survey->captures[i].id;
+	for (size_t i = 0; i < survey->member_count; i++)
+		if (survey->members[i].status.is_coordinator)
+			return survey->members[i].status.id;
+	return NULL;
+}
+
+static void follow_election(struct election *election, const struct survey *survey, int64_t now_ms)
+{
+	const char *coordinator = find_coordinator(survey);
+
+	if (!coordinator) {
+		election->is_open = election->is_open || survey->has_no_leader;
+		return;
+	}
+	if (!election->is_open && strcmp(coordinator, election->winner) == 0)
+		return;
+	memcpy(election->predecessor, election->winner, sizeof(election->predecessor));
+	(void)td_strlcpy_utf8(election->winner, sizeof(election->winner), coordinator);
+	election->seen_ms = now_ms;
+	election->is_open = false;
 }
 
 static enum td_destination find_destination(const struct td_ticdc_probe *probe,
@@ -213,8 +259,8 @@ static void finish_survey(void *userdata)
 	if (probe->last.captures)
 		remember_outsiders(probe, &probe->last);
 	td_streak_update(&probe->leaderless, is_leaderless(&probe->last), now_ms);
-	if (now_ms - probe->progress.sample_ms > PROGRESS_KEPT_MS)
-		probe->progress_is_unknown = true;
+	td_streak_update(&probe->unlisted, probe->last.lacks_changefeeds, now_ms);
+	follow_election(&probe->election, &probe->last, now_ms);
 }
 
 static void count_response(struct td_ticdc_probe *probe)
@@ -279,9 +325,9 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 
 	probe->changefeeds_call = NULL;
 	if (err->code == TD_OK) {
-		td_progress_add_sample(&probe->progress, changefeeds, count, now_of(probe),
-				       td_loop_wall_ms(probe->queue->context->loop));
-		probe->progress_is_unknown = false;
+		td_checkpoints_add_list(&probe->checkpoints, changefeeds, count,
+					probe->running.sent_ms, probe->running.sent_wall_ms);
+		probe->running.lacks_changefeeds = false;
 	}
 	count_response(probe);
 }
@@ -316,7 +362,7 @@ static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope 
 }
 
 static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
-			 int64_t now_ms)
+			 const struct td_clock *clock)
 {
 	struct td_ticdc_client *ticdc = probe->queue->context->ticdc;
 	const struct td_snapshot *snapshot = scope->snapshot;
@@ -324,7 +370,9 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	struct endpoint endpoint;
 
 	probe->running.key = scope->survey_key;
-	probe->running.sent_ms = now_ms;
+	probe->running.sent_ms = clock->now_ms;
+	probe->running.sent_wall_ms = clock->wall_ms;
+	probe->running.lacks_changefeeds = scope->follows_progress;
 	probe->running.members =
 		td_alloc((snapshot->count + probe->outsider_count) * sizeof(struct member));
 	probe->pending_calls = 0;
@@ -360,8 +408,10 @@ static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td
 
 	if (!probe->last.members || probe->last.key != scope->survey_key)
 		return TD_NEVER_MS;
-	if (scope->follows_progress && period_ms > PROGRESS_PERIOD_MS)
-		period_ms = PROGRESS_PERIOD_MS;
+	if (scope->follows_progress)
+		period_ms = td_min_ms(period_ms, PROGRESS_PERIOD_MS);
+	if (scope->expects_progress)
+		period_ms = td_min_ms(period_ms, EXPECTED_PROGRESS_PERIOD_MS);
 	return probe->survey_ms + period_ms;
 }
 
@@ -415,7 +465,7 @@ void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scop
 	if (!scope->subject || probe->running.members)
 		return;
 	if (td_clock_reached_or_wake(clock, survey_due_ms(probe, scope, pace)))
-		start_survey(probe, scope, clock->now_ms);
+		start_survey(probe, scope, clock);
 }
 
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid)
@@ -462,11 +512,21 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					       : TD_DESTINATION_UNKNOWN;
 }
 
-const struct td_progress *td_ticdc_probe_progress(const struct td_ticdc_probe *probe)
+const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe)
 {
-	static const struct td_progress unknown;
+	bool is_out_of_reach = probe->unlisted.is_running &&
+			       probe->survey_ms - probe->unlisted.since_ms >= UNLISTED_MS;
 
-	return probe->progress_is_unknown ? &unknown : &probe->progress;
+	return is_out_of_reach ? NULL : &probe->checkpoints;
+}
+
+bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms,
+				 const char *drained)
+{
+	const struct election *election = &probe->election;
+
+	return election->winner[0] && election->seen_ms >= since_ms &&
+	       strcmp(election->predecessor, drained) != 0;
 }
 
 struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue)
@@ -485,7 +545,7 @@ struct td_ticdc_probe *td_ticdc_probe_free(struct td_ticdc_probe *probe)
 	td_ticdc_cancel(probe->load_call);
 	survey_done(&probe->running);
 	survey_done(&probe->last);
-	td_progress_done(&probe->progress);
+	td_checkpoints_done(&probe->checkpoints);
 	td_timer_free(probe->timeout);
 	free(probe);
 	return NULL;

@@ -6,9 +6,9 @@
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
-#include "controller/plan/progress.h"
 #include "controller/queue/queue.h"
 #include "controller/plan/snapshot.h"
+#include "ticdc/checkpoints.h"
 
 struct td_ticdc_probe;
 
@@ -51,7 +51,10 @@ struct td_probe_scope {
 	/* Identifies the drain of `subject` that has finished, or is 0 if none has. A proof that
 	 * the capture is empty belongs to one drain, so a new value discards the old proof. */
 	uint64_t proof_key;
+	/* True if the survey also lists the changefeeds. */
 	bool follows_progress;
+	/* True if the rollout waits only for the changefeeds' next advance. */
+	bool expects_progress;
 };
 
 enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATION_FOUND };
@@ -63,9 +66,15 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					  const struct td_probe_scope *scope, int64_t now_ms,
 					  struct td_ticdc_snapshot *ret);
 
-/* Returns the recorded checkpoints of the changefeeds. The result is empty while the controller
- * does not poll the checkpoints, or cannot read them. */
-const struct td_progress *td_ticdc_probe_progress(const struct td_ticdc_probe *probe);
+/* Returns the recorded checkpoints of the changefeeds, or NULL if TiCDC has not listed them for
+ * 30 s although it was asked. */
+const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe);
+
+/* True if a survey that ended at since_ms or later has found a new coordinator, unless that is the
+ * successor of the capture `drained`, which had to resign before its drain. The first coordinator
+ * that the controller sees counts as new. */
+bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms,
+				 const char *drained);
 
 /* Starts the requests to TiCDC that are due: for the status of all processes, and for the work that
  * a drained process holds. */

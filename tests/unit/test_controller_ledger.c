@@ -113,6 +113,33 @@ static void a_finished_rollout_forgets_its_last_drain(void **state)
 	assert_int_equal(test.ledger.drain_wall_ms, 0);
 }
 
+static void the_start_of_a_rollout_outlasts_its_replacements_and_the_controller(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, 2);
+	td_ledger_adopt(&test.ledger, 0, 3);
+	assert_int_equal(test.ledger.start_wall_ms, 0);
+	test.pods[1].drain = (struct td_drain_snapshot){.phase = TD_DRAIN_DONE, .created_wall_ms = 50};
+	evict_second(&test, 2);
+	test.pods[1] = pod("b", "b2", 60, TD_DRIFT_NONE);
+	see(&test, 1000, 2, 2);
+	test.pods[0].drain = (struct td_drain_snapshot){.phase = TD_DRAIN_DONE, .created_wall_ms = 90};
+	td_ledger_commit(&test.ledger, &test.snapshot, &test.pods[0], TD_ACTION_EVICT);
+	see(&test, 1000, 2, 2);
+	assert_int_equal(test.snapshot.start_wall_ms, 50);
+
+	start(&test, 2);
+	td_ledger_adopt(&test.ledger, 1, 50);
+	see(&test, 0, 2, 2);
+	assert_int_equal(test.snapshot.start_wall_ms, 50);
+	assert_int_equal(test.ledger.drain_wall_ms, 50);
+	test.was_ready = true;
+	see(&test, 0, 2, 2);
+	assert_int_equal(test.snapshot.start_wall_ms, 0);
+}
+
 static void a_pod_that_is_scaled_in_is_not_awaited_for_ever(void **state)
 {
 	struct test test;
@@ -151,6 +178,7 @@ int main(void)
 		cmocka_unit_test(a_new_controller_counts_what_the_last_one_has_evicted),
 		cmocka_unit_test(a_count_without_a_target_belongs_to_the_newest_pod),
 		cmocka_unit_test(a_finished_rollout_forgets_its_last_drain),
+		cmocka_unit_test(the_start_of_a_rollout_outlasts_its_replacements_and_the_controller),
 		cmocka_unit_test(a_pod_that_is_scaled_in_is_not_awaited_for_ever),
 		cmocka_unit_test(without_an_owner_only_a_pod_that_others_removed_is_given_up),
 	};

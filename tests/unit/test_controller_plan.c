@@ -58,6 +58,7 @@ static void make_drain(const char *words, struct td_drain_snapshot *drain)
 		.is_external = has(words, "by-user"),
 		.is_served_locally = !has(words, "helped"),
 		.process_changed = has(words, "restarted"),
+		.coordinator_changed = has(words, "elected"),
 		.retry_due = has(words, "retry-due"),
 		.confirmation_overdue = has(words, "overdue"),
 		.load_age_ms = has(words, "read-long-ago") ? TD_FRESH_LOAD_MS + 1 : 0,
@@ -179,8 +180,9 @@ static void make_surroundings(const char *words, struct world *world)
 		.surveyed = !has(words, "unsurveyed"),
 		.age_ms = has(words, "old-survey") ? TD_FRESH_CHECK_MS + 1 : 0,
 		.leaderless_ms = has(words, "headless") ? 10000 : -1,
-		.stuck_changefeeds = has(words, "stuck") ? "default/orders" : "",
-		.progress_overdue = has(words, "for-long"),
+		.progress = {.is_awaited = has(words, "stuck"),
+			     .is_overdue = has(words, "for-long"),
+			     .stuck.text = "default/orders"},
 		.error = "",
 		.captures_error = has(words, "doubt") ? "HTTP 500" : "",
 	};
@@ -241,6 +243,8 @@ static void only_a_pod_that_is_empty_now_is_evicted(void **state)
 		{"missing checks are awaited", ALL, "bare | bare drained empty", "unchecked", "Checking", WAIT, ""},
 		{"another process has no proof", ALL, "bare | bare drained empty restarted", "", "Draining", DELETE, "once more"},
 		{"nor does a budget keep its request", ALL, "bare | bare drained restarted", "budget", "Draining", DELETE, ""},
+		{"a new coordinator voids the proof", ALL, "bare | bare drained empty elected", "", "Draining", DELETE, "once more"},
+		{"which an old survey could miss", ALL, "bare | bare drained empty", "old-survey", "Replacing", WAIT, ""},
 		{"work has come back", ALL, "bare | bare drained refilled", "", "Draining", DELETE, "once more"},
 		{"a user's drain is repeated", ALL, "bare drained by-user empty | bare", "", "Draining", DELETE, "ticdc-0"},
 		{"unless a hook guards the pod", ALL, "old drained by-user empty | old", "", "Replacing", EVICT, "ticdc-0"},
@@ -400,6 +404,9 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "keeps its image: a policy"},
 		{"changefeeds must move", ALL, "bare | -", "stuck", "WaitingForPod", WAIT, ""},
 		{"and are named", ALL, "bare | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
+		{"also after the last pod", ALL, "- | -", "stuck", "WaitingForPod", WAIT, "no pod is left"},
+		{"which is not Complete without them", ALL, "- | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
+		{"nor for a part of the pods", ALL, "bare excluded | -", "only stuck", "WaitingForPod", WAIT, ""},
 		{"Remove does not wait for them", REMOVE, "old | -", "stuck for-long", "Draining", DRAIN, ""},
 		{"nor does a repair", ALL, "old crashes | -", "stuck for-long", "Draining", DRAIN, ""},
 	};
@@ -434,7 +441,6 @@ static void every_situation_has_a_reason_and_a_message_with_known_placeholders(v
 	world.snapshot.only = "ticdc";
 	world.snapshot.conflicting_template = "other";
 	world.snapshot.checks.error = "it has timed out";
-	world.snapshot.ticdc.stuck_changefeeds = "orders";
 	for (enum td_situation situation = 0; situation < TD_SITUATION_COUNT; situation++) {
 		const struct td_plan plan = {.situation = situation, .pod = world.pods, .check = &check};
 		char message[TD_PLAN_MESSAGE_MAX];

@@ -1,83 +1,143 @@
 /* Which changefeeds hold a rollout back. */
 #include "base_test.h"
 
-#include "base/text.h"
 #include "controller/plan/progress.h"
 
-/* Samples are taken every 5 s. The drain begins at 100 s, and the new pod is Ready at 120 s. */
-#define DRAIN_MS 100000
-#define READY_MS 120000
-#define END_MS 150000
-#define FOREVER_MS INT64_C(1000000000)
+/* The changefeeds are listed every 5 s. The rollout begins at 100 s, and its last drain at 160 s.
+ * That pod's replacement is Ready at 180 s, and available at 190 s. */
+#define START_S 100
+#define DRAIN_S 160
+#define READY_S 180
+#define AVAILABLE_S 190
+#define PERIOD_S 5
 
-static void only_a_changefeed_that_replicated_and_has_stopped_is_stuck(void **state)
+enum verdict { GOES_ON, WAITS, STALLS };
+
+static void list(struct td_checkpoints *checkpoints, const struct td_changefeed *changefeeds, size_t count, int64_t at_s)
 {
-	static const struct {
+	td_checkpoints_add_list(checkpoints, changefeeds, count, at_s * 1000, at_s * 1000);
+}
+
+static enum verdict assess(const struct td_checkpoints *checkpoints, int64_t now_s, struct td_progress *ret)
+{
+	const struct td_progress_input input = {.start_wall_ms = START_S * 1000,
+						.drain_wall_ms = DRAIN_S * 1000,
+						.ready_ms = READY_S * 1000,
+						.unblocked_ms = AVAILABLE_S * 1000,
+						.now_ms = now_s * 1000};
+
+	td_progress_assess(checkpoints, &input, ret);
+	if (ret->is_overdue)
+		return STALLS;
+	return ret->is_awaited ? WAITS : GOES_ON;
+}
+
+static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recently(void **state)
+{
+	static const struct example {
 		const char *claim;
-		int64_t first_sample_ms, created_ms, lag_ms, stops_ms, resumes_ms;
-		bool is_stuck;
-	} cases[] = {
-		{"it replicates", 90000, 0, 2000, FOREVER_MS, FOREVER_MS, false},
-		{"its lag is steady", 90000, 0, 3600000, FOREVER_MS, FOREVER_MS, false},
-		{"it stops with the replacement", 90000, 0, 2000, 110000, FOREVER_MS, true},
-		{"so does a lagging changefeed", 90000, 0, 3600000, 110000, FOREVER_MS, true},
-		{"a new controller sees that, too", 130000, 0, 2000, 110000, FOREVER_MS, true},
-		{"it has stopped long before", 10000, 0, 2000, 50000, FOREVER_MS, false},
-		{"it moves again", 90000, 0, 2000, 110000, 145000, false},
-		{"it was created after the drain", 90000, 115000, 0, 115000, FOREVER_MS, false},
+		int64_t now_s;
+		enum verdict verdict;
+		int64_t first_list_s, created_s, lag_s, stops_s, resumes_s, flush_s;
+	} examples[] = {
+		{"it replicates", 195, GOES_ON, .lag_s = 2},
+		{"an advance before the new pod was available does not count", 190, WAITS, .lag_s = 2},
+		{"its lag is steady", 195, GOES_ON, .lag_s = 3600},
+		{"it stops after the new pod was Ready", 195, WAITS, .stops_s = 185},
+		{"and stays so", 215, STALLS, .stops_s = 185},
+		{"its last advance is too old", 215, WAITS, .stops_s = 200},
+		{"it stops with an earlier replacement", 210, STALLS, .stops_s = 120},
+		{"which is no stall as soon as the pod is Ready", 205, WAITS, .stops_s = 120},
+		{"so does a lagging changefeed", 210, STALLS, .lag_s = 3600, .stops_s = 120},
+		{"a new controller sees that, too", 230, STALLS, .first_list_s = 200, .stops_s = 120},
+		{"and waits for its first list", 195, WAITS, .first_list_s = 200},
+		{"and for its second", 200, WAITS, .first_list_s = 200},
+		{"it has stopped before the rollout", 210, GOES_ON, .stops_s = 80},
+		{"it moves again", 300, GOES_ON, .stops_s = 120, .resumes_s = 300},
+		{"it was created after the last drain", 210, GOES_ON, .created_s = 170, .stops_s = 170},
+		{"it was created before that drain", 210, STALLS, .created_s = 130, .stops_s = 170},
+		{"it never replicated", 210, GOES_ON, .created_s = 130, .stops_s = 130},
+		{"it flushes once a minute", 235, WAITS, .flush_s = 60},
+		{"and one flush is enough", 295, GOES_ON, .flush_s = 60},
+		{"but not for ever", 330, STALLS, .stops_s = 250, .flush_s = 60},
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct td_progress progress = {0};
-		char stuck[TD_TEXT_MAX];
+	for (const struct example *it = examples; it < examples + sizeof(examples) / sizeof(examples[0]); it++) {
+		struct td_checkpoints checkpoints = {0};
+		struct td_progress progress;
+		enum verdict verdict;
 
-		for (int64_t now_ms = cases[i].first_sample_ms; now_ms <= END_MS; now_ms += 5000) {
-			bool stands_still = now_ms > cases[i].stops_ms && now_ms < cases[i].resumes_ms;
-			struct td_changefeed feed = {"default/a",
-						     (stands_still ? cases[i].stops_ms : now_ms) - cases[i].lag_ms};
+		for (int64_t at_s = it->first_list_s; at_s <= it->now_s; at_s += PERIOD_S) {
+			bool has_stopped = it->stops_s && at_s > it->stops_s && (!it->resumes_s || at_s < it->resumes_s);
+			int64_t done_s = has_stopped ? it->stops_s : at_s;
+			int64_t flushed_s = it->flush_s ? done_s - done_s % it->flush_s : done_s;
+			const struct td_changefeed feeds[] = {{"healthy", at_s * 1000},
+							      {"it", (flushed_s - it->lag_s) * 1000}};
 
-			td_progress_add_sample(&progress, &feed, now_ms >= cases[i].created_ms, now_ms, now_ms);
+			list(&checkpoints, feeds, at_s >= it->created_s ? 2 : 1, at_s);
 		}
-		td_progress_find_stuck(&progress, DRAIN_MS, READY_MS, stuck);
-		td_progress_done(&progress);
-		if (strcmp(stuck, cases[i].is_stuck ? "default/a" : "") != 0)
-			fail_msg("%s: \"%s\"", cases[i].claim, stuck);
+		verdict = assess(&checkpoints, it->now_s, &progress);
+		td_checkpoints_done(&checkpoints);
+		if (verdict != it->verdict || (verdict == STALLS && strcmp(progress.stuck.text, "it") != 0))
+			fail_msg("%s: verdict %d, \"%s\"", it->claim, verdict, progress.stuck.text);
 	}
 }
 
-static void a_move_during_a_long_gap_is_not_recent(void **state)
+static void an_advance_during_a_long_gap_is_not_recent(void **state)
 {
-	struct td_progress progress = {0};
-	char stuck[TD_TEXT_MAX];
+	struct td_checkpoints checkpoints = {0};
+	struct td_progress progress;
 
 	(void)state;
-	td_progress_add_sample(&progress, &(struct td_changefeed){"default/a", 1000}, 1, 1000, 1000);
-	td_progress_add_sample(&progress, &(struct td_changefeed){"default/a", 2000}, 1, DRAIN_MS, DRAIN_MS);
-	td_progress_find_stuck(&progress, DRAIN_MS, READY_MS, stuck);
-	assert_string_equal(stuck, "");
-	td_progress_done(&progress);
+	list(&checkpoints, &(struct td_changefeed){"a", 1000}, 1, 1);
+	list(&checkpoints, &(struct td_changefeed){"a", 2000}, 1, START_S);
+	assert_int_equal(assess(&checkpoints, 195, &progress), GOES_ON);
+	list(&checkpoints, &(struct td_changefeed){"a", 195000}, 1, 195);
+	list(&checkpoints, &(struct td_changefeed){"a", 200000}, 1, 300);
+	assert_int_equal(assess(&checkpoints, 300, &progress), WAITS);
+	td_checkpoints_done(&checkpoints);
+}
+
+static void only_a_second_empty_list_shows_that_all_changefeeds_are_paused(void **state)
+{
+	const struct td_changefeed stuck = {"a", START_S * 1000};
+	struct td_checkpoints checkpoints = {0};
+	struct td_progress progress;
+
+	(void)state;
+	list(&checkpoints, &stuck, 1, START_S);
+	list(&checkpoints, NULL, 0, 195);
+	assert_int_equal(assess(&checkpoints, 195, &progress), WAITS);
+	list(&checkpoints, &stuck, 1, 210);
+	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
+	list(&checkpoints, NULL, 0, 215);
+	list(&checkpoints, NULL, 0, 220);
+	assert_int_equal(assess(&checkpoints, 220, &progress), GOES_ON);
+	td_checkpoints_done(&checkpoints);
 }
 
 static void three_changefeeds_are_named_and_the_others_counted(void **state)
 {
-	const struct td_changefeed feeds[] = {
-		{"a", DRAIN_MS}, {"b", DRAIN_MS}, {"c", DRAIN_MS}, {"d", DRAIN_MS}, {"e", DRAIN_MS}};
-	struct td_progress progress = {0};
-	char stuck[TD_TEXT_MAX];
+	const int64_t at_ms = START_S * 1000;
+	const struct td_changefeed feeds[] = {{"a", at_ms}, {"b", at_ms}, {"c", at_ms}, {"d", at_ms}, {"e", at_ms}};
+	struct td_checkpoints checkpoints = {0};
+	struct td_progress progress;
 
 	(void)state;
-	td_progress_add_sample(&progress, feeds, 5, END_MS, END_MS);
-	td_progress_find_stuck(&progress, DRAIN_MS, READY_MS, stuck);
-	assert_string_equal(stuck, "a, b, c and 2 more");
-	td_progress_done(&progress);
+	list(&checkpoints, feeds, 5, START_S);
+	list(&checkpoints, feeds, 5, 210);
+	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
+	assert_string_equal(progress.stuck.text, "a, b, c and 2 more");
+	td_checkpoints_done(&checkpoints);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(only_a_changefeed_that_replicated_and_has_stopped_is_stuck),
-		cmocka_unit_test(a_move_during_a_long_gap_is_not_recent),
+		cmocka_unit_test(a_changefeed_that_replicated_at_the_start_must_have_advanced_recently),
+		cmocka_unit_test(an_advance_during_a_long_gap_is_not_recent),
+		cmocka_unit_test(only_a_second_empty_list_shows_that_all_changefeeds_are_paused),
 		cmocka_unit_test(three_changefeeds_are_named_and_the_others_counted),
 	};
 

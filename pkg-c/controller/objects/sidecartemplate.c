@@ -110,6 +110,7 @@ static void read_status(const json_t *status, struct td_sidecartemplate *ret)
 		return;
 	(void)td_json_get_int(status, "pods", &ret->pods);
 	(void)td_json_get_int(status, "replaced", &ret->replaced);
+	(void)td_time_parse(td_json_get_string(status, "startTime"), &ret->start_wall_ms);
 	(void)td_strlcpy_utf8(ret->reason, sizeof(ret->reason),
 			      td_json_get_string(status, "reason"));
 	(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod), td_json_get_string(status, "pod"));
@@ -274,6 +275,14 @@ static json_t *condition_new(const struct td_sidecartemplate_status *status, siz
 	return object;
 }
 
+static json_t *start_time_new(int64_t wall_ms)
+{
+	char time[TD_TIME_TEXT_MAX];
+
+	td_time_format(wall_ms, time);
+	return wall_ms ? json_string(time) : json_null();
+}
+
 json_t *
 td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
 				struct td_last_transition last_transition[TD_CONDITION_COUNT],
@@ -299,6 +308,7 @@ td_sidecartemplate_status_patch(const struct td_sidecartemplate_status *status,
 	(void)json_object_set_new(object, "pods", json_integer(status->pods));
 	(void)json_object_set_new(object, "updated", json_integer(status->updated));
 	(void)json_object_set_new(object, "replaced", json_integer(status->replaced));
+	(void)json_object_set_new(object, "startTime", start_time_new(status->start_wall_ms));
 	(void)json_object_set_new(object, "pod", json_string(status->pod));
 	(void)json_object_set_new(object, "podUID", json_string(status->pod_uid));
 	(void)json_object_set_new(object, "reason", json_string(status->reason));

@@ -134,6 +134,7 @@ struct td_sidecartemplate {
 	 * current generation. */
 	int64_t pods;
 	int64_t replaced;
+	int64_t start_wall_ms;
 	char reason[24];
 	char pod[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
@@ -189,6 +190,8 @@ struct td_sidecartemplate_status {
 	int64_t pods;
 	int64_t updated;
 	int64_t replaced;
+	/* status.startTime, or 0 to erase it. */
+	int64_t start_wall_ms;
 	bool sidecar_refused;
 	/* The SidecarTemplate's namespace, for the kubectl commands that the status suggests. */
 	const char *namespace_;

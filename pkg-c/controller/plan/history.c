@@ -89,6 +89,16 @@ void td_history_align(struct td_history *history, const struct td_kube_object *c
 	*history = (struct td_history){aligned, count};
 }
 
+int64_t td_history_last_readiness_change_ms(const struct td_history *history)
+{
+	int64_t last_ms = TD_NEVER_MS;
+
+	for (size_t i = 0; i < history->count; i++)
+		if (history->pods[i].ready_since_ms > last_ms)
+			last_ms = history->pods[i].ready_since_ms;
+	return last_ms;
+}
+
 void td_history_forget_attempts(struct td_history *history)
 {
 	for (size_t i = 0; i < history->count; i++) {

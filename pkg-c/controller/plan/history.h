@@ -69,6 +69,9 @@ void td_history_align(struct td_history *history, const struct td_kube_object *c
 /* Returns the history of the pod with this uid, or NULL if the pod is gone. */
 struct td_pod_history *td_history_find(const struct td_history *history, const char *uid);
 
+/* Returns when any pod's readiness last changed, or when the controller first saw a pod. */
+int64_t td_history_last_readiness_change_ms(const struct td_history *history);
+
 /* Resets each pod's counts of failed drains, image updates and requests. Call it when the
  * SidecarTemplate's spec has changed, because the new spec may fix those failures. */
 void td_history_forget_attempts(struct td_history *history);

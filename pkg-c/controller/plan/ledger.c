@@ -35,6 +35,7 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 	ledger->futile = record->futile;
 	ledger->futile_ms = now_ms;
 	ledger->drain_wall_ms = record->replaced ? record->drain_wall_ms : 0;
+	ledger->start_wall_ms = 0;
 	if (record->pods > ledger->most_pods)
 		ledger->most_pods = record->pods;
 	if (old.uid[0] && !old.has_left) {
@@ -47,6 +48,21 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 	ledger->target.drain_wall_ms = record->target_drain_wall_ms;
 	ledger->target.after_wall_ms = record->target_drain_wall_ms - 1;
 	ledger->target.evicted = record->target_uid[0] != '\0';
+}
+
+void td_ledger_adopt(struct td_ledger *ledger, int64_t replaced, int64_t start_wall_ms)
+{
+	if (replaced > ledger->replaced)
+		ledger->replaced = replaced;
+	/* A controller of version 0.4 does not erase startTime, so it may be that of an earlier
+	 * rollout. It counts only if this generation has begun to replace pods. */
+	if (!start_wall_ms || (!replaced && !ledger->target.uid[0]))
+		return;
+	if (!ledger->start_wall_ms || start_wall_ms < ledger->start_wall_ms)
+		ledger->start_wall_ms = start_wall_ms;
+	/* The DrainRequests that show the time of the last drain may have been deleted. */
+	if (replaced && !ledger->drain_wall_ms)
+		ledger->drain_wall_ms = start_wall_ms;
 }
 
 static const struct td_pod_snapshot *find_newest(const struct td_snapshot *snapshot)
@@ -187,10 +203,15 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	snapshot->expected = replicas >= 0 ? replicas : guess_replicas(ledger, staying, clock);
 	if (ledger->futile && !ledger->target.uid[0])
 		recover_target(ledger, snapshot);
-	/* Forget the time of the last drain once the rollout has finished. Otherwise a changefeed
-	 * that gets stuck much later would be blamed on that drain. */
-	if (snapshot->was_ready)
+	if (ledger->target.uid[0] && !ledger->start_wall_ms)
+		ledger->start_wall_ms = ledger->target.drain_wall_ms ? ledger->target.drain_wall_ms
+								     : clock->wall_ms;
+	/* Forget the rollout's times once it has finished. Otherwise a changefeed that gets stuck
+	 * much later would be blamed on the rollout. */
+	if (snapshot->was_ready) {
+		ledger->start_wall_ms = 0;
 		ledger->drain_wall_ms = 0;
+	}
 	if (ledger->target.uid[0])
 		follow_target(ledger, snapshot,
 			      replicas_are_current && staying >= snapshot->expected, clock);
@@ -204,6 +225,7 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
 	snapshot->replaced_pod = ledger->target.has_left ? ledger->target.name : "";
 	snapshot->replaced_uid = ledger->target.has_left ? ledger->target.uid : "";
+	snapshot->start_wall_ms = ledger->start_wall_ms;
 	snapshot->futile_replacements = ledger->futile;
 	retry_ms = ledger->futile > 1 ? LAST_RETRY_MS : FIRST_RETRY_MS;
 	snapshot->futile_backoff_over =

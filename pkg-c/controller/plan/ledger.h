@@ -48,6 +48,9 @@ struct td_ledger {
 	/* When the drain of the most recently replaced pod began. 0 before the first replacement,
 	 * and again once the rollout has finished. */
 	int64_t drain_wall_ms;
+	/* When the rollout began to replace its first pod. 0 before that, and again once the
+	 * rollout has finished. The status keeps it as startTime, unless the CRD is too old. */
+	int64_t start_wall_ms;
 	/* Stands in for the workload's replica count while that cannot be read, to detect missing
 	 * pods. It starts at the last known count, and rises if more pods are seen. */
 	int64_t most_pods;
@@ -73,6 +76,10 @@ struct td_ledger_record {
  * running, it goes on replacing that pod. */
 void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *record,
 		    int64_t now_ms);
+
+/* Takes over the count of replaced pods and the rollout's start from the status, if they show more
+ * than the ledger knows. Another controller may have written them. */
+void td_ledger_adopt(struct td_ledger *ledger, int64_t replaced, int64_t start_wall_ms);
 
 /* Records that this pod is being replaced. It is called when the controller drains or evicts the
  * pod, or finds that the pod's drain has already begun. */

@@ -57,7 +57,7 @@ static bool goes_before(const struct td_snapshot *snapshot, const struct td_pod_
 	return priority == PRIORITY_BROKEN ? order < 0 : order > 0;
 }
 
-static const struct td_pod_snapshot *choose_next(const struct td_snapshot *snapshot)
+const struct td_pod_snapshot *td_plan_next_pod(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *next = NULL;
 
@@ -87,7 +87,7 @@ static enum evidence evidence_of(const struct td_pod_snapshot *pod)
 
 const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot)
 {
-	const struct td_pod_snapshot *subject = choose_next(snapshot);
+	const struct td_pod_snapshot *subject = td_plan_next_pod(snapshot);
 
 	if (subject)
 		return subject;
@@ -118,6 +118,14 @@ static struct td_plan await_checks(const struct td_snapshot *snapshot,
 {
 	return report(snapshot->checks.error_lasts ? TD_SITUATION_CHECK_UNANSWERED
 						   : TD_SITUATION_CHECKING,
+		      pod);
+}
+
+static struct td_plan await_progress(const struct td_snapshot *snapshot,
+				     const struct td_pod_snapshot *pod)
+{
+	return report(snapshot->ticdc.progress.is_overdue ? TD_SITUATION_NO_PROGRESS
+							  : TD_SITUATION_AWAITING_PROGRESS,
 		      pod);
 }
 
@@ -277,9 +285,7 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 	if (td_replacing_is_futile(snapshot))
 		return report(TD_SITUATION_FUTILE, pod);
 	if (td_must_await_progress(snapshot, pod))
-		return report(snapshot->ticdc.progress_overdue ? TD_SITUATION_NO_PROGRESS
-							       : TD_SITUATION_AWAITING_PROGRESS,
-			      pod);
+		return await_progress(snapshot, pod);
 	/* TiCDC in this pod does not respond, so a drain would probably fail. Wait for the result
 	 * of the pod's dry-run DrainRequest, which can tell the user why. */
 	if (!ticdc_responds && pod->preview == TD_PREVIEW_PENDING && !snapshot->preview_overdue)
@@ -426,6 +432,8 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 		return report_failed_check(fault, NULL);
 	if (snapshot->mode == TD_ROLLOUT_ALL_PODS && changed)
 		return report(TD_SITUATION_IMAGE_CHANGED, changed);
+	if (td_must_await_progress(snapshot, NULL))
+		return await_progress(snapshot, NULL);
 	return settled(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
 }
 
@@ -442,7 +450,7 @@ static struct td_plan without_pods(const struct td_snapshot *snapshot)
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot)
 {
-	const struct td_pod_snapshot *next = choose_next(snapshot);
+	const struct td_pod_snapshot *next = td_plan_next_pod(snapshot);
 	bool leaves_pods_alone = snapshot->mode == TD_ROLLOUT_REMOVE && !next;
 
 	if (next && td_replacement_started(next))

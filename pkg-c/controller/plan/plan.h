@@ -54,9 +54,9 @@ enum td_situation {
 
 	/* The last replacement pod still does not match the SidecarTemplate. */
 	TD_SITUATION_FUTILE,
-	/* Some changefeeds have not advanced since the last replacement. */
+	/* After a replacement, some changefeeds have not been seen to advance yet. */
 	TD_SITUATION_AWAITING_PROGRESS,
-	/* Some changefeeds have been stuck for too long since the last replacement. */
+	/* Some changefeeds that replicated when the rollout began have been stuck for too long. */
 	TD_SITUATION_NO_PROGRESS,
 
 	/* The rollout is updating, draining or evicting a pod. */
@@ -96,6 +96,9 @@ struct td_plan {
 	enum td_action action;
 	enum td_pace pace;
 };
+
+/* Returns the next pod to update, or NULL if no pod needs an update. */
+const struct td_pod_snapshot *td_plan_next_pod(const struct td_snapshot *snapshot);
 
 /* Returns the pod that the checks before an update (prechecks.h) should examine, or NULL if there
  * are no pods. That is the next pod to update, if any pod needs an update.

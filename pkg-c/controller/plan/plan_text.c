@@ -204,6 +204,28 @@ static void describe_futile(const struct facts *facts, char *message)
 	       td_rollout_mode_name(snapshot->mode));
 }
 
+static void describe_awaited_progress(const struct facts *facts, char *message)
+{
+	if (facts->plan->pod)
+		append(message, "%s is next", facts->pod->name);
+	else
+		append(message, "no pod is left to replace. The rollout ends");
+	append(message, " when the changefeeds have advanced");
+}
+
+static void describe_no_progress(const struct facts *facts, char *message)
+{
+	if (facts->plan->pod)
+		append(message, "%s stays as it is", facts->pod->name);
+	else
+		append(message, "the rollout is not complete");
+	append(message,
+	       ": these changefeeds have stopped replicating since the rollout began: %s. ",
+	       facts->snapshot->ticdc.progress.stuck.text);
+	append(message, "The rollout goes on when they move or are paused, or with "
+			"replicationWaitSeconds=0");
+}
+
 /* ---- messages about updating, draining or evicting a pod ---- */
 
 static void describe_unconfirmed_drain(const struct facts *facts, char *message)
@@ -386,13 +408,9 @@ static const struct {
 					       .describe = describe_replacement},
 	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, .describe = describe_futile},
 	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-					    .text = "$pod is next, when the changefeeds have "
-						    "advanced since the last replacement"},
-	[TD_SITUATION_NO_PROGRESS] =
-		{"NoProgress", TD_HEALTH_STALLED,
-		 .text = "$pod stays as it is: these changefeeds have made no progress since the "
-			 "last replacement: $changefeeds. The rollout goes on when they move or "
-			 "are paused, or with replicationWaitSeconds=0"},
+					    .describe = describe_awaited_progress},
+	[TD_SITUATION_NO_PROGRESS] = {"NoProgress", TD_HEALTH_STALLED,
+				      .describe = describe_no_progress},
 	[TD_SITUATION_UPDATING_IMAGE] =
 		{"NewImage", TD_HEALTH_PROGRESSING,
 		 .text = "$pod: its sidecar gets the new image. TiCDC does not restart"},
@@ -456,7 +474,6 @@ static const char *placeholder_value(const char *name, size_t len, const struct 
 		{"$only", facts->snapshot->only},
 		{"$other", facts->snapshot->conflicting_template},
 		{"$error", facts->snapshot->checks.error},
-		{"$changefeeds", facts->snapshot->ticdc.stuck_changefeeds},
 	};
 
 	for (size_t i = 0; i < sizeof(placeholders) / sizeof(placeholders[0]); i++)

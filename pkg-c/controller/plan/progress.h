@@ -1,37 +1,38 @@
-/* Finds the changefeeds whose checkpoints have stopped advancing since a pod was replaced. The
- * rollout waits for them before it replaces the next pod. It does not wait for a changefeed that
- * lags but advances, nor for one that was already stuck before. This module does no I/O. */
+/* Decides whether the changefeeds still replicate during a rollout. The rollout waits for a recent
+ * advance of each changefeed that replicated when it began. It does not wait for a changefeed that
+ * was stuck before, and a changefeed may lag as long as it advances. This module does no I/O. */
 #ifndef TD_CONTROLLER_PROGRESS_H
 #define TD_CONTROLLER_PROGRESS_H
 
-#include "ticdc/client.h"
+#include "api/message.h"
+#include "ticdc/checkpoints.h"
 
-struct td_progress_entry;
-
-/* The latest sample of all changefeeds' checkpoints. The struct starts zeroed. */
-struct td_progress {
-	/* One entry for each changefeed, sorted by name. */
-	struct td_progress_entry *entries;
-	size_t count;
-	/* False before the first sample. */
-	bool has_sample;
-	int64_t sample_ms;
-	int64_t sample_wall_ms;
+struct td_progress_input {
+	/* When the rollout began. */
+	int64_t start_wall_ms;
+	/* When the drain of the last replaced pod began. A changefeed that was created or resumed
+	 * during the rollout counts if it replicated at this time. */
+	int64_t drain_wall_ms;
+	/* The last change in any pod's readiness, normally the end of that replacement. Checkpoints
+	 * may stand still until then. */
+	int64_t ready_ms;
+	/* Since when nothing else holds the rollout back, or INT64_MAX. Only a later advance
+	 * counts: a new pod gets its first tables up to 20 s after its start, so the advances
+	 * right after it has become Ready are those of the other pods. */
+	int64_t unblocked_ms;
+	int64_t now_ms;
 };
 
-void td_progress_done(struct td_progress *progress);
+struct td_progress {
+	/* True if a recent advance has yet to be seen for some changefeed. */
+	bool is_awaited;
+	/* True if some changefeed has stood still for so long that the rollout is stalled. */
+	bool is_overdue;
+	/* The changefeeds that stand still. */
+	struct td_name_list stuck;
+};
 
-/* Records the current checkpoints. changefeeds has all changefeeds that should replicate, sorted by
- * name. */
-void td_progress_add_sample(struct td_progress *progress, const struct td_changefeed *changefeeds,
-			    size_t count, int64_t now_ms, int64_t wall_ms);
-
-/* Writes the names of the stuck changefeeds, or "". A changefeed is stuck if it was replicating at
- * drain_wall_ms, but has not advanced since since_ms.
- *
- * drain_wall_ms is when the last replaced pod's drain began. since_ms is the last change in any
- * pod's readiness, normally the end of that replacement. */
-void td_progress_find_stuck(const struct td_progress *progress, int64_t drain_wall_ms,
-			    int64_t since_ms, char into[TD_TEXT_MAX]);
+void td_progress_assess(const struct td_checkpoints *checkpoints,
+			const struct td_progress_input *input, struct td_progress *ret);
 
 #endif

@@ -39,7 +39,9 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
 		return false;
-	return pod->drain.process_changed || pod->drain.load == TD_LOAD_HAS_WORK || is_unguarded;
+	if (pod->drain.process_changed || pod->drain.coordinator_changed)
+		return true;
+	return pod->drain.load == TD_LOAD_HAS_WORK || is_unguarded;
 }
 
 /* True if no TiCDC process runs in the pod: the pod's status says so, and TiCDC's port does not
@@ -84,14 +86,15 @@ static bool survey_is_fresh(const struct td_snapshot *snapshot)
 
 bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	if (!td_pod_looks_empty(pod))
+	/* Only a fresh survey shows that TiCDC has no new coordinator, which would void a proof. */
+	if (!td_pod_looks_empty(pod) || !survey_is_fresh(snapshot))
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
 	/* Here the pod counts as empty because of its Kubernetes status, for example because
 	 * TiCDC's container is down. That status comes from the watch, so a LIST must confirm that
 	 * the watch is up to date. */
-	return survey_is_fresh(snapshot) && td_watch_is_confirmed(snapshot);
+	return td_watch_is_confirmed(snapshot);
 }
 
 bool td_checks_are_fresh(const struct td_snapshot *snapshot)
@@ -240,7 +243,7 @@ bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_
 {
 	/* Stuck changefeeds normally pause the rollout, but not when it removes the sidecar or
 	 * replaces a broken pod. The sidecar or the broken pod may be why they are stuck. */
-	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || td_pod_is_broken(pod);
+	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || (pod && td_pod_is_broken(pod));
 
-	return snapshot->ticdc.stuck_changefeeds[0] && !is_way_out;
+	return snapshot->ticdc.progress.is_awaited && !is_way_out;
 }

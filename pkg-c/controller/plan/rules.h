@@ -23,7 +23,8 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod);
 /* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
 
 /* True if the pod's DrainRequest says Drained, but an eviction cannot rely on that. For example,
- * TiCDC has restarted since, or has work again. The pod must then be drained again. */
+ * TiCDC has restarted since, has work again, or has another coordinator. The pod must then be
+ * drained again. */
 bool td_proof_has_expired(const struct td_pod_snapshot *pod);
 
 /* True if the pod had no TiCDC work when the controller last looked. That data may be too old for
@@ -85,8 +86,9 @@ bool td_watch_is_confirmed(const struct td_snapshot *snapshot);
  * attempts. */
 bool td_replacing_is_futile(const struct td_snapshot *snapshot);
 
-/* True if the pod must not be replaced yet, because the checkpoints of some changefeeds have not
- * advanced since the last replacement. */
+/* True if the pod must not be replaced yet, because some changefeeds that replicated when the
+ * rollout began have not advanced recently. If pod is NULL: true if the rollout is not complete
+ * yet, for the same reason. */
 bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 #endif

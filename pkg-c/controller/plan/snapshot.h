@@ -5,6 +5,7 @@
 #define TD_CONTROLLER_SNAPSHOT_H
 
 #include "controller/objects/sidecartemplate.h"
+#include "controller/plan/progress.h"
 
 /* What the pod's DrainRequest says. */
 enum td_drain_phase {
@@ -63,6 +64,9 @@ struct td_drain_snapshot {
 	/* True if TiCDC has restarted in the pod since the drain succeeded. The new process may
 	 * have work. */
 	bool process_changed;
+	/* True if TiCDC may have elected another coordinator since the drain succeeded. That
+	 * coordinator knows nothing of the drain, and gives the capture work within seconds. */
+	bool coordinator_changed;
 	/* True if the drain has failed, and the wait before the next attempt is over. */
 	bool retry_due;
 	/* True if the DrainRequest says Drained, but the controller has waited too long for TiCDC
@@ -170,10 +174,9 @@ struct td_ticdc_snapshot {
 	/* How long TiCDC has been without a coordinator and without any capture that could become
 	 * one. -1 if there is a coordinator or a candidate. */
 	int64_t leaderless_ms;
-	/* The names of the changefeeds that were replicating before the last pod was replaced, and
-	 * whose checkpoints have not advanced since. "" if there are none. */
-	const char *stuck_changefeeds;
-	bool progress_overdue;
+	/* Whether the changefeeds that replicated when the rollout began still do. It is zeroed if
+	 * the rollout does not wait for them. */
+	struct td_progress progress;
 	/* The error of a failed request to TiCDC, or "" if none has failed. If requests to several
 	 * pods have failed, the error of the pod that is updated next is preferred. */
 	const char *error;
@@ -222,6 +225,8 @@ struct td_snapshot {
 	 * exist yet. Both are "" if there is none. */
 	const char *replaced_pod;
 	const char *replaced_uid;
+	/* When the rollout began to replace pods, or 0 if it has not, or has finished. */
+	int64_t start_wall_ms;
 	/* The number of replacements in a row whose new pod still did not match the template. */
 	unsigned futile_replacements;
 	bool futile_backoff_over;

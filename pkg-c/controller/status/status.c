@@ -143,6 +143,7 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->pods = td_count_pods(snapshot);
 	ret->updated = td_count_updated(snapshot);
 	ret->replaced = report->replaced;
+	ret->start_wall_ms = health == TD_HEALTH_READY ? 0 : snapshot->start_wall_ms;
 	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
@@ -170,7 +171,7 @@ static struct td_status_summary summarize(const struct td_sidecartemplate_status
 {
 	struct td_status_summary summary = {.situation = plan->situation};
 	const int64_t numbers[] = {status->pods, status->updated, status->replaced,
-				   status->sidecar_refused};
+				   status->start_wall_ms / 1000, status->sidecar_refused};
 
 	summary.state = td_hash_add_text(td_hash_add(plan->situation, (uint64_t)status->generation),
 					 status->pod_uid);

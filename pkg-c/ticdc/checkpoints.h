@@ -1,0 +1,63 @@
+/* Follows the changefeeds' checkpoints over successive lists, to tell a changefeed that replicates
+ * from one that stands still. Only lists count as evidence, never the time that passes without
+ * them. This module does no I/O. */
+#ifndef TD_TICDC_CHECKPOINTS_H
+#define TD_TICDC_CHECKPOINTS_H
+
+#include "ticdc/client.h"
+
+/* A changefeed counts as replicating if its checkpoint lags by at most this time, or has advanced
+ * within this time. */
+#define TD_REPLICATING_MS 10000
+
+struct td_checkpoint {
+	/* The changefeed, as "keyspace/name". */
+	char *name;
+	int64_t value_wall_ms;
+	/* The time of the first list that showed this value. */
+	int64_t seen_ms;
+	/* A lower bound for when the checkpoint last advanced: the time of the last list that still
+	 * showed the old value. TD_NEVER_MS if no advance has been seen. */
+	int64_t advanced_after_ms;
+	int64_t advanced_after_wall_ms;
+	/* The size of the last advance if the checkpoint stood still before it, or else 0. A sink
+	 * that flushes once a minute has steps of a minute. */
+	int64_t step_ms;
+	/* The time of the last list before the changefeed appeared, or TD_NEVER_MS if the first
+	 * list had it. */
+	int64_t absent_wall_ms;
+};
+
+/* The struct starts zeroed. */
+struct td_checkpoints {
+	/* The changefeeds of the last list that was not empty, sorted by name. */
+	struct td_checkpoint *at;
+	size_t count;
+	/* When that list was requested. Both are 0 before the first. */
+	int64_t listed_ms;
+	int64_t listed_wall_ms;
+	/* The number of empty lists since then. A new owner of TiCDC's classic architecture lists
+	 * no changefeed for a moment, so an empty list does not erase the entries. */
+	unsigned empty_lists;
+};
+
+void td_checkpoints_done(struct td_checkpoints *checkpoints);
+
+/* Records a list of changefeeds, which is sorted by name and was requested at the given time. */
+void td_checkpoints_add_list(struct td_checkpoints *checkpoints,
+			     const struct td_changefeed *changefeeds, size_t count, int64_t sent_ms,
+			     int64_t sent_wall_ms);
+
+/* Returns the checkpoint of the changefeed, or NULL if the last list did not have it. */
+const struct td_checkpoint *td_checkpoints_find(const struct td_checkpoints *checkpoints,
+						const char *name);
+
+/* Returns for how long the lists have shown the checkpoint unchanged. */
+int64_t td_checkpoint_unchanged_ms(const struct td_checkpoints *checkpoints,
+				   const struct td_checkpoint *checkpoint);
+
+/* True if the changefeed has replicated at wall_ms or later. A changefeed that lags is recognized
+ * only if the lists have shown it advance. */
+bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);
+
+#endif
