@@ -155,7 +155,7 @@ def apply_while_busy(cluster, name, pod):
     daemon = daemon_of(cluster, pod)
     os.kill(daemon, signal.SIGSTOP)
     cluster.apply(name, captureID=cluster.capture_of(pod)["id"])
-    time.sleep(3)
+    time.sleep(3)  # the delay is the subject: no other sidecar may answer so early
     assert not cluster.status(name), cluster.status(name)
     os.kill(daemon, signal.SIGCONT)
     cluster.wait_phase(name, "Drained")

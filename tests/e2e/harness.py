@@ -2,7 +2,7 @@
 ticdc-drain-sidecar and the real preStop hook. For the demo and the end-to-end tests.
 
 Everything is started below one temporary directory and ends with the Cluster (also after a failure); kube-sim ends its
-containers even if it is killed itself. Waiting is done by polling with a deadline, never by a fixed sleep.
+containers even if it is killed itself. Waiting is done by polling with a deadline. A fixed sleep says why time itself is the subject.
 """
 
 import contextlib
@@ -363,6 +363,16 @@ class Cluster:
             if error.status == 404:
                 return None
             raise
+
+    def list_status(self):
+        """The HTTP status of a LIST of DrainRequests, or None if the API server does not respond."""
+        try:
+            self.kube("GET", DRAINS)
+        except ApiError as error:
+            return error.status
+        except OSError:
+            return None
+        return 200
 
     def status(self, name):
         return (self.drain(name) or {}).get("status", {})

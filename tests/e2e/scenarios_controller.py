@@ -84,7 +84,7 @@ def scenario_controller_rests_beside_a_broken_pod():
         wait_for("the rollout is stalled", lambda: "does not become Ready" in cluster.log_of("preflight"), 120, 1)
         counter = {"token": RELEASE, "action": "delay", "delayMs": 0}
         cluster.kube_sim("POST", "/sim/fault", counter)
-        time.sleep(5)
+        time.sleep(5)  # a rate is measured over this span
         requests = cluster.kube_sim("GET", "/sim/fault")[0]["hits"]
         assert requests < 40, f"{requests} requests in 5 s"
 

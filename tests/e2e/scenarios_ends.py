@@ -111,7 +111,7 @@ def scenario_hook_of_a_restarted_container_comes_late():
         crash_until_backoff(cluster, stop.pod)
         stop.delete()
         wait_for("its report is closed", lambda: stop.status().get("completionTime"), 30, 0.05)
-        time.sleep(1)  # the lateness itself
+        time.sleep(1)  # the lateness is the subject: the sidecar must stay although nothing happens
         assert not stop.event("sigterm", "ticdc-drain")
         with urllib.request.urlopen(gate, timeout=60) as answer:
             assert answer.read()
@@ -124,7 +124,7 @@ def scenario_process_dies_when_ticdc_has_no_coordinator():
         owner, stop = cluster.ticdc_owner_pod(), Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop), 20)
         kill(cluster, owner)
-        time.sleep(6)
+        time.sleep(6)  # the span is the subject: over the 5 s for which a sidecar tolerates errors, and under an election
         kill(cluster, stop.pod)
         assert gone(stop, 190) < 20
         assert set(said.phases(stop)) <= {"Pending", "Draining", "Undrained"}, said.of(stop)

@@ -181,10 +181,12 @@ def scenario_helped_when_others_are_refused():
         demand_a_user(cluster, password)
         cluster.fault("freeze", work="dispatchers")
         stop = Stop(cluster).delete()
-        time.sleep(1)
+        wait_for("its own sidecar has counted its work", lambda: stop.status().get("tables"), 30)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc-drain/kill")  # so nobody holds the hook for longer than a minute
         wait_for("the one with the password drains it", lambda: '"state":"Moving","family":"native"' in cluster.log_of("preflight"), 90)
-        time.sleep(5)  # in which the others say that they are refused
+        others = [pod for pod in cluster.pods if pod != stop.pod]
+        wait_for("another sidecar has tried, too", lambda: any('"event":"stands_in"' in cluster.log_of(pod) for pod in others), 30)
+        wait_for("the one with the password reports", lambda: stop.said("left to move", "200 tables"), 30)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")  # one that is told to stop closes its tables, and may still be read then
         cluster.wait_replaced(stop.pod, stop.uid, 150)
         assert "200 tables" in wait_for("its report is closed", lambda: stop.status().get("completionTime") and stop.status(), 20)["message"]

@@ -65,11 +65,16 @@ def scenario_load_balancer_cuts_watches():
     with cluster_of("N1") as cluster:
         def failures():
             return ["".join(line for line in cluster.ask_sidecar(pod, "/metrics").splitlines() if line.startswith("ticdc_drain_kube_f")) for pod in cluster.pods]
+        def old_watches():
+            """A watch that is cut within its first second is a failure."""
+            return sum(time.time() - watch["startedAt"] / 1000 > 2 for watch in cluster.kube_sim("GET", "/sim/watches"))
+        def wait_for_watches():
+            wait_for("each sidecar watches pods and DrainRequests", lambda: old_watches() >= 2 * len(cluster.pods), 60, 0.2)
         before = failures()
         for how in ("reset", "close", "reset"):
-            time.sleep(4)
+            wait_for_watches()
             assert cluster.kube_sim("POST", "/sim/drop-watches", {"how": how})["dropped"]
-        time.sleep(2)
+        wait_for_watches()
         assert all(before) and failures() == before, (before, failures())
 
 
@@ -78,7 +83,7 @@ def scenario_clock_of_the_node_is_ahead():
     with cluster_of("N1", grace=90, kube_args=("--behind", "3600")) as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.apply("nobody", podName="ticdc-9")
-        time.sleep(3)
+        time.sleep(3)  # the request's age is the subject: it is too young to be given up
         assert not cluster.status("nobody"), cluster.status("nobody")
         apply_while_busy(cluster, "one", first.pod)
         cluster.wait_phase("nobody", "Failed")

@@ -1,12 +1,11 @@
 """The managed family: our own schedulers move the work, one sidecar at a time under the Lease."""
 
 import json
-import time
 
 from claims import Stop, cluster_of, followers
-from harness import DRAINS, wait_for
+from harness import DRAINS, call, wait_for
 
-SETTLED_S = 5  # a TiCDC that has just begun cannot tell its metrics before their first refresh
+LATE_METRIC = "ticdc_event_service_dispatcher_status_count"  # a TiCDC that has just begun lacks it until its first refresh
 
 
 def managed(**options):
@@ -14,7 +13,8 @@ def managed(**options):
 
 
 def settled(cluster):
-    time.sleep(SETTLED_S)
+    for capture in cluster.captures():
+        wait_for("its metrics are complete", lambda url="http://" + capture["address"]: LATE_METRIC in call(url, "GET", "/metrics"), 30, 0.2)
     return cluster
 
 

@@ -3,7 +3,6 @@
 import os
 import re
 import signal
-import time
 
 from claims import cluster_of, daemon_of, followers, holds
 from harness import PODS, Cluster, free_port, wait_for
@@ -44,9 +43,9 @@ def scenario_request_for_the_other_cluster_whose_sidecar_hangs():
         busy = daemon_of(cluster, "new-0")
         os.kill(busy, signal.SIGSTOP)
         cluster.apply("one", podName="new-1")
-        time.sleep(15)  # its first process starts it again meanwhile, and it gets to know of the request
+        wait_for("the busy one is started again", lambda: daemon_of(cluster, "new-0") not in (0, busy), 30)
         assert cluster.status("one").get("phase") != "Failed", cluster.status("one")
-        cluster.wait_phase("one", "Drained", timeout=60)
+        cluster.wait_phase("one", "Drained", timeout=65)
 
 
 def scenario_preflight_looks_again_when_a_setting_changes():

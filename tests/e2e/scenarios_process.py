@@ -121,7 +121,7 @@ def scenario_sidecar_killed_at_any_moment():
         while not stop.event("prestop-end") and len(killed) < 4:
             daemon = daemon_of(cluster, stop.pod)
             if daemon and daemon not in killed:
-                time.sleep(1.3)  # each time something else is going on
+                time.sleep(1.3)  # the moment is the subject: each daemon dies at another point of the drain
                 with contextlib.suppress(ProcessLookupError):  # the drain was over just before
                     os.kill(daemon, signal.SIGKILL)
                 killed.add(daemon)

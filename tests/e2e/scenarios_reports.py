@@ -94,7 +94,7 @@ def scenario_no_help_while_the_api_server_starts():
     with cluster_of("N1", grace=120) as cluster:
         startup_ms = {"pods": 500, "drainrequests": 30000}
         cluster.kube_sim("POST", "/sim/restart", {"downMs": 200, "startupMs": startup_ms})
-        time.sleep(16)  # the first half of the startup, in which it answers 403
+        wait_for("the API server has read the roles", lambda: cluster.list_status() == 429, 60, 0.2)
         drains_without_help(cluster, cluster.pods[-1])
 
 

@@ -1,7 +1,6 @@
 """What people ask for: a drain of a pod that stays, a dry run, and what cannot be."""
 
 import re
-import time
 
 from claims import Stop, cluster_of, followers, holds
 from harness import DRAINS, TOKEN, ApiError, call, wait_for
@@ -142,9 +141,10 @@ def scenario_several_requests_for_one_pod():
         cluster.wait_phase("one", "Drained")
         cluster.kube_sim("POST", "/sim/fault", {"userAgent": "ticdc-drain", "action": "drop"})
         cluster.kube_sim("POST", "/sim/drop-watches", {"how": "reset"})
+        logged = len(cluster.log_of(stop.pod))
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")
         wait_for("another process runs", lambda: (cluster.capture_of(stop.pod) or stop.__dict__)["id"] != stop.id, 30)
-        time.sleep(12)  # a drained capture is looked at every 10 s
+        wait_for("its sidecar has noticed", lambda: '"state":"Idle"' in cluster.log_of(stop.pod)[logged:], 30)
         cluster.kube_sim("DELETE", "/sim/fault")
         status = wait_for("it is over", lambda: cluster.status("one").get("completionTime") and cluster.status("one"), 40)
         assert (status["phase"], status["captureID"]) == ("Drained", stop.id), status

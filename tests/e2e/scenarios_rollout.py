@@ -69,7 +69,7 @@ def scenario_rollout_out_of_all_pods():
         cluster.release(rollout="Remove")
         goes_on(cluster)
         cluster.kube_sim("POST", "/sim/outage", {"ms": 6000})
-        time.sleep(6)
+        wait_for("the API server is back", lambda: cluster.list_status() == 200, 30, 0.2)
         cluster.wait_reason("Complete")
         assert not cluster.with_sidecar()
 
@@ -192,7 +192,10 @@ def scenario_rollout_stops_at_a_broken_successor():
         status = cluster.wait_reason("WaitingForPod")
         assert status["pod"] == broken and condition(status, "Ready")[0] == "False", status
         other = next(pod for pod in cluster.pods if pod != broken)
-        time.sleep(8)  # it has been Ready several times
+        def restarts():
+            return cluster.kube_sim("GET", f"/sim/pods/tidb/{broken}")["containers"]["ticdc-drain"]["restartCount"]
+        seen = restarts()
+        wait_for("it has been Ready several times", lambda: restarts() >= seen + 4, 60, 0.2)
         assert cluster.uids()[other] == before[other] and not cluster.capture_of(other)["liveness"]
         cluster.release(rollout="AllPods", made_with="ticdc-drain/00000002.00000001")
         cluster.wait_replaced(broken, cluster.uids()[broken])
