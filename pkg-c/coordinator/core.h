@@ -240,6 +240,8 @@ struct td_response {
 struct td_peer_loss {
 	/* When a response last showed that another capture is alive. */
 	int64_t seen_ms;
+	/* When the last probe found another capture alive, or 0 if it found none. */
+	int64_t alive_ms;
 	/* Since when no other capture has been reachable, or INT64_MAX if any is reachable. */
 	int64_t since_ms;
 	/* When the sidecar last tried to contact the other captures and found none alive. */

@@ -52,6 +52,7 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
 	bool has_gap = core->clock.now_ms - loss->probed_ms >= TD_STALE_MS;
 
+	loss->alive_ms = probe->alive ? core->clock.now_ms : 0;
 	if (probe->alive || waits_for_newcomer || is_cut_off) {
 		td_peer_loss_reset(core);
 		return;
@@ -102,6 +103,16 @@ void td_peer_loss_observe(struct td_core *core, const struct td_response *respon
 		observe_counts(core, &response->counts);
 	else if (is_sign_of_life(core, response))
 		td_peer_loss_reset(core);
+}
+
+bool td_peer_loss_has_live_peer(struct td_core *core)
+{
+	if (!core->peers.has_unresponsive && !td_core_is_failing(core, TD_REQUEST_CAPTURES))
+		return true;
+	/* The list of captures tries each capture at the name that it advertises, which may not
+	 * resolve here. So ask the pods, too. */
+	td_poll_every(core, TD_REQUEST_PEERS, POLL_SLOW_MS);
+	return core->clock.now_ms - core->peer_loss.alive_ms <= POLL_SLOW_MS + TD_PROBE_MS;
 }
 
 /* True if a condition that began at since_ms had lasted span_ms when the other captures were last

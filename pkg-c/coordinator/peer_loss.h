@@ -23,4 +23,8 @@ void td_peer_loss_observe(struct td_core *core, const struct td_response *respon
  * the next probe of those captures when it is due. */
 bool td_peer_loss_is_confirmed(struct td_core *core);
 
+/* True if another capture responds, as opposed to being only listed: TiCDC lists a frozen or dead
+ * capture for up to 15 s. In doubt this schedules a probe of the other captures. */
+bool td_peer_loss_has_live_peer(struct td_core *core);
+
 #endif

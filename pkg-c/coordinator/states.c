@@ -8,6 +8,7 @@
 
 #include "coordinator/exits.h"
 #include "coordinator/hand_off.h"
+#include "coordinator/peer_loss.h"
 #include "coordinator/polling.h"
 #include "coordinator/proof.h"
 #include "coordinator/timing.h"
@@ -169,6 +170,10 @@ static void request_resignation(struct td_core *core, int64_t pause_ms)
 {
 	int64_t max_ms = pause_ms * RESIGN_BACKOFF_FACTOR_MAX;
 
+	/* If the local capture resigned for a peer that does not respond, TiCDC would have no
+	 * coordinator until that peer's lease ends. */
+	if (is_coordinator(core) && !td_peer_loss_has_live_peer(core))
+		return;
 	td_poll_every(core, TD_REQUEST_RESIGN, td_backoff_ms(core->resigns + 1, pause_ms, max_ms));
 }
 

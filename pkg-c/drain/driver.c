@@ -51,7 +51,7 @@ struct td_driver {
 
 	/* The captures that TiCDC listed most recently. */
 	struct td_nodes nodes;
-	/* The sorted uids of the pods whose capture has ever responded. */
+	/* The TiCDC processes that have completed their start. */
 	struct td_strv started;
 	/* Some requests are sent through another capture, which is chosen in round robin. These are
 	 * the current positions in `nodes` and in the pod cache. */

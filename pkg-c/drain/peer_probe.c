@@ -4,6 +4,7 @@
 
 #include "api/pod_endpoint.h"
 #include "base/memory.h"
+#include "drain/peers.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,8 +12,8 @@
 
 /* The most peers that one probe asks. Any further peer is assumed to be alive. */
 #define PEERS_MAX 100
-/* How long a new TiCDC container may take to open its port. Until then a refused connection means
- * "still starting", and afterwards "lost". */
+/* How long a TiCDC container may take from its start to its first response. After that it counts as
+ * lost. */
 #define START_MS (2 * 60 * 1000)
 
 struct td_prober {
@@ -23,8 +24,11 @@ struct td_prober {
 		struct td_prober *prober;
 		/* The request in flight, or NULL. */
 		struct td_ticdc_call *call;
-		/* The peer's TiCDC has not come up yet. */
+		/* The peer's TiCDC has never come up, so its port may still be closed. */
 		bool is_new;
+		/* The peer's TiCDC runs, and has not responded since its last start. Its port is
+		 * open, but silent until it has reached PD and rebuilt its stores. */
+		bool is_initializing;
 		/* The peer's pod is terminating, so a replacement pod is expected. */
 		bool is_terminating;
 		/* The peer's pod no longer exists, so its DNS name may not resolve. */
@@ -52,6 +56,9 @@ static void finish(void *userdata)
 {
 	struct td_prober *prober = userdata;
 
+	for (size_t i = 0; i < prober->count; i++)
+		if (prober->peers[i].call && prober->peers[i].is_initializing)
+			prober->result.starting = true;
 	/* The other captures are drained, but their pods still run. Make the drain wait, in case a
 	 * user restarts one of those pods so that it takes work again. */
 	if (prober->has_drained_peer && !prober->has_lost_peer && !prober->pending)
@@ -109,23 +116,22 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_endpoin
 	prober->pending++;
 }
 
-/* True if the pod's TiCDC is starting for the first time, so that a drain should wait for it. A
- * TiCDC that has crashed is not worth waiting for: the kubelet's restart backoff can take five
- * minutes. */
-static bool is_in_first_start(const struct td_prober_options *options,
-			      const struct td_kube_object *object)
+/* True if the pod's TiCDC is starting, so that a drain should wait for it. A TiCDC that has ended
+ * is not worth waiting for: the kubelet's restart backoff can take five minutes. */
+static bool is_starting(const struct td_prober_options *options,
+			const struct td_kube_object *object)
 {
 	const struct td_pod *pod = td_pod_of(object);
-	const struct td_strv *started = options->started;
 	int64_t now_wall_ms = td_loop_wall_ms(options->context->loop);
-	/* A sidecar is Ready only after its TiCDC has responded. */
-	bool has_responded = pod->ready && pod->sidecar == TD_SIDECAR_RUNS;
+	/* A sidecar is Ready only after its TiCDC has responded. It may stay Ready while TiCDC
+	 * restarts. */
+	bool has_responded = pod->ready && pod->sidecar == TD_SIDECAR_RUNS && pod->restarts <= 0;
 
-	if (has_responded || pod->restarts > 0 || pod->ended_wall_ms)
+	if (has_responded || pod->ended_wall_ms || pod->is_node_lost)
 		return false;
 	if (pod->started_wall_ms && now_wall_ms - pod->started_wall_ms >= START_MS)
 		return false;
-	return !td_strv_contains((const char *const *)started->at, started->count, object->uid);
+	return !td_peers_has_started(options->started, object);
 }
 
 /* Sends a status request to the TiCDC in another pod. The request goes to the pod's IP, because the
@@ -133,7 +139,9 @@ static bool is_in_first_start(const struct td_prober_options *options,
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options,
 		      const struct td_kube_object *pod, const char *local_address)
 {
-	const struct peer facts = {.is_new = is_in_first_start(options, pod),
+	bool starts = is_starting(options, pod);
+	const struct peer facts = {.is_new = starts && td_pod_of(pod)->restarts <= 0,
+				   .is_initializing = starts && td_pod_of(pod)->started_wall_ms,
 				   .is_terminating = td_pod_is_terminating(pod)};
 	const char *advertised = NULL;
 	struct td_pod_endpoint storage;

@@ -4,7 +4,9 @@
  *
  * A peer counts as lost only if it refuses the connection, is unreachable, or times out. After any
  * other error a process may be listening there, so the peer counts as alive. The exception is a
- * peer whose pod no longer exists: any failure to get a response counts as lost. */
+ * peer whose pod no longer exists: any failure to get a response counts as lost.
+ *
+ * A peer in its start is not lost, although its port is closed at first, and then silent. */
 #ifndef TD_DRAIN_PEER_PROBE_H
 #define TD_DRAIN_PEER_PROBE_H
 
@@ -22,7 +24,7 @@ struct td_prober_options {
 	const char *capture;
 	/* The captures that TiCDC listed most recently. Some may run in other namespaces. */
 	const struct td_nodes *nodes;
-	/* The sorted uids of the pods whose capture has responded before. */
+	/* The TiCDC processes that have completed their start. See td_peers_note_started(). */
 	const struct td_strv *started;
 };
 

@@ -10,6 +10,10 @@
 /* The load that is assumed for a capture that has not responded. The value is so high that the
  * capture gets work only if no other capture can take it. */
 #define UNKNOWN_LOAD (UINT32_MAX / 2)
+/* TiCDC lists a capture for up to 15 s after its death, and a drain reads that list every 2 s. */
+#define PREDECESSOR_MS 17000
+/* The buffer size for a pod's uid and a restart count. */
+#define PROCESS_NAME_MAX 96
 
 /* The pods and captures that td_peers_summarize() works on. */
 struct view {
@@ -137,6 +141,44 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 	return err->code == TD_OK || td_ticdc_is_no_leader(err);
 }
 
+/* Names the current process of the pod's TiCDC container. */
+static void name_process(const struct td_kube_object *pod, char into[PROCESS_NAME_MAX])
+{
+	int64_t restarts = td_pod_of(pod)->restarts;
+
+	if (restarts > 0)
+		td_snprintf_utf8(into, PROCESS_NAME_MAX, "%s/%lld", pod->uid, (long long)restarts);
+	else
+		(void)td_strlcpy_utf8(into, PROCESS_NAME_MAX, pod->uid);
+}
+
+bool td_peers_has_started(const struct td_strv *started, const struct td_kube_object *pod)
+{
+	char name[PROCESS_NAME_MAX];
+
+	name_process(pod, name);
+	return td_strv_contains((const char *const *)started->at, started->count, name);
+}
+
+/* True if the pod's TiCDC has completed its start. was_started is the previous result. */
+static bool has_started(const struct td_context *context, const struct td_kube_object *pod,
+			bool was_started, const struct td_probed_capture *probed, size_t count)
+{
+	int64_t started_wall_ms = td_pod_of(pod)->started_wall_ms;
+
+	for (size_t i = 0; i < count; i++) {
+		bool responds = probed[i].reachability == TD_PROBED_ALIVE;
+		bool hangs = probed[i].reachability == TD_PROBED_SILENT && started_wall_ms;
+
+		if (td_pod_has_address(pod, probed[i].capture.address, "") &&
+		    (responds || hangs || was_started))
+			return true;
+	}
+	/* A capture that leaves the list so soon after the container's start was its predecessor at
+	 * the same address. */
+	return was_started && td_loop_wall_ms(context->loop) - started_wall_ms >= PREDECESSOR_MS;
+}
+
 void td_peers_note_started(const struct td_context *context, const struct td_probed_capture *probed,
 			   size_t count, struct td_strv *started)
 {
@@ -144,15 +186,12 @@ void td_peers_note_started(const struct td_context *context, const struct td_pro
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
-		const char *uid = pod->uid;
-		bool has_started =
-			td_strv_contains((const char *const *)started->at, started->count, uid);
+		char name[PROCESS_NAME_MAX];
 
-		for (size_t j = 0; j < count && !has_started; j++)
-			has_started = probed[j].reachability == TD_PROBED_ALIVE &&
-				      td_pod_has_address(pod, probed[j].capture.address, "");
-		if (has_started)
-			td_strv_add(&kept, &uid, 1);
+		if (!has_started(context, pod, td_peers_has_started(started, pod), probed, count))
+			continue;
+		name_process(pod, name);
+		td_strv_add(&kept, (const char *const[]){name}, 1);
 	}
 	td_strv_sort(kept.at, kept.count);
 	td_strv_done(started);

@@ -23,9 +23,12 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_error *err, struct td_nodes *ret_nodes,
 			struct td_peers *ret);
 
-/* Updates *started, the sorted uids of the pods whose TiCDC has ever responded. Adds the pods that
- * have responded according to `probed`, and drops the pods that no longer exist. */
+/* Updates *started, the set of TiCDC processes that have completed their start. Adds the processes
+ * that TiCDC lists according to `probed`, and drops those that no longer exist. */
 void td_peers_note_started(const struct td_context *context, const struct td_probed_capture *probed,
 			   size_t count, struct td_strv *started);
+
+/* True if the current process of the pod's TiCDC container is in the set `started`. */
+bool td_peers_has_started(const struct td_strv *started, const struct td_kube_object *pod);
 
 #endif

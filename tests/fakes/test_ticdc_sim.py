@@ -417,6 +417,14 @@ class NativeDrain(unittest.TestCase):
         self.assertGreater(sim.truth(target)["dispatchers"], 0)
         self.assertNotIn(sim.id(target), [node for i in range(6) for node in sim.tables(f"changefeed-{i:03d}")])
 
+    def test_a_new_process_is_silent_before_it_responds_and_registers(self):
+        sim = Sim("N1")
+        for address, silence_ms in (("127.0.0.4:8300", 300), ("127.0.0.5:8300", 30000)):
+            sim.start(address)
+            self.assertEqual(sim.took(lambda at=address: sim.call(at, "GET", "/status").status == 200), silence_ms)
+            self.assertEqual(sim.took(lambda at=address: sim.cluster.by_address(at).registered), 200)
+            sim.fault("slow_start", ms=30000)
+
     def test_broker_registrations_linger_and_work_flows_back(self):
         sim = Sim("N1")
         target = sim.other(sim.owner())

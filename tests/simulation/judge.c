@@ -3,6 +3,7 @@
 
 #define SLACK_MS 2200	  /* a proof lasts two seconds; what arrives after it cannot be known */
 #define OLD_NEWS_MS 16000 /* so long an answer may be on its way */
+#define UNHEARD_MS 9000	  /* a list of captures is up to 5 s old, and two requests take their time */
 #define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
 
 static void note(const struct world *w, int64_t *since_ms, bool is_so)
@@ -63,6 +64,7 @@ static void look(struct world *w, struct pod *pod)
 	note(w, &pod->listed_ms, others.registered);
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
 	note(w, &pod->placed_ms, others.available && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
+	note(w, &pod->unheard_ms, !world_peers(w, pod).alive);
 	note(w, &pod->expected_ms, world_peers(w, pod).starting);
 	note(w, &pod->alone_ms, pod->core.desired.hook_waits && is_well(w, pod) && is_alone(w, pod));
 	note(w, &pod->nowhere_ms, !for_long(w, pod->placed_ms, OLD_NEWS_MS)); /* a moment may be missed */
@@ -124,6 +126,9 @@ void judge_resignation(struct world *w, struct pod *pod)
 		other++;
 	if (++pod->resigns > 10)
 		w->complaint = "TiCDC's coordinator changes all the time";
+	if (t->coordinator == pod->capture && !world_peers(w, pod).alive &&
+	    for_long(w, pod->unheard_ms, UNHEARD_MS + (w->has_old_news ? OLD_NEWS_MS : 0)))
+		w->complaint = "a coordinator resigns although no peer responds";
 	if (t->target != NOBODY && other < w->pods + w->pod_count && other != pod && other->leave_ms < w->now_ms - 4000 &&
 	    t->captures[t->target].liveness && w->now_ms - t->target_ms > 4000 && !w->has_old_news && !pod->deadline_ms &&
 	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && pod->core.polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX)

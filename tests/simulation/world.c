@@ -30,6 +30,12 @@ static bool is_on_dead_node(const struct world *w, const struct pod *pod)
 	return pod->exists && pod->lost_ms > w->now_ms;
 }
 
+/* True if the pod's process has opened its port, but does not respond yet. */
+static bool is_in_silent_start(const struct world *w, const struct pod *pod)
+{
+	return pod->start_ms != NEVER && pod->open_ms <= w->now_ms;
+}
+
 static const struct pod *pod_of(const struct world *w, int capture)
 {
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
@@ -119,7 +125,7 @@ struct td_peer_probe world_peers(const struct world *w, const struct pod *mine)
 			has_lost = true;
 		else if (pod->capture != NOBODY && !w->ticdc.captures[pod->capture].liveness)
 			probe.alive = true;
-		else if (is_leaving(w, pod) || (pod->capture == NOBODY && !pod->has_crashed))
+		else if (is_leaving(w, pod) || (pod->capture == NOBODY && !pod->has_crashed) || is_in_silent_start(w, pod))
 			probe.starting = true;
 		else
 			*(pod->capture == NOBODY ? &has_lost : &has_drained) = true;
@@ -134,13 +140,21 @@ static void start_pod(struct world *w, struct pod *pod, int64_t start_ms)
 	struct pod fresh = {.exists = true,
 			    .capture = NOBODY,
 			    .start_ms = start_ms,
+			    .open_ms = start_ms,
 			    .returns = pod->returns,
 			    .released = TD_STATE_COUNT};
 
 	fresh.stop_ms = fresh.leave_ms = fresh.hook_ms = fresh.request_ms = fresh.withdraw_ms = fresh.died_ms = NEVER;
-	fresh.alone_ms = fresh.listed_ms = fresh.placed_ms = fresh.expected_ms = NEVER;
+	fresh.alone_ms = fresh.listed_ms = fresh.placed_ms = fresh.expected_ms = fresh.unheard_ms = NEVER;
 	td_core_init(&fresh.core, NULL, w->now_ms);
 	*pod = fresh;
+}
+
+/* The pod's next process opens its port at open_ms. It responds only when it has reached PD and rebuilt its stores. */
+static void plan_start(struct world *w, struct pod *pod, int64_t open_ms)
+{
+	pod->open_ms = open_ms;
+	pod->start_ms = open_ms + rng_range(&w->rng, 200, rng_chance(&w->rng, 300) ? 50000 : 4000);
 }
 
 static void end_process(struct world *w, struct pod *pod, bool crash)
@@ -170,7 +184,8 @@ static void run_kubelet(struct world *w, struct pod *pod)
 		return;
 	if (is_leaving(w, pod) && pod->capture == NOBODY) {
 		w->tally.releases[pod->core.state] += pod->died_ms != NEVER;
-		start_pod(w, pod, w->now_ms + rng_range(&w->rng, 1000, 10000));
+		start_pod(w, pod, NEVER);
+		plan_start(w, pod, w->now_ms + rng_range(&w->rng, 1000, 10000));
 		pod->exists = pod->returns;
 	} else if (pod->start_ms <= w->now_ms) {
 		pod->capture = ticdc_start(&w->ticdc, pod->is_old);
@@ -206,7 +221,7 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 	for (int c = 0; c < t->capture_count && question->via_peer; c++)
 		if (c != pod->capture && is_detour(w, c) && (through == pod->capture || rng_chance(&w->rng, 500)))
 			through = c;
-	*ret_hangs = through != NOBODY && w->is_silent[through];
+	*ret_hangs = through == NOBODY ? is_in_silent_start(w, pod) : w->is_silent[through];
 	if (*ret_hangs)
 		return NULL;
 	pod = pod_of(w, through);
@@ -288,7 +303,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		*answer = (struct td_response){.kind = TD_REQUEST_CAPTURES, .peers = {.registered = true}};
 	}
 	answer->no_leader = answer->error && strstr(answer->error, "no leader");
-	answer->refused = answer->kind == TD_REQUEST_STATUS && pod->capture == NOBODY;
+	answer->refused = answer->kind == TD_REQUEST_STATUS && pod->capture == NOBODY && !hangs;
 	if (answer->error)
 		return;
 	switch (answer->kind) {
@@ -415,7 +430,8 @@ static void kill_node(struct world *w, struct pod *pod, int64_t until_ms)
 	if (pod->capture != NOBODY)
 		w->is_silent[pod->capture] = true;
 	end_process(w, pod, true);
-	start_pod(w, pod, until_ms);
+	start_pod(w, pod, NEVER);
+	plan_start(w, pod, until_ms);
 	pod->lost_ms = until_ms;
 	pod->is_old = before.is_old;
 	pod->leave_ms = before.leave_ms;
@@ -427,7 +443,9 @@ static void crash(struct world *w, struct pod *pod, int64_t until_ms)
 {
 	end_process(w, pod, true);
 	pod->died_ms = is_leaving(w, pod) && pod->released == TD_STATE_COUNT ? w->now_ms : NEVER;
-	pod->start_ms = is_leaving(w, pod) ? NEVER : until_ms;
+	pod->start_ms = NEVER;
+	if (!is_leaving(w, pod))
+		plan_start(w, pod, until_ms);
 }
 
 /* The fault's question chooses what is lost. */
@@ -477,7 +495,8 @@ static void begin_fault(struct world *w, const struct fault *f)
 	} else if (pod->capture != NOBODY && f->kind == FAULT_FENCE && t->arch == NATIVE) {
 		t->captures[pod->capture].liveness = 2;
 		pod->stop_ms = w->now_ms + 3000;
-		pod->start_ms = is_leaving(w, pod) ? NEVER : pod->stop_ms + 2000;
+		if (!is_leaving(w, pod))
+			plan_start(w, pod, pod->stop_ms + 2000);
 	} else if (pod->capture != NOBODY && f->kind == FAULT_CRASH) {
 		crash(w, pod, f->until_ms);
 	}

@@ -46,7 +46,8 @@ struct pod {
 	bool exists;
 	int capture;		   /* NOBODY: its process does not run */
 	bool is_old;		   /* its build */
-	int64_t start_ms, stop_ms; /* its process starts, ends then */
+	int64_t start_ms, stop_ms; /* its process begins to respond, ends then */
+	int64_t open_ms;	   /* from then until start_ms its port is open, and nothing responds */
 	int64_t leave_ms, hook_ms, deadline_ms, request_ms, withdraw_ms;
 	int64_t died_ms;  /* when its process was killed, while the pod left: then its sidecar alone keeps the pod */
 	int64_t lost_ms;  /* its node is dead until then */
@@ -66,6 +67,7 @@ struct pod {
 	int64_t placed_ms;   /* somebody can take its work */
 	int64_t nowhere_ms;  /* nobody can */
 	int64_t alone_ms;    /* all peers are lost, its hook waits, and its own process and sidecar work */
+	int64_t unheard_ms;  /* no other process that could coordinate TiCDC responds */
 	int64_t expected_ms; /* another pod's capture is about to start */
 	int64_t stranded_ms; /* nobody schedules the tables that it has */
 	int64_t movable_ms;  /* somebody does */

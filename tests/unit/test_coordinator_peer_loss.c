@@ -157,6 +157,28 @@ static void peers_that_are_only_listed_are_lost(void **state)
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS);
 }
 
+static void a_coordinator_resigns_only_for_a_peer_that_responds(void **state)
+{
+	static const enum td_family families[] = {TD_FAMILY_NATIVE, TD_FAMILY_CLASSIC, TD_FAMILY_UNDRAINABLE};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(families); i++) {
+		struct script s;
+
+		script_begin(&s, families[i]);
+		s.status.is_coordinator = true;
+		s.others = (struct td_peers){
+			.registered = true, .coordinator = "mine", .available = 1, .has_unresponsive = true};
+		s.peers = (struct td_peer_probe){.starting = true};
+		script_delete(&s);
+		script_pass(&s, 10000);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+		s.peers.alive = true; /* at its pod's IP: the name that it advertises may not resolve */
+		script_pass(&s, 1500);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
+	}
+}
+
 static void a_capture_that_replicates_waits_for_a_pod_that_is_starting(void **state)
 {
 	struct script s;
@@ -310,6 +332,7 @@ int main(void)
 		cmocka_unit_test(a_peer_that_comes_back_in_time_keeps_the_gate_shut),
 		cmocka_unit_test(a_coordinator_that_responds_is_a_live_peer),
 		cmocka_unit_test(peers_that_are_only_listed_are_lost),
+		cmocka_unit_test(a_coordinator_resigns_only_for_a_peer_that_responds),
 		cmocka_unit_test(a_capture_that_replicates_waits_for_a_pod_that_is_starting),
 		cmocka_unit_test(a_draining_capture_waits_for_a_starting_pod_only_within_the_bound),
 		cmocka_unit_test(work_that_leaves_shows_a_live_peer),

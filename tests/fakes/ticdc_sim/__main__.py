@@ -32,7 +32,7 @@ def _arguments():
     cluster.add_argument("--move-ms", type=int, default=Durations.move_ms)
     cluster.add_argument("--ttl-ms", type=int, default=Durations.ttl_ms)
     cluster.add_argument("--stop-ms", type=int, default=Durations.stop_ms)
-    cluster.add_argument("--register-ms", type=int, default=Durations.register_ms, help="from the start of a capture to its registration")
+    cluster.add_argument("--register-ms", type=int, default=Durations.register_ms, help="from a capture's first response to its registration")
     cluster.add_argument("--bootstrap-ms", type=int, default=Durations.bootstrap_ms, help="of a new coordinator")
     capture = commands.add_parser("capture", help="the cdc container of one pod")
     capture.add_argument("--control", type=_address, required=True)

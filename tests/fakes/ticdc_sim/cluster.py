@@ -1,6 +1,7 @@
 """The cluster: every capture, the changefeeds, the timers and the tick that lets them act. One lock guards all of it.
 
-Claims: a capture registers after a delay, on SIGTERM its key goes last (section 10), after a crash when its lease ends; it stays listed for
+Claims: a new capture is silent at first, as a real one is until it has reached PD and rebuilt its stores. It then responds, and
+registers after a delay. On SIGTERM its key goes last (section 10), after a crash when its lease ends; it stays listed for
 a while after that (2.1); whoever lost a node notices within 500 ms. The order of work in one tick is the order of the lines in step.
 """
 
@@ -164,7 +165,10 @@ class Cluster:
             capture.has_broker = not self.family.classic
             self.captures.append(capture)
             self.judge.event("capture_started", capture_id=capture.id, address=address)
-            self.register_later(capture)
+            slow_start = self.faults.take("slow_start", capture)
+            silence_ms = slow_start.get("ms", 30000) if slow_start else self.durations.silence_ms
+            capture.responds_ms = self.now() + silence_ms
+            self.later(silence_ms, lambda: self.register_later(capture))
             return capture
 
     def register_later(self, capture):

@@ -33,6 +33,7 @@ class Durations:
     move_ms: int = 600
     ttl_ms: int = 10000
     stop_ms: int = 300
+    silence_ms: int = 300  # of a new process: its port is open, and nothing responds
     register_ms: int = 200
     elect_ms: int = 150
     bootstrap_ms: int = 1000

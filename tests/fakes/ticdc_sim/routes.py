@@ -80,6 +80,7 @@ def match(cluster, request):
 
 def serve(cluster, capture, request):
     """What this capture answers. Blocks for as long as it would; takes the lock only in small pieces."""
+    cluster.clock.sleep(max(0, capture.responds_ms - cluster.now()) / 1000)
     fault = _fault(cluster, capture, request)
     if fault:
         return fault
