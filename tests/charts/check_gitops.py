@@ -1,5 +1,6 @@
 """The files of examples/flux and examples/argocd: against those projects' types, and against what the charts render
 from their values. Neither Flux nor Argo CD runs here."""
+import base64
 import copy
 import json
 import os
@@ -10,16 +11,19 @@ import unittest
 
 import check_types
 import schema
+from check_system import CERTIFICATE
 from rendering import CHART, NAMESPACE, ROOT, must, parse, read
 
 REGISTRY = "registry.test/team"
+CA_BUNDLE = base64.b64encode(CERTIFICATE.encode()).decode()
 TOOLS = ("flux", "argocd")
 VERSION = re.search(r"^version: (\S+)", read(CHART, "Chart.yaml"), re.MULTILINE)[1]
 
 
 def example(tool, name):
     """The objects of a file by kind, filled in as docs/gitops.md says."""
-    text = string.Template(read(CHART, "examples", tool, f"{name}.yaml")).substitute(REGISTRY=REGISTRY, NS=NAMESPACE)
+    template = string.Template(read(CHART, "examples", tool, f"{name}.yaml"))
+    text = template.substitute(REGISTRY=REGISTRY, NS=NAMESPACE, CA_BUNDLE=CA_BUNDLE)
     return {item["kind"]: item for item in parse(text)}
 
 
@@ -120,48 +124,21 @@ class GitOpsReleases(unittest.TestCase):
         self.assertEqual(example("argocd", "release")["Application"]["spec"]["syncPolicy"]["retry"]["limit"], -1)
 
 
-def remove(value, path):
-    """Removes a path of keys, in which [] stands for each item of a list. Returns the number of removed fields."""
-    key, *rest = path
-    if key == "[]":
-        return sum(remove(item, rest) for item in value)
-    if key not in value:
-        return 0
-    if rest:
-        return remove(value[key], rest)
-    del value[key]
-    return 1
-
-
-def ignored_paths(rule):
-    """The paths of an entry of ignoreDifferences. Of jq, only keys and [] are understood."""
-    paths = [pointer.split("/")[1:] for pointer in rule.get("jsonPointers", [])]
-    for expression in rule.get("jqPathExpressions", []):
-        assert re.fullmatch(r"(\.\w+|\[\])+", expression), expression
-        paths.append(re.findall(r"\w+|\[\]", expression))
-    return paths
-
-
-def applies(rule, item):
-    group, name = item["apiVersion"].rpartition("/")[0], item["metadata"]["name"]
-    return (rule.get("group", ""), rule["kind"], rule.get("name", name)) == (group, item["kind"], name)
-
-
 class ArgoCdDifferences(unittest.TestCase):
-    def test_only_the_certificate_differs_between_renderings_and_it_is_ignored(self):
-        spec = example("argocd", "system")["Application"]["spec"]
-        self.assertIn("RespectIgnoreDifferences=true", spec["syncPolicy"]["syncOptions"])
-        first, second = (rendered(release_of("argocd", "system")) for _ in range(2))
-        differing = [one["kind"] for one, other in zip(first, second) if one != other]
-        self.assertEqual(sorted(differing), ["MutatingWebhookConfiguration", "MutatingWebhookConfiguration", "Secret"])
-        for rule in spec["ignoreDifferences"]:
-            for path in ignored_paths(rule):
-                removed = [remove(item, path) for item in first + second if applies(rule, item)]
-                self.assertTrue(removed and all(removed), f"{rule} matches nothing")
-        self.assertEqual(first, second)
+    def test_each_rendering_is_the_same(self):
+        for name in "system", "release":
+            self.assertEqual(*(rendered(release_of("argocd", name)) for _ in range(2)))
 
-    def test_the_release_renders_the_same_each_time(self):
-        self.assertEqual(*(rendered(release_of("argocd", "release")) for _ in range(2)))
+    def test_a_change_of_pods_needs_nothing_from_the_cluster(self):
+        """With ignoreDifferences, Argo CD would merge a removed webhook back in, as a name without its other fields."""
+        self.assertNotIn("ignoreDifferences", example("argocd", "system")["Application"]["spec"])
+        release = release_of("argocd", "system")
+        before = rendered(release)
+        release["values"]["pods"] = [{"app": "cdc"}]
+        changed = [item for item in rendered(release) if item not in before]
+        self.assertEqual([item["kind"] for item in changed], ["MutatingWebhookConfiguration"] * 2)
+        bundles = {webhook["clientConfig"]["caBundle"] for item in changed for webhook in item["webhooks"]}
+        self.assertEqual(bundles, {CA_BUNDLE})
 
 
 def as_lua(value):

@@ -1,4 +1,4 @@
-# The system chart, once for each Kubernetes cluster. Fill in REGISTRY. See docs/gitops.md.
+# The system chart, once for each Kubernetes cluster. Fill in REGISTRY and CA_BUNDLE. See docs/gitops.md.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:
@@ -17,24 +17,17 @@ spec:
       valuesObject:
         # Not auto: an upgrade of Kubernetes would then swap the webhook for the policies in one step.
         admission: webhook
+        # Argo CD hides the cluster from Helm, which would create a new certificate in each rendering.
+        # With cert-manager, certificate.issuer replaces these two values.
+        certificate:
+          secretName: ticdc-drain-certificate
+          caBundle: "${CA_BUNDLE}"
   destination:
     server: https://kubernetes.default.svc
     namespace: ticdc-drain
-  # Each rendering makes a new certificate, because Argo CD hides the cluster from Helm. These entries
-  # and RespectIgnoreDifferences keep the first certificate. With certificate.issuer, remove them.
-  ignoreDifferences:
-    - kind: Secret
-      name: ticdc-drain-system
-      jsonPointers:
-        - /data
-    - group: admissionregistration.k8s.io
-      kind: MutatingWebhookConfiguration
-      jqPathExpressions:
-        - .webhooks[].clientConfig.caBundle
   syncPolicy:
     automated:
       prune: true
       selfHeal: true
     syncOptions:
       - CreateNamespace=true
-      - RespectIgnoreDifferences=true
