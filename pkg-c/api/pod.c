@@ -206,6 +206,12 @@ static bool is_managed_by_operator(const json_t *object, const char *label)
 	return manager && strcmp(manager, "tidb-operator") == 0;
 }
 
+bool td_pod_is_from_operator(const json_t *object)
+{
+	return is_managed_by_operator(object, "app.kubernetes.io/managed-by") ||
+	       is_managed_by_operator(object, "pingcap.com/managed-by");
+}
+
 static void read_ticdc_hints(const json_t *object, struct td_ticdc_hints *ret)
 {
 	const char *hostname = td_json_get_string_or(object, "spec.hostname", "");
@@ -213,8 +219,7 @@ static void read_ticdc_hints(const json_t *object, struct td_ticdc_hints *ret)
 	const char *namespace_ = td_json_get_string_or(object, "metadata.namespace", "");
 
 	ret->is_known = true;
-	ret->is_from_operator = is_managed_by_operator(object, "app.kubernetes.io/managed-by") ||
-				is_managed_by_operator(object, "pingcap.com/managed-by");
+	ret->is_from_operator = td_pod_is_from_operator(object);
 	ret->on_host_network = json_is_true(td_json_get_path(object, "spec.hostNetwork"));
 	ret->port = read_port(td_pod_find_ticdc_spec(object), "ticdc");
 	if (td_is_dns_name(hostname) && td_is_dns_name(subdomain) && td_is_dns_name(namespace_))

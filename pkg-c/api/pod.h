@@ -112,6 +112,9 @@ const json_t *td_pod_find_ticdc(const json_t *object);
 /* Returns TiCDC's container in the pod's spec, or NULL if it is unclear which container that is. */
 const json_t *td_pod_find_ticdc_spec(const json_t *object);
 
+/* True if the pod has the label that TiDB Operator v1 or v2 gives its pods. */
+bool td_pod_is_from_operator(const json_t *object);
+
 /* True if a container has a preStop command that contains the wanted string. containers is
  * "spec.containers" or "spec.initContainers". */
 bool td_pod_has_hook(const json_t *object, const char *containers, const char *wanted);

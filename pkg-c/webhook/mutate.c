@@ -5,6 +5,7 @@
  * produce the same pod. */
 #include "webhook/mutate.h"
 
+#include "api/pod_tls.h"
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -137,17 +138,41 @@ static json_t *ticdc_container(const json_t *pod, const json_t *template)
 				    td_json_get_string(template, "spec.containerName"));
 }
 
+/* True if the template is for this pod. A sidecar with the wrong TLS could neither drain the pod
+ * nor become Ready, so such a pod stays as it is. That holds for a dry run, too: otherwise a
+ * controller would replace the pod in vain. */
 static bool template_selects(const json_t *template, const json_t *pod)
 {
-	return labels_match(pod, template) && ticdc_container(pod, template) != NULL;
+	const json_t *ticdc = ticdc_container(pod, template);
+
+	if (!ticdc || !labels_match(pod, template))
+		return false;
+	return !td_pod_tls_differs(pod, ticdc, td_json_get_path(template, "spec.sidecar"));
 }
 
-/* True if the template's status says that new pods must not get the sidecar. The controller writes
- * that if the API server rejects pods with the sidecar, or if a required Helm value is not set. */
-static bool is_refused(const json_t *template)
+/* True if the template's status asks for a TLS Secret, and the API server refuses no dry run. */
+static bool lacks_only_tls_secret(const json_t *template)
 {
-	return json_equal(td_json_get_path(template, "status.sidecarRefusedGeneration"),
-			  td_json_get_path(template, "metadata.generation"));
+	const json_t *conditions = td_json_get_path(template, "status.conditions");
+	const json_t *found = td_json_find(conditions, "type", "PodsFound");
+	const json_t *admitted = td_json_find(conditions, "type", "PodAdmitted");
+
+	return strstr(td_json_get_string_or(found, "set", ""), "ticdc.tls.secretName=") &&
+	       !td_json_string_equals(admitted, "reason", "Refused");
+}
+
+/* True if the template's status says that this pod must not get the sidecar. The controller writes
+ * that if the API server rejects pods with the sidecar, or if a required Helm value is not set.
+ *
+ * A missing TLS Secret does not concern a pod without TLS. The controller asks for the Secret
+ * whenever it sees only pods with TLS, as while all pods of the release's own cluster restart. */
+static bool is_refused(const json_t *template, const json_t *pod)
+{
+	bool is_marked = json_equal(td_json_get_path(template, "status.sidecarRefusedGeneration"),
+				    td_json_get_path(template, "metadata.generation"));
+	bool uses_tls = td_find_tls_mount(ticdc_container(pod, template)) != NULL;
+
+	return is_marked && (uses_tls || !lacks_only_tls_secret(template));
 }
 
 /* ---- Injecting the sidecar ---- */
@@ -276,7 +301,7 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 		/* The controller turns injection off if the API server rejects pods with the
 		 * sidecar. Dry-run pods still get the sidecar, so that the controller can test
 		 * whether it is accepted again. */
-		if (request->is_dry_run || !is_refused(template)) {
+		if (request->is_dry_run || !is_refused(template, pod)) {
 			inject(pod, template, request);
 			return TD_MUTATION_INJECTED;
 		}

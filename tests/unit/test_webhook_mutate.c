@@ -178,6 +178,49 @@ static void pod_that_was_left_out_gets_the_sidecar_when_the_mark_is_gone(void **
 	json_decref(pod);
 }
 
+#define OPERATOR "'metadata': {'labels': {'pingcap.com/managed-by': 'tidb-operator'}}"
+#define TLS_POD "'spec': {'containers': [{'name': 'ticdc', 'volumeMounts': [{'mountPath': '/var/lib/ticdc-tls'}]}]}"
+#define TLS_SIDECAR "{'spec': {'sidecar': {'args': [1, '--ticdc-ca=ca.crt']}}}"
+#define OF_GROUP(name)                                                                                                      \
+	"{'metadata': {'name': '" name "', 'labels': {'pingcap.com/managed-by': 'tidb-operator'},"                          \
+	" 'ownerReferences': [{'kind': 'TiCDCGroup', 'name': 'g'}]}}"
+#define MARKED(set, admitted)                                                                                               \
+	"{'status': {'sidecarRefusedGeneration': 2, 'conditions': [{'type': 'PodsFound', 'set': '" set "'},"                \
+	" {'type': 'PodAdmitted', 'reason': '" admitted "'}]}}"
+
+static void only_pods_whose_tls_differs_are_left_alone(void **state)
+{
+	static const struct {
+		const char *pod, *template;
+		enum td_mutation real, dry_run;
+	} cases[] = {
+		{"{" OPERATOR "}", TLS_SIDECAR, TD_MUTATION_NONE, TD_MUTATION_NONE},
+		{"{" OPERATOR "," TLS_POD "}", "{}", TD_MUTATION_NONE, TD_MUTATION_NONE},
+		{"{" OPERATOR "," TLS_POD "}", TLS_SIDECAR, TD_MUTATION_INJECTED, TD_MUTATION_INJECTED},
+		{"{" OPERATOR "}", "{}", TD_MUTATION_INJECTED, TD_MUTATION_INJECTED},
+		{"{}", TLS_SIDECAR, TD_MUTATION_INJECTED, TD_MUTATION_INJECTED},
+		{"{" TLS_POD "}", "{}", TD_MUTATION_INJECTED, TD_MUTATION_INJECTED},
+		{OF_GROUP("g-new"), TLS_SIDECAR, TD_MUTATION_INJECTED, TD_MUTATION_INJECTED},
+		{OF_GROUP("g-0-new"), TLS_SIDECAR, TD_MUTATION_NONE, TD_MUTATION_NONE},
+		{"{}", MARKED("ticdc.tls.secretName=s", "NoSidecar"), TD_MUTATION_INJECTED, TD_MUTATION_INJECTED},
+		{"{" TLS_POD "}", MARKED("ticdc.tls.secretName=s", "Admitted"), TD_MUTATION_LEFT_OUT, TD_MUTATION_INJECTED},
+		{"{}", MARKED("ticdc.tls.secretName=s", "Refused"), TD_MUTATION_LEFT_OUT, TD_MUTATION_INJECTED},
+		{"{}", MARKED("podSelector=a=b", "Admitted"), TD_MUTATION_LEFT_OUT, TD_MUTATION_INJECTED},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *pod = new_pod(cases[i].pod);
+		json_t *tried = new_pod(cases[i].pod);
+
+		if (create(pod, cases[i].template, &real) != cases[i].real ||
+		    create(tried, cases[i].template, &dry_run) != cases[i].dry_run)
+			fail_msg("case %zu", i);
+		json_decref(tried);
+		json_decref(pod);
+	}
+}
+
 static void probes_keep_the_former_grace_period(void **state)
 {
 	static const struct {
@@ -270,6 +313,7 @@ int main(void)
 		cmocka_unit_test(only_ticdc_servers_get_a_sidecar),
 		cmocka_unit_test(mode_and_mark_say_which_pods_get_it),
 		cmocka_unit_test(pod_that_was_left_out_gets_the_sidecar_when_the_mark_is_gone),
+		cmocka_unit_test(only_pods_whose_tls_differs_are_left_alone),
 		cmocka_unit_test(probes_keep_the_former_grace_period),
 		cmocka_unit_test(probe_of_a_later_injector_keeps_it_too),
 		cmocka_unit_test(former_grace_period_that_is_no_number_is_ignored),

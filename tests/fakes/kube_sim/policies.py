@@ -4,8 +4,9 @@ period is raised, an annotation and the liveness and startup probes keep the for
 
 A pod that opts out, or whose restartPolicy is not Always, is left alone. While status.sidecarRefusedGeneration is the template's generation, a
 real pod gets only the annotation drain.ticdc.dev/left-out. A dry run ignores that mark, and also gets the annotation drain.ticdc.dev/rollout.
+A mark for a missing TLS Secret holds only for pods with TLS. A pod of TiDB Operator whose TLS is not the sidecar's is left alone, also in a dry run.
 
-Policies that are "without-mark" know nothing of opt-out, restartPolicy, mark and former period. "old" ones do not know spec.rollout either. With
+Policies that are "without-mark" know nothing of opt-out, restartPolicy, TLS, mark and former period. "old" ones do not know spec.rollout either. With
 "missing" ones no pod is changed. spoilt: another webhook takes the sidecar out again, but not of dry runs. They hear of a template lagSeconds
 after it was written.
 
@@ -32,8 +33,26 @@ def _is_eligible(pod):
     return not opts_out and pod["spec"].get("restartPolicy", "Always") == "Always"
 
 
-def _is_refused(template):
-    generation = (template.get("status") or {}).get("sidecarRefusedGeneration")
+def _uses_tls(template, pod):
+    return any(mount["mountPath"] == "/var/lib/ticdc-tls" for container in pod["spec"]["containers"]
+               if container.get("name") == template["containerName"] for mount in container.get("volumeMounts", []))
+
+
+def _tls_differs(template, pod):
+    meta, sidecar = pod["metadata"], template["sidecar"]
+    managers = [(meta.get("labels") or {}).get(f"{domain}/managed-by") for domain in ("app.kubernetes.io", "pingcap.com")]
+    is_made_up = any(owner["kind"] == "TiCDCGroup" and f"{owner['name']}-new" == meta.get("name") for owner in meta.get("ownerReferences") or [])
+    has_ca = any(word.split("=")[0] == "--ticdc-ca" for word in sidecar.get("command", []) + sidecar.get("args", []))
+    return "tidb-operator" in managers and not is_made_up and has_ca != _uses_tls(template, pod)
+
+
+def _is_refused(template, pod):
+    status = template.get("status") or {}
+    conditions = {condition["type"]: condition for condition in status.get("conditions", [])}
+    lacks_secret = "ticdc.tls.secretName=" in conditions.get("PodsFound", {}).get("set", "")
+    if lacks_secret and conditions.get("PodAdmitted", {}).get("reason") != "Refused" and not _uses_tls(template["spec"], pod):
+        return False
+    generation = status.get("sidecarRefusedGeneration")
     return generation is not None and generation == template["metadata"].get("generation")
 
 
@@ -73,7 +92,7 @@ class Policies:
         for template in heard:
             if template["metadata"]["namespace"] != pod["metadata"]["namespace"] or not self._fits(template["spec"], pod, dry_run):
                 continue
-            if self.are == "of-today" and _is_refused(template) and not dry_run:
+            if self.are == "of-today" and _is_refused(template, pod) and not dry_run:
                 _annotate(pod, LEFT_OUT, "refused with its sidecar")
             else:
                 self._add(copy.deepcopy(template["spec"]), pod, dry_run)
@@ -85,6 +104,7 @@ class Policies:
         return (all(labels.get(key) == value for key, value in template["podLabels"].items())
                 and any(container.get("name") == template["containerName"] for container in pod["spec"]["containers"])
                 and not _has_sidecar(pod["spec"])
+                and not (self.are == "of-today" and _tls_differs(template, pod))
                 and (rollout in ("NewPods", "AllPods") or (rollout == "Look" and dry_run))
                 and (dry_run or not self.spoilt))
 
