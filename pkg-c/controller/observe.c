@@ -156,8 +156,8 @@ static void verify_proof(const struct td_observer *observer, struct td_pod_histo
 	if (is_done && has_other_id && process->asked_ms >= history->drain_since_ms)
 		ret->process_changed = true;
 	if (is_done) {
-		ret->coordinator_changed = td_ticdc_probe_saw_election(
-			observer->probe, history->drain_since_ms, ret->capture);
+		ret->coordinator_changed =
+			td_ticdc_probe_saw_election(observer->probe, history->drain_since_ms);
 		td_ticdc_probe_load(observer->probe, proof_key(history), clock->now_ms, ret);
 	}
 	td_streak_update(&history->drain_unconfirmed, is_done && ret->load != TD_LOAD_EMPTY,

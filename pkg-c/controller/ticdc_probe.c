@@ -17,7 +17,8 @@
 #define PODS_MAX 256
 #define OUTSIDERS_MAX 16
 #define PROGRESS_PERIOD_MS 5000
-#define EXPECTED_PROGRESS_PERIOD_MS 1000
+/* The period of the surveys while a change is expected within seconds. */
+#define EXPECTANT_PERIOD_MS 1000
 /* The checkpoints count as unknown once the changefeeds could not be listed for this long. */
 #define UNLISTED_MS 30000
 
@@ -66,9 +67,8 @@ struct survey {
 
 /* The last change of TiCDC's coordinator that the surveys have shown. */
 struct election {
-	/* The capture IDs of the coordinator and of its predecessor, or "". */
+	/* The coordinator's capture ID, or "". */
 	char winner[TD_ID_MAX];
-	char predecessor[TD_ID_MAX];
 	/* When the first survey that showed the winner ended. */
 	int64_t seen_ms;
 	/* True if TiCDC has been without a coordinator since. The same capture may win again, and
@@ -179,7 +179,6 @@ static void follow_election(struct election *election, const struct survey *surv
 	}
 	if (!election->is_open && strcmp(coordinator, election->winner) == 0)
 		return;
-	memcpy(election->predecessor, election->winner, sizeof(election->predecessor));
 	(void)td_strlcpy_utf8(election->winner, sizeof(election->winner), coordinator);
 	election->seen_ms = now_ms;
 	election->is_open = false;
@@ -401,6 +400,16 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	td_timer_arm(probe->timeout, probe->pending_calls ? SURVEY_TIMEOUT_MS : 0);
 }
 
+/* True if the pod is being drained, and its capture was the coordinator, which resigns first. A
+ * survey should show the successor before the drain ends, or that election voids the proof. */
+static bool expects_election(const struct td_ticdc_probe *probe, const struct td_pod_snapshot *pod)
+{
+	const char *capture = td_ticdc_probe_process(probe, pod->uid).id;
+
+	return pod->drain.phase == TD_DRAIN_RUNNING && capture[0] &&
+	       strcmp(capture, probe->election.winner) == 0;
+}
+
 static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
 			     enum td_pace pace)
 {
@@ -410,8 +419,8 @@ static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td
 		return TD_NEVER_MS;
 	if (scope->follows_progress)
 		period_ms = td_min_ms(period_ms, PROGRESS_PERIOD_MS);
-	if (scope->expects_progress)
-		period_ms = td_min_ms(period_ms, EXPECTED_PROGRESS_PERIOD_MS);
+	if (scope->expects_progress || expects_election(probe, scope->subject))
+		period_ms = td_min_ms(period_ms, EXPECTANT_PERIOD_MS);
 	return probe->survey_ms + period_ms;
 }
 
@@ -520,13 +529,9 @@ const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_pr
 	return is_out_of_reach ? NULL : &probe->checkpoints;
 }
 
-bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms,
-				 const char *drained)
+bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms)
 {
-	const struct election *election = &probe->election;
-
-	return election->winner[0] && election->seen_ms >= since_ms &&
-	       strcmp(election->predecessor, drained) != 0;
+	return probe->election.winner[0] && probe->election.seen_ms >= since_ms;
 }
 
 struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue)

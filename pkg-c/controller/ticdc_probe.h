@@ -70,11 +70,9 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
  * 30 s although it was asked. */
 const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe);
 
-/* True if a survey that ended at since_ms or later has found a new coordinator, unless that is the
- * successor of the capture `drained`, which had to resign before its drain. The first coordinator
- * that the controller sees counts as new. */
-bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms,
-				 const char *drained);
+/* True if a survey that ended at since_ms or later has found a new coordinator. The first
+ * coordinator that the controller sees counts as new. */
+bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms);
 
 /* Starts the requests to TiCDC that are due: for the status of all processes, and for the work that
  * a drained process holds. */
