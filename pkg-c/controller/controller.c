@@ -14,13 +14,10 @@
 #include "base/text.h"
 #include "controller/actions.h"
 #include "controller/status/alarm.h"
+#include "controller/status/witness.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* Denied access to the SidecarTemplate is reported only after it has lasted this long. A starting
- * API server denies all requests, but for a shorter time. */
-#define DENIED_MS 20000
 
 struct td_controller {
 	struct td_queue queue;
@@ -38,11 +35,7 @@ struct td_controller {
 	struct td_actions actions;
 	struct td_alarm alarm;
 
-	/* Tracks consecutive LIST or WATCH requests for SidecarTemplates that were denied.
-	 * denied_ms and denial describe the latest one. */
-	struct td_streak denials;
-	int64_t denied_ms;
-	struct td_error denial;
+	int64_t started_ms;
 	bool denial_is_reported;
 	bool abandoned_drain_is_reported;
 };
@@ -61,36 +54,47 @@ static void on_templates_changed(void *userdata)
 
 static void on_templates_failed(const struct td_error *err, void *userdata)
 {
-	struct td_controller *controller = userdata;
-	int64_t now_ms = td_loop_now_ms(controller->queue.context->loop);
-	int64_t confirmed_ms = now_ms - td_informer_staleness_ms(controller->templates);
-
-	if (is_synced(controller->templates) && confirmed_ms > controller->denied_ms)
-		controller->denials.is_running = false;
-	td_streak_update(&controller->denials, err->http_status == 403 || err->http_status == 404,
-			 now_ms);
-	controller->denied_ms = now_ms;
-	controller->denial = *err;
-	td_controller_enqueue(controller);
+	(void)err;
+	td_controller_enqueue(userdata);
 }
 
-/* Returns the API server's error if every attempt to read or to write the SidecarTemplate has been
- * denied for at least DENIED_MS. Otherwise returns NULL. */
-static const struct td_error *find_lasting_denial(const struct td_controller *controller,
-						  int64_t now_ms)
+/* True if the SidecarTemplate waits for this controller's first status. A controller of another
+ * version than the template leaves an existing status to the right controller. */
+static bool owes_status(const struct td_controller *controller,
+			const struct td_kube_object *template)
 {
-	const struct td_template_writer *status = &controller->status;
-	bool watch_has_recovered =
-		is_synced(controller->templates) &&
-		now_ms - td_informer_staleness_ms(controller->templates) > controller->denied_ms;
+	const struct td_sidecartemplate *stored = td_sidecartemplate_of(template);
+	bool is_other_version = strcmp(stored->made_with, controller->observer.made_with) != 0;
+	bool has_written = strcmp(controller->status.uid, template->uid) == 0 &&
+			   controller->status.response.template.reason[0];
 
-	if (controller->denials.is_running && !watch_has_recovered &&
-	    controller->denied_ms - controller->denials.since_ms >= DENIED_MS)
-		return &controller->denial;
-	if (status->rejections.is_running &&
-	    status->rejected_ms - status->rejections.since_ms >= DENIED_MS)
-		return &status->rejection;
-	return NULL;
+	return !has_written && !(is_other_version && stored->reason[0]);
+}
+
+static struct td_witness describe_witness(const struct td_controller *controller)
+{
+	const struct td_context *context = controller->queue.context;
+	const struct td_kube_object *template;
+	struct td_witness witness = {
+		.pods = td_informer_failures(context->pods),
+		.has_listed = is_synced(context->pods),
+		.uptime_ms = td_loop_now_ms(context->loop) - controller->started_ms,
+	};
+
+	if (!controller->templates)
+		return witness;
+	witness.drains = td_informer_failures(context->drains);
+	witness.templates = td_informer_failures(controller->templates);
+	witness.has_listed = witness.has_listed && is_synced(context->drains);
+	if (td_witness_crd_is_gone(&witness))
+		return witness;
+	witness.has_listed = witness.has_listed && is_synced(controller->templates);
+	template = td_informer_get(controller->templates, controller->template_name);
+	if (template) {
+		witness.writes = controller->status.failed_writes;
+		witness.owes_status = owes_status(controller, template);
+	}
+	return witness;
 }
 
 static void report_denial(struct td_controller *controller, const struct td_error *denial)
@@ -170,13 +174,13 @@ static void reconcile_template(struct td_controller *controller,
  * injection off, or has not been read yet. */
 static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
 {
-	const struct td_error *denial = find_lasting_denial(controller, clock->now_ms);
+	const struct td_witness witness = describe_witness(controller);
 	const struct td_kube_object *template =
 		td_informer_get(controller->templates, controller->template_name);
-	bool crd_is_gone = denial == &controller->denial && denial->http_status == 404;
+	bool crd_is_gone = td_witness_crd_is_gone(&witness);
 	bool is_absent = crd_is_gone || (!template && is_synced(controller->templates));
 
-	report_denial(controller, denial);
+	report_denial(controller, td_witness_template_denial(&witness));
 	report_abandoned_drain(controller, is_absent);
 	if (is_absent)
 		td_alarm_assess(&controller->alarm, NULL, NULL, clock);
@@ -207,7 +211,17 @@ void td_controller_enqueue(struct td_controller *controller)
 
 bool td_controller_protection_lost(const struct td_controller *controller)
 {
-	return controller->alarm.is_lost;
+	const struct td_witness witness = describe_witness(controller);
+
+	return controller->alarm.is_lost ||
+	       (controller->templates && td_witness_is_blind(&witness));
+}
+
+bool td_controller_is_not_ready(const struct td_controller *controller, char *into, size_t size)
+{
+	const struct td_witness witness = describe_witness(controller);
+
+	return td_witness_is_absent(&witness, into, size);
 }
 
 /* ---- putting it together ---- */
@@ -235,6 +249,7 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	struct td_queue *queue = &controller->queue;
 
 	td_queue_init(queue, context, reconcile, controller);
+	controller->started_ms = td_loop_now_ms(context->loop);
 	controller->events.queue = queue;
 	controller->previewer =
 		(struct td_previewer){.queue = queue, .events = &controller->events};

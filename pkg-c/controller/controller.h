@@ -31,7 +31,13 @@ struct td_controller *td_controller_free(struct td_controller *controller);
 /* Queues a reconcile. Call it when a pod or a DrainRequest has changed. */
 void td_controller_enqueue(struct td_controller *controller);
 
-/* True if a TiCDC pod that is created now would wrongly get no sidecar. */
+/* True if a TiCDC pod that is created now would wrongly get no sidecar, or if the controller can no
+ * longer tell. */
 bool td_controller_protection_lost(const struct td_controller *controller);
+
+/* True before the controller has written its first status, and while it cannot keep that status
+ * true. `into` then says why. So a Ready controller pod is the witness of a good status: Helm and
+ * Flux wait for it, and the kubectl plugin believes no status without it. */
+bool td_controller_is_not_ready(const struct td_controller *controller, char *into, size_t size);
 
 #endif

@@ -3,6 +3,7 @@
  * them against. */
 #include "controller/role.h"
 
+#include "api/message.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -33,28 +34,29 @@ struct process {
 	char recorded[TD_TEXT_MAX];
 };
 
-/* Returns why the controller is not ready, or NULL. Once ready, it stays ready. */
+/* Returns why the controller is not ready, or NULL. */
 static const char *not_ready_reason(struct process *process)
 {
-	bool *was_ready = &process->daemon.args.shared->was_ready;
+	char *reason = process->not_ready;
 
-	if (!*was_ready)
-		*was_ready =
-			!td_pod_list_is_missing(process->daemon.context.pods, process->not_ready);
-	return *was_ready ? NULL : process->not_ready;
+	if (td_pod_list_is_missing(process->daemon.context.pods, reason))
+		return reason;
+	if (!td_controller_is_not_ready(process->controller, reason, TD_TEXT_MAX))
+		return NULL;
+	td_message_sanitize(reason);
+	return reason;
 }
 
 static void record_not_ready(void *userdata)
 {
 	struct process *process = userdata;
 	const char *reason = not_ready_reason(process);
+	bool is_news = reason && strcmp(reason, process->recorded) != 0;
 
-	if (!reason)
-		return;
 	td_timer_arm(process->not_ready_timer, NOT_READY_MS);
-	if (strcmp(reason, process->recorded) == 0)
+	(void)td_strlcpy_utf8(process->recorded, sizeof(process->recorded), reason ? reason : "");
+	if (!is_news)
 		return;
-	(void)td_strlcpy_utf8(process->recorded, sizeof(process->recorded), reason);
 	td_log(TD_LOG_WARN, "readiness", "reason", "NotReady", "message", reason, NULL);
 	td_event_record(&process->daemon.context, "Warning", "NotReady", reason);
 }

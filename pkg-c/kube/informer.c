@@ -39,6 +39,7 @@ struct td_informer {
 	struct td_timer *timer;
 	/* Why the current or the last call has failed. Each new call clears it. */
 	struct td_error error;
+	struct td_failures failures;
 };
 
 static void advance(void *userdata);
@@ -215,6 +216,8 @@ static void end_call(struct td_informer *informer)
 		return;
 	/* A failed list is not resumed, so free its items before the backoff. */
 	td_store_done(&informer->pending_list);
+	informer->failures = td_informer_failures(informer);
+	td_failures_note(&informer->failures, &informer->error, now_ms);
 	options->failed(&informer->error, options->userdata);
 }
 
@@ -311,6 +314,13 @@ int64_t td_informer_staleness_ms(const struct td_informer *informer)
 const struct td_error *td_informer_last_error(const struct td_informer *informer)
 {
 	return &informer->error;
+}
+
+struct td_failures td_informer_failures(const struct td_informer *informer)
+{
+	bool has_recovered = informer->reflector.confirmed_ms > informer->failures.last_ms;
+
+	return has_recovered ? (struct td_failures){0} : informer->failures;
 }
 
 const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name)

@@ -13,6 +13,7 @@
 #define TD_KUBE_INFORMER_H
 
 #include "kube/client.h"
+#include "kube/failures.h"
 #include "kube/store.h"
 
 struct td_informer;
@@ -54,6 +55,9 @@ int64_t td_informer_staleness_ms(const struct td_informer *informer);
 /* The error of the last list or watch, or TD_OK. The next attempt clears it. The pointer is valid
  * for as long as the informer exists. */
 const struct td_error *td_informer_last_error(const struct td_informer *informer);
+
+/* The lists and watches that have failed since the API server last confirmed the cache. */
+struct td_failures td_informer_failures(const struct td_informer *informer);
 
 /* The cached object with this name, or NULL. It is valid until the event loop runs again. */
 const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name);

@@ -8,6 +8,7 @@
 #include "controller/queue/api_error.h"
 #include "controller/objects/cure.h"
 #include "controller/plan/rules.h"
+#include "controller/status/kept_image.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -214,11 +215,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	bool is_conflict = err->http_status == 409;
 	int64_t first_ms = is_conflict ? CONFLICT_RETRY_FIRST_MS : RETRY_FIRST_MS;
 
-	td_streak_update(&writer->rejections,
-			 err->code == TD_ERR_HTTP && !td_error_is_transient(err), now_ms);
+	td_failures_note(&writer->failed_writes, err, now_ms);
 	if (err->code != TD_OK) {
-		writer->rejection = *err;
-		writer->rejected_ms = now_ms;
 		if (td_error_is_transient(err) && !is_conflict)
 			writer->may_have_written = true;
 		/* The remembered version is not the stored one. After a restore of etcd the watch
@@ -329,6 +327,9 @@ enum td_status_sync td_status_sync(struct td_template_writer *writer,
 	td_plan_message(report->snapshot, plan, message);
 	status.message = message;
 	status.namespace_ = writer->queue->context->namespace_;
+	if (td_situation_health(plan->situation) == TD_HEALTH_READY)
+		td_kept_image_append(&stored->template, status.namespace_, message,
+				     sizeof(message));
 	compose(report, stored, &status);
 	summary = summarize(&status, plan);
 	has_changed = summary.key != writer->written.key;

@@ -9,6 +9,7 @@
 
 #include "controller/status/events.h"
 #include "controller/plan/plan.h"
+#include "kube/failures.h"
 #include "kube/version.h"
 
 /* The informer's cache entry for a SidecarTemplate: its spec and its stored status. */
@@ -91,10 +92,7 @@ struct td_template_writer {
 	bool may_have_written;
 	unsigned failures;
 	int64_t retry_ms;
-	/* The current run of rejected writes, and the time and error of the last one. */
-	struct td_streak rejections;
-	int64_t rejected_ms;
-	struct td_error rejection;
+	struct td_failures failed_writes;
 };
 
 /* Returns the newest known status of the SidecarTemplate: from the watch, or from the response to
