@@ -12,7 +12,7 @@ def scenario_install_guide(name):
         world.deploy_bare()
         steps = guide.blocks()
         upgrade, = steps.pop("Upgrade")
-        del steps["Go back"]  # it needs an older version in the registry
+        del steps["Go back"]  # scenario_upgrade_and_go_back runs it
         remove, uninstall = steps.pop("Removal")
         works = steps.pop("See that it works")
         said = ""

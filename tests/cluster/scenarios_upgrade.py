@@ -1,0 +1,79 @@
+"""From the last release to this checkout and back, by the commands of docs/install.md."""
+
+import re
+import subprocess
+
+import guide
+import registry
+from machine import CACHE, FOLDER
+from scenarios_requests import apply, wait_phase
+from scenarios_rollout import Rollout, ticdc
+from scenarios_stops import delete, expect_drained
+from schedule import OWN_CLUSTER, runs
+from world import ROOT, SYSTEM, SYSTEM_NAMESPACE, wait_for
+
+LAST_TREE = CACHE / "last"
+
+
+def version_of(tree):
+    return re.search(r"(?m)^version: (.*)", (tree / "charts/ticdc-drain/Chart.yaml").read_text())[1]
+
+
+def helm(*args):
+    done = subprocess.run(["helm", *args], env=registry.ENVIRONMENT, capture_output=True, text=True, timeout=330,
+                          check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def install_last_release(world):
+    """Pushes the last release's charts beside today's, and installs them. The nodes have its image, tagged `last`."""
+    charts, version = f"oci://{registry.published()}/charts", version_of(LAST_TREE)
+    for chart in (SYSTEM, "ticdc-drain"):
+        helm("package", f"{LAST_TREE}/charts/{chart}", "--app-version=last", f"--destination={FOLDER}")
+        helm("push", f"{FOLDER}/{chart}-{version}.tgz", charts)
+    helm("install", SYSTEM, f"{charts}/{SYSTEM}", f"--version={version}", "-n", SYSTEM_NAMESPACE,
+         "--create-namespace", "--wait")
+    helm("install", "ticdc-drain", f"{charts}/ticdc-drain", f"--version={version}", "-n", world.namespace,
+         "--skip-crds", "--set=sidecarTemplate.rollout=AllPods")
+    wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+
+
+def stored_request(world):
+    request = world.get("drainrequests", "before")
+    return request["spec"], request["status"]
+
+
+def change_version(world, heading, tag):
+    """Runs the commands below a heading. Each sidecar gets the image, and TiCDC and the stored objects stay."""
+    running, request = ticdc(world.pods()), stored_request(world)
+    commands, = guide.blocks()[heading]
+    guide.run(commands, world.namespace)
+    assert world.status()["reason"] == "Complete", world.template()
+    assert world.sidecars() == [tag] * world.count
+    world.wait_settled()
+    assert ticdc(world.pods()) == running
+    assert stored_request(world) == request
+
+
+def delete_a_pod(world, trigger):
+    pod = max(world.pods(), key=lambda pod: world.capture(pod)["belief"]["dispatchers"])
+    expect_drained(world, trigger, pod, delete(world, pod))
+    world.wait_settled()
+
+
+@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=140)
+def scenario_upgrade_and_go_back(name):
+    """With unchanged values no TiCDC restarts in either direction, and pods are drained afterwards."""
+    with Rollout(name, rollout=None, deploy=False, pods=2) as world:
+        install_last_release(world)
+        world.deploy_bare()
+        world.wait_ready()
+        apply(world, "before", podName="ticdc-1", dryRun=True)
+        wait_phase(world, "before", "DryRun")
+
+        change_version(world, "Upgrade", version_of(ROOT))
+        delete_a_pod(world, "after the upgrade")
+        change_version(world, "Go back", "last")
+        delete_a_pod(world, "after the way back")
+        return world.finish()
