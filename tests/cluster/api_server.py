@@ -38,7 +38,7 @@ def start_etcd(folder, program):
 class ApiServer:
     """name: of its part of etcd and of its folder. network: "127.96": its Services have addresses there, so that a program of this machine can be one."""
 
-    def __init__(self, folder, name, program, etcd, clients, network):
+    def __init__(self, folder, name, program, etcd, clients, network, disabled_plugins="ServiceAccount"):
         self.folder, self.name, self.clients, self.network, self.token = folder / name, name, clients, network, secrets.token_hex(16)
         self.warning = ""  # of the last answer
         self.folder.mkdir()
@@ -58,7 +58,7 @@ class ApiServer:
             "--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", f"--tls-cert-file={self.folder}/server.crt", f"--tls-private-key-file={self.folder}/server.key",
             f"--token-auth-file={self.folder}/tokens.csv", "--authorization-mode=RBAC", f"--service-cluster-ip-range={network}.0.0/16",
             "--service-account-issuer=https://kubernetes.default.svc", f"--service-account-key-file={self.folder}/accounts.key",
-            f"--service-account-signing-key-file={self.folder}/accounts.key", "--disable-admission-plugins=ServiceAccount")
+            f"--service-account-signing-key-file={self.folder}/accounts.key", f"--disable-admission-plugins={disabled_plugins}")
 
     def wait_ready(self):
         deadline = time.monotonic() + 120

@@ -51,6 +51,7 @@ static void a_replacement_is_the_pod_that_the_owner_would_create(void **state)
 	assert_json(td_replacement_pod_new(old, &cache, &filter),
 		    NEW_POD("ticdc-1") ", 'annotations': {'other': 'x'}}, "
 				       "'spec': {'containers': [{'name': 'ticdc', 'lifecycle': {'postStart': {}}}], "
+				       "'terminationGracePeriodSeconds': 30, "
 				       "'volumes': [{'name': 'data', 'persistentVolumeClaim': {}}]}}");
 	cache.lists[TD_WORKLOAD_STATEFULSETS] = parse(statefulsets);
 	assert_json(td_replacement_pod_new(old, &cache, &filter), FROM_TEMPLATE("ticdc-1"));

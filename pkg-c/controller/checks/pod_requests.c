@@ -4,11 +4,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-
-#include <string.h>
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define FORMER_GRACE_PERIOD "drain.ticdc.dev/former-grace-period-seconds"
+#include "controller/checks/pod_copy.h"
 
 /* Returns the object's member of this name, borrowed. If it is missing, `empty` is added under that
  * name. Takes ownership of `empty`. */
@@ -22,41 +18,6 @@ static json_t *ensure_member(json_t *object, const char *name, json_t *empty)
 }
 
 /* ---- the replacement of a running pod ---- */
-
-/* Removes the sidecar, or its volumes (ticdc-drain-*), from a list of the pod's spec. */
-static void remove_injected(json_t *list)
-{
-	for (size_t i = json_array_size(list); i-- > 0;) {
-		const char *name = td_json_get_string_or(json_array_get(list, i), "name", "");
-
-		if (strncmp(name, TD_SIDECAR_NAME, strlen(TD_SIDECAR_NAME)) == 0)
-			(void)json_array_remove(list, i);
-	}
-}
-
-/* Reconstructs the pod template from which a running pod was probably created. It copies the pod,
- * and removes what sidecar injection, admission and the scheduler have added. */
-static json_t *template_from_pod(const json_t *pod, const char *container)
-{
-	static const char *const annotations[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT,
-						  FORMER_GRACE_PERIOD};
-	static const char *const fields[] = {"nodeName", "ephemeralContainers", "priority",
-					     "preemptionPolicy"};
-	json_t *template = json_deep_copy(pod);
-	json_t *spec = td_json_get_path(template, "spec");
-	json_t *ticdc = td_json_find_by_name(td_json_get_path(spec, "containers"), container);
-
-	for (size_t i = 0; i < COUNT(annotations); i++)
-		(void)json_object_del(td_json_get_path(template, "metadata.annotations"),
-				      annotations[i]);
-	for (size_t i = 0; i < COUNT(fields); i++)
-		(void)json_object_del(spec, fields[i]);
-	(void)json_object_del(td_json_get_path(ticdc, "lifecycle"), "preStop");
-	remove_injected(td_json_get_path(spec, "containers"));
-	remove_injected(td_json_get_path(spec, "initContainers"));
-	remove_injected(td_json_get_path(spec, "volumes"));
-	return template;
-}
 
 /* A StatefulSet gives each pod a volume for each of its volumeClaimTemplates. */
 static void add_claims(json_t *spec, const json_t *workload, const char *pod_name)
@@ -155,7 +116,7 @@ json_t *td_replacement_pod_new(const json_t *pod, const struct td_workload_cache
 	if (!pod)
 		return missing_pod_new(cache, filter);
 	template = owner ? template_from_workload(owner, name)
-			 : template_from_pod(pod, filter->container);
+			 : td_pod_copy_as_sent(pod, filter->container);
 	return pod_new(name, template,
 		       json_deep_copy(td_json_get_path(pod, "metadata.ownerReferences")));
 }
