@@ -1,15 +1,18 @@
 /* Keeps a list of the terminating pods that still run although their drain is over. When a pod has
  * been on the list for too long, it gets the Event TiCDCStillRunning. The pod is first read from
- * the API server, because the cache may be stale. */
+ * the API server, because the cache may be stale. Then TiCDC is asked whether it runs: the kubelet
+ * does not report that a container of a terminating pod has ended while another one runs. */
 #include "peers/still_running.h"
 
 #include "api/drainrequest.h"
-#include "api/pod.h"
+#include "api/message.h"
+#include "api/pod_endpoint.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -27,7 +30,13 @@ struct lingering_pod {
 	/* When to read the pod from the API server. INT64_MAX once the read has been sent. */
 	int64_t due_ms;
 	struct td_kube_call *call;
+	struct td_ticdc_call *ticdc_call;
+	/* These two come from the pod that was read. */
+	int64_t grace_ms;
+	char other_containers[TD_TEXT_MAX];
 };
+
+enum ticdc_state { TICDC_RESPONDS, TICDC_HAS_ENDED, TICDC_NOT_KNOWN };
 
 struct td_still_running {
 	const struct td_context *context;
@@ -56,25 +65,100 @@ static bool lingers(const struct td_context *context, const struct td_kube_objec
 	       td_drainrequest_of(report)->help == TD_HELP_NONE;
 }
 
-static void record(const struct lingering_pod *entry, const struct td_pod *pod)
+/* Appends the names of the list's containers that can keep the pod, apart from TiCDC's. */
+static void append_other_containers(const json_t *pod, const char *list, const char *statuses,
+				    char into[TD_TEXT_MAX])
+{
+	const json_t *ticdc = td_pod_find_ticdc_spec(pod);
+	const json_t *container;
+	size_t i;
+
+	json_array_foreach (td_json_get_path(pod, list), i, container) {
+		const char *name = td_json_get_string_or(container, "name", "");
+		const json_t *status = td_json_find_by_name(td_json_get_path(pod, statuses), name);
+		size_t len = strlen(into);
+
+		if (container == ticdc || strcmp(name, TD_SIDECAR_NAME) == 0 ||
+		    !td_json_get_path(status, "state.running"))
+			continue;
+		td_snprintf_utf8(into + len, TD_TEXT_MAX - len, "%s%s", len ? ", " : "",
+				 td_message_argument(name, "CONTAINER"));
+	}
+}
+
+#define EXEC_ADVICE                                                                                \
+	"The usual cause is a start script that runs TiCDC in the background or without exec, so " \
+	"that the signal reaches only the shell. Start it with exec, or pass the signal on"
+
+static void describe_cause(enum ticdc_state ticdc, const char *others, char into[TD_MESSAGE_MAX])
+{
+	if (ticdc == TICDC_RESPONDS)
+		td_snprintf_utf8(
+			into, TD_MESSAGE_MAX,
+			"TiCDC has not ended on SIGTERM, and still responds. " EXEC_ADVICE);
+	else if (ticdc == TICDC_HAS_ENDED && others[0])
+		td_snprintf_utf8(
+			into, TD_MESSAGE_MAX,
+			"TiCDC has stopped serving. The pod's other containers are: %s. Make each "
+			"of them end on SIGTERM. A program such as tail or sleep ignores that "
+			"signal if it is a container's first process",
+			others);
+	else if (ticdc == TICDC_HAS_ENDED)
+		td_snprintf_utf8(
+			into, TD_MESSAGE_MAX,
+			"TiCDC has stopped serving, and the pod has no other container. See "
+			"in its log whether its shutdown hangs or its start script goes on");
+	else if (others[0])
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "TiCDC could not be reached, so it is not known which container "
+				 "ignores SIGTERM: TiCDC's, or %s",
+				 others);
+	else
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "TiCDC's container has not ended on SIGTERM. " EXEC_ADVICE);
+}
+
+static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 {
 	const struct td_context *context = entry->watch->context;
 	long long waited_s = (td_loop_now_ms(context->loop) - entry->since_ms) / 1000;
+	char cause[TD_MESSAGE_MAX];
 	char message[TD_MESSAGE_MAX];
 
+	describe_cause(ticdc, entry->other_containers, cause);
 	td_snprintf_utf8(message, sizeof(message),
 			 "%s still runs %lld s after its drain, and Kubernetes kills it only when "
-			 "the grace period of %lld s is "
-			 "over. TiCDC%s has not ended on SIGTERM. The usual cause is a start "
-			 "script that runs it in the background "
-			 "or without exec, so that the signal reaches only the shell. Start it "
-			 "with exec, or pass the signal on",
-			 entry->name, waited_s, (long long)pod->grace_ms / 1000,
-			 pod->has_other_containers ? ", or another container of the pod," : "");
+			 "the grace period of %lld s is over. %s",
+			 entry->name, waited_s, (long long)entry->grace_ms / 1000, cause);
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
 	td_event_warn_once(context,
 			   &(struct td_object_reference){"v1", "Pod", entry->name, entry->uid},
 			   "TiCDCStillRunning", message);
+}
+
+static void on_ticdc_status(const struct td_response *response, const struct td_error *err,
+			    void *userdata)
+{
+	struct lingering_pod *entry = userdata;
+
+	(void)response;
+	entry->ticdc_call = NULL;
+	/* An HTTP error does not show that TiCDC runs: it can come from the proxy of a mesh. */
+	if (err->code == TD_OK)
+		record(entry, TICDC_RESPONDS);
+	else
+		record(entry, err->sys_errno == ECONNREFUSED ? TICDC_HAS_ENDED : TICDC_NOT_KNOWN);
+}
+
+static void ask_ticdc(struct lingering_pod *entry, struct td_pod *pod)
+{
+	const struct td_context *context = entry->watch->context;
+	const struct td_kube_object object = {.name = entry->name, .value = pod};
+	struct td_pod_endpoint storage;
+	const struct td_ticdc_endpoint ticdc =
+		td_remote_endpoint(context->config, &object, &storage);
+
+	entry->ticdc_call = td_ticdc_get_status(context->ticdc, &ticdc, on_ticdc_status, entry);
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
@@ -91,8 +175,19 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	if (!td_json_string_equals(object, "metadata.uid", entry->uid))
 		return;
 	td_pod_from_json(object, &pod);
-	if (is_stopping(&pod))
-		record(entry, &pod);
+	if (!is_stopping(&pod))
+		return;
+	entry->grace_ms = pod.grace_ms;
+	append_other_containers(object, "spec.containers", "status.containerStatuses",
+				entry->other_containers);
+	append_other_containers(object, "spec.initContainers", "status.initContainerStatuses",
+				entry->other_containers);
+	if (pod.is_down)
+		record(entry, TICDC_HAS_ENDED);
+	else if (pod.ip[0])
+		ask_ticdc(entry, &pod);
+	else
+		record(entry, TICDC_NOT_KNOWN);
 }
 
 static void read_pod(struct lingering_pod *entry)
@@ -126,6 +221,7 @@ static void remove_entry(struct lingering_pod *entry)
 {
 	LIST_REMOVE(entry, link);
 	td_kube_cancel(entry->call);
+	td_ticdc_cancel(entry->ticdc_call);
 	free(entry);
 }
 

@@ -1,10 +1,10 @@
 /* Records the Event TiCDCStillRunning for a pod that keeps running for too long after its drain.
  * The limit is the pod's original grace period.
  *
- * ticdc-drain raises a pod's grace period to leave time for the drain. If TiCDC ignores SIGTERM,
- * the pod runs until the longer period is over. The pod's own sidecar cannot report this: it exits
- * right after the drain, so as not to slow down an ordinary stop. The other sidecars and the
- * controller report it instead. They all give the Event the same name, so it is stored only
+ * ticdc-drain raises a pod's grace period to leave time for the drain. If a container ignores
+ * SIGTERM, the pod runs until the longer period is over. The pod's own sidecar cannot report this:
+ * it exits right after the drain, so as not to slow down an ordinary stop. The other sidecars and
+ * the controller report it instead. They all give the Event the same name, so it is stored only
  * once. */
 #ifndef TD_PEERS_STILL_RUNNING_H
 #define TD_PEERS_STILL_RUNNING_H

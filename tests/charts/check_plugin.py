@@ -781,8 +781,11 @@ class Explain(Managed):
             said = self.explain()
             self.assertEqual(bool(re.search("(?s)SIGTERM does not reach TiCDC.*start TiCDC with exec", said)), is_over, said)
             self.assertNotRegex(said, "undrained|end the hook")
-        self.event("TiCDCStillRunning", "by the node's clock it is over")
-        self.assertIn("former grace period of 120 s", self.explain())
+            self.assertEqual("or another container ignores it: log-shipper." in said, is_over, said)
+        self.event("TiCDCStillRunning", "TiCDC has stopped serving. The pod's other containers are: log-shipper.")
+        said = self.explain()
+        self.assertRegex(said, "(?s)former grace period of 120 s.*other containers are: log-shipper")
+        self.assertNotRegex(said, "TiCDC still runs|exec")
         self.api.objects["pods"][0]["status"]["containerStatuses"][1]["state"] = {"terminated": {"exitCode": 0}}
         self.assertIn("TiCDC has ended. The pod waits for these containers: log-shipper", self.explain())
 

@@ -216,13 +216,17 @@ class Commands(Managed):
         commands = [
             "delete pod ticdc-1 (it is empty)", "get drain d -o wide says why.", "logs p -c ticdc --previous",
             "get events --field-selector type=Warning says why", "get pods -l app.kubernetes.io/component=preflight",
-            "-n ticdc-drain get pods", "get pods -n ticdc-drain -o wide", "apply -f cluster. Then the chart's",
+            "apply -f cluster. Then the chart's",
             """patch tidbcluster a --type=merge -p '{"spec":{"ticdc":{"replicas":2}}}'""",
             """patch clusters.core.pingcap.com a --type=merge -p '{"spec":{"suspendAction":null}}'""",
             """patch service s -p '{"spec":{"publishNotReadyAddresses":true}}'""", "edit poddisruptionbudgets"]
         for way in 0, 1:
             self.assertEqual(self.shown([f"a; b: kubectl -n {NAMESPACE} {command}" for command in commands], way),
                              [f"a; b: kubectl OPTIONS {command}" for command in commands])
+        elsewhere = ["-n ticdc-drain get pods", "get pods -n ticdc-drain -o wide", "get pods -A -l a/b=c"]
+        config = shlex.quote(self.path("config"))
+        self.assertEqual(self.shown([f"kubectl -n {NAMESPACE} {command}" for command in elsewhere], 0),
+                         [f"kubectl --kubeconfig {config} {command}" for command in elsewhere])
         helm = r"helm get values ticdc-drain-webhook -n ticdc-drain --all. Then --set 'pods[0].a\.b/c=d,pods[1].e=f'"
         self.assertEqual(self.shown([helm], 0), [helm])
 
@@ -232,6 +236,7 @@ class Commands(Managed):
             "kubectl delete pod a; touch x": "kubectl OPTIONS delete pod a, touch x",
             "kubectl delete pod $(touch x) `id` > y": "kubectl OPTIONS delete pod __touch x) _id_ _ y",
             "kubectl get pods =(id) .(e:id:)": "kubectl OPTIONS get pods =_id) ._e:id:)",  # zsh would run both
+            "kubectl delete pod -A -l a=b": "kubectl OPTIONS delete pod _A -l a=b",
             "kubectl -n kube-system delete pod a": "kubectl OPTIONS delete pod a",
             "kubectl delete pod a -n kube-system --all": "kubectl OPTIONS delete pod a _n kube-system _-all",
             "kubectl get pods '--server=a' {-s,a}": "kubectl OPTIONS get pods _-server=a' _-s,a_",

@@ -4,6 +4,9 @@
 
 #include "peers/still_running.h"
 
+#include <netinet/in.h>
+#include <unistd.h>
+
 #define FORMER(seconds) TERMINATING "'annotations':{'drain.ticdc.dev/former-grace-period-seconds':'" #seconds "'},"
 #define LINGERS POD(1, TERMINATING, RUNS, RUNS, READY)
 
@@ -93,6 +96,56 @@ static void every_daemon_records_the_same_event_once(void **state)
 	}
 }
 
+#define WITH_OTHERS(ticdc)                                                                                                  \
+	POD_WITH(1, TERMINATING,                                                                                            \
+		 "'containers':[{'name':'ticdc','lifecycle':{'preStop':{'exec':{'command':[':8321/stop']}}}},"              \
+		 "{'name':'ticdc-drain'},{'name':'log'}],'initContainers':[{'name':'init'},{'name':'proxy'}]",              \
+		 "'containerStatuses':[{'name':'ticdc'," ticdc "},{'name':'ticdc-drain'," RUNS "},{'name':'log'," RUNS      \
+		 "}],'initContainerStatuses':[{'name':'init'," DOWN "},{'name':'proxy'," RUNS "}]")
+
+static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
+{
+	enum port { RESPONDS, REFUSES, FAILS };
+	static const struct {
+		const char *pod;
+		enum port port;
+		const char *says;
+		bool advises_exec;
+	} cases[] = {
+		{WITH_OTHERS(RUNS), RESPONDS, "TiCDC has not ended on SIGTERM", true},
+		{WITH_OTHERS(RUNS), REFUSES, "other containers are: log, proxy. Make", false},
+		{WITH_OTHERS(DOWN), FAILS, "other containers are: log, proxy. Make", false},
+		{WITH_OTHERS(RUNS), FAILS, "not known which container ignores SIGTERM: TiCDC's, or log, proxy", false},
+		{LINGERS, REFUSES, "the pod has no other container", false},
+		{LINGERS, FAILS, "TiCDC's container has not ended", true},
+	};
+	/* A socket that is bound, and does not listen, refuses connections. */
+	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(address);
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	char refusing[TD_ADDRESS_MAX];
+
+	(void)state;
+	assert_int_equal(bind(fd, (struct sockaddr *)&address, len), 0);
+	assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &len), 0);
+	(void)snprintf(refusing, sizeof(refusing), "127.0.0.1:%u", ntohs(address.sin_port));
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
+		const char *message;
+
+		start(&test, cases[i].pod, REPORT(1, CLOSED));
+		test.cluster.capture = cases[i].port == RESPONDS ? "old" : NULL;
+		if (cases[i].port == REFUSES)
+			test.cluster.config.ticdc_address = refusing;
+		assert_int_equal(event_comes_s(&test), 30);
+		message = td_json_get_string(json_array_get(test.cluster.events, 0), "message");
+		if (!strstr(message, cases[i].says) || (strstr(message, "with exec") != NULL) != cases[i].advises_exec)
+			fail_msg("row %zu: %s", i, message);
+		stop(&test);
+	}
+	close(fd);
+}
+
 static void a_stale_cache_causes_no_event(void **state)
 {
 	struct test test;
@@ -109,6 +162,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_event_comes_when_the_former_grace_period_is_over),
 		cmocka_unit_test(every_daemon_records_the_same_event_once),
+		cmocka_unit_test(the_event_blames_ticdc_only_if_that_was_checked),
 		cmocka_unit_test(a_stale_cache_causes_no_event),
 	};
 
