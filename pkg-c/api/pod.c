@@ -281,7 +281,6 @@ void td_pod_from_json(const json_t *object, void *value)
 	pod->is_terminal = td_pod_is_terminal(object);
 	pod->is_meant_to_end = strcmp(td_json_get_string_or(object, "spec.restartPolicy", "Always"),
 				      "Always") != 0;
-	pod->has_other_containers = !find_only_container(object, false);
 	pod->is_grace_cut = pod->grace_ms < grace_ms(object, "spec.terminationGracePeriodSeconds");
 	pod->sidecar_port = read_port(td_pod_find_sidecar(object), "drain");
 	read_ticdc_hints(object, &pod->ticdc);

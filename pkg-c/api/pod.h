@@ -59,14 +59,12 @@ struct td_pod {
 	enum td_sidecar_state sidecar;
 	/* The pod's IP address. It is "" before the pod has an address, and once the pod has
 	 * ended. */
-	char ip[46];
+	char ip[TD_IP_MAX];
 
 	/* The phase is Succeeded or Failed: all containers have ended permanently. */
 	bool is_terminal;
 	/* The restartPolicy is not Always, as in a Job. Such a pod is not a TiCDC server. */
 	bool is_meant_to_end;
-	/* The pod has containers other than the TiCDC container and the sidecar. */
-	bool has_other_containers;
 	/* The deletion granted less time than spec.terminationGracePeriodSeconds. */
 	bool is_grace_cut;
 	/* Kubernetes has lost contact with the pod's node, so the container statuses are stale. */

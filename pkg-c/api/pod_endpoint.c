@@ -7,20 +7,19 @@
 
 #include "base/text.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define LOOPBACK "127.0.0.1"
 
-static uint16_t port_of(const char *address)
+static bool is_loopback(const char *address)
 {
-	return (uint16_t)strtol(strrchr(address, ':') + 1, NULL, 10);
+	return strncmp(address, LOOPBACK ":", strlen(LOOPBACK ":")) == 0;
 }
 
 uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc_hints *hints)
 {
 	if (config->ticdc_address[0])
-		return port_of(config->ticdc_address);
+		return td_ticdc_address_port(config->ticdc_address);
 	return hints->is_from_operator && hints->port ? hints->port : TD_TICDC_DEFAULT_PORT;
 }
 
@@ -62,7 +61,7 @@ static void format_configured_name(const struct td_config *config, const char *p
 	/* The server name is a "host:port" that is also sent as the Host header. TiCDC makes
 	 * internal requests to that address, so replace the chart's default port 8300 with the real
 	 * port. */
-	if (!config->ticdc_address[0] && port_of(name) == TD_TICDC_DEFAULT_PORT)
+	if (!config->ticdc_address[0] && td_ticdc_address_port(name) == TD_TICDC_DEFAULT_PORT)
 		td_ticdc_address_set_port(into, port);
 }
 
@@ -83,7 +82,7 @@ static struct td_ticdc_endpoint point_into(const struct td_pod_endpoint *storage
 }
 
 struct td_ticdc_endpoint td_local_endpoint(const struct td_config *config,
-					   const struct td_ticdc_hints *hints,
+					   const struct td_ticdc_hints *hints, const char *pod_ip,
 					   struct td_pod_endpoint *storage)
 {
 	struct td_ticdc_endpoint endpoint = point_into(storage);
@@ -95,6 +94,10 @@ struct td_ticdc_endpoint td_local_endpoint(const struct td_config *config,
 	else
 		memcpy(storage->name, storage->address, sizeof(storage->name));
 	set_fallbacks(config, hints, &storage->fallbacks);
+	/* A TiCDC that listens only at its pod's IP refuses connections on loopback. */
+	if (is_loopback(storage->address))
+		(void)td_strlcpy_utf8(storage->fallbacks.ip, sizeof(storage->fallbacks.ip), pod_ip);
+	storage->fallbacks.ip_is_name = !config->ticdc_ca[0] && !config->ticdc_server_name[0];
 	endpoint.require_local_ip = config->pod_ip;
 	return endpoint;
 }
@@ -113,7 +116,7 @@ struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
 	 * the certificate lists it for that pod's own sidecar, but may not list the pod's IP. */
 	if (config->ticdc_server_name[0])
 		format_configured_name(config, pod->name, port, storage->name);
-	else if (strncmp(local_address, LOOPBACK ":", strlen(LOOPBACK ":")) == 0)
+	else if (is_loopback(local_address))
 		memcpy(storage->name, local_address, sizeof(storage->name));
 	else
 		memcpy(storage->name, storage->address, sizeof(storage->name));

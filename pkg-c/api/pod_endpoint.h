@@ -24,9 +24,10 @@ uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc
 uint16_t td_pod_fallback_port(const struct td_config *config, const struct td_ticdc_hints *hints);
 
 /* Fills in *storage for the TiCDC in the sidecar's own pod, and returns an endpoint that points
- * into it. A later call with the same storage updates all copies of that endpoint. */
+ * into it. A later call with the same storage updates all copies of that endpoint. pod_ip is "" if
+ * it is not known. */
 struct td_ticdc_endpoint td_local_endpoint(const struct td_config *config,
-					   const struct td_ticdc_hints *hints,
+					   const struct td_ticdc_hints *hints, const char *pod_ip,
 					   struct td_pod_endpoint *storage);
 
 /* Fills in *storage for the TiCDC in another pod, and returns an endpoint that points into it. */

@@ -26,19 +26,24 @@ static bool has_listed(const struct td_informer *informer)
 	return td_informer_staleness_ms(informer) >= 0;
 }
 
-/* Takes TiCDC's port and DNS name from the daemon's own pod, once the cache has that pod. */
+/* Takes TiCDC's port, DNS name and IP from the daemon's own pod, once the cache has that pod. The
+ * kubelet may report the IP later, or report a new one. */
 static void locate_ticdc(struct td_daemon *daemon)
 {
 	const struct td_context *context = &daemon->context;
-	const struct td_kube_object *pod =
+	const struct td_kube_object *object =
 		td_pod_find(context->pods, context->pod_name, context->pod_uid);
-	struct td_ticdc_hints *hints = &daemon->args.shared->ticdc_hints;
+	const struct td_pod *pod = object ? td_pod_of(object) : NULL;
+	struct td_shared_state *shared = daemon->args.shared;
 
-	if (!pod || hints->is_known)
+	if (!pod || (shared->ticdc_hints.is_known && strcmp(shared->pod_ip, pod->ip) == 0))
 		return;
-	*hints = td_pod_of(pod)->ticdc;
-	(void)td_local_endpoint(context->config, hints, &daemon->local_endpoint);
-	td_log(TD_LOG_INFO, "ticdc_located", "ticdc", daemon->local_endpoint.address, NULL);
+	shared->ticdc_hints = pod->ticdc;
+	memcpy(shared->pod_ip, pod->ip, sizeof(shared->pod_ip));
+	(void)td_local_endpoint(context->config, &shared->ticdc_hints, shared->pod_ip,
+				&daemon->local_endpoint);
+	td_log(TD_LOG_INFO, "ticdc_located", "ticdc", daemon->local_endpoint.address, "pod_ip",
+	       shared->pod_ip, NULL);
 }
 
 static void on_cache_changed(void *userdata)
@@ -252,7 +257,8 @@ struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 				     .pod_name = config->pod_name,
 				     .pod_uid = config->pod_uid};
 
-	context.process = td_local_endpoint(config, &daemon->args.shared->ticdc_hints, storage);
+	context.process = td_local_endpoint(config, &daemon->args.shared->ticdc_hints,
+					    daemon->args.shared->pod_ip, storage);
 	return context;
 }
 

@@ -37,6 +37,8 @@ struct td_shared_state {
 	/* TiCDC's port and DNS name, from this pod's spec. They are saved so that a restarted
 	 * daemon process can find TiCDC even while the API server is down. */
 	struct td_ticdc_hints ticdc_hints;
+	/* The pod's IP, from its status, or "". It is saved for the same reason. */
+	char pod_ip[TD_IP_MAX];
 };
 
 /* The arguments for starting a role (the sidecar or the controller). All pointers are borrowed. */

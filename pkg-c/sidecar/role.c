@@ -31,10 +31,11 @@ struct sidecar {
 static void enqueue(void *userdata)
 {
 	struct sidecar *sidecar = userdata;
+	const struct td_shared_state *shared = sidecar->daemon.args.shared;
 
 	/* TiCDC's port can come from the pod's spec, which may have just been read for the first
 	 * time. So recompute the address at which the new settings (`candidate`) are tried out. */
-	(void)td_local_endpoint(&sidecar->candidate, &sidecar->daemon.args.shared->ticdc_hints,
+	(void)td_local_endpoint(&sidecar->candidate, &shared->ticdc_hints, shared->pod_ip,
 				&sidecar->candidate_endpoint);
 	td_local_drain_enqueue(sidecar->local_drain);
 }

@@ -47,10 +47,17 @@ struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call);
  * and the NUL. */
 #define TD_POD_HOST_MAX 192
 
-/* What a call tries if it cannot connect with the port or the TLS name of its endpoint. */
+/* The buffer size for an IP address as text. */
+#define TD_IP_MAX 46
+
+/* What a call tries if it cannot connect with the address or the TLS name of its endpoint. */
 struct td_ticdc_fallbacks {
 	/* A second port to try if the connection is refused, or 0 for none. */
 	uint16_t port;
+	/* A second IP address to try if every port has refused the connection, or "". */
+	char ip[TD_IP_MAX];
+	/* True if `ip` then also replaces the endpoint's name. False if that name is for TLS. */
+	bool ip_is_name;
 	/* The pod's DNS name, as HOSTNAME.SUBDOMAIN.NAMESPACE, or "". It is tried if TiCDC's
 	 * certificate is not valid for the endpoint's name. */
 	char host[TD_POD_HOST_MAX];
@@ -71,9 +78,12 @@ struct td_ticdc_endpoint {
 	/* This pod's IP, or NULL. If set, the request fails unless the server is in this pod. That
 	 * keeps another pod's TiCDC from being mistaken for the local one. */
 	const char *require_local_ip;
-	/* The fallback port and TLS names, or NULL. Used only if `connect_to` is set. */
+	/* The fallback port, IP and TLS names, or NULL. Used only if `connect_to` is set. */
 	const struct td_ticdc_fallbacks *fallbacks;
 };
+
+/* Returns the port of "host:port", or 0 if it has none. */
+uint16_t td_ticdc_address_port(const char *address);
 
 /* Replaces the port in "host:port". */
 void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port);

@@ -1,10 +1,11 @@
-/* Tries the fallback port if TiCDC refuses the connection, and the pod's DNS names if TiCDC's
- * certificate does not match the host name. The certificate is always verified in full. */
+/* Tries the fallback port and IP if TiCDC refuses the connection, and the pod's DNS names if
+ * TiCDC's certificate does not match the host name. The certificate is always verified in full. */
 #include "ticdc/route.h"
 
 #include "base/text.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The suffixes to append to the pod's DNS name HOSTNAME.SUBDOMAIN.NAMESPACE, in search of a name
@@ -22,6 +23,13 @@ void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
 
 	if (colon)
 		td_snprintf_utf8(colon, TD_ADDRESS_MAX - (size_t)(colon - address), ":%u", port);
+}
+
+uint16_t td_ticdc_address_port(const char *address)
+{
+	const char *colon = strrchr(address, ':');
+
+	return colon ? (uint16_t)strtol(colon + 1, NULL, 10) : 0;
 }
 
 static void use_name(struct td_ticdc_route *route, unsigned index)
@@ -50,14 +58,48 @@ void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_end
 	use_name(route, route->fallbacks.host[0] ? name_index : 0);
 }
 
+static void use_port(struct td_ticdc_route *route, uint16_t port)
+{
+	td_ticdc_address_set_port(route->endpoint_name, port);
+	td_ticdc_address_set_port(route->connect_to, port);
+}
+
+static void use_fallback_port(struct td_ticdc_route *route)
+{
+	route->first_port = td_ticdc_address_port(route->connect_to);
+	use_port(route, route->fallbacks.port);
+	route->fallbacks.port = 0;
+}
+
+/* Changes to the fallback IP, where the ports are tried again in the same order. */
+static void use_fallback_ip(struct td_ticdc_route *route)
+{
+	struct td_ticdc_fallbacks *fallbacks = &route->fallbacks;
+	uint16_t port = td_ticdc_address_port(route->connect_to);
+
+	td_snprintf_utf8(route->connect_to, TD_ADDRESS_MAX,
+			 strchr(fallbacks->ip, ':') ? "[%s]:%u" : "%s:%u", fallbacks->ip, port);
+	if (fallbacks->ip_is_name)
+		memcpy(route->endpoint_name, route->connect_to, TD_ADDRESS_MAX);
+	fallbacks->ip[0] = '\0';
+	if (route->first_port) {
+		use_port(route, route->first_port);
+		route->first_port = 0;
+		fallbacks->port = port;
+	}
+}
+
 bool td_ticdc_route_advance(struct td_ticdc_route *route, const struct td_error *err)
 {
+	bool has_other_address = route->fallbacks.port || route->fallbacks.ip[0];
+
 	if (err->code != TD_ERR_CONNECT)
 		return false;
-	if (err->sys_errno == ECONNREFUSED && route->fallbacks.port) {
-		td_ticdc_address_set_port(route->endpoint_name, route->fallbacks.port);
-		td_ticdc_address_set_port(route->connect_to, route->fallbacks.port);
-		route->fallbacks.port = 0;
+	if (err->sys_errno == ECONNREFUSED && has_other_address) {
+		if (route->fallbacks.port)
+			use_fallback_port(route);
+		else
+			use_fallback_ip(route);
 		use_name(route, route->name_index);
 		return true;
 	}

@@ -1,4 +1,4 @@
-/* Chooses the next port or TLS name after a connection to TiCDC has failed. It does no I/O.
+/* Chooses the next port, IP or TLS name after a connection to TiCDC has failed. It does no I/O.
  * Only files of ticdc/ include this header. */
 #ifndef TD_TICDC_ROUTE_H
 #define TD_TICDC_ROUTE_H
@@ -16,6 +16,8 @@ struct td_ticdc_route {
 	unsigned name_index;
 
 	unsigned rejected_names;
+	/* The endpoint's own port while the fallback port is in use. Otherwise 0. */
+	uint16_t first_port;
 	char endpoint_name[TD_ADDRESS_MAX];
 	struct td_ticdc_fallbacks fallbacks;
 };
@@ -25,7 +27,7 @@ struct td_ticdc_route {
 void td_ticdc_route_init(struct td_ticdc_route *route, const struct td_ticdc_endpoint *endpoint,
 			 unsigned name_index);
 
-/* Picks the next port or TLS name for a retry after `err`. Returns false if none is left, or if
+/* Picks the next port, IP or TLS name for a retry after `err`. Returns false if none is left, or if
  * TiCDC may have received the request. */
 bool td_ticdc_route_advance(struct td_ticdc_route *route, const struct td_error *err);
 

@@ -80,26 +80,46 @@ static void the_local_port_is_a_guess_until_the_pod_is_read(void **state)
 	const struct td_ticdc_hints known = {.is_known = true, .is_from_operator = true, .port = 8301};
 	struct td_config config = config_of("", "");
 	struct td_pod_endpoint storage;
-	const struct td_ticdc_endpoint endpoint = td_local_endpoint(&config, &unknown, &storage);
+	const struct td_ticdc_endpoint endpoint = td_local_endpoint(&config, &unknown, "", &storage);
 
 	(void)state;
 	assert_string_equal(endpoint.connect_to, "127.0.0.1:8300");
 	assert_non_null(endpoint.require_local_ip);
 	assert_true(endpoint.fallbacks->is_guess);
 
-	(void)td_local_endpoint(&config, &known, &storage);
+	(void)td_local_endpoint(&config, &known, "", &storage);
 	assert_string_equal(endpoint.connect_to, "127.0.0.1:8301");
 	assert_string_equal(endpoint.name, "127.0.0.1:8301");
 	assert_false(endpoint.fallbacks->is_guess);
 
 	config = config_of("127.0.0.1:8300", "");
-	(void)td_local_endpoint(&config, &unknown, &storage);
+	(void)td_local_endpoint(&config, &unknown, "", &storage);
 	assert_false(endpoint.fallbacks->is_guess);
 
 	/* With TLS, the name may still have to come from the pod. */
 	config.ticdc_ca = (char *)"ca.crt";
-	(void)td_local_endpoint(&config, &unknown, &storage);
+	(void)td_local_endpoint(&config, &unknown, "", &storage);
 	assert_true(endpoint.fallbacks->is_guess);
+}
+
+static void the_pods_ip_stands_in_for_loopback_only(void **state)
+{
+	const struct td_ticdc_hints hints = {.is_known = true};
+	struct td_config config = config_of("127.0.0.1:8300", "");
+	struct td_pod_endpoint storage;
+
+	(void)state;
+	(void)td_local_endpoint(&config, &hints, "10.0.0.7", &storage);
+	assert_string_equal(storage.fallbacks.ip, "10.0.0.7");
+	assert_true(storage.fallbacks.ip_is_name);
+
+	config.ticdc_ca = (char *)"ca.crt";
+	(void)td_local_endpoint(&config, &hints, "10.0.0.7", &storage);
+	assert_false(storage.fallbacks.ip_is_name);
+
+	config = config_of("10.0.0.6:8300", "");
+	(void)td_local_endpoint(&config, &hints, "10.0.0.7", &storage);
+	assert_string_equal(storage.fallbacks.ip, "");
 }
 
 int main(void)
@@ -107,6 +127,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(another_pod_is_reached_as_its_spec_and_the_options_say),
 		cmocka_unit_test(the_local_port_is_a_guess_until_the_pod_is_read),
+		cmocka_unit_test(the_pods_ip_stands_in_for_loopback_only),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

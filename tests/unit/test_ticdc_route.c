@@ -32,6 +32,26 @@ static void a_refused_port_leads_to_the_second_port_once(void **state)
 	assert_false(td_ticdc_route_advance(&route, &refused));
 }
 
+static void the_second_ip_gets_the_same_ports_in_the_same_order(void **state)
+{
+	static const char *const addresses[] = {"127.0.0.1:8300", "127.0.0.1:8301", "[fd00::7]:8300", "[fd00::7]:8301"};
+
+	(void)state;
+	for (int ip_is_name = 0; ip_is_name < 2; ip_is_name++) {
+		const struct td_ticdc_fallbacks fallbacks = {.port = 8301, .ip = "fd00::7", .ip_is_name = ip_is_name};
+		const struct td_ticdc_endpoint endpoint = {
+			.name = addresses[0], .connect_to = addresses[0], .fallbacks = &fallbacks};
+		struct td_ticdc_route route;
+
+		td_ticdc_route_init(&route, &endpoint, 0);
+		for (size_t i = 0; i < COUNT(addresses); i++) {
+			assert_string_equal(route.connect_to, addresses[i]);
+			assert_string_equal(route.name, addresses[ip_is_name ? i : i % 2]);
+			assert_int_equal(td_ticdc_route_advance(&route, &refused), i + 1 < COUNT(addresses));
+		}
+	}
+}
+
 static void each_name_is_tried_once_from_the_name_that_worked_last(void **state)
 {
 	static const char *const names[] = {"a.b.c:8300", "a.b.c.svc.cluster.local:8300", "127.0.0.1:8300",
@@ -74,6 +94,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_refused_port_leads_to_the_second_port_once),
+		cmocka_unit_test(the_second_ip_gets_the_same_ports_in_the_same_order),
 		cmocka_unit_test(each_name_is_tried_once_from_the_name_that_worked_last),
 		cmocka_unit_test(without_a_dns_name_only_the_endpoints_name_counts),
 		cmocka_unit_test(no_other_error_repeats_a_request),
