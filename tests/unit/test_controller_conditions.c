@@ -95,7 +95,7 @@ static void transient_errors_are_neither_yes_nor_no(void **state)
 
 /* The request and the old pod are BARE, unless the row names others. */
 struct dry_run_case {
-	bool removes, pod_is_missing;
+	bool has_webhook, removes, pod_is_missing;
 	const char *selector, *old_pod, *request, *response, *error, *quotas;
 	enum td_control control;
 	const char *control_response, *control_error;
@@ -121,6 +121,7 @@ static void check_dry_run(size_t row, const struct dry_run_case *c)
 		.quotas = quotas,
 		.sidecar = sidecar,
 		.selector = c->selector ? c->selector : "app=cdc",
+		.namespace_has_webhook = c->has_webhook,
 	};
 	struct td_condition condition;
 
@@ -241,7 +242,17 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		{.response = BARE,
 		 .control = TD_CONTROL_DEFAULT_LABEL,
 		 .control_response = BARE,
-		 .admitted = NO_SIDECAR("kubectl -n ticdc-drain get pods")},
+		 .admitted = NO_SIDECAR("kubectl get pods -A -l app.kubernetes.io/name=ticdc-drain-system")},
+		{.response = POD(", 'namespace': 'kube-system'", TICDC),
+		 .request = LABELLED("ticdc"),
+		 .admitted = NO_SIDECAR("the webhook leaves out the namespace kube-system")},
+		{.response = POD(", 'namespace': 'db'", TICDC),
+		 .control = TD_CONTROL_DEFAULT_LABEL,
+		 .control_response = BARE,
+		 .has_webhook = true,
+		 .admitted = NO_SIDECAR("the webhook runs in this namespace, db, and leaves out its own")},
+		/* An admission policy serves every namespace. */
+		{.response = MATCHING, .has_webhook = true, .admitted = IS(TRUE, "Admitted", "")},
 		{.response = BARE, .request = LABELLED("ticdc"), .admitted = NO_SIDECAR("not installed or does not answer")},
 		/* No control is possible, so both causes are named. */
 		{.response = BARE,
@@ -273,6 +284,8 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r1"), IS(TRUE, "Unchanged", "")},
 		{RUNS("v2"), RUNS("mirror/v2"), REVISION("r2"), IS(FALSE, "NewImage", "from mirror/v1 to mirror/v2")},
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
+		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
+		 IS(FALSE, "NewImage", "to v2. It also changes the user")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "TiCDC's image in it is v1")},
 		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
@@ -296,6 +309,40 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		json_decref(owner);
 	}
 	json_decref(old_pod);
+}
+
+#define RUNS_AS(scc, pod, container)                                                                                        \
+	"{'metadata': {'name': 'p', 'annotations': {'openshift.io/scc': '" scc "'}}, 'spec': {'securityContext': {" pod     \
+	"}, 'containers': [{'name': 'ticdc', 'securityContext': {" container "}}]}}"
+#define USER(id) "'runAsUser': " #id
+
+static void a_replacement_that_changes_ticdcs_user(void **state)
+{
+	static const struct {
+		const char *old_pod, *response;
+		struct expected unchanged;
+	} cases[] = {
+		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
+		 IS(FALSE, "NewUser", "from the image's user to user 1000680000. OpenShift",
+		    "securityContext.seccompProfile=null")},
+		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's user")},
+		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},
+		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(2), USER(1)), IS(UNSET, NULL, "")},
+		{RUNS_AS("", USER(1), ""), NULL, IS(UNSET, NULL, "")},
+	};
+	const struct td_sidecartemplate template = {.container = "ticdc"};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *old_pod = parse(cases[i].old_pod), *response = parse_or_null(cases[i].response);
+		const struct td_pod_trial trial = {.template = &template, .old_pod = old_pod, .response = response};
+		struct td_condition condition;
+
+		td_condition_ticdc_unchanged(&condition, &trial, NULL);
+		assert_condition(i, &condition, &cases[i].unchanged);
+		json_decref(old_pod);
+		json_decref(response);
+	}
 }
 
 #define GRACE(seconds)                                                                                                      \
@@ -522,6 +569,7 @@ int main(void)
 		cmocka_unit_test(a_dry_run_that_succeeds),
 		cmocka_unit_test(a_new_pod_without_a_sidecar_has_one_cause),
 		cmocka_unit_test(a_replacement_that_also_changes_ticdc),
+		cmocka_unit_test(a_replacement_that_changes_ticdcs_user),
 		cmocka_unit_test(a_grace_period_that_a_policy_cuts),
 		cmocka_unit_test(whether_the_owner_creates_a_new_pod),
 		cmocka_unit_test(whether_a_pod_may_be_evicted),

@@ -65,6 +65,7 @@ static struct td_pod_trial describe_trial(const struct td_prechecks *prechecks)
 		.quotas = checks[TD_CHECK_QUOTAS].answer.kept,
 		.sidecar = sidecar,
 		.selector = prechecks->filter.selector,
+		.namespace_has_webhook = checks[TD_CHECK_NAMESPACE].answer.has_webhook,
 	};
 }
 

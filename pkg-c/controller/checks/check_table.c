@@ -122,6 +122,14 @@ static bool is_covered(const struct td_prechecks *prechecks, const struct td_pod
 	return td_template_injecting(prechecks->templates, pod, NULL) != NULL;
 }
 
+static bool is_webhook(const json_t *pod)
+{
+	const char *name = td_json_get_map_value(pod, "metadata.labels", "app.kubernetes.io/name");
+
+	return name &&
+	       (strcmp(name, TD_WEBHOOK_NAME) == 0 || strcmp(name, TD_LOOSE_WEBHOOK_NAME) == 0);
+}
+
 static void on_any_pod(json_t *object, void *userdata)
 {
 	struct check *check = userdata;
@@ -132,6 +140,7 @@ static void on_any_pod(json_t *object, void *userdata)
 	td_pod_info_from_json(object, &pod);
 	if (pod.pod.is_terminal || pod.pod.is_meant_to_end)
 		return;
+	check->incoming.has_webhook |= is_webhook(object);
 	has_sidecar = td_made_with_names(pod.made_with, prechecks->template_name);
 	if (!prechecks->pod_uid[0])
 		check->incoming.stray_pods +=

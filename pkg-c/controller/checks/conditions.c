@@ -241,6 +241,31 @@ static bool can_try_default_label(const struct td_pod_trial *trial)
 	       !strstr(trial->selector, TD_DEFAULT_LABEL_KEY "=");
 }
 
+static bool is_in_kube_system(const json_t *pod)
+{
+	return td_json_string_equals(pod, "metadata.namespace", "kube-system");
+}
+
+/* The API server never asks the webhook about the pods of kube-system and of the webhook's own
+ * namespace, because those pods must not depend on it. */
+static void describe_left_out_namespace(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	if (is_in_kube_system(trial->response)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the webhook leaves out the namespace kube-system, so a new pod "
+				 "gets no sidecar.");
+		td_cure(ret, "Run TiCDC in another namespace. From Kubernetes 1.36 on, the system "
+			     "chart's admission=policies serves every namespace");
+	} else {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the webhook runs in this namespace, %s, and leaves out its own "
+				 "namespace, so a new pod gets no sidecar.",
+				 td_json_get_string_or(trial->response, "metadata.namespace", ""));
+		td_cure(ret, "Move the system chart ticdc-drain-system to a namespace of its own "
+			     "(docs/system-chart.md)");
+	}
+}
+
 static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	static const char add_to_pods[] =
@@ -259,14 +284,16 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 				 "so a new pod gets no sidecar.",
 				 trial->selector);
 		td_cure(ret, add_to_pods);
+	} else if (trial->namespace_has_webhook || is_in_kube_system(trial->response)) {
+		describe_left_out_namespace(ret, trial);
 	} else if (default_label_was_tried) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 				 "the API server adds no sidecar to a new pod: the webhook is not "
 				 "installed or does not answer.");
 		td_cure(ret,
 			"Install the system chart ticdc-drain-system. If its webhook's pods are "
-			"Ready, check the webhook's certificate. To see its pods: kubectl -n "
-			"ticdc-drain get pods");
+			"Ready, check the webhook's certificate. To see its pods: kubectl get pods "
+			"-A -l app.kubernetes.io/name=" TD_WEBHOOK_NAME);
 	} else {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecar",
@@ -383,6 +410,9 @@ enum td_control td_pod_trial_control(const struct td_pod_trial *trial)
 
 /* ---- side effects of a replacement ---- */
 
+#define USER_TEXT_MAX 32
+#define NO_SECCOMP "securityContext.seccompProfile=null"
+
 /* True if the pod is of an earlier revision of its StatefulSet, as with updateStrategy OnDelete. */
 static bool is_outdated(const json_t *pod, const json_t *owner)
 {
@@ -396,6 +426,60 @@ static bool is_outdated(const json_t *pod, const json_t *owner)
 static const char *ticdc_image(const struct td_pod_trial *trial, const json_t *pod)
 {
 	return td_json_get_string_or(find_container(pod, trial->template->container), "image", "");
+}
+
+/* Describes the user of TiCDC's container. The container's runAsUser wins over the pod's. */
+static void format_user(const struct td_pod_trial *trial, const json_t *pod,
+			char into[USER_TEXT_MAX])
+{
+	const json_t *ticdc = find_container(pod, trial->template->container);
+	int64_t id;
+
+	if (td_json_get_int(ticdc, "securityContext.runAsUser", &id) ||
+	    td_json_get_int(pod, "spec.securityContext.runAsUser", &id))
+		td_snprintf_utf8(into, USER_TEXT_MAX, "user %lld", (long long)id);
+	else
+		td_snprintf_utf8(into, USER_TEXT_MAX, "the image's user");
+}
+
+/* True if OpenShift has admitted the pod under its SecurityContextConstraints "anyuid". */
+static bool is_anyuid(const json_t *pod)
+{
+	const char *scc = td_json_get_map_value(pod, "metadata.annotations", "openshift.io/scc");
+
+	return scc && strcmp(scc, "anyuid") == 0;
+}
+
+/* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
+ * cause that although the owner's pod template has not changed. */
+static void add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
+{
+	const struct td_condition before = *condition;
+	bool has_other_change = before.status == TD_STATUS_FALSE;
+	bool leaves_anyuid = is_anyuid(trial->old_pod) && !is_anyuid(trial->response);
+	char old_user[USER_TEXT_MAX];
+	char new_user[USER_TEXT_MAX];
+	char change[TD_TEXT_MAX];
+
+	format_user(trial, trial->old_pod, old_user);
+	format_user(trial, trial->response, new_user);
+	if (!trial->old_pod || !trial->response || strcmp(old_user, new_user) == 0)
+		return;
+	td_snprintf_utf8(change, sizeof(change),
+			 "also changes the user of TiCDC's container from %s to %s%s", old_user,
+			 new_user, leaves_anyuid ? "." : "");
+	if (has_other_change)
+		td_condition_set(condition, TD_STATUS_FALSE, before.reason, "%s. It %s",
+				 before.message, change);
+	else
+		td_condition_set(condition, TD_STATUS_FALSE, "NewUser", "replacing %s %s",
+				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
+				 change);
+	if (leaves_anyuid) {
+		td_cure(condition, "OpenShift takes the new pod out of anyuid, which allows no "
+				   "seccomp profile. Set the value " NO_SECCOMP);
+		td_cure_values(condition, NO_SECCOMP);
+	}
 }
 
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,
@@ -422,6 +506,7 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 				 "a new pod runs the same TiCDC as the old pod");
 	else
 		*ret = (struct td_condition){0};
+	add_new_user(ret, trial);
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)

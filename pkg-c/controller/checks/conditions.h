@@ -37,6 +37,8 @@ struct td_pod_trial {
 	const json_t *sidecar;
 	/* The Helm value podSelector. */
 	const char *selector;
+	/* True if a pod of ticdc-drain's webhook is in the release's namespace. */
+	bool namespace_has_webhook;
 };
 
 /* Decides whether a problem calls for a control experiment: a second dry run that differs in one
@@ -49,8 +51,8 @@ enum td_control td_pod_trial_control(const struct td_pod_trial *trial);
 void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_trial *trial);
 
 /* These functions compute two warnings, which never block a rollout. TiCDCUnchanged is False if
- * replacing the pod would also change TiCDC, such as its image. GracePeriodKept is False if
- * admission would shorten the new pod's grace period.
+ * replacing the pod would also change TiCDC, such as its image or its user. GracePeriodKept is
+ * False if admission would shorten the new pod's grace period.
  *
  * A condition stays UNSET if the dry run gives no answer. `owner` is the pod's workload. */
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,

@@ -96,6 +96,8 @@ struct payload {
 	 * sidecar, but no SidecarTemplate selects them. If podSelector matches nothing, any pod
 	 * with a TiCDC container counts, too. */
 	int64_t stray_pods;
+	/* True if a pod of ticdc-drain's webhook is among the listed pods. */
+	bool has_webhook;
 	/* True if a pod in the LIST of the selected pods is terminating. */
 	bool has_terminating_pod;
 };
