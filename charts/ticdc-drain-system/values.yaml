@@ -18,8 +18,10 @@ image:
   # sha256:..., used instead of the tag.
   digest: ""
   pullPolicy: IfNotPresent
-  # Names of the Secrets with your registry's credentials.
+  # The Secrets with your registry's credentials: [NAME] or [{name: NAME}].
   pullSecrets: []
+# The same as image.pullSecrets. The Secrets of both count. global.imagePullSecrets has no effect.
+imagePullSecrets: []
 
 # The API server asks the webhook about pods with the label app.kubernetes.io/component=ticdc, and about pods with a container that is named ticdc, has an
 # image named ticdc, or runs `cdc server`. Each entry here adds the pods that have all of its labels, for example [{app: cdc}].

@@ -72,6 +72,15 @@ true
 {{- toYaml (dict "pods" (compact $pods | uniq)) -}}
 {{- end }}
 
+{{/* The names in a value of pull secrets, as YAML under the key names. The value is a name, an entry with a name, or a list of these. */}}
+{{- define "ticdc-drain-system.secretNames" -}}
+{{- $names := list -}}
+{{- range kindIs "slice" . | ternary . (compact (list .)) -}}
+{{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end -}}
+{{- end -}}
+{{- toYaml (dict "names" $names) -}}
+{{- end }}
+
 {{/* The webhook's image, as YAML, in the form that ticdc-drain-webhook.objects takes. */}}
 {{- define "ticdc-drain-system.image" -}}
 {{- $image := .Values.image -}}
@@ -85,5 +94,23 @@ reference: {{ $image.repository }}@{{ $image.digest }}
 reference: {{ $image.repository }}:{{ kindIs "string" $tag | ternary $tag (int64 $tag) }}
 {{- end }}
 pullPolicy: {{ $image.pullPolicy | default "IfNotPresent" }}
-pullSecrets: {{ $image.pullSecrets | default .Values.pullSecrets | toJson }}
+{{- $secrets := list -}}
+{{- range list ($image.pullSecrets | default .Values.pullSecrets) .Values.imagePullSecrets -}}
+{{- $secrets = concat $secrets (include "ticdc-drain-system.secretNames" . | fromYaml).names -}}
+{{- end }}
+pullSecrets: {{ $secrets | compact | uniq | toJson }}
+{{- end }}
+
+{{/* A note for each value that is accepted and has no effect. In a dependency, most of `global` is meant for other charts. */}}
+{{- define "ticdc-drain-system.valuesWithoutEffect" -}}
+{{- $isDependency := contains "/charts/" .Template.BasePath -}}
+{{- $ours := dict "imagePullSecrets" "image.pullSecrets" "imageRegistry" "image.repository" "image" "image" -}}
+{{- range $key, $value := .Values.global -}}
+{{- if and $value (or (hasKey $ours $key) (not $isDependency)) }}
+NOTE: global.{{ $key }} has no effect in this chart.{{ with get $ours $key }} Use {{ . }}.{{ end }}
+{{- end -}}
+{{- end -}}
+{{- if and .Values.pullSecrets .Values.image.pullSecrets }}
+NOTE: pullSecrets has no effect, because image.pullSecrets is set.
+{{- end -}}
 {{- end }}

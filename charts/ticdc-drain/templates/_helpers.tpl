@@ -113,12 +113,21 @@ annotations:
 {{/* Refuses combinations of values that the schema cannot check. Prints nothing. */}}
 {{- define "ticdc-drain.validate" -}}
 {{- $known := splitList " " (cat
-    "cluster podSelector sidecarTemplate fragment sidecar preflight image ports terminationGracePeriodSeconds"
+    "cluster podSelector sidecarTemplate fragment sidecar preflight image imagePullSecrets ports terminationGracePeriodSeconds"
     "shutdownReserveSeconds nodeShutdownSeconds onTimeout replicationWaitSeconds replicationLagSeconds logLevel ticdc server drainApi podMonitor"
     "prometheusRule dashboard serviceAccount resources securityContext extraEnv fullnameOverride global enabled") -}}
 {{- range $key, $value := .Values -}}
 {{- if not (has $key $known) -}}
-{{- fail (printf "%s: there is no such value: values.yaml lists them all. In --set a comma begins the next one: write --set 'podSelector=a=b\\,c=d'" $key) -}}
+{{- $cure := "The file values.yaml lists them all" -}}
+{{- /* The rest of --set podSelector=a=b,c=d arrives as the value c. Helm splits a label's key at its dots. */ -}}
+{{- $isLabel := and (eq $key (lower $key)) (or (kindIs "string" $value) (kindIs "int64" $value) (contains "/" (print $key $value))) -}}
+{{- if $isLabel -}}
+{{- $cure = print $cure ". If it is a label of podSelector: in --set a comma begins the next value, so write --set 'podSelector=a=b\\,c=d'" -}}
+{{- end -}}
+{{- range $known -}}
+{{- if eq (lower .) (lower $key) }}{{ $cure = print "Use " . }}{{ end -}}
+{{- end -}}
+{{- fail (printf "%s: there is no such value. %s" $key $cure) -}}
 {{- end -}}
 {{- end -}}
 {{- $name := "[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?" -}}
@@ -148,5 +157,22 @@ annotations:
 {{- end -}}
 {{- if and (eq .Values.sidecar.style "native") (semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version) -}}
 {{- fail (printf "sidecar.style: native needs Kubernetes 1.29; in %s such pods never start" .Capabilities.KubeVersion.Version) -}}
+{{- end -}}
+{{- end }}
+
+{{/* A note for each value that is accepted and has no effect. In a dependency, most of `global` is meant for other charts. */}}
+{{- define "ticdc-drain.valuesWithoutEffect" -}}
+{{- $prefix := include "ticdc-drain.valuesPrefix" . -}}
+{{- $isDependency := ne $prefix "" -}}
+{{- $ours := dict "imagePullSecrets" "image.pullSecrets" "imageRegistry" "image.repository" "image" "image" -}}
+{{- range $key, $value := .Values.global -}}
+{{- if and $value (or (hasKey $ours $key) (not $isDependency)) }}
+
+NOTE: global.{{ $key }} has no effect in this chart.{{ with get $ours $key }} Use {{ $prefix }}{{ . }}.{{ end }}
+{{- end -}}
+{{- end -}}
+{{- if and (eq (toString .Values.enabled) "false") (not $isDependency) }}
+
+NOTE: enabled=false has no effect, unless this chart is a dependency of another. To give new pods no sidecar, set sidecarTemplate.rollout=Look.
 {{- end -}}
 {{- end }}

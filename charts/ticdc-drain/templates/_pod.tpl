@@ -205,9 +205,23 @@ preStop: # waits until the capture is empty
 {{- end }}
 {{- end }}
 
-{{/* Names of the registry's Secrets, if there are any: merged by name into those that the pod has. */}}
+{{/* The names in a value of pull secrets, as YAML under the key names. The value is a name, an entry with a name, or a list of these. */}}
+{{- define "ticdc-drain.secretNames" -}}
+{{- $names := list -}}
+{{- range kindIs "slice" . | ternary . (compact (list .)) -}}
+{{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end -}}
+{{- end -}}
+{{- toYaml (dict "names" $names) -}}
+{{- end }}
+
+{{/* Names of the registry's Secrets, if there are any: merged by name into those that the pod has. A name that image.pullSecrets repeats stays repeated,
+     because madeWith has a hash of the list. global.imagePullSecrets does not count for the same reason. */}}
 {{- define "ticdc-drain.pullSecrets" -}}
-{{- with .Values.image.pullSecrets }}
+{{- $names := (include "ticdc-drain.secretNames" .Values.image.pullSecrets | fromYaml).names -}}
+{{- range (include "ticdc-drain.secretNames" .Values.imagePullSecrets | fromYaml).names | compact -}}
+{{- if not (has . $names) }}{{ $names = append $names . }}{{ end -}}
+{{- end -}}
+{{- with $names }}
 imagePullSecrets:
 {{- range . }}
   - name: {{ quote . }}

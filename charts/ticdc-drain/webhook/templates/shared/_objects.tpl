@@ -83,7 +83,7 @@ spec:
       {{- with .image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ quote . }}
         {{- end }}
       {{- end }}
       {{- range $key := list "nodeSelector" "affinity" "priorityClassName" }}

@@ -1,0 +1,36 @@
+{{- /* Refuses the names that other charts give to our values, and says ours. It renders no object. The schema's patternProperties let these names get
+       here. Helm renders the last file first, so this refusal comes before any error that such a value would cause. */ -}}
+{{- $table := fromYaml `
+image.repository: [image.registry, image.name, imageRegistry, registry, repository]
+image.tag: [image.version, imageTag, tag]
+image.pullPolicy: [image.imagePullPolicy, imagePullPolicy, pullPolicy]
+image.pullSecrets: [image.imagePullSecrets, image.pullSecret, imagePullSecret, pullSecrets, pullSecret]
+preflight: [controller]
+preflight.nodeSelector: [nodeSelector]
+preflight.tolerations: [tolerations]
+preflight.affinity: [affinity]
+preflight.labels: [podLabels]
+preflight.annotations: [podAnnotations]
+podSelector: [selector, labelSelector, matchLabels]
+sidecarTemplate.rollout: [rollout]
+ticdc.tls: [tls]
+securityContext: [containerSecurityContext, podSecurityContext]
+extraEnv: [env, extraEnvs, extraEnvVars]
+podMonitor.enabled: [serviceMonitor, metrics, monitoring]
+prometheusRule.enabled: [prometheusRules]
+serviceAccount.name: [serviceAccountName]
+fullnameOverride: [nameOverride]
+Helm's option --namespace: [namespace, namespaceOverride]
+` -}}
+{{- if kindIs "string" .Values.image -}}
+{{- fail (printf "image: %q is a text. In this chart, set image.repository and image.tag" .Values.image) -}}
+{{- end -}}
+{{- range $ours, $names := $table -}}
+{{- range $name := $names -}}
+{{- $path := splitList "." $name -}}
+{{- $parent := eq (len $path) 1 | ternary $.Values (get $.Values (first $path)) -}}
+{{- if and (kindIs "map" $parent) (hasKey $parent (last $path)) -}}
+{{- fail (printf "%s: there is no such value. Use %s" $name $ours) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
