@@ -7,7 +7,7 @@ from functools import partial
 
 from .capture import new_id
 
-AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose")
+AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "balance_together")
 # vanish: its node is dead, and no packet gets a reply. freeze: the kernel still accepts connections. refuse: its port is closed.
 LOSSES = ("vanish", "freeze", "refuse")
 
@@ -24,6 +24,10 @@ def at_once(cluster, fault):
         return
     if fault["name"] == "rest":
         cluster.pause(cluster.changefeeds[fault["changefeed"]], fault.get("state", "stopped"), fault.get("ms"))
+        return
+    if fault["name"] == "balance_together":
+        for changefeed in cluster.changefeeds.values():
+            changefeed.balance_ms = cluster.now() + changefeed.gid[0] % fault["ms"]
         return
     capture = cluster.find(fault.get("capture", ""))
     if not capture:
