@@ -23,8 +23,12 @@ struct td_executor {
 	/* The request in flight that reads the source capture's metrics, and when it was sent. */
 	struct td_ticdc_call *reading;
 	int64_t read_ms;
-	/* The request in flight that lists a changefeed's tables. */
-	struct td_ticdc_call *listing;
+	/* The requests in flight that list a changefeed's tables, one for each of the planner's
+	 * lists. */
+	struct listing {
+		struct td_executor *executor;
+		struct td_ticdc_call *call;
+	} listings[TD_LISTS_MAX];
 	/* The number of changefeeds whose tables were requested, and how many of those had no
 	 * maintainer. */
 	size_t listed_count;
@@ -101,32 +105,45 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 }
 
 /* Passes a changefeed's tables to the planner, except those that were moved already. */
-static void plan_tables(struct td_executor *executor, const struct td_table *tables, size_t count)
+static void plan_tables(struct td_executor *executor, size_t list, const struct td_table *tables,
+			size_t count)
 {
 	const struct td_move_set *moved = executor->options.moved;
+	const char *changefeed = executor->planner.lists[list].changefeed;
 	struct td_table *kept = td_alloc(count * sizeof(*kept));
 	size_t kept_count = 0;
 
 	for (size_t i = 0; i < count; i++)
-		if (!moved ||
-		    !td_move_set_has(moved, executor->planner.listing->changefeed, tables[i]))
+		if (!moved || !td_move_set_has(moved, changefeed, tables[i]))
 			kept[kept_count++] = tables[i];
-	td_planner_listed(&executor->planner, kept, kept_count);
+	td_planner_listed(&executor->planner, list, kept, kept_count);
 	free(kept);
 }
 
 static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer,
 		      const struct td_error *err, void *userdata)
 {
-	struct td_executor *executor = userdata;
+	struct listing *listing = userdata;
+	struct td_executor *executor = listing->executor;
 
-	executor->listing = NULL;
+	listing->call = NULL;
 	executor->listed_count++;
 	executor->unmaintained += no_maintainer;
 	if (err->code != TD_OK && !no_maintainer && executor->first_error.code == TD_OK)
 		executor->first_error = *err;
-	plan_tables(executor, tables, count);
+	plan_tables(executor, (size_t)(listing - executor->listings), tables, count);
 	run_planner(executor);
+}
+
+static void list_tables(struct td_executor *executor, const struct td_planner_action *action)
+{
+	const struct td_executor_options *options = &executor->options;
+	struct listing *listing = &executor->listings[action->list];
+
+	listing->executor = executor;
+	listing->call =
+		td_ticdc_get_tables(options->context->ticdc, options->family, options->process,
+				    action->move.changefeed, executor->capture, on_tables, listing);
 }
 
 static void run_planner(struct td_executor *executor)
@@ -135,14 +152,10 @@ static void run_planner(struct td_executor *executor)
 
 	while (executor->accepted_count < ACCEPTED_MAX &&
 	       td_planner_next(&executor->planner, now(executor), &action)) {
-		if (!action.lists_tables) {
+		if (action.lists_tables)
+			list_tables(executor, &action);
+		else
 			post_move(executor, &action.move);
-			continue;
-		}
-		executor->listing = td_ticdc_get_tables(
-			executor->options.context->ticdc, executor->options.family,
-			executor->options.process, action.move.changefeed, executor->capture,
-			on_tables, executor);
 	}
 }
 
@@ -211,6 +224,10 @@ struct td_executor *td_executor_new(const struct td_executor_options *options)
 	executor->options = *options;
 	(void)td_strlcpy_utf8(executor->capture, sizeof(executor->capture), options->capture);
 	td_planner_init(&executor->planner, options->keep);
+	/* TiCDC may refill the source as soon as one changefeed's moves are done. So in a single
+	 * pass, the tables of all changefeeds should leave at the same time. */
+	if (options->pass_finished)
+		executor->planner.listings_max = TD_LISTS_MAX;
 	executor->timer = td_timer_new(options->context->loop, tick, executor);
 	td_timer_arm(executor->timer, 0);
 	return executor;
@@ -221,7 +238,8 @@ struct td_executor *td_executor_free(struct td_executor *executor)
 	if (!executor)
 		return NULL;
 	td_ticdc_cancel(executor->reading);
-	td_ticdc_cancel(executor->listing);
+	for (size_t i = 0; i < TD_LISTS_MAX; i++)
+		td_ticdc_cancel(executor->listings[i].call);
 	for (size_t i = 0; i < TD_BATCH_MAX; i++)
 		td_ticdc_cancel(executor->posts[i].call);
 	td_planner_done(&executor->planner);

@@ -81,7 +81,6 @@ static void enter_phase(struct td_planner *planner, enum td_work_kind phase)
 	planner->phase = phase;
 	planner->cursor = 0;
 	planner->changefeed[0] = '\0';
-	planner->listing = NULL;
 	for (size_t i = 0; i < TD_LISTS_MAX; i++)
 		planner->lists[i].count = planner->lists[i].next = 0;
 }
@@ -107,7 +106,8 @@ static const char *next_changefeed(struct td_planner *planner)
 
 void td_planner_init(struct td_planner *planner, const uint32_t keep[TD_WORK_COUNT])
 {
-	*planner = (struct td_planner){.pass_is_over = true, .pass_ms = INT64_MIN};
+	*planner =
+		(struct td_planner){.listings_max = 1, .pass_is_over = true, .pass_ms = INT64_MIN};
 	for (int work = 0; work < TD_WORK_COUNT; work++) {
 		td_buf_init(&planner->names[work], (size_t)16 * 1024 * 1024);
 		planner->keep[work] = keep ? keep[work] : 0;
@@ -227,9 +227,11 @@ static bool has_no_surplus(const struct td_planner *planner, enum td_work_kind w
 static bool plan_list(struct td_planner *planner, struct td_list *list,
 		      struct td_planner_action *ret)
 {
-	planner->listing = list;
+	list->is_pending = true;
+	planner->listings++;
 	memcpy(list->changefeed, planner->changefeed, sizeof(list->changefeed));
-	*ret = (struct td_planner_action){.lists_tables = true};
+	*ret = (struct td_planner_action){.lists_tables = true,
+					  .list = (size_t)(list - planner->lists)};
 	memcpy(ret->move.changefeed, planner->changefeed, sizeof(ret->move.changefeed));
 	return true;
 }
@@ -238,10 +240,12 @@ static bool plan_list(struct td_planner *planner, struct td_list *list,
  * the next changefeed. */
 static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
-	struct td_list *unused = planner->lists;
-	bool waits = planner->listing;
+	struct td_list *unused = NULL;
+	bool waits = planner->listings > 0;
 
 	for (struct td_list *list = planner->lists; list < planner->lists + TD_LISTS_MAX; list++) {
+		if (list->is_pending)
+			continue;
 		if (list->next == list->count)
 			unused = list;
 		else if (has_room(planner, list->changefeed))
@@ -250,9 +254,7 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 		else
 			waits = true;
 	}
-	/* `unused` always points to an unused entry of planner->lists. If all were in use,
-	 * TD_BATCH_MAX moves would be running, and td_planner_next() would have returned early. */
-	if (!planner->listing && next_changefeed(planner))
+	if (unused && planner->listings < planner->listings_max && next_changefeed(planner))
 		return plan_list(planner, unused, ret);
 	planner->pass_is_over = !waits;
 	return false;
@@ -279,15 +281,17 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
 	}
 	if (!has_no_surplus(planner, planner->phase, planner->move_count))
 		return plan_table(planner, now_ms, ret);
-	planner->pass_is_over = !planner->listing;
+	planner->pass_is_over = !planner->listings;
 	return false;
 }
 
-void td_planner_listed(struct td_planner *planner, const struct td_table *tables, size_t count)
+void td_planner_listed(struct td_planner *planner, size_t index, const struct td_table *tables,
+		       size_t count)
 {
-	struct td_list *list = planner->listing;
+	struct td_list *list = &planner->lists[index];
 
-	planner->listing = NULL;
+	list->is_pending = false;
+	planner->listings--;
 	if (!count)
 		return;
 	list->count = count < LIST_MAX ? count : LIST_MAX;

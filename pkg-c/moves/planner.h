@@ -58,9 +58,10 @@ struct td_move {
 
 struct td_planner_action {
 	/* True if this action is not a move, but a request to list the tables of move.changefeed.
-	 * The caller passes the result to td_planner_listed(). Only one listing is pending at a
-	 * time. */
+	 * The caller passes `list` and the result to td_planner_listed(). */
 	bool lists_tables;
+	/* An index into the planner's `lists`. */
+	size_t list;
 	struct td_move move;
 };
 
@@ -68,6 +69,9 @@ struct td_planner {
 	/* How many maintainers and tables to leave on the source capture: 0 for a drain, more for
 	 * rebalancing. */
 	uint32_t keep[TD_WORK_COUNT];
+	/* How many listings may be pending at a time: 1, unless the caller sets it after
+	 * td_planner_init(). At most TD_LISTS_MAX. */
+	size_t listings_max;
 
 	struct td_node destinations[TD_DESTINATIONS_MAX];
 	size_t destination_count;
@@ -96,9 +100,11 @@ struct td_planner {
 		char changefeed[TD_NAME_MAX];
 		struct td_table *tables;
 		size_t count, next;
+		/* The tables are being fetched from TiCDC. */
+		bool is_pending;
 	} lists[TD_LISTS_MAX];
-	/* The table list that is being fetched from TiCDC, or NULL. It points into `lists`. */
-	struct td_list *listing;
+	/* The number of lists that are pending. */
+	size_t listings;
 };
 
 /* Initializes the planner. `keep` says how many maintainers and tables stay on the source capture.
@@ -121,7 +127,8 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
 
 /* Gives the planner the tables that it has asked the caller to list. Pass a count of 0 if listing
  * them failed. */
-void td_planner_listed(struct td_planner *planner, const struct td_table *tables, size_t count);
+void td_planner_listed(struct td_planner *planner, size_t index, const struct td_table *tables,
+		       size_t count);
 void td_planner_move_failed(struct td_planner *planner, const struct td_move *move, int64_t now_ms);
 /* Stops tracking a move, without waiting for it to finish. */
 void td_planner_forget(struct td_planner *planner, const struct td_move *move);

@@ -98,15 +98,16 @@ static struct item *item_of(struct world *world, const struct td_move *move)
 	return &world->tables[changefeed][move->table.id];
 }
 
-static void list(struct world *world, int source, const char *changefeed)
+static void list(struct world *world, int source, const struct td_planner_action *order)
 {
+	const char *changefeed = order->move.changefeed;
 	struct td_table tables[TABLES];
 	size_t found = 0;
 
 	for (int t = 1; t <= TABLES; t++)
 		if (world->tables[atoi(strchr(changefeed, '/') + 1)][t].at == source)
 			tables[found++] = (struct td_table){.id = t};
-	td_planner_listed(&world->planner, tables, found);
+	td_planner_listed(&world->planner, order->list, tables, found);
 }
 
 /* The dumb twin: nobody that may get work has less. */
@@ -183,7 +184,7 @@ static int64_t run(struct world *world, int source, int64_t at_most_ms)
 		}
 		while (td_planner_next(&world->planner, world->now_ms, &order)) {
 			if (order.lists_tables)
-				list(world, source, order.move.changefeed);
+				list(world, source, &order);
 			else
 				obey(world, source, &order.move);
 			check_batch(world);
@@ -337,7 +338,7 @@ static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 	see(&world, 0);
 	while (td_planner_next(&world.planner, world.now_ms, &order)) {
 		if (order.lists_tables) {
-			list(&world, 0, order.move.changefeed);
+			list(&world, 0, &order);
 			continue;
 		}
 		check_least_loaded(&world, order.move.work, 0, atoi(order.move.to + 5));
@@ -366,6 +367,37 @@ static void what_shall_stay_stays(void **state)
 	td_planner_done(&world.planner);
 }
 
+static void changefeeds_are_listed_side_by_side_on_request(void **state)
+{
+	struct td_planner_action listings[TD_LISTS_MAX], order;
+	struct world world;
+
+	(void)state;
+	begin(&world, 1, NULL);
+	for (int c = 0; c < CHANGEFEEDS; c++) {
+		world.maintainers[c].at = 1;
+		world.tables[c][1].at = 0;
+	}
+	world.planner.listings_max = TD_LISTS_MAX;
+	(void)place(&world, 0);
+	see(&world, 0);
+	for (int i = 0; i < TD_LISTS_MAX; i++)
+		assert_true(td_planner_next(&world.planner, world.now_ms, &listings[i]) && listings[i].lists_tables);
+	assert_false(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_false(world.planner.pass_is_over);
+	list(&world, 0, &listings[3]);
+	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_false(order.lists_tables);
+	assert_string_equal(order.move.changefeed, listings[3].move.changefeed);
+	obey(&world, 0, &order.move);
+	for (int i = 0; i < TD_LISTS_MAX; i++)
+		if (i != 3)
+			list(&world, 0, &listings[i]);
+	(void)run(&world, 0, 100000);
+	assert_int_equal(count(&world, TD_WORK_DISPATCHERS, 0), 0);
+	td_planner_done(&world.planner);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -377,6 +409,7 @@ int main(void)
 		cmocka_unit_test(work_survives_a_destination_that_fails),
 		cmocka_unit_test(what_is_entrusted_to_ticdc_is_not_waited_for),
 		cmocka_unit_test(what_shall_stay_stays),
+		cmocka_unit_test(changefeeds_are_listed_side_by_side_on_request),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
