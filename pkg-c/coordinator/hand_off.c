@@ -1,39 +1,81 @@
 /* Decides when the sidecar requests another round of table moves for a capture that TiCDC cannot
- * drain, and when it stops. core.c records the rounds in core->hand_off. */
+ * drain, and when it stops. core.c records the rounds in core->hand_off.
+ *
+ * TiCDC's balancer refills an emptied capture within 5 s. So the capture holds the fewest tables
+ * when the moves of a round have just taken effect, and the pod should stop then. */
 #include "coordinator/hand_off.h"
 
 #include "coordinator/polling.h"
 #include "coordinator/timing.h"
 
+/* A round takes about a second, in which the balancer returns about a fifth of the tables. So with
+ * less than one in this many tables left, a further round would end with more. */
+#define FEW_TABLES_DIVISOR 4
+
+static int64_t later_ms(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static bool is_in_round(const struct td_hand_off *hand_off)
+{
+	return !hand_off->rounds || hand_off->begun > hand_off->rounds;
+}
+
+static bool has_few_tables(const struct td_core *core)
+{
+	return (uint64_t)core->counts.dispatchers * FEW_TABLES_DIVISOR < core->initial.dispatchers;
+}
+
+/* Returns the time by which the requested moves should show in the metrics. If TiCDC has accepted
+ * moves and the metrics have shown no progress since, it allows MOVE_POLL_MS more. */
+static int64_t effect_ms(const struct td_core *core)
+{
+	int64_t request_ms = core->hand_off.last_request_ms;
+	bool awaits_moves = core->moved_ms >= request_ms && core->progress_ms <= request_ms;
+
+	return core->hand_off.ended_ms + (awaits_moves ? MOVE_POLL_MS : 0);
+}
+
 /* True if TiCDC is moving tables back to the capture after the sidecar has moved them away. */
 static bool is_refilling(const struct td_core *core)
 {
-	const struct td_hand_off *hand_off = &core->hand_off;
-	/* The time by which the requested moves should show in the metrics. If the metrics have
-	 * shown no progress since the last request, allow MOVE_POLL_MS more. */
-	int64_t effect_ms = hand_off->ended_ms +
-			    (core->progress_ms > hand_off->last_request_ms ? 0 : MOVE_POLL_MS);
+	return core->hand_off.returned_ms > later_ms(effect_ms(core), core->progress_ms);
+}
 
-	return hand_off->rounds && hand_off->returned_ms > effect_ms &&
-	       hand_off->returned_ms > core->progress_ms;
+/* True if the table count has stopped falling after a round. A pause in slow moves looks the same,
+ * so a pause counts only if waiting has little to gain, or if the balancer is already at work. */
+static bool has_bottomed_out(const struct td_core *core)
+{
+	int64_t quiet_ms = later_ms(effect_ms(core), core->progress_ms);
+
+	if (is_in_round(&core->hand_off))
+		return false;
+	if (is_refilling(core))
+		return true;
+	return (has_few_tables(core) || core->hand_off.returned) &&
+	       td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, POLL_SLOW_MS);
+}
+
+static bool is_last_round(const struct td_core *core)
+{
+	return core->hand_off.rounds >= HAND_OFF_ROUNDS ||
+	       (core->hand_off.returned && has_few_tables(core));
 }
 
 void td_hand_off_move_tables(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
-	bool is_in_round = !hand_off->rounds || hand_off->begun > hand_off->rounds;
-	int64_t quiet_ms =
-		core->progress_ms > hand_off->ended_ms ? core->progress_ms : hand_off->ended_ms;
+	int64_t quiet_ms = later_ms(core->progress_ms, hand_off->ended_ms);
 
-	/* The sidecar has just moved the tables away, and TiCDC's balancer will soon move them
-	 * back. Read the metrics often, so that the pod can stop while it is empty. */
-	if (hand_off->rounds && !td_elapsed(core, hand_off->ended_ms, MOVE_POLL_MS))
+	/* While tables leave, read the metrics often, so that the pod stops at the lowest point. */
+	if (hand_off->begun && !td_elapsed(core, quiet_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
-	if (hand_off->rounds >= HAND_OFF_ROUNDS)
-		return;
-	if (is_in_round)
+	if (is_in_round(hand_off))
 		td_poll_every(core, TD_REQUEST_MOVE, MOVE_POLL_MS);
-	else if (is_refilling(core) ||
+	else if (is_last_round(core))
+		return;
+	else if (has_bottomed_out(core) ||
 		 td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, BATCH_PAUSE_MS))
 		td_poll_every(core, TD_REQUEST_MOVE, 0);
 }
@@ -41,7 +83,7 @@ void td_hand_off_move_tables(struct td_core *core)
 bool td_hand_off_is_over(struct td_core *core, bool resigns_first)
 {
 	bool has_no_tables = td_core_is_fresh(core, TD_REQUEST_COUNTS) && !core->counts.dispatchers;
-	bool is_spent = core->hand_off.rounds >= HAND_OFF_ROUNDS && is_refilling(core);
+	bool is_spent = is_last_round(core) && has_bottomed_out(core);
 
 	if (!core->desired.hook_waits)
 		return true;
