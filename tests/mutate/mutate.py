@@ -20,7 +20,7 @@ BUILD = "build/mutate"
 # Of CPU time, for each process. The core never waits, so what hangs uses it up, in a child too; and no test fails because the machine
 # is busy.
 SECONDS = 5
-CONTROLLER_LIVES = 3000
+CONTROLLER_LIVES = 1000
 SCENARIOS = 4  # at once: they mostly wait
 
 

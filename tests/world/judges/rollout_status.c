@@ -1,6 +1,6 @@
 /* What the controller says: its status and Events (rule 3), lost protection (rule 4), the refusal
  * mark, and what the first look shows (rule 6). */
-#include "judge.h"
+#include "rollout.h"
 
 #include <string.h>
 
@@ -63,7 +63,7 @@ void judge_event(const json_t *event)
 		warning = &judge.warnings[judge.warning_count++];
 	if (warning)
 		*warning = (struct warning){reason, sim_now_ms()};
-	if (faults_were_only_api_restarts() && !needs_no_fault && !world.traits.refuses_image_updates)
+	if (!world.has_had_mishap && !needs_no_fault && !world.traits.refuses_image_updates)
 		sim_fail("rule 3: a Warning %s, but nothing is wrong: %s", reason, text_at(event, "message"));
 }
 
@@ -75,14 +75,14 @@ static void judge_first_look(const json_t *template)
 	bool replaces_pods = false;
 
 	sim_count(sight_names[SAW_LOOK]);
-	FOR_EACH_POD (pod) {
-		if (pod->created_ms > 0 || !pod->reported.is_ready || !has_drifted(pod))
+	FOR_EACH_REPLICA (pod) {
+		if (pod->created_ms > 0 || !pod->is_shown_ready || !has_drifted(pod))
 			continue;
-		if (!pod_has_sidecar(pod) && !pod->was_examined && pod->ready_since_ms < world.release.changed_ms)
+		if (!pod_has_sidecar(pod) && !truth_of(pod)->was_examined && pod->ready_since_ms < world.release.changed_ms)
 			sim_fail("rule 3: Looking, before TiCDC in %s has been examined", pod->name);
 		replaces_pods |= pod->version.text != world.release.version.text;
 	}
-	if (!replaces_pods || !faults_were_only_api_restarts() || is_injection_hidden())
+	if (!replaces_pods || world.has_had_mishap || is_injection_hidden())
 		return;
 	if (world.traits.cuts_grace_periods && !has_condition(template, "GracePeriodKept", "False"))
 		sim_fail("rule 6: the first look does not show that the grace period is cut");
@@ -93,7 +93,7 @@ static void judge_first_look(const json_t *template)
 static void judge_completion(const struct api_request *request)
 {
 	note_truth();
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (record_of(pod)->matching_ms < request->sent_ms - FRESH_MS)
 			sim_fail("rule 3: the status becomes Complete while %s does not match", pod->name);
 	if (judge.missing.ms > NOTICE_MS && is_pod_missing())
@@ -105,8 +105,8 @@ static void judge_completion(const struct api_request *request)
 static void judge_finish(const struct api_request *request)
 {
 	note_truth();
-	FOR_EACH_POD (pod)
-		if (record_of(pod)->ready_ms < request->sent_ms - FRESH_MS)
+	FOR_EACH_REPLICA (pod)
+		if (!has_ended(pod) && record_of(pod)->ready_ms < request->sent_ms - FRESH_MS)
 			sim_fail("rule 3: the rollout becomes Complete while %s is not Ready", pod->name);
 }
 
@@ -162,7 +162,7 @@ static void judge_complete(void)
 {
 	bool is_complete = is_equal(judge.claim.reason, "Complete");
 
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (outlasts(&record_of(pod)->drifted, is_complete && prevents_completion(pod), NOTICE_MS))
 			sim_fail("rule 3: Complete, but %s does not match", pod->name);
 	if (outlasts(&judge.missing, is_pod_missing(), POLL_MS) && is_complete)
@@ -177,7 +177,7 @@ static bool is_rollout_blocked(void)
 
 	if (!world.release.template || mode == MODE_NEW_PODS || is_pod_missing())
 		return false;
-	FOR_EACH_POD (pod) {
+	FOR_EACH_REPLICA (pod) {
 		if (!is_available(pod) || !is_blocked(pod))
 			return false;
 		has_work |= has_drifted(pod) && (mode == MODE_REMOVE || pod->version.text != world.release.version.text);
@@ -206,7 +206,7 @@ static bool is_protection_expected(void)
 {
 	if (is_injecting())
 		return true;
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (pod_has_sidecar(pod) && !pod_is_terminating(pod))
 			return judge.template_mode != MODE_REMOVE;
 	return false;
@@ -226,8 +226,8 @@ static bool is_admission_healthy(void)
 
 static void judge_protection(void)
 {
-	const struct process *process = process_newest();
-	bool is_gauge_set = process && process_reports_protection_lost(process);
+	const struct pod *controller = controller_newest();
+	bool is_gauge_set = controller && controller->daemon && daemon_reports_protection_lost(controller->daemon);
 	bool loses_sidecar = has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED);
 	bool is_lost = is_protection_expected() && (!is_injecting() || (loses_sidecar && !is_injection_hidden()));
 	bool is_fine = is_injecting() ? is_admission_healthy() : world.release.template && !is_protection_expected();
@@ -259,7 +259,7 @@ static void judge_refusal_mark(void)
 		sim_fail("mark: it is set, but the sidecar is not what is refused");
 }
 
-void judge_status(void)
+void judge_rollout_status(void)
 {
 	judge_complete();
 	judge_stall();

@@ -57,6 +57,15 @@ static bool timed_out_on_last_read(const struct pod *pod, const struct record *r
 	       truth_of(pod)->ending.tables_max > 0;
 }
 
+/* True if TiCDC ran on for long after its gate had opened, as it does without a kubelet. A report
+ * that says Undrained keeps the numbers of that moment. */
+static bool has_outlived_release(const struct pod *pod)
+{
+	const struct truth *truth = truth_of(pod);
+
+	return truth->released_ms >= pod->deleted_ms && truth->ending.at_ms > truth->released_ms + READ_MS;
+}
+
 static void judge_witnessed_report(const struct pod *pod, const struct record *report, bool says_drained)
 {
 	const struct ending *ending = &truth_of(pod)->ending;
@@ -64,14 +73,16 @@ static void judge_witnessed_report(const struct pod *pod, const struct record *r
 	const char *message = td_json_get_string_or(status, "message", "");
 	/* A helper that could not read TiCDC at its end can only say so. */
 	bool is_by_helper = td_json_find(td_json_get_path(status, "conditions"), "type", "Helped") != NULL;
-	bool could_not_read = is_by_helper && (!ending->was_readable || pod->node_lost_ms != NEVER);
+	/* Nor does it learn when TiCDC has ended, if the pod then stays for long. */
+	bool has_outlived_ticdc = pod->ended_ms > ending->at_ms + READ_MS;
+	bool could_not_read = is_by_helper && (!ending->was_readable || pod->node_lost_ms != NEVER || has_outlived_ticdc);
 
 	if (is_guess(message) && !could_not_read)
 		sim_fail("%s has not written the last status of %s: %s", ending->witness->name, pod->name, message);
 	if (!says_drained && ending->was_proven && ending->witness == pod)
 		sim_fail("%s was proven empty, and its own sidecar says Undrained: %s", pod->name, message);
 	/* A report stays about an earlier process that has lost its work during the same stop. */
-	if (ending->was_readable && is_about_last_process(pod, status))
+	if (ending->was_readable && is_about_last_process(pod, status) && (says_drained || !has_outlived_release(pod)))
 		judge_numbers(pod, ending, status);
 	count_report(report, says_drained);
 }
@@ -137,7 +148,7 @@ static void judge_request(const struct record *request)
 		sim_fail("%s is open and says Drained of a process that holds work", name);
 }
 
-void judge_end(void)
+void judge_reports_end(void)
 {
 	const struct record *record;
 

@@ -44,6 +44,7 @@ void judge_gate_opened(struct pod *pod, const char *line)
 	struct truth *truth = truth_of(pod);
 
 	sim_trace(pod->name, "* its gate opens: %s", line);
+	truth->released_ms = sim_now_ms();
 	truth->gate_said_empty = strstr(line, "is empty") != NULL;
 	if (!holds_work(pod) || is_recent(truth->empty_ms, PROOF_MS))
 		return;
@@ -106,11 +107,12 @@ static bool has_been_able_to_help(const struct pod *pod, int64_t span_ms)
 }
 
 /* True if the turn of an able pod has passed since then. Each TiCDC pod with a lower number may be
- * ahead of it, and every TiCDC pod may be ahead of the controller. */
+ * ahead of it, and every TiCDC pod may be ahead of a pod without a number. */
 static bool is_help_overdue(const struct pod *subject, int64_t since_ms)
 {
 	FOR_EACH_POD (pod) {
-		int64_t span_ms = HELP_MS + (pod->ordinal < 0 ? 4 : pod->ordinal) * TURN_MS;
+		bool is_numbered = pod->owner == world.owners && pod->owner->kind != OWNER_DEPLOYMENT;
+		int64_t span_ms = HELP_MS + (is_numbered ? pod->ordinal : ORDINALS_MAX - 1) * TURN_MS;
 
 		if (pod != subject && !is_recent(since_ms, span_ms) && has_been_able_to_help(pod, span_ms))
 			return true;
@@ -162,14 +164,13 @@ static bool is_any_pod_short_of_time(const struct pod *drained)
 	FOR_EACH_POD (pod) {
 		const struct truth *truth = truth_of(pod);
 		const struct record *report = report_of(pod);
-		int64_t grace_ms = pod->deleted_ms == NEVER ? world.grace_s * SECOND : pod->grace_ms;
 
 		if (pod == drained || truth->wanted_ms == NEVER || pod->ended_ms != NEVER)
 			continue;
 		/* A helper cannot count on more time than the minute for which a hook retries. */
 		if (report && report->writer && report->writer != pod)
 			return true;
-		if (truth->is_requested || !is_recent(truth->wanted_ms, grace_ms * 3 / 8 - SECOND))
+		if (truth->is_requested || !is_recent(truth->wanted_ms, pod->grace_ms * 3 / 8 - SECOND))
 			return true;
 	}
 	return false;
@@ -186,7 +187,7 @@ void judge_resignation(const struct daemon *caller)
 			sim_fail("%s makes the coordinator resign, which refills %s", caller->pod->name, pod->name);
 }
 
-void judge_tick(void)
+void judge_reports_tick(void)
 {
 	truth_tick();
 	if (sim_now_ms() % SECOND != 0)
@@ -197,12 +198,6 @@ void judge_tick(void)
 }
 
 /* ---- writers ---- */
-
-/* True if the pod is removed or in its last phase, so that any sidecar may close its status. */
-static bool has_ended(const struct pod *pod)
-{
-	return pod->is_removed || (pod->ended_ms != NEVER && pod->node_lost_ms == NEVER);
-}
 
 /* The sidecar that is in charge of a status: its last writer, and at first the pod's own. */
 static const struct pod *holder_of(const struct record *record)
@@ -252,7 +247,7 @@ static void judge_takeover(const struct record *record, const struct pod *writer
 	else if (writer == record->subject)
 		sim_count("takeover: the pod's own sidecar, from a helper");
 	else if (has_ended(record->subject))
-		sim_count("takeover: after the pod's end"); /* judge_end.c looks at the result */
+		sim_count("takeover: after the pod's end"); /* reports_end.c looks at the result */
 	else if (has_been_displaced(writer, record, before))
 		sim_fail("%s and %s write %s by turns", writer->name, holder->name, name);
 	else if (!has_cause_for_takeover(record, before) && !writes_report(writer, record))
@@ -323,12 +318,22 @@ static void trace_status(const struct pod *writer, const json_t *object)
 		  td_json_get_string_or(status, "tables", "-"), td_json_get_string_or(status, "message", ""));
 }
 
+/* True if the writer has closed a request for lack of a pod, and could not know of the new pod yet. */
+static bool has_missed_new_pod(const struct record *record, const struct api_request *cause)
+{
+	bool is_new = record->subject->created_ms >= cause->sent_ms - SECOND || !has_been_sound(sender_of(cause), CAUSE_MS);
+
+	return is_new && td_json_string_equals(record->object, "status.reason", "NotFound");
+}
+
 static void judge_status(struct record *record, const json_t *before, const struct api_request *cause)
 {
-	struct pod *writer = ((struct daemon *)cause->owner)->pod;
+	struct pod *writer = sender_of(cause);
 
 	if (sim_is_tracing())
 		trace_status(writer, record->object);
+	if (has_missed_new_pod(record, cause))
+		return;
 	judge_name(record, writer);
 	if (writer != holder_of(record))
 		judge_takeover(record, writer, before, cause);
@@ -337,13 +342,12 @@ static void judge_status(struct record *record, const json_t *before, const stru
 	truth_note_writer(record, writer);
 }
 
-void judge_write(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause)
+void judge_write(const json_t *before, const json_t *after, const struct api_request *cause)
 {
-	struct record *record;
+	struct record *record = record_update(before, after);
 
-	if (strcmp(plural, "drainrequests") != 0)
-		return;
-	record = record_update(before, after);
+	if (!before)
+		record->is_from_controller = cause && is_controller(sender_of(cause));
 	if (record->subject && cause && strcmp(cause->subresource, "status") == 0)
 		judge_status(record, before, cause);
 }

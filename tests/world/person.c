@@ -1,13 +1,13 @@
 /* The exceptions to rule 5: all that a person does for the rollout after the last fault. Each needs
  * a pod that a broken release has left behind. */
-#include "judge.h"
+#include "judges/rollout.h"
 
 #include <string.h>
 
 /* The rollout may not replace these pods, so their broken sidecar is for a person to remove. */
 static void delete_broken_pods_out_of_reach(void)
 {
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (pod_is_broken(pod) && (!is_in_scope(pod) || !mode_replaces(world.release.mode)))
 			pod_delete(pod);
 }
@@ -20,7 +20,7 @@ static void delete_pod_behind_budget(void)
 
 	if (!held || budget_allows_eviction(held) || !strstr(text_at(world.release.template, "status.message"), "budget"))
 		return;
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (pod != held && pod_is_broken(pod) && !pod_is_terminating(held)) {
 			sim_count("person: deleted a pod that a budget held beside a broken pod");
 			pod_delete(held);

@@ -50,6 +50,24 @@ bool daemon_listens(const struct daemon *daemon, int port)
 	return find_server(daemon, port) != NULL;
 }
 
+static const struct route *find_route(const struct td_http_server *server, const char *path)
+{
+	for (int i = 0; i < server->route_count; i++)
+		if (strcmp(server->routes[i].path, path) == 0)
+			return &server->routes[i];
+	abort();
+}
+
+/* The value behind the metric. To print and parse all metrics at each step would take too long. */
+bool daemon_reports_protection_lost(const struct daemon *daemon)
+{
+	const struct td_endpoints *endpoints = find_route(find_server(daemon, METRICS_PORT), "/metrics")->userdata;
+	struct td_endpoints_state state = {0};
+
+	endpoints->get_state(&state, endpoints->userdata);
+	return state.protection_lost;
+}
+
 static void free_exchange(struct td_http_exchange *exchange)
 {
 	td_timer_free(exchange->timer);
@@ -80,10 +98,7 @@ struct td_http_exchange *exchange_open(struct daemon *daemon, int port, const ch
 		return NULL;
 	exchange = td_alloc(sizeof(*exchange));
 	*exchange = (struct td_http_exchange){.daemon = daemon, .heard_ms = sim_now_ms(), .on_end = on_end};
-	for (int i = 0; i < server->route_count; i++)
-		if (strcmp(server->routes[i].path, path) == 0)
-			exchange->route = &server->routes[i];
-	assert(exchange->route);
+	exchange->route = find_route(server, path);
 	exchange->timer = td_timer_new(daemon->loop, notify_daemon, exchange);
 	td_timer_arm(exchange->timer, 1);
 	return exchange;

@@ -1,7 +1,7 @@
 /* ticdc/client.h on the model of tests/simulation/ticdc.h. A request travels, is served from the
  * truth of that moment, and its response travels back. A request that was cancelled, or whose
  * daemon has died, still takes effect. Timeouts and errors are those of pkg-c/ticdc/call.c. */
-#include "world.h"
+#include "judges/judges.h"
 
 #include "base/memory.h"
 #include "base/text.h"
@@ -15,8 +15,6 @@
 #define CONNECT_TIMEOUT_MS (2 * SECOND)
 #define TIMEOUT_MS (5 * SECOND)
 #define METRICS_TIMEOUT_MS (60 * SECOND)
-
-static const char *const changefeed_names[FEEDS] = {"default/a", "default/b", "default/c", "default/d"};
 
 /* How far a request has to get. */
 enum reach { REACH_PROCESS, REACH_COORDINATOR, REACH_COORDINATOR_WITH_PASSWORD };
@@ -53,6 +51,7 @@ struct td_ticdc_call {
 		struct td_capture *captures;
 		struct td_table tables[TABLES];
 		const char *changefeeds[TD_WORK_COUNT][FEEDS];
+		struct td_changefeed running[FEEDS];
 	} items;
 	struct td_capture_load load;
 };
@@ -108,7 +107,7 @@ static struct pod *find_host(const struct td_ticdc_call *call)
 	if (strncmp(call->address, "127.0.0.1:", 10) == 0)
 		return call->daemon->pod;
 	FOR_EACH_POD (pod)
-		if (pod->removal_ms > sim_now_ms() && pod->node_lost_ms == NEVER && strlen(pod->ip) == len &&
+		if (!pod->is_gone && pod->node_lost_ms == NEVER && strlen(pod->ip) == len &&
 		    memcmp(pod->ip, call->address, len) == 0)
 			return pod;
 	return NULL;
@@ -157,9 +156,11 @@ static bool serve_at(struct td_ticdc_call *call, const struct pod *host)
 /* The time of a request or a response on its way. NEVER if it is lost. */
 static int64_t draw_delay_ms(const struct daemon *daemon)
 {
+	if (has_trouble(daemon->pod, TROUBLE_TICDC_SILENT))
+		return NEVER;
 	if (has_trouble(daemon->pod, TROUBLE_TICDC_LOSSY) && sim_chance(250))
 		return sim_chance(500) ? NEVER : sim_range(1, 4 * SECOND);
-	return sim_range(1, world.latency_ms);
+	return sim_range(1, world.traits.latency_ms);
 }
 
 static void time_out(struct td_ticdc_call *call)
@@ -578,21 +579,21 @@ struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum t
 	return call;
 }
 
-/* The model has no data, so no changefeed lags. */
 static void serve_running(struct td_ticdc_call *call, int capture)
 {
 	(void)capture;
-	call->count = FEEDS;
+	for (int feed = 0; feed < FEEDS; feed++)
+		call->items.running[call->count++] = (struct td_changefeed){
+			.name = changefeed_names[feed],
+			.checkpoint_wall_ms = sim_wall_ms() - sim_now_ms() + world.checkpoint_ms[feed],
+		};
 }
 
 static void deliver_running(struct td_ticdc_call *call)
 {
-	struct td_changefeed changefeeds[FEEDS];
 	bool is_ok = call->err.code == TD_OK;
 
-	for (int feed = 0; feed < FEEDS; feed++)
-		changefeeds[feed] = (struct td_changefeed){changefeed_names[feed], sim_wall_ms()};
-	call->done.running(is_ok ? changefeeds : NULL, is_ok ? call->count : 0, &call->err, call->userdata);
+	call->done.running(is_ok ? call->items.running : NULL, is_ok ? call->count : 0, &call->err, call->userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,

@@ -1,6 +1,8 @@
 /* The Helm release: its SidecarTemplate, and the Deployment that replaces the controller. */
 #include "world.h"
 
+#include <stdio.h>
+
 const char *const mode_names[MODE_COUNT] = {
 	[MODE_LOOK] = "Look",
 	[MODE_NEW_PODS] = "NewPods",
@@ -27,15 +29,18 @@ json_t *made_with_new(struct version version)
 
 json_t *release_template_new(enum mode mode, struct version version)
 {
+	json_t *hook = json_pack("{s:{s:{s:[s, s]}}}", "preStop", "exec", "command", "ticdc-drain-sidecar", "wait");
 	json_t *sidecar =
-		json_pack("{s:s, s:o, s:[o], s:{s:{s:o}}}", "name", "ticdc-drain", "image",
+		json_pack("{s:s, s:o, s:[o], s:o, s:o, s:{s:{s:o}}}", "name", "ticdc-drain", "image",
 			  json_sprintf("sidecar:%d", version.image), "args", json_sprintf("--text=%d", version.text),
-			  "resources", "requests", "cpu", json_sprintf("%dm", SIDECAR_MILLICPU));
-	json_t *spec = json_pack("{s:s, s:s*, s:o, s:s, s:{s:s}, s:i, s:[s, s], s:o}", "rollout", mode_names[mode],
-				 "rolloutOnly", world.traits.only_first_owner ? world.owners[0].name : NULL, "madeWith",
-				 made_with_new(version), "containerName", "ticdc", "podLabels",
-				 "app.kubernetes.io/component", "ticdc", "terminationGracePeriodSeconds", SIDECAR_GRACE_S,
-				 "hook", "curl", "http://localhost:8321/stop", "sidecar", sidecar);
+			  "ports", sidecar_ports_new(METRICS_PORT), "lifecycle", hook, "resources", "requests", "cpu",
+			  json_sprintf("%dm", SIDECAR_MILLICPU));
+	json_t *spec =
+		json_pack("{s:s, s:s*, s:o, s:s, s:{s:s}, s:i, s:[s, s], s:o}", "rollout", mode_names[mode], "rolloutOnly",
+			  world.traits.only_first_owner ? world.owners[0].name : NULL, "madeWith", made_with_new(version),
+			  "containerName", "ticdc", "podLabels", "app.kubernetes.io/component", "ticdc",
+			  "terminationGracePeriodSeconds", (int)world.traits.grace_s, "hook", "curl",
+			  "http://localhost:8321/stop", "sidecar", sidecar);
 
 	return json_pack("{s:{s:s, s:{s:s}}, s:o}", "metadata", "name", RELEASE, "labels", "drain.ticdc.dev/from", "release",
 			 "spec", spec);
@@ -60,24 +65,36 @@ void release_template_changed(const json_t *template)
 	sim_after(sim_range(0, 300), update_webhook_cache, NULL);
 }
 
-static void stop_outdated_controllers(void *userdata)
-{
-	const struct process *newest = process_newest();
+/* ---- the controller's Deployment ---- */
 
-	(void)userdata;
-	for (struct process *process = world.processes; newest && process < newest; process++)
-		process_kill(process);
+void controller_create(void)
+{
+	struct pod model = {.version = world.release.version};
+
+	(void)snprintf(model.name, sizeof(model.name), "controller-%d", world.pod_count);
+	(void)pod_create(&model, controller_object_new(model.name));
 }
 
-/* The old controller runs until the new controller is Ready. */
-static void replace_controller(void *userdata)
+struct pod *controller_newest(void)
 {
-	(void)userdata;
-	if (has_fault(FAULT_CONTROLLER_DIES))
-		return;
-	process_start();
-	sim_after(sim_range(SECONDS(1), SECONDS(10)), stop_outdated_controllers, NULL);
+	struct pod *newest = NULL;
+
+	FOR_EACH_CONTROLLER (pod)
+		newest = pod;
+	return newest;
 }
+
+/* An old controller runs until the new controller is Ready. */
+void release_step(void)
+{
+	const struct pod *newest = controller_newest();
+
+	FOR_EACH_CONTROLLER (pod)
+		if (pod != newest && newest->is_shown_ready)
+			pod_delete(pod);
+}
+
+/* ---- helm ---- */
 
 void release_apply(enum mode mode, struct version version)
 {
@@ -95,5 +112,20 @@ void release_apply(enum mode mode, struct version version)
 	else
 		(void)api_create("sidecartemplates", release_template_new(mode, version));
 	if (is_new_version)
-		sim_after(sim_range(SECONDS(1), SECONDS(8)), replace_controller, NULL);
+		controller_create();
+}
+
+static void install(void *userdata)
+{
+	(void)userdata;
+	FOR_EACH_REPLICA (pod)
+		world.has_had_mishap |= !pod->is_shown_ready;
+	release_apply(world.release.mode, (struct version){FIRST_VERSION, FIRST_VERSION});
+}
+
+void release_install(enum mode mode, int64_t at_ms)
+{
+	world.release.mode = mode;
+	world.busy_until_ms = later(world.busy_until_ms, at_ms + SECONDS(45));
+	sim_after(at_ms - sim_now_ms(), install, NULL);
 }

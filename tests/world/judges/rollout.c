@@ -1,12 +1,15 @@
 /* What the judge knows, the load on the API server (rule 7), and the end of a life (rule 5). */
-#include "judge.h"
+#include "rollout.h"
 
 #include <string.h>
 
-#define RECOVERY_MS SECONDS(35) /* the longest timeout of a request that was lost */
+#define RECOVERY_MS SECONDS(35)	      /* the longest timeout of a request that was lost */
+#define TICDC_RECOVERY_MS SECONDS(65) /* the same for a read of TiCDC's metrics */
 #define REQUESTS_PER_MINUTE_MAX 240
 #define EVENTS_PER_MINUTE_MAX 20
 #define QUIET_REQUESTS_MAX 30
+#define DRAIN_REQUESTS_MAX 96
+#define WATCHES 3 /* of pods, DrainRequests and SidecarTemplates */
 
 const char *const sight_names[SIGHT_COUNT] = {
 	[SAW_EVICTION] = "judge: an empty pod was evicted",
@@ -19,41 +22,46 @@ const char *const sight_names[SIGHT_COUNT] = {
 	[SAW_QUIET] = "judge: ten quiet minutes were counted",
 };
 
-struct judge judge;
-
-void judge_begin(void)
-{
-	memset(&judge, 0, sizeof(judge));
-	judge.claim.reason = "";
-}
+struct judge judge = {.claim.reason = ""};
 
 /* ---- time ---- */
 
-static bool is_current(const struct process *process)
+static bool is_current(const struct pod *controller)
 {
-	return process->version.text == world.release.version.text && process->version.image == world.release.version.image;
+	const struct version *version = &world.release.version;
+
+	return version->text != NO_SIDECAR && controller->version.text == version->text &&
+	       controller->version.image == version->image;
 }
 
 static bool has_one_watching_controller(void)
 {
-	const struct process *process = process_newest();
+	const struct pod *newest = controller_newest();
 
-	if (!process || !is_current(process) || !process_has_all_watches(process))
+	if (!newest || !newest->daemon || !is_current(newest) || api_client_watch_count(newest->daemon->kube) != WATCHES)
 		return false;
-	for (const struct process *older = world.processes; older < process; older++)
-		if (older->runs)
+	FOR_EACH_CONTROLLER (older)
+		if (older != newest && older->daemon)
 			return false;
 	return true;
 }
 
 static bool is_cut_off(void)
 {
-	const struct process *process = process_newest();
-	bool is_frozen = process && process->frozen_until_ms > sim_now_ms();
-	bool is_network_bad = has_fault(FAULT_LOSSY_NETWORK) || world.link.is_silent || world.link.is_refused;
-	bool is_server_bad = sim_now_ms() < world.link.stale_until_ms || sim_now_ms() < world.api_starting_until_ms;
+	const struct pod *controller = controller_newest();
 
-	return is_frozen || is_network_bad || is_server_bad;
+	if (!controller)
+		return false;
+	if (controller->daemon && is_frozen(controller->daemon))
+		return true;
+	return is_cut_from_api_server(controller) || sim_now_ms() < controller->link.stale_until_ms;
+}
+
+static bool is_cut_from_ticdc(void)
+{
+	const struct pod *controller = controller_newest();
+
+	return controller && (has_trouble(controller, TROUBLE_TICDC_LOSSY) || has_trouble(controller, TROUBLE_TICDC_SILENT));
 }
 
 static void disturb(int64_t for_ms)
@@ -69,11 +77,16 @@ bool is_undisturbed(void)
 
 bool outlasts(struct span *span, bool is_true, int64_t bound_ms)
 {
-	span->ms = is_true && is_undisturbed() ? span->ms + TICK_MS : 0;
+	span->ms = is_true && is_undisturbed() ? span->ms + SLOW_TICK_MS : 0;
 	return span->ms > bound_ms;
 }
 
 /* ---- the truth ---- */
+
+struct process_record *process_of(const struct pod *controller)
+{
+	return &judge.processes[controller - world.pods];
+}
 
 struct replica_record *replica_of(const struct pod *pod)
 {
@@ -84,14 +97,14 @@ struct pod_record *record_of(const struct pod *pod)
 {
 	struct pod_record *record = &judge.pods[pod - world.pods];
 
-	if (is_equal(record->uid, pod->uid))
+	if (record->is_known)
 		return record;
 	/* Until now there was no such pod that could have been in the way. */
-	*record = (struct pod_record){.last_hope_ms = LONG_AGO,
+	*record = (struct pod_record){.is_known = true,
+				      .last_hope_ms = LONG_AGO,
 				      .available_ms = sim_now_ms(),
 				      .ready_ms = sim_now_ms(),
 				      .matching_ms = sim_now_ms()};
-	(void)strcpy(record->uid, pod->uid);
 	if (!replica_of(pod)->is_last_pod_evicted)
 		replica_of(pod)->evictions = 0;
 	replica_of(pod)->is_last_pod_evicted = false;
@@ -126,30 +139,28 @@ bool is_available(const struct pod *pod)
 {
 	bool is_ready_long_enough = sim_now_ms() - pod->ready_since_ms >= SECONDS(world.traits.min_ready_s);
 
-	return pod->reported.is_ready && is_ready_long_enough && !pod_is_terminating(pod);
+	return pod->is_shown_ready && is_ready_long_enough && !pod_is_terminating(pod);
 }
 
 bool is_pod_missing(void)
 {
 	int count = 0;
 
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		count += !pod_is_terminating(pod);
 	return count < wanted_pod_count();
 }
 
 bool is_taken_out(const struct pod *pod)
 {
-	if (!pod->capture || pod->capture->liveness == LIVENESS_ALIVE || pod_is_terminating(pod))
+	if (!is_draining(pod) || pod_is_terminating(pod))
 		return false;
-	return record_of(pod)->requested_capture == pod->capture->number;
+	return record_of(pod)->is_requested && record_of(pod)->requested_capture == pod->capture;
 }
 
 bool is_last_hope(const struct pod *pod)
 {
-	const struct capture *coordinator = world.ticdc.coordinator;
-
-	return !(coordinator && coordinator->runs) && is_taken_out(pod) && !ticdc_has_destination(pod->capture);
+	return !cluster_has_coordinator() && is_taken_out(pod) && !has_destination(pod);
 }
 
 bool is_blocked(const struct pod *pod)
@@ -174,16 +185,16 @@ void note_truth(void)
 	note_if(!has_fault(FAULT_PAUSED), &judge.unpaused_ms);
 	note_if(!is_pod_missing(), &judge.no_pod_missing_ms);
 	note_if(!has_fault(FAULT_WEBHOOK_AWAY) || is_injection_hidden(), &judge.injected_ms);
-	for (int i = 0; i < world.process_count; i++)
-		note_if(is_current(&world.processes[i]), &judge.processes[i].current_ms);
-	FOR_EACH_POD (pod) {
+	FOR_EACH_CONTROLLER (controller)
+		note_if(is_current(controller), &process_of(controller)->current_ms);
+	FOR_EACH_REPLICA (pod) {
 		struct pod_record *record = record_of(pod);
 
-		note_if(!pod->capture || capture_is_drained(pod->capture), &record->empty_ms);
+		note_if(work_of(pod) == 0, &record->empty_ms);
 		note_if(is_last_hope(pod), &record->last_hope_ms);
 		note_if(!admission_refuses_successor(pod), &record->admissible_ms);
 		note_if(budget_allows_eviction(pod), &record->evictable_ms);
-		note_if(pod->reported.is_ready && !pod_is_terminating(pod), &record->ready_ms);
+		note_if(pod->is_shown_ready && !pod_is_terminating(pod), &record->ready_ms);
 		note_if(is_available(pod), &record->available_ms);
 		note_if(!prevents_completion(pod), &record->matching_ms);
 	}
@@ -191,15 +202,17 @@ void note_truth(void)
 
 /* ---- what happens ---- */
 
-void judge_step(void)
+void judge_rollout_step(void)
 {
 	if (is_cut_off())
 		disturb(RECOVERY_MS);
+	if (is_cut_from_ticdc())
+		disturb(TICDC_RECOVERY_MS);
 	if (!has_one_watching_controller())
-		disturb(TICK_MS);
+		disturb(SLOW_TICK_MS);
 	note_truth();
 	judge_begun_drains();
-	judge_status();
+	judge_rollout_status();
 }
 
 /* A new spec begins a new rollout. */
@@ -217,12 +230,28 @@ static void note_new_request(const json_t *request, const struct api_request *ca
 {
 	const char *name = text_at(request, "spec.podName");
 
-	if (json_is_true(node_at(request, "spec.dryRun")))
+	if (api_at("drainrequests", DRAIN_REQUESTS_MAX))
+		sim_fail("rule 7: DrainRequests pile up");
+	if (is_report(request) || json_is_true(node_at(request, "spec.dryRun")))
 		return;
 	if (pod_named(name))
 		judge_new_drain(pod_named(name), cause);
 	else if (api_get("pods", name))
 		sim_fail("scope: the controller drains the Job's pod");
+}
+
+/* The process that a request is about can be a later one than at its creation. */
+static void note_served_request(const struct record *request)
+{
+	const struct pod *pod = request->subject;
+
+	if (!pod || !request->is_from_controller || request->is_report ||
+	    json_is_true(node_at(request->object, "spec.dryRun")))
+		return;
+	if (is_about_last_process(pod, node_at(request->object, "status"))) {
+		record_of(pod)->is_requested = true;
+		record_of(pod)->requested_capture = pod->capture;
+	}
 }
 
 void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause)
@@ -231,17 +260,35 @@ void judge_changed(const char *plural, const json_t *before, const json_t *after
 		judge_status_write(before, after, cause);
 	else if (is_equal(plural, "sidecartemplates"))
 		note_new_spec(after);
-	else if (is_equal(plural, "events") && after)
+	else if (is_equal(plural, "events") && after && is_controller(sender_of(cause)))
 		judge_event(after);
 	else if (is_equal(plural, "drainrequests") && cause && !before)
 		note_new_request(after, cause);
+	else if (is_equal(plural, "drainrequests") && after)
+		note_served_request(record_of_object(after));
 }
 
 /* ---- rule 7 ---- */
 
+/* True if the controller sends the request as the helper of a pod, for example to serve its own dry
+ * run: it reads the DrainRequest and the pod, and writes the status. */
+static bool is_from_remote_drain(const struct api_request *request)
+{
+	const struct record *record;
+
+	if (is_equal(request->plural, "drainrequests"))
+		return request->verb == TD_KUBE_GET || request->verb == TD_KUBE_MERGE_PATCH;
+	if (!is_equal(request->plural, "pods") || request->verb != TD_KUBE_GET)
+		return false;
+	for (int i = 0; (record = record_at(i)); i++)
+		if (record->subject && is_equal(record->subject->name, request->name) && !node_at(record->object, "status"))
+			return true;
+	return false;
+}
+
 void judge_sent(const struct api_request *request)
 {
-	struct process_record *record = &judge.processes[(const struct process *)request->owner - world.processes];
+	struct process_record *record = process_of(sender_of(request));
 	const json_t *bystander = api_get("statefulsets", BYSTANDER);
 
 	if (sim_now_ms() - record->minute_ms >= SECONDS(60)) {
@@ -249,7 +296,7 @@ void judge_sent(const struct api_request *request)
 		record->requests = 0;
 		record->events = 0;
 	}
-	judge.quiet_requests += request->verb != TD_KUBE_WATCH;
+	judge.quiet_requests += request->verb != TD_KUBE_WATCH && !is_from_remote_drain(request);
 	if (bystander->refcount < judge.bystander_references)
 		judge.bystander_references = bystander->refcount;
 	if (++record->requests > REQUESTS_PER_MINUTE_MAX)
@@ -262,7 +309,7 @@ void judge_begin_quiet_period(void)
 {
 	judge.quiet_requests = 0;
 	judge.was_complete = is_equal(judge.claim.reason, "Complete");
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		judge.was_complete &= !prevents_completion(pod);
 	judge.bystander_references = SIZE_MAX;
 }
@@ -298,7 +345,7 @@ static const char *find_unfinished_part(const struct pod *pod)
 
 	if (!is_available(pod))
 		return "a pod is not available";
-	if (pod->capture && pod->capture->liveness != LIVENESS_ALIVE)
+	if (is_draining(pod))
 		return "a drained pod is still there";
 	if (mode == MODE_NEW_PODS && has_contested_image(pod))
 		return NULL;
@@ -314,7 +361,7 @@ static bool has_rightly_given_up(void)
 {
 	if (!judge.claim.is_stalled)
 		return false;
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (has_contested_image(pod))
 			return true;
 	return judge.drifted_new_pods >= REPLACEMENTS_MAX && judge.claim.has_given_up;
@@ -326,9 +373,9 @@ const char *judge_unfinished(void)
 
 	if (is_pod_missing())
 		return "a pod is missing";
-	if (has_rightly_given_up())
+	if (world.traits.has_merged_sidecars || has_rightly_given_up())
 		return NULL;
-	FOR_EACH_POD (pod) {
+	FOR_EACH_REPLICA (pod) {
 		if (find_unfinished_part(pod))
 			return find_unfinished_part(pod);
 		keeps_sidecars |= pod_has_sidecar(pod) && world.release.mode == MODE_REMOVE;

@@ -1,25 +1,47 @@
-/* The kubelets and the StatefulSet controller. They behave as tests/fakes/kube_sim describes it:
+/* The kubelets, the scheduler and the node controller. They behave as tests/fakes/kube_sim describes it:
  * hook, SIGTERM and deadline for each container; no restart and no new status while a pod stops;
  * then the last phase, and only then the removal of the object. */
-#include "truth.h"
+#include "judges/judges.h"
 
 #include "base/json.h"
 #include "base/text.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define HOOK_TRIES 60
 #define HOOK_SILENCE_MS (15 * SECOND)
 #define PROBE_MS SECOND
 #define PROBE_FAILURES 3
+#define CRASH_BACKOFF_MS SECONDS(60)
+#define NODE_TOLERATION_MS SECONDS(120)
 
-static void post_status(const struct pod *pod)
+static void show_ready(struct pod *pod, bool is_ready)
+{
+	if (pod->is_shown_ready == is_ready)
+		return;
+	sim_trace(pod->name, "* is %s", is_ready ? "Ready" : "not Ready");
+	pod->is_shown_ready = is_ready;
+	pod->ready_since_ms = sim_now_ms();
+}
+
+static void post_status(struct pod *pod)
 {
 	bool is_frozen_status = pod->is_stopping && pod->ended_ms == NEVER;
 	bool has_kubelet = pod->node_lost_ms == NEVER && !has_trouble(pod, TROUBLE_KUBELET_LOST);
 
-	if (!pod->is_removed && !is_frozen_status && has_kubelet)
-		(void)api_patch("pods", pod->name, pod_status_patch(pod));
+	if (pod->is_removed || is_frozen_status || !has_kubelet)
+		return;
+	show_ready(pod, pod->is_ready);
+	(void)api_patch("pods", pod->name, pod_status_patch(pod));
+}
+
+static void mark_node_lost(struct pod *pod)
+{
+	if (pod->is_removed)
+		return;
+	show_ready(pod, false);
+	(void)api_patch("pods", pod->name, pod_not_ready_patch(pod));
 }
 
 /* ---- containers ---- */
@@ -34,15 +56,13 @@ static void start_container(struct pod *pod, struct container *container)
 	container->state = CONTAINER_RUNNING;
 	container->started_wall_ms = sim_wall_ms();
 	container->starts++;
-	if (container == &pod->sidecar) {
-		sidecar_start(pod);
-	} else if (world.ticdc.capture_count == CAPTURES_MAX) {
-		sim_fail("the model has no room for another capture");
+	if (container == &pod->ticdc) {
+		cluster_start_capture(pod);
+	} else if (pod_is_broken(pod)) {
+		container->state = CONTAINER_WAITING;
+		container->due_ms = sim_now_ms() + CRASH_BACKOFF_MS;
 	} else {
-		pod->capture = ticdc_start(&world.ticdc, false);
-		pod->trouble_until_ms[TROUBLE_TICDC_HUNG] = 0;
-		world.capture_pods[pod->capture] = pod;
-		sim_trace(pod->name, "* TiCDC starts as capture-%d", pod->capture);
+		sidecar_start(pod);
 	}
 	post_status(pod);
 }
@@ -86,7 +106,7 @@ static void send_sigterm(struct pod *pod, struct container *container)
 
 static void begin_to_stop(struct pod *pod, struct container *container, int64_t grace_ms)
 {
-	bool has_hook = pod->sidecar.name && pod->ticdc.name;
+	bool has_hook = pod->owner && (pod_has_sidecar(pod) || world.traits.has_own_hooks);
 	int64_t deadline_ms = sim_now_ms() + grace_ms;
 
 	if (container->state == CONTAINER_IN_HOOK && deadline_ms < container->deadline_ms)
@@ -100,7 +120,19 @@ static void begin_to_stop(struct pod *pod, struct container *container, int64_t 
 
 void container_restart(struct pod *pod, struct container *container)
 {
-	begin_to_stop(pod, container, world.grace_s * SECOND);
+	begin_to_stop(pod, container, pod->grace_ms);
+}
+
+/* The kubelet restarts a container whose image has changed, and forgets its backoff. */
+void pod_set_image(struct pod *pod, int image)
+{
+	if (pod->version.image == image)
+		return;
+	sim_trace(pod->name, "* gets the sidecar image %d", image);
+	pod->version.image = image;
+	if (pod->sidecar.state == CONTAINER_WAITING)
+		pod->sidecar.due_ms = sim_now_ms() + sim_range(SECOND, SECONDS(5));
+	container_restart(pod, &pod->sidecar);
 }
 
 /* True if the hook has ended, whether it has succeeded or given up. */
@@ -109,6 +141,8 @@ static bool run_hook(struct pod *pod, struct container *container)
 	struct hook *hook = &container->hook;
 	bool is_ticdc = container == &pod->ticdc;
 
+	if (!pod_has_sidecar(pod))
+		return sim_now_ms() % SECOND == 0 && cluster_drain(pod);
 	if (!hook->exchange) {
 		if (sim_now_ms() < hook->retry_ms)
 			return false;
@@ -135,7 +169,7 @@ static void run_container(struct pod *pod, struct container *container)
 		return;
 	switch (container->state) {
 	case CONTAINER_WAITING:
-		if (!pod->is_stopping && !is_crash_looping && sim_now_ms() >= container->due_ms)
+		if (!pod->is_stopping && !pod->is_unschedulable && !is_crash_looping && sim_now_ms() >= container->due_ms)
 			start_container(pod, container);
 		break;
 	case CONTAINER_IN_HOOK:
@@ -170,26 +204,59 @@ static void probe_readiness(struct pod *pod)
 
 /* ---- pods ---- */
 
-struct pod *pod_create(int ordinal, bool has_sidecar, enum flaw flaw)
+static bool is_address_taken(const char *ip)
 {
-	struct pod *pod = &world.pods[world.pod_count++];
-	bool is_controller = ordinal < 0;
+	FOR_EACH_POD (pod)
+		if (!pod->is_gone && is_equal(pod->ip, ip))
+			return true;
+	return false;
+}
 
-	*pod = (struct pod){.ordinal = ordinal, .flaw = flaw, .capture = NOBODY};
+/* A pod's address is free once the pod is gone, and its successor often gets it. */
+static void assign_address(struct pod *pod)
+{
+	const struct pod *predecessor = NULL;
+
+	FOR_EACH_POD (other)
+		if (other->is_gone && other->owner == pod->owner && other->ordinal == pod->ordinal)
+			predecessor = other;
+	if (predecessor && !is_address_taken(predecessor->ip) && sim_chance(300))
+		(void)td_strlcpy_utf8(pod->ip, sizeof(pod->ip), predecessor->ip);
+	else
+		(void)snprintf(pod->ip, sizeof(pod->ip), "10.0.0.%d", (unsigned char)(pod - world.pods + 1));
+}
+
+static void schedule(struct pod *pod)
+{
+	pod->is_unschedulable = pod->owner && has_fault(FAULT_NO_ROOM);
+	pod->ticdc.due_ms = pod->sidecar.due_ms = sim_now_ms() + sim_range(500, 3000);
+	post_status(pod);
+}
+
+struct pod *pod_create(const struct pod *model, json_t *object)
+{
+	const json_t *containers = node_at(object, "spec.containers");
+	struct pod *pod = &world.pods[world.pod_count];
+
+	if (world.pod_count++ == PODS_MAX)
+		abort();
+	*pod = *model;
+	pod->capture = NOBODY;
+	pod->created_ms = pod->ready_since_ms = sim_now_ms();
 	pod->deleted_ms = pod->noticed_ms = pod->ended_ms = pod->removal_ms = NEVER;
 	pod->node_lost_ms = pod->daemon_due_ms = NEVER;
-	pod->ticdc =
-		(struct container){.name = is_controller ? NULL : "ticdc", .due_ms = sim_now_ms() + sim_range(500, 3000)};
-	pod->sidecar = (struct container){.name = has_sidecar ? "ticdc-drain" : NULL, .due_ms = pod->ticdc.due_ms};
-	if (is_controller)
-		(void)td_strlcpy_utf8(pod->name, sizeof(pod->name), "controller");
-	else
-		(void)snprintf(pod->name, sizeof(pod->name), "ticdc-%c", '0' + ordinal);
-	(void)snprintf(pod->ip, sizeof(pod->ip), "10.0.0.%d", (unsigned char)world.pod_count);
-	(void)td_strlcpy_utf8(pod->uid, sizeof(pod->uid),
-			      td_json_get_string(api_create("pods", pod_object_new(pod)), "metadata.uid"));
-	sim_trace(pod->name, "* is created: uid %s, IP %s%s", pod->uid, pod->ip, has_sidecar ? "" : ", no sidecar");
-	post_status(pod);
+	pod->ticdc.name = !object || item_with(containers, "name", "ticdc") ? "ticdc" : NULL;
+	pod->sidecar.name = item_with(containers, "name", "ticdc-drain") ? "ticdc-drain" : NULL;
+	pod->grace_ms = SECONDS(json_integer_value(node_at(object, "spec.terminationGracePeriodSeconds")));
+	pod->is_removed = !object;
+	assign_address(pod);
+	if (object) {
+		(void)json_object_set_new(node_at(object, "spec"), "nodeName", json_sprintf("node-of-%s", pod->name));
+		(void)td_strlcpy_utf8(pod->uid, sizeof(pod->uid), text_at(api_create("pods", object), "metadata.uid"));
+	}
+	sim_trace(pod->name, "* is created: uid %s, IP %s, text %d, image %d, flaw %d%s", pod->uid, pod->ip,
+		  pod->version.text, pod->version.image, pod->flaw, pod_has_sidecar(pod) ? "" : ", no sidecar");
+	schedule(pod);
 	truth_note_new_pod();
 	return pod;
 }
@@ -202,9 +269,10 @@ static void remove_object(struct pod *pod)
 	pod->is_removed = true;
 	pod->removed_ms = sim_now_ms();
 	(void)api_delete("pods", pod->name);
+	publish_quota();
 }
 
-void pod_delete(struct pod *pod, int64_t grace_s)
+void pod_delete_within(struct pod *pod, int64_t grace_s)
 {
 	if (pod->is_removed || (pod->deleted_ms != NEVER && grace_s * SECOND >= pod->grace_ms))
 		return;
@@ -219,30 +287,28 @@ void pod_delete(struct pod *pod, int64_t grace_s)
 		remove_object(pod);
 }
 
-/* The object stays until the node gets the taint node.kubernetes.io/out-of-service. */
-void pod_lose_node(struct pod *pod)
+void pod_delete(struct pod *pod)
 {
+	pod_delete_within(pod, pod->grace_ms / SECOND);
+}
+
+/* The object stays until the node gets the taint node.kubernetes.io/out-of-service. */
+void pod_lose_node(struct pod *pod, int64_t removal_after_ms)
+{
+	if (pod->ended_ms != NEVER)
+		return;
 	pod->node_lost_ms = sim_now_ms();
 	pod->is_stopping = true;
 	container_kill(pod, &pod->ticdc);
 	container_kill(pod, &pod->sidecar);
 	pod->ended_ms = sim_now_ms();
-	pod->removal_ms = sim_now_ms() + NODE_MONITOR_MS + sim_range(5 * SECOND, 60 * SECOND);
+	pod->removal_ms = sim_now_ms() + removal_after_ms;
 }
 
-/* A pod's address is free once the pod is gone, and its successor often gets it. */
-static void create_successor(struct pod *pod)
+void pod_lose_kubelet(struct pod *pod, int64_t span_ms)
 {
-	struct pod *successor;
-
-	pod->has_successor = true;
-	if (world.pod_count == PODS_MAX)
-		return;
-	successor = pod_create(pod->ordinal, true, FLAW_NONE);
-	if (sim_chance(300)) {
-		(void)td_strlcpy_utf8(successor->ip, sizeof(successor->ip), pod->ip);
-		post_status(successor);
-	}
+	add_trouble(pod, TROUBLE_KUBELET_LOST, span_ms);
+	mark_node_lost(pod);
 }
 
 static void stop_pod(struct pod *pod)
@@ -261,10 +327,14 @@ static void run_pod(struct pod *pod)
 	sidecar_tick(pod);
 	if (sim_now_ms() < kubelet_back_ms)
 		return;
-	if (kubelet_back_ms && sim_now_ms() < kubelet_back_ms + TICK_MS && !pod->is_removed)
+	if (kubelet_back_ms && sim_now_ms() < kubelet_back_ms + TICK_MS && !pod->is_removed) {
+		show_ready(pod, pod->is_ready);
 		(void)api_patch("pods", pod->name, pod_status_patch(pod));
+	}
 	if (sim_now_ms() >= pod->noticed_ms)
 		stop_pod(pod);
+	if (pod->is_unschedulable && !has_fault(FAULT_NO_ROOM))
+		schedule(pod);
 	run_container(pod, &pod->ticdc);
 	run_container(pod, &pod->sidecar);
 	if (!pod->is_stopping && sim_now_ms() % PROBE_MS == 0)
@@ -276,18 +346,29 @@ static void run_pod(struct pod *pod)
 	}
 }
 
+/* On a lost node only the control plane changes the pod. */
+static void run_node_controller(struct pod *pod)
+{
+	int64_t lost_for_ms = sim_now_ms() - pod->node_lost_ms;
+
+	if (lost_for_ms / TICK_MS == NODE_MONITOR_MS / TICK_MS)
+		mark_node_lost(pod);
+	if (lost_for_ms >= NODE_TOLERATION_MS)
+		pod_delete(pod);
+}
+
 void kubelet_tick(void)
 {
 	FOR_EACH_POD (pod) {
-		int64_t lost_for_ms = pod->node_lost_ms == NEVER ? 0 : sim_now_ms() - pod->node_lost_ms;
-
+		if (pod->is_gone)
+			continue;
 		if (pod->ended_ms == NEVER) {
 			run_pod(pod);
-		} else if (sim_now_ms() >= pod->removal_ms && !pod->has_successor) {
+		} else if (sim_now_ms() >= pod->removal_ms) {
 			remove_object(pod);
-			create_successor(pod);
-		} else if (lost_for_ms / TICK_MS == NODE_MONITOR_MS / TICK_MS && !pod->is_removed) {
-			(void)api_patch("pods", pod->name, pod_not_ready_patch(pod));
+			pod->is_gone = true;
+		} else if (pod->node_lost_ms != NEVER) {
+			run_node_controller(pod);
 		}
 	}
 }

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RECORDS_MAX 256
+#define RECORDS_MAX 1024
 /* A helper learns of a pod's end from its removal, and then has this time for the last status. */
 #define LAST_STATUS_MS (5 * SECOND)
 
@@ -37,9 +37,12 @@ bool is_recent(int64_t at_ms, int64_t span_ms)
 
 bool holds_work(const struct pod *pod)
 {
-	struct holding holding = ticdc_holding(&world.ticdc, pod->capture);
+	return work_of(pod) > 0;
+}
 
-	return holding.maintainers || holding.tables;
+bool has_ended(const struct pod *pod)
+{
+	return pod->is_removed || (pod->ended_ms != NEVER && pod->node_lost_ms == NEVER);
 }
 
 bool has_been_sound(const struct pod *pod, int64_t span_ms)
@@ -73,7 +76,7 @@ struct record *record_at(int index)
 	return index < record_count ? &records[index] : NULL;
 }
 
-static struct record *record_of(const json_t *object)
+struct record *record_of_object(const json_t *object)
 {
 	const char *uid = td_json_get_string(object, "metadata.uid");
 	struct record *record;
@@ -84,6 +87,7 @@ static struct record *record_of(const json_t *object)
 	assert(record_count < RECORDS_MAX);
 	record = &records[record_count++];
 	(void)td_strlcpy_utf8(record->uid, sizeof(record->uid), uid);
+	record->is_report = is_report(object);
 	return record;
 }
 
@@ -111,8 +115,12 @@ static void resolve(struct record *record)
 	const json_t *object = record->object;
 
 	record->subject = object ? find_subject(object) : NULL;
-	if (!record->subject || is_report(object) || json_is_true(td_json_get_path(object, "spec.dryRun")))
+	if (!record->subject || is_report(object))
 		return;
+	if (json_is_true(td_json_get_path(object, "spec.dryRun"))) {
+		truth_of(record->subject)->was_examined |= td_json_get_path(object, "status.completionTime") != NULL;
+		return;
+	}
 	note_wanted(record->subject);
 	truth_of(record->subject)->is_requested = true;
 }
@@ -126,7 +134,7 @@ void truth_note_new_pod(void)
 
 struct record *record_update(const json_t *before, const json_t *after)
 {
-	struct record *record = record_of(after ? after : before);
+	struct record *record = record_of_object(after ? after : before);
 
 	record->object = after;
 	resolve(record);
@@ -138,7 +146,7 @@ struct record *report_of(const struct pod *pod)
 	struct record *record;
 
 	for (int i = 0; (record = record_at(i)); i++)
-		if (record->subject == pod && record->object && is_report(record->object))
+		if (record->subject == pod && record->object && record->is_report)
 			return record;
 	return NULL;
 }
@@ -168,9 +176,12 @@ static const struct pod *find_witness(const struct pod *pod)
  * decides itself when it is done, by releasing its own hook. */
 static void check_witness(const struct pod *pod, struct ending *ending)
 {
-	bool is_done = ending->witness == pod ? pod->is_sidecar_released : !is_recent(pod->removal_ms, LAST_STATUS_MS);
+	bool is_done;
 
-	if (ending->witness && !is_done && !is_able(ending->witness, pod, 0))
+	if (!ending->witness)
+		return;
+	is_done = ending->witness == pod ? pod->is_sidecar_released : !is_recent(pod->removal_ms, LAST_STATUS_MS);
+	if (!is_done && !is_able(ending->witness, pod, 0))
 		ending->witness = NULL;
 }
 
@@ -184,24 +195,16 @@ void truth_note_writer(struct record *record, struct pod *writer)
 	if (writer == record->subject)
 		truth->is_asking = asks_for_help(record->object);
 	if (writer == record->subject && record->writer && record->writer != writer)
-		truth->displaced_helpers |= UINT32_C(1) << (record->writer - world.pods);
+		truth->displaced_helpers |= UINT64_C(1) << (record->writer - world.pods);
 	record->writer = writer;
 }
 
 /* ---- observing ---- */
 
-static bool is_cut_from_api_server(const struct pod *pod)
-{
-	bool is_starting = sim_now_ms() < world.pods_served_ms || sim_now_ms() < world.requests_served_ms;
-
-	return is_starting || has_trouble(pod, TROUBLE_API_REFUSED) || has_trouble(pod, TROUBLE_API_SILENT) ||
-	       has_trouble(pod, TROUBLE_API_LOSSY);
-}
-
 /* NULL if the request is not an informer's. */
 static struct cache *cache_of(const struct api_request *request)
 {
-	struct truth *truth = truth_of(((struct daemon *)request->owner)->pod);
+	struct truth *truth = truth_of(sender_of(request));
 
 	if (request->verb != TD_KUBE_LIST && request->verb != TD_KUBE_WATCH)
 		return NULL;
@@ -222,7 +225,7 @@ void truth_note_sent(const struct api_request *request)
 void truth_note_served(const struct api_request *request)
 {
 	struct cache *cache = cache_of(request);
-	const struct pod *pod = ((struct daemon *)request->owner)->pod;
+	const struct pod *pod = sender_of(request);
 
 	if (cache && request->verb == TD_KUBE_LIST)
 		cache->listed_ms = sim_now_ms();
@@ -269,7 +272,8 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 		truth->asked_ms = now_ms;
 	if (!is_ready_in_api(pod) || pod->deleted_ms != NEVER)
 		truth->unfit_ms = now_ms;
-	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) || pod->flaw == FLAW_TICDC_PORT)
+	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) ||
+	    has_trouble(pod, TROUBLE_TICDC_SILENT) || pod->flaw == FLAW_TICDC_PORT)
 		truth->blind_ms = now_ms;
 }
 
@@ -295,8 +299,14 @@ static void observe_ticdc(const struct pod *pod, struct truth *truth)
 void truth_tick(void)
 {
 	FOR_EACH_POD (pod) {
-		observe_sidecar(pod, truth_of(pod));
-		observe_ticdc(pod, truth_of(pod));
+		struct truth *truth = truth_of(pod);
+
+		if (pod->is_gone) {
+			truth->impaired_ms = truth->stale_ms = truth->unfit_ms = truth->empty_ms = sim_now_ms();
+			continue;
+		}
+		observe_sidecar(pod, truth);
+		observe_ticdc(pod, truth);
 		if (pod->deleted_ms != NEVER || pod->ticdc.state == CONTAINER_IN_HOOK)
 			note_wanted(pod);
 	}

@@ -1,4 +1,4 @@
-/* The sidecar's container: a supervisor that behaves like cmd/ticdc-drain-sidecar/supervise.c, and
+/* The container of a sidecar or a controller: a supervisor that behaves like cmd/ticdc-drain-sidecar/supervise.c, and
  * the real daemon. Below them are the parts of net/ and kube/ that would read the container's
  * environment and files. */
 #include "world.h"
@@ -6,7 +6,9 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/watchdog.h"
+#include "controller/role.h"
 #include "net/file_watch.h"
+#include "sidecar/role.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -20,16 +22,25 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 	char *argv[] = {td_strdup("ticdc-drain-sidecar"),
 			td_asprintf("--pod-name=%s", pod->name),
 			td_asprintf("--pod-uid=%s", pod->uid),
-			td_strdup("--pod-selector=app=ticdc"),
+			td_strdup("--pod-selector=" SELECTOR),
 			td_asprintf("--ticdc-address=127.0.0.1:%d", pod->flaw == FLAW_TICDC_PORT ? 1 : TICDC_PORT),
 			td_asprintf("--listen=0.0.0.0:%d", metrics_port(pod)),
-			td_asprintf("--preflight=%s", pod->ticdc.name ? "false" : "true")};
+			td_asprintf("--preflight=%s", is_controller(pod) ? "true" : "false")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);
 	bool show_help, show_version;
 	struct td_error err;
 
 	if (td_config_load(ret, argc, argv, &show_help, &show_version, &err) != TD_OK)
 		sim_fail("the sidecar's options are refused: %s", err.text);
+}
+
+/* The C library keeps each value that the variable has had, so each controller keeps its own. */
+static void set_environment(const struct pod *pod)
+{
+	json_t *made_with = made_with_new(pod->version);
+
+	(void)setenv("TICDC_DRAIN_TEMPLATE", world.traits.has_merged_sidecars ? "" : json_string_value(made_with), true);
+	json_decref(made_with);
 }
 
 static void start_daemon(struct pod *pod)
@@ -46,6 +57,7 @@ static void start_daemon(struct pod *pod)
 	sim_share_clock(daemon->loop, pod->first_loop);
 	sim_name_process(daemon->loop, pod->name);
 	load_options(pod, &daemon->options);
+	set_environment(pod);
 	start = daemon->options.preflight ? td_controller_start : td_sidecar_start;
 	if (!start(&(struct td_daemon_args){daemon->loop, &daemon->options, "simulated", pod->kept}, &err))
 		sim_fail("a daemon does not start: %s", err.text);
@@ -57,18 +69,29 @@ void sidecar_kill_daemon(struct pod *pod)
 		return;
 	pod->daemon->is_dead = true;
 	sim_kill(pod->daemon->loop);
+	pod->daemon->kube = td_kube_client_free(pod->daemon->kube);
 	pod->daemon = NULL;
 	pod->daemon_due_ms = sim_now_ms() + RESTART_MS;
 }
 
-void sidecar_freeze(struct pod *pod, int64_t until_ms)
+void sidecar_freeze(struct pod *pod, int64_t span_ms)
 {
+	int64_t until_ms = sim_now_ms() + span_ms;
+
 	if (!pod->daemon || is_frozen(pod->daemon))
 		return;
 	pod->daemon->frozen_until_ms = until_ms;
 	sim_freeze(pod->daemon->loop, until_ms);
-	if (!has_trouble(pod, TROUBLE_SIDECAR_HUNG) && until_ms > sim_now_ms() + TD_WATCHDOG_TIMEOUT_MS)
+	if (!has_trouble(pod, TROUBLE_SIDECAR_HUNG) && span_ms > TD_WATCHDOG_TIMEOUT_MS)
 		pod->daemon_due_ms = sim_now_ms() + TD_WATCHDOG_TIMEOUT_MS;
+}
+
+void sidecar_hang(struct pod *pod, int64_t span_ms)
+{
+	if (!pod->daemon || is_frozen(pod->daemon))
+		return;
+	add_trouble(pod, TROUBLE_SIDECAR_HUNG, span_ms);
+	sidecar_freeze(pod, span_ms);
 }
 
 void sidecar_start(struct pod *pod)
@@ -124,7 +147,8 @@ struct td_kube_client *td_kube_client_new(struct td_http_client *http, const str
 
 	(void)config;
 	(void)user_agent;
-	return api_client_new(daemon->loop, daemon->pod->name, &daemon->pod->link, daemon);
+	daemon->kube = api_client_new(daemon->loop, daemon->pod->name, &daemon->pod->link, daemon);
+	return daemon->kube;
 }
 
 enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder, char namespace_[TD_NAMESPACE_MAX],

@@ -1,54 +1,28 @@
 /* The rules of the rollout, checked against the truth of the world.
  *
- *  1. It evicts only a pod that is empty now.                                  judge_actions.c
- *  2. A drain that it has begun is finished first.                             judge_actions.c
- *  3. The status is true now.                                                  judge_status.c
- *  4. Protection is never lost in silence.                                     judge_status.c
- *  5. It goes on by itself, and replaces no pod more than three times.         judge.c
- *  6. It respects the other pods, its scope, and changefeeds that stand still. judge_actions.c
- *  7. Its load on the API server has a bound.                                  judge.c
+ *  1. It evicts only a pod that is empty now.                                  rollout_actions.c
+ *  2. A drain that it has begun is finished first.                             rollout_actions.c
+ *  3. The status is true now.                                                  rollout_status.c
+ *  4. Protection is never lost in silence.                                     rollout_status.c
+ *  5. It goes on by itself, and replaces no pod more than three times.         rollout.c
+ *  6. It respects the other pods, its scope, and changefeeds that stand still. rollout_actions.c
+ *  7. Its load on the API server has a bound.                                  rollout.c
  *
  * No controller knows the present, so the rules make two allowances:
  *  - An action may rest on facts that were true FRESH_MS before it was sent. It may rest on nothing
  *    older, whatever has happened to the controller.
  *  - A time limit runs only while the controller is undisturbed: it is the only controller, has the
- *    release's version, its watches are open, and its network has been healthy for 35 s. */
-#ifndef TD_CONTROLLER_SIM_JUDGE_H
-#define TD_CONTROLLER_SIM_JUDGE_H
+ *    release's version, its watches are open, and its network has been healthy for as long as a
+ *    lost request takes to time out. */
+#ifndef TD_WORLD_JUDGES_ROLLOUT_H
+#define TD_WORLD_JUDGES_ROLLOUT_H
 
-#include "world.h"
-
-/* ---- for the world ---- */
-
-#define QUIET_MS SECONDS(600)
-
-enum sight { SAW_EVICTION, SAW_HEADLESS, SAW_IMAGE, SAW_STALL, SAW_LOSS, SAW_MARK, SAW_LOOK, SAW_QUIET, SIGHT_COUNT };
-
-/* What the judge must have seen in a long run. */
-extern const char *const sight_names[SIGHT_COUNT];
-
-void judge_begin(void);
-void judge_step(void);
-void judge_sent(const struct api_request *request);
-void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);
-void judge_eviction(const struct pod *pod, const struct api_request *request);
-void judge_image_update(const struct pod *pod, const struct api_request *request);
-
-/* What keeps the life from being over; NULL: nothing. */
-const char *judge_unfinished(void);
-
-/* Between these, QUIET_MS pass in which nothing happens. */
-void judge_begin_quiet_period(void);
-void judge_end_quiet_period(void);
-
-/* ---- among the judge's files ---- */
+#include "truth.h"
 
 #define FRESH_MS SECONDS(6)
 #define POLL_MS SECONDS(120) /* to notice what no watch shows */
 #define STALL_MS SECONDS(15)
 #define REPLACEMENTS_MAX 3
-#define LONG_AGO (-NEVER / 2)
-#define ORDINALS_MAX 4
 #define REASONS_MAX 32
 
 /* How long something has been true while the controller was undisturbed. */
@@ -57,11 +31,11 @@ struct span {
 };
 
 struct pod_record {
-	char uid[40];
+	bool is_known;
 	/* The last time at which each of these was true. */
 	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
-	/* The process whose drain the controller has asked for. 0: none; -1: no process ran. */
-	int requested_capture;
+	bool is_requested;     /* the controller has asked for its drain */
+	int requested_capture; /* the pod's last TiCDC process at that time */
 	bool has_met_obstacle;
 	struct span unreported, unfinished, headless, drifted;
 };
@@ -91,7 +65,7 @@ struct warning {
 
 struct judge {
 	struct pod_record pods[PODS_MAX];
-	struct process_record processes[PROCESSES_MAX];
+	struct process_record processes[PODS_MAX]; /* of the controllers */
 	int64_t undisturbed_from_ms;
 	int drifted_new_pods;
 	bool was_complete; /* when the quiet period began */
@@ -124,6 +98,7 @@ bool outlasts(struct span *span, bool is_true, int64_t bound_ms);
 /* Brings all "last time" fields up to date. */
 void note_truth(void);
 struct pod_record *record_of(const struct pod *pod);
+struct process_record *process_of(const struct pod *controller);
 struct replica_record *replica_of(const struct pod *pod);
 
 bool is_in_scope(const struct pod *pod);
@@ -147,7 +122,7 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 void judge_begun_drains(void);
 void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request);
 void judge_event(const json_t *event);
-void judge_status(void);
+void judge_rollout_status(void);
 struct claim read_claim(const json_t *template);
 
 #endif

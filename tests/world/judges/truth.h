@@ -1,8 +1,8 @@
 /* What was true of each pod, for the judge. No sidecar can see any of it. */
-#ifndef TD_REPORTS_SIM_TRUTH_H
-#define TD_REPORTS_SIM_TRUTH_H
+#ifndef TD_WORLD_JUDGES_TRUTH_H
+#define TD_WORLD_JUDGES_TRUTH_H
 
-#include "world.h"
+#include "judges.h"
 
 /* A fault is a cause for help, and an excuse, for so long after it has ended. */
 #define CAUSE_MS (20 * SECOND)
@@ -39,6 +39,7 @@ struct truth {
 	int64_t blind_ms;     /* its TiCDC did not respond, or its sidecar's requests to TiCDC were lost */
 	int64_t asked_ms;     /* it had asked for help and not written since, or its node seemed lost */
 	int64_t held_back_ms; /* its daemon had not yet called for its drain, and TiCDC had marked another capture */
+	int64_t released_ms;  /* its gate opened */
 	int64_t empty_ms, work_ms;
 	int64_t unknown_ms; /* it was empty, or had hung ever since then */
 	struct cache pods, requests;
@@ -46,10 +47,11 @@ struct truth {
 
 	int64_t wanted_ms; /* the first moment at which its drain was wanted; NEVER before */
 	bool is_requested; /* a user's DrainRequest has named it */
+	bool was_examined; /* a dry run of its drain has ended */
 	bool is_asking;
 	bool has_called_for_drain; /* its current daemon has, for this pod */
 	/* A bit for each helper from which its own sidecar has taken a status back, while its kubelet is lost. */
-	uint32_t displaced_helpers;
+	uint64_t displaced_helpers;
 	bool gate_said_empty; /* and the pod has held no work since */
 	struct ending ending;
 };
@@ -61,26 +63,25 @@ struct record {
 	struct pod *subject;  /* NULL if it names no pod */
 	struct pod *writer;   /* of its last status; NULL before the first */
 	int64_t drained_ms;   /* when its phase last became Drained */
+	bool is_report, is_from_controller;
 };
 
 struct truth *truth_of(const struct pod *pod);
 void truth_tick(void);
-void truth_note_sent(const struct api_request *request);
-void truth_note_served(const struct api_request *request);
-void truth_note_new_pod(void);
 void truth_note_writer(struct record *record, struct pod *writer); /* after each write of a status */
-void truth_note_ticdc_ends(struct pod *pod, bool was_killed);	   /* before the process loses its work */
 
 bool is_recent(int64_t at_ms, int64_t span_ms);
 bool holds_work(const struct pod *pod);
+bool has_ended(const struct pod *pod);			     /* true if it is removed or in its last phase */
 bool has_been_sound(const struct pod *pod, int64_t span_ms); /* true if neither impaired nor stale */
 
 struct record *record_update(const json_t *before, const json_t *after); /* as in api_hooks.changed */
-struct record *record_at(int index);					 /* NULL past the last */
-struct record *report_of(const struct pod *pod);			 /* NULL if there is none */
+struct record *record_of_object(const json_t *object);
+struct record *record_at(int index);		 /* NULL past the last */
+struct record *report_of(const struct pod *pod); /* NULL if there is none */
 
 bool is_report(const json_t *object);
+bool is_about_last_process(const struct pod *pod, const json_t *status); /* of its TiCDC */
 bool asks_for_help(const json_t *object);
-bool is_about_last_process(const struct pod *pod, const json_t *status);
 
 #endif

@@ -1,12 +1,13 @@
-/* What stands between the controller and the stored objects: its rights, admission, and
+/* What stands between the daemons and the stored objects: their rights, admission, and
  * evictions. */
-#include "judge.h"
+#include "judges/truth.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define VERB(name) (1u << TD_KUBE_##name)
 #define READ (VERB(GET) | VERB(LIST) | VERB(WATCH))
+#define WRITE (VERB(CREATE) | VERB(MERGE_PATCH))
 #define PATCHES (VERB(MERGE_PATCH) | VERB(STRATEGIC_MERGE_PATCH))
 
 /* ---- RBAC ---- */
@@ -15,39 +16,31 @@
  * ClusterRole. */
 static const struct {
 	const char *plural, *subresource;
-	unsigned verbs;
+	unsigned of_controller, of_sidecar;
 } rights[] = {
-	{"pods", "", READ | VERB(CREATE) | PATCHES},
-	{"pods", "eviction", VERB(CREATE)},
-	{"drainrequests", "", READ | VERB(CREATE) | VERB(MERGE_PATCH) | VERB(DELETE)},
-	{"drainrequests", "status", VERB(MERGE_PATCH)},
-	{"sidecartemplates", "", READ},
-	{"sidecartemplates", "status", VERB(MERGE_PATCH)},
-	{"events", "", VERB(CREATE) | PATCHES},
-	{"statefulsets", "", VERB(LIST)},
-	{"deployments", "", VERB(LIST)},
-	{"ticdcgroups", "", VERB(LIST)},
-	{"clusters", "", VERB(GET)},
-	{"services", "", VERB(GET)},
-	{"resourcequotas", "", VERB(LIST)},
+	{"pods", "", READ | VERB(CREATE) | PATCHES, READ},
+	{"pods", "eviction", VERB(CREATE), 0},
+	{"drainrequests", "", READ | WRITE | VERB(DELETE), READ | WRITE | VERB(DELETE)},
+	{"drainrequests", "status", VERB(MERGE_PATCH), VERB(MERGE_PATCH)},
+	{"sidecartemplates", "", READ, 0},
+	{"sidecartemplates", "status", VERB(MERGE_PATCH), 0},
+	{"events", "", VERB(CREATE) | PATCHES, VERB(CREATE) | PATCHES},
+	{"statefulsets", "", VERB(LIST), 0},
+	{"deployments", "", VERB(LIST), 0},
+	{"ticdcgroups", "", VERB(LIST), 0},
+	{"clusters", "", VERB(GET), 0},
+	{"services", "", VERB(GET), 0},
+	{"resourcequotas", "", VERB(LIST), 0},
 };
 
 static bool is_authorized(const struct api_request *request)
 {
+	bool is_from_controller = is_controller(sender_of(request));
+
 	for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++)
 		if (is_equal(rights[i].plural, request->plural) && is_equal(rights[i].subresource, request->subresource))
-			return rights[i].verbs & (1u << request->verb);
+			return (is_from_controller ? rights[i].of_controller : rights[i].of_sidecar) & (1u << request->verb);
 	return false;
-}
-
-/* An API server that has just started has not loaded RBAC, and then has no caches. */
-static json_t *refuse_while_starting(const struct api_request *request)
-{
-	if (world.api_starting_until_ms - sim_now_ms() > SECONDS(3))
-		return api_status(403, "Forbidden",
-				  "%s is forbidden: User \"controller\" cannot get resource \"%s\" in the namespace \"%s\"",
-				  request->plural, request->plural, API_NAMESPACE);
-	return api_status(429, "TooManyRequests", "storage is (re)initializing");
 }
 
 /* ---- the quota ---- */
@@ -61,7 +54,7 @@ int quota_used_millicpu(void)
 {
 	int used = 0;
 
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		used += millicpu(pod_has_sidecar(pod));
 	return used;
 }
@@ -113,7 +106,7 @@ json_t *admission_inject(json_t *pod, const json_t *template, bool is_dry_run)
 	if (is_dry_run)
 		annotate(pod, "drain.ticdc.dev/rollout", json_incref(node_at(template, "spec.rollout")));
 	(void)json_object_set_new(node_at(pod, "spec"), "terminationGracePeriodSeconds",
-				  json_integer(world.traits.cuts_grace_periods ? 50 : SIDECAR_GRACE_S));
+				  json_integer(world.traits.cuts_grace_periods ? 50 : world.traits.grace_s));
 	(void)json_object_set_new(item_with(containers, "name", "ticdc"), "lifecycle",
 				  json_pack("{s:{s:{s:O}}}", "preStop", "exec", "command", node_at(template, "spec.hook")));
 	(void)json_array_append(containers, node_at(template, "spec.sidecar"));
@@ -189,18 +182,18 @@ bool admission_refuses_successor(const struct pod *pod)
 
 static bool is_healthy(const struct pod *pod)
 {
-	return pod->reported.is_ready && !pod_is_terminating(pod);
+	return pod->is_shown_ready && !pod_is_terminating(pod);
 }
 
 bool budget_allows_eviction(const struct pod *pod)
 {
 	int healthy_others = 0;
 
-	if (!pod->reported.has_started || pod_is_terminating(pod))
+	if (!(pod->ticdc.starts || pod->sidecar.starts) || pod_is_terminating(pod))
 		return true;
 	if (has_fault(FAULT_BUDGET_BLOCKS))
 		return false;
-	FOR_EACH_POD (other)
+	FOR_EACH_REPLICA (other)
 		healthy_others += other != pod && is_healthy(other);
 	return !world.traits.has_budget || healthy_others >= wanted_pod_count() - 1;
 }
@@ -226,13 +219,13 @@ static json_t *evict(const struct api_request *request)
 	if (*uid && !is_equal(uid, pod->uid))
 		return api_status(409, "Conflict", "Precondition failed: UID in precondition: %s", uid);
 	if (request->is_dry_run) {
-		if (capture_is_drained(pod->capture))
+		if (is_drained(pod))
 			faults_notice(MOMENT_EVICTION_CHECKED, pod->name);
 	} else if (!pod_is_terminating(pod)) {
 		judge_eviction(pod, request);
 		pod_delete(pod);
-		if (has_fault(FAULT_CHANGEFEED_STALLS) && world.ticdc.stalled_since_ms == NEVER)
-			world.ticdc.stalled_since_ms = sim_now_ms();
+		if (has_fault(FAULT_CHANGEFEED_STALLS) && world.stalled_since_ms == NEVER)
+			world.stalled_since_ms = sim_now_ms();
 		faults_notice(MOMENT_EVICTED, pod->name);
 	}
 	return api_status(201, "", "evicted");
@@ -272,14 +265,31 @@ static void prune_as_old_crd(json_t *status)
 	}
 }
 
+/* True if a helper of an older release would not have sent this write: it leaves the rollout's
+ * request at Drained when TiCDC restarts. */
+static bool is_kept_silent(const struct api_request *request)
+{
+	const json_t *stored;
+	const struct pod *pod;
+
+	if (!world.traits.has_silent_writers || !is_equal(text_at(request->body, "status.reason"), "CaptureGone"))
+		return false;
+	stored = api_get(request->plural, request->name);
+	pod = pod_named(text_at(stored, "spec.podName"));
+	if (!pod || pod == sender_of(request) || !is_equal(text_at(stored, "status.phase"), "Drained"))
+		return false;
+	return record_of_object(stored)->is_from_controller && !is_report(stored);
+}
+
 json_t *admission_intercept(const struct api_request *request)
 {
 	bool is_pod = is_equal(request->plural, "pods");
 
 	if (!is_authorized(request))
-		sim_fail("rule 7: the controller needs a new right for %s/%s", request->plural, request->subresource);
-	if (sim_now_ms() < world.api_starting_until_ms)
-		return refuse_while_starting(request);
+		sim_fail("rule 7: %s needs a new right for %s/%s", sender_of(request)->name, request->plural,
+			 request->subresource);
+	if (is_kept_silent(request))
+		return json_incref(api_get(request->plural, request->name));
 	if (is_equal(request->plural, "ticdcgroups") && world.owners[0].kind != OWNER_GROUP)
 		return api_status(404, "NotFound", "the server could not find the requested resource");
 	if (is_equal(request->plural, "sidecartemplates") && request->body && world.traits.has_old_crd)

@@ -1,10 +1,10 @@
 /* What the controller does to pods, and what it must not leave undone: rules 1, 2 and 6. */
-#include "judge.h"
+#include "rollout.h"
 
 #include <string.h>
 
 /* 2 s and a tick. On a bad network the read itself takes time, and FRESH_MS applies. */
-#define FRESH_LOAD_MS (SECONDS(2) + TICK_MS)
+#define FRESH_LOAD_MS (SECONDS(2) + SLOW_TICK_MS)
 #define RESUME_MS SECONDS(70)
 #define HEADLESS_MS SECONDS(60)
 
@@ -26,12 +26,12 @@ static void judge_scope(const struct pod *pod)
 
 static void judge_disruption(const struct pod *target, const char *what, const struct api_request *request)
 {
-	if (!is_fresh(judge.processes[(const struct process *)request->owner - world.processes].current_ms, request))
+	if (!is_fresh(process_of(sender_of(request))->current_ms, request))
 		sim_fail("rule 5: %s %s by a controller of another version", target->name, what);
 	if (!is_fresh(record_of(target)->available_ms, request))
 		return; /* the repair of a broken pod waits for no other pod */
-	FOR_EACH_POD (pod)
-		if (!is_fresh(record_of(pod)->available_ms, request))
+	FOR_EACH_REPLICA (pod)
+		if (!has_ended(pod) && !is_fresh(record_of(pod)->available_ms, request))
 			sim_fail("rule 6: %s %s while %s is not available", target->name, what, pod->name);
 	if (!is_fresh(judge.no_pod_missing_ms, request))
 		sim_fail("rule 6: %s %s while a pod is missing", target->name, what);
@@ -64,18 +64,19 @@ static void judge_new_replacement(const struct pod *target, const char *what, co
 void judge_new_drain(const struct pod *target, const struct api_request *request)
 {
 	struct pod_record *record = record_of(target);
-	bool is_repeated = record->requested_capture != 0;
+	bool is_repeated = record->is_requested;
 	bool has_stalled_changefeed = judge.stalled_changefeed.ms > FRESH_MS && has_fault(FAULT_CHANGEFEED_STALLS);
 
 	note_truth();
 	if (!is_taken_out(target))
-		record->requested_capture = target->capture ? target->capture->number : -1;
+		record->requested_capture = target->capture;
+	record->is_requested = true;
 	if (is_repeated)
 		return;
 	judge_new_replacement(target, "is drained", request);
 	if (!is_undisturbed() || !is_available(target))
 		return;
-	FOR_EACH_POD (pod)
+	FOR_EACH_REPLICA (pod)
 		if (pod != target && is_taken_out(pod))
 			sim_fail("rule 2: %s is drained while the drain of %s is not finished", target->name, pod->name);
 	if (has_stalled_changefeed && world.release.mode != MODE_REMOVE)
@@ -95,14 +96,14 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
 			sim_fail("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
 	} else {
-		sim_fail("rule 1: %s is evicted with %d tables", pod->name, pod->capture->tables);
+		sim_fail("rule 1: %s is evicted with %d tables", pod->name, work_of(pod));
 	}
 }
 
 void judge_eviction(const struct pod *pod, const struct api_request *request)
 {
 	const struct pod_record *record = record_of(pod);
-	int tables = pod->capture ? pod->capture->tables : 0;
+	int tables = work_of(pod);
 
 	note_truth();
 	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
@@ -118,7 +119,7 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 		sim_fail("rule 1: %s is evicted, but its successor would be refused", pod->name);
 	if (!is_fresh(judge.unpaused_ms, request))
 		sim_fail("rule 1: %s is evicted while its owner is paused", pod->name);
-	if (!record->requested_capture)
+	if (!record->is_requested)
 		judge_new_replacement(pod, "is evicted", request);
 	if (request->sent_ms < world.release.changed_ms + FRESH_MS)
 		return; /* it may still belong to the previous spec */
@@ -137,18 +138,33 @@ static bool may_be_blocked(const struct pod *pod)
 	return is_blocked(pod) || loses_sidecar || !world.release.template;
 }
 
+/* True if an open DrainRequest says Drained of the process that runs in the pod. */
+static bool is_reported_drained(const struct pod *pod)
+{
+	const struct record *request;
+
+	for (int i = 0; (request = record_at(i)); i++) {
+		const json_t *status = request->subject == pod ? node_at(request->object, "status") : NULL;
+
+		if (is_equal(text_at(status, "phase"), "Drained") && !node_at(status, "completionTime") &&
+		    is_about_last_process(pod, status))
+			return true;
+	}
+	return false;
+}
+
 static void judge_begun_drain(const struct pod *pod)
 {
 	struct pod_record *record = record_of(pod);
-	bool is_drained = is_taken_out(pod) && capture_is_drained(pod->capture) && requests_report_drained(pod);
+	bool is_due = is_taken_out(pod) && is_drained(pod) && is_reported_drained(pod);
 	bool is_reported = judge.claim.is_stalled || !world.release.template;
 	bool has_obstacle = is_taken_out(pod) && may_be_blocked(pod);
 	int64_t eviction_ms = record->has_met_obstacle ? RESUME_MS : STALL_MS;
 
 	record->has_met_obstacle |= is_taken_out(pod) && (has_obstacle || !is_undisturbed());
-	if (outlasts(&record->unreported, is_drained && !is_reported, STALL_MS))
+	if (outlasts(&record->unreported, is_due && !is_reported, STALL_MS))
 		sim_fail("rule 2: %s is drained, and is neither evicted nor is the rollout Stalled", pod->name);
-	if (outlasts(&record->unfinished, is_drained && !has_obstacle, eviction_ms))
+	if (outlasts(&record->unfinished, is_due && !has_obstacle, eviction_ms))
 		sim_fail("rule 2: %s is drained, and nothing forbids its eviction", pod->name);
 	if (outlasts(&record->headless, is_last_hope(pod) && !(has_obstacle && is_reported), HEADLESS_MS))
 		sim_fail("rule 2: TiCDC has no coordinator until %s restarts", pod->name);
@@ -156,7 +172,7 @@ static void judge_begun_drain(const struct pod *pod)
 
 void judge_begun_drains(void)
 {
-	(void)outlasts(&judge.stalled_changefeed, world.ticdc.stalled_since_ms == judge.evicted_ms, NEVER);
-	FOR_EACH_POD (pod)
+	(void)outlasts(&judge.stalled_changefeed, world.stalled_since_ms == judge.evicted_ms, NEVER);
+	FOR_EACH_REPLICA (pod)
 		judge_begun_drain(pod);
 }

@@ -1,0 +1,282 @@
+/* What users do to the pods, and what goes wrong meanwhile.
+ *
+ * A life has a few episodes. Each is an action on a pod, with faults shortly before and after it.
+ * Half of the faults hit that pod, and the others mostly hit the pods that would help it. */
+#include "world.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define FIRST_FAULT INCIDENT_DAEMON_KILLED
+#define FAULTS_MAX 4			/* of an episode */
+#define INCIDENTS_SPAN_MS (70 * SECOND) /* in which episodes begin */
+#define REQUEST_PATIENCE_MS (200 * SECOND)
+
+struct kind {
+	const char *name;
+	int weight;
+	void (*begin)(struct pod *pod, const struct incident *incident);
+	enum trouble trouble; /* for begin_trouble */
+};
+
+static const struct kind kinds[INCIDENT_KIND_COUNT];
+static int pending_requests;
+
+static struct pod *find_pod(int ordinal)
+{
+	FOR_EACH_POD (pod)
+		if (pod->owner == world.owners && pod->ordinal == ordinal && pod->ended_ms == NEVER)
+			return pod;
+	return NULL;
+}
+
+/* ---- what users and kubelets do ---- */
+
+static void delete_pod(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	pod_delete(pod);
+}
+
+static void delete_with_coordinator(struct pod *pod, const struct incident *incident)
+{
+	delete_pod(pod, incident);
+	if (world.ticdc.coordinator != NOBODY)
+		delete_pod(world.capture_pods[world.ticdc.coordinator], incident);
+}
+
+static void restart_sandbox(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	container_restart(pod, &pod->ticdc);
+	container_restart(pod, &pod->sidecar);
+}
+
+static void restart_ticdc(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	container_restart(pod, &pod->ticdc);
+}
+
+struct request {
+	char name[32], pod_name[NAME_SIZE];
+	int64_t applied_ms;
+};
+
+/* The user looks at the request now and then. TiCDC makes use of a drained pod again only after a
+ * restart, so the user ends that with a deletion, or TiCDC happens to restart. */
+static void follow_request(void *userdata)
+{
+	struct request *request = userdata;
+	const json_t *status = td_json_get_path(api_get("drainrequests", request->name), "status");
+	bool says_drained = td_json_string_equals(status, "phase", "Drained");
+	bool is_open = !td_json_get_path(status, "completionTime");
+	struct pod *pod = pod_named(request->pod_name);
+
+	if (is_open && !says_drained && sim_now_ms() < request->applied_ms + REQUEST_PATIENCE_MS) {
+		sim_after(sim_range(SECOND, 20 * SECOND), follow_request, request);
+		return;
+	}
+	pending_requests--;
+	if (!is_open || !pod || pod->ended_ms != NEVER)
+		return;
+	if (says_drained && sim_chance(400))
+		container_kill(pod, &pod->ticdc);
+	else
+		pod_delete(pod);
+}
+
+static void apply_request(struct pod *pod, const struct incident *incident)
+{
+	static int count;
+	struct request *request = td_alloc(sizeof(*request));
+	json_t *spec = json_pack("{s:s}", "podName", pod->name);
+
+	if (sim_chance(200))
+		(void)json_object_set_new(spec, "timeoutSeconds", json_integer(incident->span_ms / SECOND + 1));
+	if (sim_chance(150))
+		(void)json_object_set_new(spec, "dryRun", json_true());
+	*request = (struct request){.applied_ms = sim_now_ms()};
+	(void)td_strlcpy_utf8(request->pod_name, sizeof(request->pod_name), pod->name);
+	(void)snprintf(request->name, sizeof(request->name), "request-%d", ++count);
+	(void)api_create("drainrequests",
+			 json_pack("{s:s, s:s, s:{s:s}, s:o}", "apiVersion", "drain.ticdc.dev/v1alpha1", "kind",
+				   "DrainRequest", "metadata", "name", request->name, "spec", spec));
+	pending_requests++;
+	sim_after(sim_range(SECOND, 20 * SECOND), follow_request, request);
+}
+
+/* ---- what goes wrong ---- */
+
+static void begin_trouble(struct pod *pod, const struct incident *incident)
+{
+	add_trouble(pod, kinds[incident->kind].trouble, incident->span_ms);
+}
+
+static void begin_trouble_everywhere(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	FOR_EACH_POD (each)
+		begin_trouble(each, incident);
+}
+
+static void kill_daemon(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	sidecar_kill_daemon(pod);
+}
+
+static void freeze_daemon(struct pod *pod, const struct incident *incident)
+{
+	sidecar_freeze(pod, incident->span_ms / 3);
+}
+
+static void hang_sidecar(struct pod *pod, const struct incident *incident)
+{
+	sidecar_hang(pod, incident->span_ms);
+}
+
+static void kill_sidecar(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	container_kill(pod, &pod->sidecar);
+}
+
+static void begin_crash_loop(struct pod *pod, const struct incident *incident)
+{
+	begin_trouble(pod, incident);
+	kill_sidecar(pod, incident);
+}
+
+static void kill_ticdc(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	container_kill(pod, &pod->ticdc);
+}
+
+static void change_coordinator(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	(void)incident;
+	cluster_change_coordinator();
+}
+
+static void shorten_grace(struct pod *pod, const struct incident *incident)
+{
+	if (pod->deleted_ms != NEVER)
+		pod_delete_within(pod, sim_chance(200) ? 0 : 5 + incident->span_ms / SECOND / 2);
+}
+
+static void lose_node(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	pod_lose_node(pod, NODE_MONITOR_MS + sim_range(SECONDS(5), SECONDS(60)));
+}
+
+static void lose_kubelet(struct pod *pod, const struct incident *incident)
+{
+	pod_lose_kubelet(pod, incident->span_ms);
+}
+
+static void restart_api_server(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	network_restart_api_server(incident->span_ms / 8);
+}
+
+static const struct kind kinds[INCIDENT_KIND_COUNT] = {
+	[INCIDENT_DELETION] = {"a deletion", 10, .begin = delete_pod},
+	[INCIDENT_DELETION_WITH_COORDINATOR] = {"a deletion together with the coordinator's pod", 3,
+						.begin = delete_with_coordinator},
+	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
+	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
+	[INCIDENT_TICDC_RESTART] = {"a restart of TiCDC's container", 1, .begin = restart_ticdc},
+	[INCIDENT_DAEMON_KILLED] = {"a daemon is killed", 4, .begin = kill_daemon},
+	[INCIDENT_DAEMON_FROZEN] = {"a daemon stands still", 4, .begin = freeze_daemon},
+	[INCIDENT_SIDECAR_KILLED] = {"a sidecar is killed", 8, .begin = kill_sidecar},
+	[INCIDENT_TICDC_KILLED] = {"TiCDC is killed", 4, .begin = kill_ticdc},
+	[INCIDENT_NEW_COORDINATOR] = {"TiCDC's coordinator changes", 2, .begin = change_coordinator},
+	[INCIDENT_GRACE_SHORTENED] = {"a grace period is shortened", 3, .begin = shorten_grace},
+	[INCIDENT_NODE_LOST] = {"a node is lost", 1, .begin = lose_node},
+	[INCIDENT_API_RESTART] = {"the API server restarts", 3, .begin = restart_api_server},
+	[INCIDENT_CRASH_LOOP] = {"a sidecar is in a crash loop", 6, begin_crash_loop, TROUBLE_CRASH_LOOP},
+	[INCIDENT_SIDECAR_HUNG] = {"a whole sidecar hangs", 5, .begin = hang_sidecar},
+	[INCIDENT_API_REFUSED] = {"the API server refuses a pod", 2, begin_trouble, TROUBLE_API_REFUSED},
+	[INCIDENT_API_SILENT] = {"packets to the API server vanish", 3, begin_trouble, TROUBLE_API_SILENT},
+	[INCIDENT_API_LOSSY] = {"API requests are lost or late", 5, begin_trouble, TROUBLE_API_LOSSY},
+	[INCIDENT_STALE_PODS] = {"a watch of pods is stale", 3, begin_trouble, TROUBLE_STALE_PODS},
+	[INCIDENT_STALE_REQUESTS] = {"a watch of DrainRequests is stale", 4, begin_trouble, TROUBLE_STALE_REQUESTS},
+	[INCIDENT_STALE_REQUESTS_EVERYWHERE] = {"all watches of DrainRequests are stale", 3, begin_trouble_everywhere,
+						TROUBLE_STALE_REQUESTS},
+	[INCIDENT_KUBELET_LOST] = {"only a kubelet is lost", 2, .begin = lose_kubelet},
+	[INCIDENT_TICDC_HUNG] = {"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
+	[INCIDENT_TICDC_LOSSY] = {"requests to TiCDC are lost or late", 2, begin_trouble, TROUBLE_TICDC_LOSSY},
+};
+
+/* ---- when ---- */
+
+static void begin_incident(void *userdata)
+{
+	struct incident *incident = userdata;
+	const struct kind *kind = &kinds[incident->kind];
+	struct pod *pod = find_pod(incident->ordinal);
+
+	if (pod) {
+		world.has_had_mishap = true;
+		sim_count(kind->name);
+		sim_trace(pod->name, "* %s (span: %.1f s)", kind->name, (double)incident->span_ms / SECOND);
+		kind->begin(pod, incident);
+	}
+	free(incident);
+}
+
+void incidents_add(struct incident incident)
+{
+	struct incident *copy = td_alloc(sizeof(*copy));
+	bool is_action = incident.kind < FIRST_FAULT;
+
+	*copy = incident;
+	sim_after(incident.at_ms - sim_now_ms(), begin_incident, copy);
+	world.busy_until_ms = later(world.busy_until_ms, incident.at_ms + (is_action ? SECOND : incident.span_ms));
+}
+
+/* Adds an incident of a kind from `first` to just before `end`. */
+static void draw_incident(enum incident_kind first, enum incident_kind end, int ordinal, int64_t at_ms)
+{
+	enum incident_kind kind;
+	int64_t total = 0, draw;
+
+	for (kind = first; kind < end; kind++)
+		total += kinds[kind].weight;
+	for (kind = first, draw = sim_range(1, total); draw > kinds[kind].weight; kind++)
+		draw -= kinds[kind].weight;
+	incidents_add((struct incident){kind, ordinal, at_ms, sim_range(SECOND, SECONDS(sim_chance(400) ? 90 : 30))});
+}
+
+void incidents_draw(int episodes)
+{
+	int last_ordinal = world.owners[0].replicas - 1, ordinal = 0;
+
+	for (int episode = 0; episode < episodes; episode++) {
+		int64_t at_ms = SETUP_MS + SECONDS(10) + sim_range(0, INCIDENTS_SPAN_MS);
+
+		if (episode == 0 || sim_chance(600)) /* else the same pod again */
+			ordinal = (int)sim_range(0, last_ordinal);
+		draw_incident(INCIDENT_DELETION, FIRST_FAULT, ordinal, at_ms);
+		for (int64_t count = sim_range(0, FAULTS_MAX); count > 0; count--) {
+			int victim = sim_chance(500) ? ordinal : (int)sim_range(0, sim_range(0, last_ordinal));
+			int64_t offset_ms = sim_range(-SECONDS(10), SECONDS(sim_chance(500) ? 10 : 50));
+
+			draw_incident(FIRST_FAULT, INCIDENT_KIND_COUNT, victim, at_ms + offset_ms);
+		}
+	}
+}
+
+bool incidents_are_pending(void)
+{
+	return pending_requests > 0;
+}

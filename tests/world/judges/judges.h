@@ -1,0 +1,43 @@
+/* What the world tells its judges. rollout.h and the reports_ files have their rules. */
+#ifndef TD_WORLD_JUDGES_JUDGES_H
+#define TD_WORLD_JUDGES_JUDGES_H
+
+#include "../world.h"
+
+/* ---- the rollout ---- */
+
+#define QUIET_MS SECONDS(600)
+
+enum sight { SAW_EVICTION, SAW_HEADLESS, SAW_IMAGE, SAW_STALL, SAW_LOSS, SAW_MARK, SAW_LOOK, SAW_QUIET, SIGHT_COUNT };
+
+/* What the judge must have seen in a long run. */
+extern const char *const sight_names[SIGHT_COUNT];
+
+void judge_rollout_step(void); /* every SLOW_TICK_MS */
+void judge_sent(const struct api_request *request);
+void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);
+void judge_eviction(const struct pod *pod, const struct api_request *request);
+void judge_image_update(const struct pod *pod, const struct api_request *request);
+
+/* What keeps the rollout from being over; NULL: nothing. */
+const char *judge_unfinished(void);
+
+/* Between these, QUIET_MS pass in which nothing happens. */
+void judge_begin_quiet_period(void);
+void judge_end_quiet_period(void);
+
+/* ---- drains and reports ---- */
+
+void truth_note_sent(const struct api_request *request);
+void truth_note_served(const struct api_request *request);
+void truth_note_new_pod(void);
+void truth_note_ticdc_ends(struct pod *pod, bool was_killed); /* before the process loses its work */
+
+void judge_reports_tick(void);
+void judge_write(const json_t *before, const json_t *after, const struct api_request *cause); /* of a DrainRequest */
+void judge_gate_opened(struct pod *pod, const char *line);
+void judge_drain_call(const struct daemon *caller, int capture);
+void judge_resignation(const struct daemon *caller);
+void judge_reports_end(void);
+
+#endif

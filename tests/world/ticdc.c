@@ -1,0 +1,167 @@
+/* TiCDC in this world: the model of tests/simulation/ticdc.h, and what only whole pods and rollouts
+ * can notice of it. */
+#include "world.h"
+
+#define BALANCE_MS SECONDS(5)
+#define LAG_MS SECONDS(2)
+#define USUAL_JOIN_MS SECOND
+
+/* In the order of their names, as the client lists them. */
+const char *const changefeed_names[FEEDS] = {"default/items", "default/orders", "default/stock", "default/users"};
+
+/* ---- captures ---- */
+
+static bool runs(int capture)
+{
+	return capture != NOBODY && world.ticdc.captures[capture].runs;
+}
+
+int work_of(const struct pod *pod)
+{
+	struct holding holding = runs(pod->capture) ? ticdc_holding(&world.ticdc, pod->capture) : (struct holding){0};
+
+	return holding.maintainers + holding.tables;
+}
+
+bool is_draining(const struct pod *pod)
+{
+	return runs(pod->capture) && world.ticdc.captures[pod->capture].liveness;
+}
+
+bool is_drained(const struct pod *pod)
+{
+	return is_draining(pod) && work_of(pod) == 0;
+}
+
+bool has_destination(const struct pod *pod)
+{
+	for (int c = 0; c < world.ticdc.capture_count; c++) {
+		const struct capture *capture = &world.ticdc.captures[c];
+
+		if (c != pod->capture && capture->runs && capture->listed && !capture->liveness)
+			return true;
+	}
+	return false;
+}
+
+void cluster_start_capture(struct pod *pod)
+{
+	if (world.ticdc.capture_count == CAPTURES_MAX) {
+		sim_fail("the model has no room for another capture");
+		return;
+	}
+	pod->capture = ticdc_start(&world.ticdc, false);
+	pod->trouble_until_ms[TROUBLE_TICDC_HUNG] = 0;
+	world.capture_pods[pod->capture] = pod;
+	world.has_had_mishap |= world.ticdc.captures[pod->capture].list_ms > sim_now_ms() + USUAL_JOIN_MS;
+	sim_trace(pod->name, "* TiCDC starts as capture-%d, and joins at %.1f", pod->capture,
+		  (double)world.ticdc.captures[pod->capture].list_ms / SECOND);
+}
+
+/* ---- the coordinator ---- */
+
+bool cluster_has_coordinator(void)
+{
+	return runs(world.ticdc.coordinator);
+}
+
+void cluster_change_coordinator(void)
+{
+	if (world.ticdc.coordinator != NOBODY)
+		ticdc_resign(&world.ticdc);
+}
+
+bool cluster_drain(const struct pod *pod)
+{
+	int left = 1;
+
+	if (!cluster_has_coordinator() || !has_destination(pod))
+		return false;
+	if (world.ticdc.coordinator == pod->capture)
+		cluster_change_coordinator();
+	else
+		(void)ticdc_drain(&world.ticdc, pod->capture, &left);
+	return left == 0;
+}
+
+/* ---- work ---- */
+
+/* The model balances only in the undrainable family. Here the others do so as well while no capture
+ * is being drained, or a restarted process would stay empty, and no report about it could be wrong. */
+static void balance_tables(void)
+{
+	struct ticdc *ticdc = &world.ticdc;
+	int tables[CAPTURES_MAX], emptiest = NOBODY;
+
+	if (ticdc->arch == UNDRAINABLE || ticdc->coordinator == NOBODY || ticdc->target != NOBODY)
+		return;
+	for (int c = 0; c < ticdc->capture_count; c++) {
+		const struct capture *capture = &ticdc->captures[c];
+
+		tables[c] = ticdc_holding(ticdc, c).tables;
+		if (capture->listed && (capture->liveness || !capture->runs))
+			return;
+		if (capture->listed && (emptiest == NOBODY || tables[c] < tables[emptiest]))
+			emptiest = c;
+	}
+	for (int i = 0; emptiest != NOBODY && i < PIECES; i++) {
+		struct piece *piece = &ticdc->pieces[i];
+		bool is_settled_table = i % (1 + TABLES) != 0 && piece->at != NOBODY && piece->to == NOBODY;
+
+		if (!is_settled_table || tables[piece->at] <= tables[emptiest] + 1)
+			continue;
+		tables[piece->at]--;
+		tables[emptiest]++;
+		piece->to = emptiest;
+		piece->move_ms = sim_now_ms() + sim_range(TICK_MS, SECOND);
+	}
+}
+
+/* Work that runs somewhere stays there. Work that runs nowhere is still placed. */
+static void hold_moves_back(void)
+{
+	for (struct piece *piece = world.ticdc.pieces; piece < world.ticdc.pieces + PIECES; piece++)
+		if (piece->at != NOBODY && piece->to != NOBODY)
+			piece->move_ms = later(piece->move_ms, sim_now_ms() + TICK_MS);
+}
+
+/* True if all work of the changefeed runs. The classic family has no maintainers. */
+static bool replicates(int feed)
+{
+	if (feed == STALLING_FEED && world.stalled_since_ms != NEVER)
+		return false;
+	if (feed == STUCK_FEED && world.traits.has_stuck_changefeed)
+		return false;
+	for (int i = world.ticdc.arch == CLASSIC ? 1 : 0; i <= TABLES; i++)
+		if (!runs(world.ticdc.pieces[feed * (1 + TABLES) + i].at))
+			return false;
+	return cluster_has_coordinator();
+}
+
+void cluster_tick(void)
+{
+	int coordinator = world.ticdc.coordinator;
+
+	if (has_fault(FAULT_MOVES_STUCK))
+		hold_moves_back();
+	ticdc_tick(&world.ticdc, sim_now_ms());
+	if (world.ticdc.coordinator != coordinator && world.ticdc.coordinator != NOBODY)
+		sim_trace("TiCDC", "* capture-%d is the coordinator", world.ticdc.coordinator);
+	if (sim_now_ms() % BALANCE_MS == 0)
+		balance_tables();
+	if (sim_now_ms() % SLOW_TICK_MS != 0)
+		return;
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (replicates(feed))
+			world.checkpoint_ms[feed] = sim_now_ms() - LAG_MS;
+}
+
+void cluster_init(void)
+{
+	ticdc_init(&world.ticdc, world.traits.arch, sim_rng());
+	world.ticdc.slowest_move_ms = world.traits.slowest_move_ms;
+	world.ticdc.linger_permille = world.traits.linger_permille;
+	world.stalled_since_ms = NEVER;
+	if (world.traits.has_stuck_changefeed)
+		world.checkpoint_ms[STUCK_FEED] = -SECONDS(3600);
+}

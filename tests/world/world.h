@@ -1,0 +1,588 @@
+/* A namespace of TiCDC pods in virtual time (tests/virtual). Each sidecar and each controller is the
+ * real daemon, with fakes in the place of its sockets. The world keeps the truth in these structs,
+ * and shows a part of it in API objects. The judges share no code with the product's decisions.
+ *
+ *	life.c		builds the world from its traits, and runs it until it is at rest
+ *	traits.c	draws the traits of a life with a rollout
+ *	faults.c	what goes wrong around a rollout
+ *	incidents.c	what users do to single pods, and what goes wrong there
+ *	person.c	what a person must do after a broken release
+ *	release.c	the SidecarTemplate, and the controller's Deployment
+ *	owners.c	what creates and deletes TiCDC pods
+ *	admission.c	RBAC, the webhook, the quota and evictions
+ *	network.c	the way to the API server, and its restarts
+ *	kubelet.c	containers, preStop hooks and pod status
+ *	sidecar.c	the processes of a sidecar or a controller, and what they find in their container
+ *	pod_object.c	a pod as the API server stores it. objects.c has the other kinds
+ *	http_server.c	net/http_server.h, for the hooks and the readiness probe
+ *	ticdc.c		the model of tests/simulation/ticdc.h, with checkpoints and balancing
+ *	ticdc_client.c	ticdc/client.h on that model
+ *	judges/		the rules of the rollout, and those of drains and reports. All judge every life
+ *	mixes/		the programs: each chooses the traits and the faults of its lives
+ *
+ * Not simulated: the managed family, a rollout on the undrainable family, native sidecars, settings
+ * files, TLS, partitions of StatefulSets, a second release, and clocks that differ between nodes. A
+ * sidecar of an older version runs today's code. */
+#ifndef TD_WORLD_WORLD_H
+#define TD_WORLD_WORLD_H
+
+#include "../simulation/ticdc.h"
+#include "../virtual/apiserver.h"
+#include "../virtual/sim.h"
+#include "daemon/daemon.h"
+#include "net/http_server.h"
+
+#define SECOND INT64_C(1000)
+#define SECONDS(n) ((n)*SECOND)
+#define LONG_AGO (-NEVER / 2)
+#define SLOW_TICK_MS 500     /* of the owners, the checkpoints and the rollout's judge */
+#define SETUP_MS SECONDS(15) /* by then TiCDC has placed its work, and the first pods are Ready */
+
+#define RELEASE "drain"
+#define SELECTOR "app.kubernetes.io/component=ticdc"
+#define BYSTANDER "tikv" /* a StatefulSet that is not TiCDC's */
+#define TICDC_PORT 8300
+#define METRICS_PORT 8320
+#define GATE_PORT 8321
+#define OWN_GRACE_S 30		    /* of a pod without a sidecar */
+#define NODE_MONITOR_MS SECONDS(40) /* the node controller marks a silent node's pods then */
+
+#define OWNERS_MAX 2
+#define ORDINALS_MAX 5
+#define PODS_MAX 64 /* of a whole life, with those that are gone */
+#define NAME_SIZE 96
+
+/* ---- what is decided for a whole life ---- */
+
+/* The two hashes of madeWith. */
+struct version {
+	int text, image;
+};
+
+#define NO_SIDECAR 0	/* as text */
+#define LEGACY_TEXT 1	/* of release 0.2.0, which has one hash */
+#define FIRST_VERSION 2 /* as text and as image */
+#define FOREIGN_IMAGE 98
+#define BROKEN 99 /* as text or as image: the sidecar crashes in TiCDC's pods */
+
+/* What is wrong with a sidecar for the whole life of its pod. */
+enum flaw { FLAW_NONE, FLAW_TICDC_PORT, FLAW_PASSWORD, FLAW_METRICS_PORT };
+
+struct traits {
+	enum arch arch;
+	int64_t slowest_move_ms;
+	int linger_permille;
+	int64_t latency_ms; /* of a request, each way, at most */
+	int64_t grace_s;    /* of a pod with a sidecar */
+
+	struct version first_version; /* of the first pods */
+	struct {
+		bool lacks_sidecar;
+		enum flaw flaw;
+	} first_pods[ORDINALS_MAX];
+	/* There is no SidecarTemplate: the sidecar is part of the owner's pod template. */
+	bool has_merged_sidecars;
+	bool has_idle_controller; /* beside merged sidecars. It only helps */
+
+	bool has_foreign_capture; /* TiCDC also runs in another namespace */
+	bool has_budget;	  /* maxUnavailable: 1 */
+	bool has_exact_quota;	  /* a new pod fits only when the old pod is gone */
+	bool has_scoped_quota;
+	bool has_own_hooks;	   /* a pod without a sidecar drains itself for up to 30 s */
+	bool has_silent_writers;   /* a helper leaves the rollout's request Drained when TiCDC restarts */
+	bool has_old_crd;	   /* it prunes new fields of the status */
+	bool has_job;		   /* with TiCDC's labels and container name */
+	bool has_stuck_changefeed; /* from the beginning, which is no reason to wait */
+	bool refuses_image_updates;
+	bool cuts_grace_periods;
+	bool has_staged_ticdc; /* the pod template has another TiCDC image than the first pods */
+	bool only_first_owner; /* spec.rolloutOnly */
+	bool ends_quietly;     /* ten minutes follow in which nothing happens */
+	int min_ready_s;
+};
+
+enum owner_kind { OWNER_STATEFULSET, OWNER_DEPLOYMENT, OWNER_GROUP, OWNER_KIND_COUNT };
+
+struct owner {
+	enum owner_kind kind;
+	const char *name;
+	int replicas;
+	bool is_ordered; /* it creates no pod behind a pod that is not Ready */
+	bool opts_out;
+	int64_t next_try_ms;
+};
+
+/* ---- pods ---- */
+
+/* A preStop hook: curl with the options of manifests/statefulset.yaml. */
+struct hook {
+	struct td_http_exchange *exchange; /* NULL between two tries */
+	int tries;
+	int64_t retry_ms;
+};
+
+enum container_state {
+	CONTAINER_WAITING,
+	CONTAINER_RUNNING,
+	CONTAINER_IN_HOOK,
+	CONTAINER_STOPPING, /* has been sent SIGTERM */
+	CONTAINER_TERMINATED,
+};
+
+struct container {
+	const char *name; /* NULL if the pod has no such container */
+	enum container_state state;
+	int starts;
+	int64_t due_ms;	     /* WAITING: it starts then. STOPPING: it exits then */
+	int64_t deadline_ms; /* IN_HOOK: the hook is abandoned then */
+	int64_t started_wall_ms;
+	int64_t last_started_wall_ms, last_finished_wall_ms; /* of the last process that has ended */
+	struct hook hook;
+};
+
+/* The second process of a sidecar or a controller. It is never freed: requests outlive it. */
+struct daemon {
+	struct pod *pod;
+	struct td_loop *loop;
+	struct td_config options;
+	struct td_kube_client *kube;
+	struct td_http_server *servers[2];
+	bool is_dead;
+	int64_t frozen_until_ms;
+};
+
+/* Faults that last for a while. Each pod has the time at which each of them ends. */
+enum trouble {
+	TROUBLE_CRASH_LOOP,   /* the sidecar's container does not start */
+	TROUBLE_SIDECAR_HUNG, /* both of its processes stand still */
+	TROUBLE_API_REFUSED,
+	TROUBLE_API_SILENT,
+	TROUBLE_API_LOSSY,
+	TROUBLE_STALE_PODS,
+	TROUBLE_STALE_REQUESTS,
+	TROUBLE_STALE_TEMPLATES,
+	TROUBLE_KUBELET_LOST, /* the pod runs on, and the node controller has marked it */
+	TROUBLE_TICDC_HUNG,
+	TROUBLE_TICDC_LOSSY,  /* this daemon's requests to TiCDC are lost or late */
+	TROUBLE_TICDC_SILENT, /* all of them are lost */
+	TROUBLE_COUNT
+};
+
+/* A TiCDC pod with an owner, a controller's pod, or the TiCDC pod of another namespace. */
+struct pod {
+	char name[NAME_SIZE], uid[40], ip[16];
+	struct owner *owner; /* NULL unless it is a replica of TiCDC in this namespace */
+	int ordinal;
+	struct version version;
+	enum flaw flaw;
+	bool has_first_ticdc;
+	int64_t trouble_until_ms[TROUBLE_COUNT];
+
+	struct container ticdc, sidecar; /* a controller runs in `sidecar` */
+	int capture;			 /* of the TiCDC process that runs or ran last; NOBODY before the first */
+	struct daemon *daemon;		 /* NULL while none runs */
+	struct td_shared_state *kept;
+	const struct td_loop *first_loop; /* all of its daemons have this clock */
+	int64_t daemon_due_ms;		  /* the supervisor starts or kills a daemon then */
+	struct api_link link;
+	struct td_http_exchange *probe; /* the last request for /readyz */
+	int probe_failures;
+	bool is_unschedulable;
+	bool is_ready;		/* as its kubelet knows it */
+	bool is_shown_ready;	/* as its object says it */
+	int64_t ready_since_ms; /* the last change of is_shown_ready */
+
+	int64_t created_ms;
+	int64_t deleted_ms;	  /* NEVER while it stays */
+	int64_t noticed_ms;	  /* when its kubelet learns of that */
+	int64_t grace_ms;	  /* of its deletion. Before that, of its spec */
+	int64_t ended_ms;	  /* when its last container ended; NEVER before */
+	int64_t removal_ms;	  /* its object is removed then */
+	int64_t removed_ms;	  /* earlier than that after a forced deletion */
+	int64_t node_lost_ms;	  /* NEVER while its node runs */
+	bool is_stopping;	  /* its kubelet has begun to stop it */
+	bool is_sidecar_released; /* the sidecar has released its own hook while the pod stops */
+	bool is_removed;	  /* this namespace has no object for it */
+	bool is_gone;		  /* it has ended, and its name and address are free */
+};
+
+/* ---- the release ---- */
+
+enum mode { MODE_LOOK, MODE_NEW_PODS, MODE_ALL_PODS, MODE_REMOVE, MODE_COUNT };
+
+/* The SidecarTemplate as the webhook knows it, a moment later. */
+struct webhook_cache {
+	const json_t *template;
+	bool injects_dry_runs, injects_real_pods;
+};
+
+struct release {
+	enum mode mode;
+	struct version version;
+	int64_t changed_ms;
+	const json_t *template; /* NULL: there is none */
+	struct webhook_cache webhook_cache;
+};
+
+/* ---- the whole ---- */
+
+struct world {
+	struct traits traits;
+	struct owner owners[OWNERS_MAX];
+	int owner_count;
+	struct release release;
+	struct pod pods[PODS_MAX];
+	int pod_count;
+
+	struct ticdc ticdc;
+	struct pod *capture_pods[CAPTURES_MAX];
+	int64_t checkpoint_ms[FEEDS];
+	int64_t stalled_since_ms; /* of STALLING_FEED, by FAULT_CHANGEFEED_STALLS; else NEVER */
+
+	/* A restarted API server refuses each resource until its own time. */
+	int64_t api_started_ms, pods_served_ms, requests_served_ms;
+	bool api_refuses_all_verbs;
+
+	int64_t busy_until_ms; /* what is scheduled for this life has ended by then */
+	bool has_had_mishap;   /* something has gone wrong, other than a restart of the API server */
+	int images_set_back;
+};
+
+extern struct world world;
+
+/* All pods of this life, also those that are gone. */
+#define FOR_EACH_POD(each) for (struct pod *each = world.pods; each < world.pods + world.pod_count; each++)
+
+/* The TiCDC pods that the API server has now. */
+#define FOR_EACH_REPLICA(each)                                                                                              \
+	FOR_EACH_POD (each)                                                                                                 \
+		if (each->owner && !each->is_removed)
+
+/* The controllers' pods that the API server has now, the oldest first. */
+#define FOR_EACH_CONTROLLER(each)                                                                                           \
+	FOR_EACH_POD (each)                                                                                                 \
+		if (is_controller(each) && !each->is_removed)
+
+static inline int64_t later(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static inline bool is_controller(const struct pod *pod)
+{
+	return !pod->ticdc.name;
+}
+
+static inline bool pod_is_terminating(const struct pod *pod)
+{
+	return pod->deleted_ms != NEVER;
+}
+
+static inline bool pod_has_sidecar(const struct pod *pod)
+{
+	return pod->sidecar.name != NULL;
+}
+
+static inline bool pod_is_broken(const struct pod *pod)
+{
+	return pod->owner && (pod->version.text == BROKEN || pod->version.image == BROKEN);
+}
+
+static inline bool has_trouble(const struct pod *pod, enum trouble trouble)
+{
+	return sim_now_ms() < pod->trouble_until_ms[trouble];
+}
+
+static inline void add_trouble(struct pod *pod, enum trouble trouble, int64_t span_ms)
+{
+	pod->trouble_until_ms[trouble] = later(pod->trouble_until_ms[trouble], sim_now_ms() + span_ms);
+}
+
+/* True if the container's process serves requests. */
+static inline bool is_serving(const struct container *container)
+{
+	return container->state == CONTAINER_RUNNING || container->state == CONTAINER_IN_HOOK;
+}
+
+static inline int metrics_port(const struct pod *pod)
+{
+	return pod->flaw == FLAW_METRICS_PORT ? 9320 : METRICS_PORT;
+}
+
+static inline bool is_frozen(const struct daemon *daemon)
+{
+	return sim_now_ms() < daemon->frozen_until_ms;
+}
+
+static inline struct pod *sender_of(const struct api_request *request)
+{
+	return ((struct daemon *)request->owner)->pod;
+}
+
+/* ---- life.c and traits.c ---- */
+
+/* Runs a life. The caller has set the traits and the owners, and has scheduled what happens. */
+void world_live(void);
+
+/* Draws the traits and the owners of a life with a rollout, and schedules the installation. */
+void traits_draw_rollout(void);
+void traits_trace(void);
+
+/* ---- faults.c ---- */
+
+enum fault {
+	FAULT_POD_DELETED,
+	FAULT_POD_EVICTED,
+	FAULT_SCALED,
+	FAULT_MANUAL_DRAIN,
+	FAULT_TICDC_RESTARTS,
+	FAULT_TICDC_RESIGNS,
+	FAULT_MOVES_STUCK,
+	FAULT_CHANGEFEED_STALLS, /* with the next eviction */
+	FAULT_NODE_DIES,
+	FAULT_NO_ROOM,
+	FAULT_PAUSED,
+	FAULT_BUDGET_BLOCKS,
+	FAULT_QUOTA_CUT,
+	FAULT_WEBHOOK_AWAY,
+	FAULT_SIDECAR_REFUSED,
+	FAULT_SIDECAR_STRIPPED, /* from real pods, not from dry runs */
+	FAULT_PODS_REFUSED,
+	FAULT_OTHER_WEBHOOK_FAILS,
+	FAULT_NEW_IMAGE,
+	FAULT_NEW_TEXT,
+	FAULT_BROKEN_IMAGE, /* and a rollback */
+	FAULT_BROKEN_TEXT,
+	FAULT_IMAGE_SET_BACK, /* by another client, in each pod, again and again */
+	FAULT_NEW_MODE,
+	FAULT_TEMPLATE_DELETED,
+	FAULT_LOSSY_NETWORK,
+	FAULT_STALE_WATCH,
+	FAULT_API_RESTARTS,
+	FAULT_CONTROLLER_CUT_OFF,
+	FAULT_CONTROLLER_FREEZES,
+	FAULT_CONTROLLER_DIES,
+	FAULT_COUNT
+};
+
+/* The moments at which a fault can strike. Most faults matter only during a step of the rollout. */
+enum moment {
+	MOMENT_ANY,
+	MOMENT_DRAIN_BEGUN,
+	MOMENT_DRAINED,
+	MOMENT_EVICTION_CHECKED,
+	MOMENT_EVICTED,
+	MOMENT_ALL_PODS_NEW,
+	MOMENT_COUNT
+};
+
+/* Which pod a fault hits: the pod that its moment was about, or another. */
+enum aim { AIM_ANY, AIM_FOCUS, AIM_OTHER };
+
+struct fault_plan {
+	enum fault fault;
+	enum moment moment;
+	enum aim aim;
+	int64_t duration_ms; /* 0: drawn */
+	int64_t delay_ms;    /* after the moment, or for MOMENT_ANY after the life's beginning. 0: drawn */
+	int moments_to_skip;
+};
+
+extern const char *const fault_names[FAULT_COUNT];
+
+void faults_add(struct fault_plan plan);
+void faults_draw(int count);
+void faults_notice(enum moment moment, const char *pod_name);
+void faults_notice_request(const json_t *before, const json_t *after); /* a DrainRequest has changed */
+void faults_step(void);
+bool faults_are_over(void);
+bool has_fault(enum fault fault);
+
+/* ---- incidents.c ---- */
+
+enum incident_kind {
+	INCIDENT_NONE,
+	/* What users and kubelets do. */
+	INCIDENT_DELETION,
+	INCIDENT_DELETION_WITH_COORDINATOR,
+	INCIDENT_REQUEST,
+	INCIDENT_NEW_SANDBOX,
+	INCIDENT_TICDC_RESTART,
+	/* What goes wrong. */
+	INCIDENT_DAEMON_KILLED,
+	INCIDENT_DAEMON_FROZEN,
+	INCIDENT_SIDECAR_KILLED,
+	INCIDENT_TICDC_KILLED,
+	INCIDENT_NEW_COORDINATOR,
+	INCIDENT_GRACE_SHORTENED,
+	INCIDENT_NODE_LOST,
+	INCIDENT_API_RESTART,
+	INCIDENT_CRASH_LOOP,
+	INCIDENT_SIDECAR_HUNG,
+	INCIDENT_API_REFUSED,
+	INCIDENT_API_SILENT,
+	INCIDENT_API_LOSSY,
+	INCIDENT_STALE_PODS,
+	INCIDENT_STALE_REQUESTS,
+	INCIDENT_STALE_REQUESTS_EVERYWHERE,
+	INCIDENT_KUBELET_LOST,
+	INCIDENT_TICDC_HUNG,
+	INCIDENT_TICDC_LOSSY,
+	INCIDENT_KIND_COUNT
+};
+
+struct incident {
+	enum incident_kind kind;
+	int ordinal; /* of the first owner's pod that it hits */
+	int64_t at_ms, span_ms;
+};
+
+void incidents_add(struct incident incident);
+void incidents_draw(int episodes);
+bool incidents_are_pending(void); /* true while a user waits for a DrainRequest */
+
+/* ---- person.c ---- */
+
+void person_step(void);
+
+/* ---- release.c ---- */
+
+extern const char *const mode_names[MODE_COUNT];
+
+void release_install(enum mode mode, int64_t at_ms);
+/* Like helm upgrade: writes the SidecarTemplate, and replaces the controller if the version is
+ * new. */
+void release_apply(enum mode mode, struct version version);
+void release_template_changed(const json_t *template);
+void release_step(void);
+json_t *release_template_new(enum mode mode, struct version version);
+json_t *made_with_new(struct version version);
+bool mode_injects(enum mode mode);
+bool mode_replaces(enum mode mode);
+void controller_create(void);
+struct pod *controller_newest(void); /* NULL before the installation */
+
+/* ---- owners.c ---- */
+
+void owners_create_first_pods(void);
+void owners_step(void);
+struct pod *pod_named(const char *name); /* a replica that the API server has, or NULL */
+int wanted_pod_count(void);
+
+/* ---- admission.c ---- */
+
+#define TICDC_MILLICPU 1000
+#define SIDECAR_MILLICPU 10
+
+json_t *admission_intercept(const struct api_request *request);
+/* Takes the pod, and returns it with the template's sidecar. */
+json_t *admission_inject(json_t *pod, const json_t *template, bool is_dry_run);
+/* Takes the pod. Returns it as it is admitted, or a Status. */
+json_t *admission_admit(json_t *pod, bool is_dry_run);
+bool admission_refuses_successor(const struct pod *pod);
+bool budget_allows_eviction(const struct pod *pod);
+bool is_marked_refused(const json_t *template);
+int quota_used_millicpu(void);
+int quota_hard_millicpu(void); /* 0: there is no quota */
+bool quota_hides_admission(void);
+
+/* ---- network.c ---- */
+
+void network_tick(void);
+void network_restart_api_server(int64_t down_ms);
+json_t *network_refuse(const struct api_request *request); /* a Status, or NULL to have it served */
+bool is_cut_from_api_server(const struct pod *pod);
+
+/* ---- kubelet.c ---- */
+
+/* Stores the object, which it takes, and runs the pod. `model` has the name, the owner and what else
+ * the object does not say. Without an object it is a TiCDC pod of another namespace. */
+struct pod *pod_create(const struct pod *model, json_t *object);
+void pod_delete(struct pod *pod);
+void pod_delete_within(struct pod *pod, int64_t grace_s); /* a second call may shorten the grace period */
+void pod_lose_node(struct pod *pod, int64_t removal_after_ms);
+void pod_lose_kubelet(struct pod *pod, int64_t span_ms);
+void pod_set_image(struct pod *pod, int image);
+void container_kill(struct pod *pod, struct container *container);
+void container_restart(struct pod *pod, struct container *container); /* with its hook */
+void kubelet_tick(void);
+
+/* ---- sidecar.c ---- */
+
+void sidecar_start(struct pod *pod);
+void sidecar_stop(struct pod *pod);
+void sidecar_kill_daemon(struct pod *pod);
+void sidecar_freeze(struct pod *pod, int64_t span_ms); /* the daemon alone */
+void sidecar_hang(struct pod *pod, int64_t span_ms);   /* with its supervisor */
+void sidecar_tick(struct pod *pod);
+struct daemon *daemon_of_loop(const struct td_loop *loop);
+struct daemon *daemon_of_http_client(struct td_http_client *http);
+
+/* ---- pod_object.c: each returns a new tree ---- */
+
+json_t *labels_new(const struct owner *owner);
+json_t *pod_template_new(const struct owner *owner, bool has_first_ticdc);
+json_t *pod_object_new(const struct pod *pod); /* as its owner sends it */
+json_t *controller_object_new(const char *name);
+json_t *sidecar_ports_new(int port);
+json_t *pod_status_patch(const struct pod *pod);
+json_t *pod_deletion_patch(const struct pod *pod);
+json_t *pod_not_ready_patch(const struct pod *pod);
+/* metadata.managedFields, which say that this client was the last to set the sidecar's image. */
+json_t *image_manager_new(const char *manager);
+json_t *pod_image_patch(const struct pod *pod, int image); /* as kubectl set image makes it */
+
+/* ---- objects.c ---- */
+
+#define TIDB_CLUSTER "basic"
+
+void publish_owner(const struct owner *owner);
+void publish_cluster(void);
+void publish_quota(void);
+void publish_bystanders(void);
+
+/* The text at a dotted path, or "". */
+const char *text_at(const json_t *object, const char *path);
+json_t *node_at(const json_t *object, const char *path);
+json_t *item_with(const json_t *list, const char *key, const char *value);
+const char *annotation_of(const json_t *object, const char *key);
+bool is_equal(const char *a, const char *b);
+
+/* ---- http_server.c ---- */
+
+enum exchange_state { EXCHANGE_OPEN, EXCHANGE_SUCCEEDED, EXCHANGE_FAILED };
+
+bool daemon_listens(const struct daemon *daemon, int port); /* NULL is fine */
+bool daemon_reports_protection_lost(const struct daemon *daemon);
+
+/* Sends a GET. NULL if the connection is refused. on_end, which may be NULL, is called with the
+ * last line at the moment at which a stream ends regularly. */
+struct td_http_exchange *exchange_open(struct daemon *daemon, int port, const char *path,
+				       void (*on_end)(struct pod *pod, const char *line));
+enum exchange_state exchange_state(const struct td_http_exchange *exchange);
+int64_t exchange_silence_ms(const struct td_http_exchange *exchange);
+struct td_http_exchange *exchange_close(struct td_http_exchange *exchange); /* NULL is fine; returns NULL */
+
+/* ---- ticdc.c ---- */
+
+#define STALLING_FEED 1 /* by FAULT_CHANGEFEED_STALLS */
+#define STUCK_FEED 3	/* by traits.has_stuck_changefeed */
+
+extern const char *const changefeed_names[FEEDS];
+
+void cluster_init(void);
+void cluster_tick(void);
+void cluster_start_capture(struct pod *pod);
+void cluster_change_coordinator(void);
+bool cluster_has_coordinator(void); /* true if its process runs */
+/* One try of a hook that is not ticdc-drain's. True if the pod is drained. */
+bool cluster_drain(const struct pod *pod);
+/* True if a capture other than the pod's takes work. */
+bool has_destination(const struct pod *pod);
+
+/* Of the TiCDC process that runs in the pod now. Without one they are 0 or false. */
+int work_of(const struct pod *pod);	 /* maintainers and tables */
+bool is_draining(const struct pod *pod); /* true from the beginning of a drain until a restart */
+bool is_drained(const struct pod *pod);
+
+#endif
