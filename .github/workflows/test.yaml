@@ -28,20 +28,50 @@ jobs:
           - cover
           - demo
           - plugin
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      # Debian 12, whose packages the make targets install, with git, make and Go.
+      image: golang:1.26-bookworm
+      # mmdebstrap mounts file systems. The tests kill process trees, and the container's first process reaps none.
+      options: --privileged --init
+    env:
+      TICDC_DRAIN_CACHE: /var/tmp/cache
+      PARALLEL: 6
+      # The checkout belongs to the runner's user, and the container runs as root.
+      GIT_CONFIG_COUNT: 1
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # some tests build older versions
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: make ${{ matrix.target }}
+
+  # A release does not wait for these jobs: no whole cluster test has run on cgroup v2, which GitHub's runners have.
+  cluster:
+    name: make ${{ matrix.target }}
+    if: github.ref_type != 'tag'
+    strategy:
+      fail-fast: false
+      matrix:
+        target:
           - test-cluster KUBERNETES=1.34 CLUSTERS=2
           - test-webhook
           - test-cluster KUBERNETES=1.37 CLUSTERS=2
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      # Debian 12, whose packages the make targets install, with git, make and Go.
       image: golang:1.26-bookworm
       # The clusters need namespaces and mounts, and folders that are not on an overlay file system.
-      options: --privileged --volume /var/tmp
+      options: --privileged --init --volume /var/tmp
     env:
       TICDC_DRAIN_CACHE: /var/tmp/cache
-      PARALLEL: 6
-      # The checkout belongs to the runner's user, and the container runs as root.
       GIT_CONFIG_COUNT: 1
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
