@@ -410,7 +410,8 @@ expect() {
 
 check_release() {
   crd_cure=$system_cure
-  [ -z "$is_before_1_30" ] || crd_cure="in the chart's folder, $kubectl apply -f crds"
+  [ -z "$is_before_1_30" ] ||
+    crd_cure="in the unpacked chart or a checkout, $kubectl apply -f manifests/crd.yaml"
   expect "DrainRequests are known" "DrainRequests cannot be read" "$crd_cure" \
     kube get drainrequests.drain.ticdc.dev
   if [ "$policies" ]; then
