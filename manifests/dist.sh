@@ -16,25 +16,21 @@
 # Where the image cannot be made, all else is, and the exit status is 1.
 set -eu
 cd "$(dirname "$0")/.."
+task=dist
+. manifests/common.sh
 out=$1 helm=$2 url=${3%/} docker=${4:-} platforms=${5:-}
-version=$(sed -n 's/^version: *//p' charts/ticdc-drain/Chart.yaml)
-plugin=$(find cmd -maxdepth 1 -type f) # and what it needs beside it
 rm -rf "$out"
-mkdir -p "$out/chart" "$out/plugin"
+require_helm "$helm"
+mkdir -p "$out/chart" "$out/plugin" "$out/ticdc-drain-$version"
 
 # A source archive has no git, and can make the next one.
 if [ -e .git ]; then git ls-files; else find . ! -type d ! -path './build/*' ! -name '*.pyc' | cut -c 3-; fi >"$out/files"
-tar --owner=0 --group=0 --transform "s|^|ticdc-drain-$version/|S" -czf "$out/ticdc-drain-$version-source.tar.gz" -T "$out/files"
+neutral_tar -cf "$out/files.tar" -T "$out/files"
+tar -xpf "$out/files.tar" -C "$out/ticdc-drain-$version"
+(cd "$out" && neutral_tar -czf "ticdc-drain-$version-source.tar.gz" "ticdc-drain-$version")
 
-# What the docs link to is at the same place as here. The plugin is at the top, too, because 0.2.0's docs call it there.
-cp -R charts/ticdc-drain "$out/chart/"
-# shellcheck disable=SC2086 # several files
-cp -R --parents docs manifests $plugin LICENSE SECURITY.md CHANGELOG.md "$out/chart/ticdc-drain/"
-# shellcheck disable=SC2086
-cp $plugin "$out/chart/ticdc-drain/"
-rm "$out/chart/ticdc-drain/manifests/"*.sh "$out/chart/ticdc-drain/manifests/release.mk"
-cp -RL charts/ticdc-drain-system "$out/chart/"
-cp LICENSE "$out/chart/ticdc-drain-system/"
+copy_charts "$out/chart"
+copy_plugin "$out/chart/ticdc-drain" # at the top, too, because 0.2.0's docs call it there
 "$helm" package "$out/chart/ticdc-drain" "$out/chart/ticdc-drain-system" --destination "$out" >/dev/null
 
 for part in charts/ticdc-drain/crds/*.yaml charts/ticdc-drain/cluster/*.yaml; do
@@ -43,9 +39,9 @@ for part in charts/ticdc-drain/crds/*.yaml charts/ticdc-drain/cluster/*.yaml; do
 done >"$out/install.yaml"
 
 archive=kubectl-ticdc_drain-$version.tar.gz
-# shellcheck disable=SC2086
-cp $plugin LICENSE "$out/plugin/"
-(cd "$out/plugin" && tar --owner=0 --group=0 -czf "../$archive" -- *)
+copy_plugin "$out/plugin"
+cp LICENSE "$out/plugin/"
+(cd "$out/plugin" && neutral_tar -czf "../$archive" -- *)
 cat >"$out/krew.yaml" <<END
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
@@ -61,7 +57,7 @@ spec:
     - selector:
         matchExpressions: [{key: os, operator: In, values: [linux, darwin]}]
       uri: $url/$archive
-      sha256: $(sha256sum "$out/$archive" | cut -d ' ' -f 1)
+      sha256: $(sha256 "$out/$archive" | cut -d ' ' -f 1)
       bin: kubectl-ticdc_drain
 END
 
@@ -74,11 +70,8 @@ make_image() {
 image=$out/ticdc-drain-$version-image
 missing=
 [ -z "$docker" ] || make_image || missing=1
-[ -z "$missing" ] || rm -rf "$image"* "$out"/*.cdx.json "$out/unpacked" # what there is of it
-rm -r "$out/chart" "$out/plugin" "$out/files"
-(cd "$out" && sha256sum -- * >SHA256SUMS)
+[ -z "$missing" ] || rm -rf "$image"* "$out"/*.cdx.json # what there is of it
+rm -r "$out/chart" "$out/plugin" "$out/files" "$out/files.tar" "$out/ticdc-drain-$version"
+(cd "$out" && sha256 -- * >SHA256SUMS)
 ls "$out"
-[ -z "$missing" ] || {
-  echo "dist: the image is missing, for the reason above. All else is there, and in SHA256SUMS." >&2
-  exit 1
-}
+[ -z "$missing" ] || fail "the image is missing, for the reason above. All else is there, and in SHA256SUMS."

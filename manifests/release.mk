@@ -1,31 +1,39 @@
 # The targets that make a release: docs/releasing.md. The Makefile includes this file.
+# They must work with macOS's GNU make 3.81. That runs `command` in a shell only if the line has a redirection.
+
+find_program = $(shell command -v $(1) 2>/dev/null)
 
 URL       ?= https://example.com/ticdc-drain
-DOCKER    ?= $(firstword $(foreach builder,docker podman buildah,$(shell command -v $(builder))) docker)
+DOCKER    ?= $(firstword $(foreach builder,docker podman buildah,$(call find_program,$(builder))) docker)
 PLATFORMS ?= linux/amd64,linux/arm64
-HELM      ?= $(shell command -v helm)
+HELM      ?= $(call find_program,helm)
 DIST      := # a folder of make dist, whose image is published in place of a new one
+NAMES     := # nested or flat; publish.sh chooses by default
 
 ifeq ($(HELM),)
 override HELM := $(CACHE)/bin/helm
-HELM_FETCH    := fetch-clients
+HELM_FETCH    := helm
 endif
 
-.PHONY: dist publish sign check-tag github-release lint-workflows skopeo
+.PHONY: dist publish sign check-tag github-release lint-workflows helm skopeo
 
 dist: $(HELM_FETCH) $(if $(DOCKER),skopeo) ## build the release files in build/dist: make dist [URL=download address] [DOCKER=podman; DOCKER= for no image]
 	@sh manifests/dist.sh build/dist "$(HELM)" "$(URL)" "$(DOCKER)" "$(PLATFORMS)"
 
-publish: $(if $(REGISTRY),$(HELM_FETCH) skopeo) ## push the image and both charts: make publish REGISTRY=host/path [PLATFORMS=linux/amd64] [DOCKER=podman]
-	@sh manifests/publish.sh build/publish "$(HELM)" "$(REGISTRY)" "$(DOCKER)" "$(PLATFORMS)" "$(DIST)"
+publish: $(if $(REGISTRY),$(HELM_FETCH) skopeo) ## push the image and both charts: make publish REGISTRY=host/path [NAMES=flat] [PLATFORMS=linux/amd64] [DOCKER=podman]
+	@sh manifests/publish.sh build/publish "$(HELM)" "$(REGISTRY)" "$(DOCKER)" "$(PLATFORMS)" "$(DIST)" "$(NAMES)"
 
 sign: ## sign with cosign what make publish has pushed, and the checksums of make dist: make sign [COSIGN_FLAGS="--key FILE"]
 	@[ -e build/publish/digests ] || { echo "sign: nothing is published. Run make publish first." >&2; exit 1; }
+	@command -v cosign >/dev/null || { echo "sign: cosign is missing. Install it: https://docs.sigstore.dev" >&2; exit 1; }
 	xargs -n 1 cosign sign --yes $(COSIGN_FLAGS) <build/publish/digests
 	[ ! -e build/dist/SHA256SUMS ] || cosign sign-blob --yes $(COSIGN_FLAGS) --bundle build/dist/SHA256SUMS.sigstore.json build/dist/SHA256SUMS
 
+# With apt, make tries to get a missing tool. Otherwise, or if that fails, the scripts say where to get it.
+helm:
+	@[ -x "$(HELM)" ] || ! command -v apt-get >/dev/null || $(MAKE) --no-print-directory fetch-clients || true
 skopeo:
-	@$(NEED) skopeo
+	@! command -v apt-get >/dev/null || $(NEED) skopeo || true
 
 # ---- for .github/workflows ----
 

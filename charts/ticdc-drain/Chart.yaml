@@ -8,3 +8,4 @@ kubeVersion: ">=1.20.0-0"
 keywords: [ticdc, tidb, drain, sidecar]
 annotations:
   licenses: Apache-2.0
+  drain.ticdc.dev/names: nested # flat, if make publish has put the charts into REGISTRY and not into REGISTRY/charts

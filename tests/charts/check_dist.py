@@ -87,7 +87,8 @@ class Dist(unittest.TestCase):
         """People still follow them: the files to download, and the commands in the chart's folder."""
         for name in ("ticdc-drain-{}.tgz", "install.yaml", "kubectl-ticdc_drain-{}.tar.gz", "krew.yaml", "ticdc-drain-{}-image-amd64.tar.gz", "SHA256SUMS"):
             self.assertTrue(os.path.exists(os.path.join(self.out, name.format(self.version))), name)
-        for path in "crds", "cluster", "examples/statefulset.yaml", "manifests/statefulset.yaml":
+        for path in ("crds/drainrequests.yaml", "cluster/crd.yaml", "cluster/policies.yaml", "webhook/Chart.yaml", "examples/statefulset.yaml",
+                     "manifests/statefulset.yaml", "cmd/kubectl-ticdc_drain", "cmd/ticdc-drain-merge.sh", "ticdc-drain-merge.sh"):
             self.assertTrue(os.path.exists(os.path.join(self.chart, path)), path)
         must("kubectl", "kustomize", os.path.join(self.chart, "manifests"))
         done = subprocess.run(["sh", "kubectl-ticdc_drain", "--help"], cwd=self.chart, capture_output=True, text=True, check=True)

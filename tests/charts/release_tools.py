@@ -3,7 +3,7 @@
 
 docker, podman    write a real OCI archive, with a small image for each platform that they were asked for
 skopeo, helm      are the real ones, but a push only adds its destination to the file PUSHED, or fails if the
-                  destination contains REFUSE
+                  destination contains REFUSE, with the text REFUSAL
 """
 import hashlib
 import io
@@ -18,8 +18,8 @@ OCI = "application/vnd.oci.image"
 DIGEST = "sha256:" + "ab" * 32
 
 
-def install(folder):
-    for name in ("docker", "podman", "skopeo", "helm"):
+def install(folder, names=("docker", "podman", "skopeo", "helm")):
+    for name in names:
         os.symlink(os.path.abspath(__file__), os.path.join(folder, name))
 
 
@@ -35,7 +35,7 @@ def tar_of(files):
     return content.getvalue()
 
 
-def write_archive(path, platforms):
+def write_archive(path, platforms, is_list=True):
     # skopeo tries to give a folder without an entry to root, which fails for other users.
     files = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}', "blobs/": b"", "blobs/sha256/": b""}
 
@@ -52,8 +52,10 @@ def write_archive(path, platforms):
         manifest = blob("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         return {**manifest, "platform": platform}
 
-    index = blob("index.v1+json", {"schemaVersion": 2, "manifests": [image(name) for name in platforms]})
-    files["index.json"] = json.dumps({"schemaVersion": 2, "manifests": [index]}).encode()
+    index = {"schemaVersion": 2, "manifests": [image(name) for name in platforms]}
+    if is_list:
+        index = {"schemaVersion": 2, "manifests": [blob("index.v1+json", index)]}
+    files["index.json"] = json.dumps(index).encode()
     pathlib.Path(path).write_bytes(tar_of(files))
 
 
@@ -64,24 +66,23 @@ def option(args, name):
 def docker(args):
     if args == ["--version"]:
         print("Docker version 29")
-    else:
+    elif args[:2] == ["buildx", "build"]:
         write_archive(option(args, "--output").partition("dest=")[2], option(args, "--platform").split(","))
 
 
 def podman(args):
-    platforms = pathlib.Path(f"{sys.argv[0]}.list")
+    """As on macOS, where it writes only single images into archives. An image's id is its platform."""
     if args[0] == "build":
-        with platforms.open("a") as file:
-            print(option(args, "--platform"), file=file)
-    elif args[:2] == ["manifest", "push"]:
-        write_archive(args[-1].removeprefix("oci-archive:"), platforms.read_text().split())
-    elif args[:2] == ["manifest", "rm"]:
-        platforms.unlink()
+        pathlib.Path(option(args, "--iidfile")).write_text(option(args, "--platform"))
+    elif args[0] == "save":
+        write_archive(option(args, "--output"), [args[-1]], is_list=False)
+    elif args[0] not in ("--version", "info"):
+        sys.exit(f"podman {args[0]}: not supported")
 
 
 def push(destination):
     if os.environ.get("REFUSE") and os.environ["REFUSE"] in destination:
-        sys.exit("unauthorized")
+        sys.exit(os.environ.get("REFUSAL") or "unauthorized")
     with open(os.environ["PUSHED"], "a") as file:
         print(destination, file=file)
 
@@ -94,7 +95,7 @@ def skopeo(args):
 
 
 def helm(args):
-    if args[0] != "push":
+    if args[0] != "push" or "--help" in args:
         os.execv(shutil.which("helm", path=os.environ["REAL_PATH"]), ["helm", *args])
     push(f"{args[2]}/{os.path.basename(args[1])}")
     print(f"Digest: {DIGEST}", file=sys.stderr)

@@ -33,6 +33,7 @@ static const struct row {
 	const char *wanted;
 	bool has_tls;
 	const char *prefix;
+	const char *names;
 	enum td_rollout_mode mode; /* AllPods, unless another is named or is_new_pods is set */
 	bool is_new_pods;
 	enum td_values otherwise; /* the result if no message is wanted */
@@ -41,6 +42,10 @@ static const struct row {
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .wanted = "to a-tls. Run: " UPGRADE("ticdc.tls.secretName=a-tls")},
 	{{{V1("a"), SECRET("a-tls"), ""}}, .wanted = UPGRADE("ticdc.tls.secretName=a-tls")},
 	{{{V2("a"), TWO_SECRETS, "u"}}, .wanted = UPGRADE("ticdc.tls.secretName=pair,ticdc.tls.caSecretName=ca")},
+	{{{V1("a"), SECRET("a-tls"), "u"}},
+	 .names = "flat",
+	 .wanted = "\"${CHART:-oci://$REGISTRY/ticdc-drain}\" --version 0.4.0 -n db --reset-then-reuse-values "
+		   "--set-string 'ticdc.tls.secretName=a-tls'"},
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .has_tls = true},
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .mode = TD_ROLLOUT_REMOVE},
 	/* A mounted Secret is not needed if TiCDC works without it, also behind a NetworkPolicy. */
@@ -114,10 +119,10 @@ static enum td_values find(const struct row *row, struct td_condition *ret)
 	const struct td_config config = {.cluster = (char *)"ticdc",
 					 .ticdc_ca = (char *)(row->has_tls ? "ca.crt" : ""),
 					 .ticdc_server_name = (char *)""};
-	json_t *json =
-		parse_format("{'metadata':{'name':'ticdc-drain','annotations':{'drain.ticdc.dev/values':'%s'},'labels':"
-			     "{'drain.ticdc.dev/release':'ticdc-drain','helm.sh/chart':'ticdc-drain-0.4.0_f00'}}}",
-			     row->prefix ? row->prefix : "");
+	json_t *json = parse_format("{'metadata':{'name':'ticdc-drain','annotations':{'drain.ticdc.dev/values':'%s',"
+				    "'drain.ticdc.dev/names':'%s'},'labels':"
+				    "{'drain.ticdc.dev/release':'ticdc-drain','helm.sh/chart':'ticdc-drain-0.4.0_f00'}}}",
+				    row->prefix ? row->prefix : "", row->names ? row->names : "nested");
 	struct td_sidecartemplate template = {0};
 
 	if (row->is_new_pods)

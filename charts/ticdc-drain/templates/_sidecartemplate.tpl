@@ -14,6 +14,7 @@ metadata:
     {{- end }}
   annotations: # with these, Helm can take over an object that the plugin has created
     drain.ticdc.dev/values: {{ include "ticdc-drain.valuesPrefix" . | quote }}
+    drain.ticdc.dev/names: {{ index .Chart.Annotations "drain.ticdc.dev/names" }}
     meta.helm.sh/release-name: {{ .Release.Name }}
     meta.helm.sh/release-namespace: {{ .Release.Namespace }}
 spec:

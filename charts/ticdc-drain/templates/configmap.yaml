@@ -10,6 +10,7 @@ metadata:
     drain.ticdc.dev/release: {{ .Release.Name }}
   annotations:
     drain.ticdc.dev/values: {{ include "ticdc-drain.valuesPrefix" . | quote }}
+    drain.ticdc.dev/names: {{ index .Chart.Annotations "drain.ticdc.dev/names" }}
 data:
   # A change reaches the running pods within two minutes. In a hurry you can use `kubectl edit`. The next `helm upgrade` overwrites that change.
   settings.yaml: |

@@ -124,6 +124,7 @@ static void read_release(const json_t *object, struct td_helm_release *ret)
 	const char *chart = td_json_get_map_value(metadata, "labels", "helm.sh/chart");
 	const char *version = chart ? strpbrk(chart, "0123456789") : NULL;
 	const char *name = td_json_get_string_or(metadata, "name", "");
+	const char *names = td_json_get_map_value(metadata, "annotations", "drain.ticdc.dev/names");
 	char usual_name[TD_NAME_MAX];
 
 	(void)td_strlcpy_utf8(ret->name, sizeof(ret->name),
@@ -138,6 +139,7 @@ static void read_release(const json_t *object, struct td_helm_release *ret)
 	td_snprintf_utf8(usual_name, sizeof(usual_name), "%s%s", ret->name,
 			 strstr(ret->name, "ticdc-drain") ? "" : "-ticdc-drain");
 	ret->has_name_override = strcmp(name, usual_name) != 0;
+	ret->has_flat_names = names && strcmp(names, "flat") == 0;
 }
 
 void td_sidecartemplate_from_json(const json_t *object, void *value)

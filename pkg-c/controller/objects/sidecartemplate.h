@@ -107,6 +107,8 @@ struct td_helm_release {
 	char values_prefix[TD_NAME_MAX];
 	/* True if the Helm release sets fullnameOverride. */
 	bool has_name_override;
+	/* True if the chart was published as REGISTRY/NAME, not as REGISTRY/charts/NAME. */
+	bool has_flat_names;
 };
 
 struct td_sidecartemplate {

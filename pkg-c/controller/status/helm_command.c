@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define CHART "\"${CHART:-oci://$REGISTRY/charts/ticdc-drain}\""
+#define FLAT_CHART "\"${CHART:-oci://$REGISTRY/ticdc-drain}\""
 #define PARENT_CHART "\"$CHART\""
 /* Helm's limit for the name of a release. */
 #define RELEASE_NAME_LEN_MAX 53
@@ -64,6 +65,7 @@ void td_helm_derive_name(char into[TD_LABEL_MAX], const char *prefix, const char
  * values does not also upgrade to a newer chart. */
 static void format_chart(const struct td_helm_release *release, char into[CHART_ARGUMENTS_MAX])
 {
+	const char *chart = release->has_flat_names ? FLAT_CHART : CHART;
 	const char *version = release->chart_version;
 	bool has_version =
 		isdigit((unsigned char)version[0]) && consists_of(version, WORD_CHARACTERS);
@@ -71,7 +73,7 @@ static void format_chart(const struct td_helm_release *release, char into[CHART_
 	if (release->values_prefix[0])
 		(void)td_strlcpy_utf8(into, CHART_ARGUMENTS_MAX, PARENT_CHART);
 	else
-		td_snprintf_utf8(into, CHART_ARGUMENTS_MAX, CHART "%s%s",
+		td_snprintf_utf8(into, CHART_ARGUMENTS_MAX, "%s%s%s", chart,
 				 has_version ? " --version " : "", has_version ? version : "");
 }
 
