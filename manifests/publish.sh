@@ -59,10 +59,10 @@ edit() { # FILE SED-ARGUMENT...
   mv "$out/edited" "$file"
 }
 
-# The commands in the manual, the examples and Helm's notes name the charts as they are published.
-# The annotation does the same for the commands of the controller and the plugin.
+# The commands in the manual, the examples, the plugin and Helm's notes name the charts as they are published.
+# The annotation tells the controller, and a plugin that comes from elsewhere.
 use_flat_names() { # FOLDER
-  find "$1" -name '*.md' -o -name NOTES.txt -o -path '*/examples/*.yaml' | while read -r text; do
+  find "$1" -name '*.md' -o -name NOTES.txt -o -name kubectl-ticdc_drain -o -path '*/examples/*.yaml' | while read -r text; do
     # shellcheck disable=SC2016 # the variables are the reader's
     edit "$text" -e 's|\$REGISTRY/ticdc-drain|&-sidecar|g' -e 's|\(\${\{0,1\}REGISTRY}\{0,1\}\)/charts|\1|g'
   done

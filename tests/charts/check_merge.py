@@ -175,6 +175,13 @@ class Called(Plugin):
             self.assertIn(f"helm upgrade ticdc-drain {chart} --version {self.version()} -n {NAMESPACE}", said)
         self.assertNotRegex(said, r" charts/ticdc-drain|manifests|docs/|\.md")
 
+    def test_a_chart_that_was_published_with_flat_names(self):
+        self.install(merged=False)
+        self.api.objects["configmaps"][0]["metadata"]["annotations"] = {"drain.ticdc.dev/names": "flat"}
+        self.assertIn('"${CHART:-oci://$REGISTRY/ticdc-drain}" --version', self.run_plugin("check", way=1).stdout)
+        self.api.forbidden = {"drainrequests"}
+        self.assertIn('"oci://$REGISTRY/ticdc-drain-system"', self.run_plugin("check", way=1).stdout)
+
     def version(self):
         return self.api.objects["configmaps"][0]["metadata"]["labels"]["app.kubernetes.io/version"]
 

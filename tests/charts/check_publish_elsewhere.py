@@ -63,7 +63,8 @@ class PublishElsewhere(unittest.TestCase):
 
         self.must('helm pull "oci://$REGISTRY/ticdc-drain" --untar')
         chart = self.tree / "ticdc-drain"
-        pages = [path for pattern in ("*.md", "NOTES.txt", "examples/*/*.yaml") for path in chart.rglob(pattern)]
+        patterns = "*.md", "NOTES.txt", "examples/*/*.yaml", "cmd/*"
+        pages = [path for pattern in patterns for path in chart.rglob(pattern)]
         manual = "".join(page.read_text() for page in pages).replace("${REGISTRY}", "$REGISTRY")
         self.assertNotIn("$REGISTRY/charts", manual)
         references = set(re.findall(r"oci://\$REGISTRY/[\w/-]+", manual))
