@@ -27,10 +27,10 @@ static void describe_error(struct td_condition *ret, const struct td_error *err)
 	if (is_rejection(err)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused", "%s", err->text);
 	} else if (td_error_lacks_permission(err)) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
+		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_NO_RIGHT,
 				 "the controller lacks a permission (%s).", err->text);
-		td_cure(ret, "Upgrade the system chart (ticdc-drain-system), then apply the "
-			     "release again");
+		td_cure(ret, "Upgrade the system chart (ticdc-drain-system), or install it if it "
+			     "is gone. Then apply the release again");
 	} else if (td_error_is_webhook_failure(err)) {
 		/* ticdc-drain's own webhook fails open, so this is another webhook. */
 		td_condition_set(ret, TD_STATUS_FALSE, "WebhookFails",

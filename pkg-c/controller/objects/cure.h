@@ -10,6 +10,9 @@
 
 #include "controller/objects/sidecartemplate.h"
 
+/* The reason of a condition whose check the controller may not send. */
+#define TD_REASON_NO_RIGHT "NoRight"
+
 /* Returns the name if it is a DNS name, and so safe in a shell command. Otherwise returns the
  * placeholder "NAME". */
 const char *td_name_for_command(const char *name);

@@ -4,6 +4,8 @@
 
 #include "controller/objects/cure.h"
 
+#include <string.h>
+
 static void assess_without_injection(const struct td_protection_input *input,
 				     struct td_condition *ret)
 {
@@ -32,13 +34,21 @@ static void assess_without_injection(const struct td_protection_input *input,
 		td_cure_values(ret, "sidecarTemplate.rollout=AllPods");
 }
 
+static bool lacks_right(const struct td_condition *condition)
+{
+	return condition->status == TD_STATUS_FALSE &&
+	       strcmp(condition->reason, TD_REASON_NO_RIGHT) == 0;
+}
+
 static void assess_admission(const struct td_condition *admitted, struct td_condition *ret)
 {
 	bool gets_none = admitted->cause == TD_CAUSE_NO_SIDECAR ||
 			 admitted->cause == TD_CAUSE_NO_CONTAINER ||
 			 admitted->cause == TD_CAUSE_SIDECAR_REFUSED;
 
-	if (gets_none)
+	/* The rights come with the system chart, and so does injection. Without them, nothing would
+	 * show that injection has ended. */
+	if (gets_none || lacks_right(admitted))
 		*ret = *admitted;
 	else if (admitted->cause == TD_CAUSE_OPTED_OUT || admitted->status == TD_STATUS_UNSET)
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
@@ -49,6 +59,18 @@ static void assess_admission(const struct td_condition *admitted, struct td_cond
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 				 "the dry run does not show whether a new pod would get this "
 				 "sidecar: see PodAdmitted");
+}
+
+/* While the checks have no result, the last one stays. But a good result does not outlast a check
+ * that keeps failing. Returns true if it has changed *ret. */
+static bool withdraw_good_result(const struct td_snapshot *snapshot, struct td_condition *ret)
+{
+	if (ret->status != TD_STATUS_TRUE || !snapshot->checks.error_lasts)
+		return false;
+	td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+			 "whether a new pod would get the sidecar is not known, because a check "
+			 "keeps failing");
+	return true;
 }
 
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret)
@@ -76,7 +98,7 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 	found = snapshot->checks.conditions[TD_CONDITION_PODS_FOUND];
 	if (!admitted || !snapshot->checks.strays_are_known)
-		return false;
+		return withdraw_good_result(snapshot, ret);
 	selector_misses_pods = snapshot->expected == 0 && snapshot->checks.stray_pods;
 	if (selector_misses_pods && !found)
 		return false;

@@ -1,0 +1,42 @@
+/* The condition NewPodsProtected when the controller cannot tell what a new pod would get. */
+#include "base_test.h"
+
+#include "controller/objects/cure.h"
+#include "controller/status/protection.h"
+
+static void a_lost_right_is_lost_protection(void **state)
+{
+	struct td_snapshot snapshot = {.mode = TD_ROLLOUT_ALL_PODS, .checks.strays_are_known = true};
+	struct td_condition admitted, protection = {0};
+
+	(void)state;
+	td_condition_set(&admitted, TD_STATUS_FALSE, TD_REASON_NO_RIGHT, "the cure");
+	snapshot.checks.conditions[TD_CONDITION_POD_ADMITTED] = &admitted;
+	assert_true(td_protection_assess(&(struct td_protection_input){.snapshot = &snapshot}, &protection));
+	assert_int_equal(protection.status, TD_STATUS_FALSE);
+	assert_string_equal(protection.message, "the cure");
+}
+
+static void only_a_bad_result_outlasts_a_check_that_keeps_failing(void **state)
+{
+	struct td_snapshot snapshot = {.mode = TD_ROLLOUT_ALL_PODS};
+	const struct td_protection_input input = {.snapshot = &snapshot};
+	struct td_condition good = {.status = TD_STATUS_TRUE}, bad = {.status = TD_STATUS_FALSE};
+
+	(void)state;
+	assert_false(td_protection_assess(&input, &good));
+	snapshot.checks.error_lasts = true;
+	assert_true(td_protection_assess(&input, &good));
+	assert_int_equal(good.status, TD_STATUS_UNKNOWN);
+	assert_false(td_protection_assess(&input, &bad));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_lost_right_is_lost_protection),
+		cmocka_unit_test(only_a_bad_result_outlasts_a_check_that_keeps_failing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
