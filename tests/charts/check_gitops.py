@@ -115,8 +115,12 @@ class GitOpsReleases(unittest.TestCase):
         for name in "system", "release":
             spec = example("flux", name)["HelmRelease"]["spec"]
             for action in "install", "upgrade":
-                self.assertEqual(spec[action]["strategy"], {"name": "RetryOnFailure"})
+                self.assertEqual(spec[action]["strategy"]["name"], "RetryOnFailure")
                 self.assertNotIn("remediation", spec[action])
+
+    def test_flux_recovers_soon_after_a_stall(self):
+        spec = example("flux", "release")["HelmRelease"]["spec"]
+        self.assertEqual([spec[action]["strategy"]["retryInterval"] for action in ("install", "upgrade")], ["30s"] * 2)
 
     def test_the_release_waits_for_the_system_chart(self):
         self.assertEqual(example("flux", "release")["HelmRelease"]["spec"]["dependsOn"],

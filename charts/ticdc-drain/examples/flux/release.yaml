@@ -31,15 +31,20 @@ spec:
   driftDetection:
     mode: enabled # creates a deleted SidecarTemplate or token again
   # Do not add `remediation`. A rollout can outlast Flux's timeout, and a rollback would replace the
-  # TiCDC pods again. RetryOnFailure lets the rollout go on.
+  # TiCDC pods again. RetryOnFailure lets the rollout go on, and retryInterval makes the release
+  # Ready soon after a stall has passed.
+  # Flux applies no commit while it waits for a rollout. To be able to stop one by a commit, add
+  # `disableWait: true` to both blocks.
   install:
     crds: Skip # the system chart has them
     strategy:
       name: RetryOnFailure
+      retryInterval: 30s
   upgrade:
     crds: Skip
     strategy:
       name: RetryOnFailure
+      retryInterval: 30s
   values:
     sidecarTemplate:
       rollout: AllPods # Look changes no pod. Set Remove, and wait, before you delete this file.
