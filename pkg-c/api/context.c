@@ -65,12 +65,19 @@ static void create(const struct td_context *context, json_t *event)
 	(void)td_kube_start(context->kube, &request, on_written, NULL);
 }
 
-void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
-			const char *reason, const char *message)
+json_t *td_event_new_once(const struct td_context *context,
+			  const struct td_object_reference *subject, const char *reason,
+			  const char *message)
 {
 	uint64_t id = td_hash_string(subject->uid) ^ td_hash_string(reason);
 
-	create(context, new_event(context, subject, id, "Warning", reason, message));
+	return new_event(context, subject, id, "Warning", reason, message);
+}
+
+void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
+			const char *reason, const char *message)
+{
+	create(context, td_event_new_once(context, subject, reason, message));
 }
 
 void td_event_record_for(const struct td_context *context,

@@ -48,4 +48,9 @@ json_t *td_event_new(const struct td_context *context, const struct td_object_re
 void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
 			const char *reason, const char *message);
 
+/* Returns the body of such an Event, for a caller that sends the Event itself. */
+json_t *td_event_new_once(const struct td_context *context,
+			  const struct td_object_reference *subject, const char *reason,
+			  const char *message);
+
 #endif

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "controller/actions.h"
 #include "controller/status/alarm.h"
+#include "controller/status/slot_warning.h"
 #include "controller/status/witness.h"
 
 #include <stdlib.h>
@@ -34,6 +35,7 @@ struct td_controller {
 	struct td_template_writer status;
 	struct td_actions actions;
 	struct td_alarm alarm;
+	struct td_slot_warning slot_warning;
 
 	int64_t started_ms;
 	bool denial_is_reported;
@@ -201,6 +203,7 @@ static void reconcile(struct td_clock *clock, void *userdata)
 	if (controller->templates)
 		injection_enabled = reconcile_rollout(controller, clock);
 	td_previewer_reconcile(&controller->previewer, injection_enabled, clock);
+	td_slot_warning_reconcile(&controller->slot_warning, td_find_drained_pod(context));
 	td_events_flush(&controller->events, clock);
 }
 
@@ -251,6 +254,7 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	td_queue_init(queue, context, reconcile, controller);
 	controller->started_ms = td_loop_now_ms(context->loop);
 	controller->events.queue = queue;
+	controller->slot_warning.events = &controller->events;
 	controller->previewer =
 		(struct td_previewer){.queue = queue, .events = &controller->events};
 

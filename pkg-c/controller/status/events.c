@@ -8,6 +8,20 @@
 
 #define KEPT_MS 60000
 
+/* Takes ownership of `body`. */
+static void enqueue(struct td_event_recorder *recorder, json_t *body)
+{
+	int64_t now_ms = td_loop_now_ms(recorder->queue->context->loop);
+
+	if (recorder->count == TD_EVENTS_PENDING_MAX) {
+		json_decref(body);
+		return;
+	}
+	recorder->pending[recorder->count].body = body;
+	recorder->pending[recorder->count].expires_ms = now_ms + KEPT_MS;
+	recorder->count++;
+}
+
 void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject,
 		      const char *type, const char *reason, const char *message)
 {
@@ -15,12 +29,15 @@ void td_events_record(struct td_event_recorder *recorder, const struct td_object
 	const struct td_object_reference own_pod = {"v1", "Pod", context->pod_name,
 						    context->pod_uid};
 
-	if (recorder->count == TD_EVENTS_PENDING_MAX)
-		return;
-	recorder->pending[recorder->count].body =
-		td_event_new(context, subject ? subject : &own_pod, type, reason, message);
-	recorder->pending[recorder->count].expires_ms = td_loop_now_ms(context->loop) + KEPT_MS;
-	recorder->count++;
+	enqueue(recorder,
+		td_event_new(context, subject ? subject : &own_pod, type, reason, message));
+}
+
+void td_events_warn_once(struct td_event_recorder *recorder,
+			 const struct td_object_reference *subject, const char *reason,
+			 const char *message)
+{
+	enqueue(recorder, td_event_new_once(recorder->queue->context, subject, reason, message));
 }
 
 static void drop_oldest(struct td_event_recorder *recorder)

@@ -28,6 +28,11 @@ struct td_event_recorder {
 void td_events_record(struct td_event_recorder *recorder, const struct td_object_reference *subject,
 		      const char *type, const char *reason, const char *message);
 
+/* Queues a Warning Event that the API server stores only once for the subject and the reason. */
+void td_events_warn_once(struct td_event_recorder *recorder,
+			 const struct td_object_reference *subject, const char *reason,
+			 const char *message);
+
 /* Sends the next pending Event, if it is due. */
 void td_events_flush(struct td_event_recorder *recorder, struct td_clock *clock);
 

@@ -1,0 +1,17 @@
+"""TiCDC drains one pod at a time. While the rollout has that slot, a pod without a sidecar cannot drain itself."""
+
+from harness import wait_for
+from scenarios_ready import events_of
+from scenarios_rollout import own_drains, rollout_of
+
+
+def scenario_pod_without_a_sidecar_stops_during_the_rollouts_drain():
+    with rollout_of(pods=3, early_allowed=True, own_hook=["sleep", "3"], sim_args=("--move-ms", "4000")) as cluster:
+        uids = cluster.uids()
+        cluster.release(rollout="AllPods")
+        drained = wait_for("a pod is drained", lambda: own_drains(cluster), 60)[0]["spec"]["podName"]
+        deleted = next(pod for pod in cluster.pods if pod != drained)
+        cluster.delete_pod(deleted)
+        messages = wait_for("an Event says so", lambda: events_of(cluster, uids[deleted], "DrainSlotTaken"), 20)
+        assert len(messages) == 1 and f"while the rollout drains {drained}" in messages[0], messages
+        assert not events_of(cluster, uids[drained], "DrainSlotTaken")
