@@ -9,12 +9,32 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "ticdc-drain.labels" . | nindent 4 }}
-{{- range $role := list (dict "kind" "ClusterRole" "name" "ticdc-drain-rollout") (dict "kind" "Role" "name" (include "ticdc-drain.fullname" .)) }}
+---
+# These rights of the ClusterRole outlast the system chart, so that the controller can report that chart's loss.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $account }}-status
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "ticdc-drain.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [drain.ticdc.dev]
+    resources: [sidecartemplates]
+    verbs: [get, list, watch]
+  - apiGroups: [drain.ticdc.dev]
+    resources: [sidecartemplates/status]
+    resourceNames: [{{ include "ticdc-drain.fullname" . | quote }}]
+    verbs: [patch]
+{{- range $role := list
+  (dict "suffix" "" "kind" "ClusterRole" "name" "ticdc-drain-rollout")
+  (dict "suffix" "-as-sidecar" "kind" "Role" "name" (include "ticdc-drain.fullname" .))
+  (dict "suffix" "-status" "kind" "Role" "name" (print $account "-status")) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $account }}{{ if eq $role.kind "Role" }}-as-sidecar{{ end }}
+  name: {{ $account }}{{ $role.suffix }}
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "ticdc-drain.labels" $ | nindent 4 }}
