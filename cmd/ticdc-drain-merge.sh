@@ -539,7 +539,9 @@ check_selection() {
         [ "$owner" ] ||
           wrong "$pod has no owner, such as a StatefulSet, that would create a new pod" \
             "replace it yourself"
-        ! has_sidecar || [ "$its_image" = "$new_image" ] || old_images=$((old_images + 1))
+        if has_sidecar && { [ "$its_image" != "$new_image" ] || has_current_text; }; then
+          old_images=$((old_images + 1))
+        fi
       fi
     fi
   done <<END
@@ -787,6 +789,8 @@ old_check() {
   check_preflight
   check_pods
   check_surroundings
+  text_image=$new_image
+  check_image
   if [ "$failed" != 0 ]; then
     say "NEXT   fix what is WRONG, and look again: $plugin check${target:+ $target}"
   elif [ "$old_count/$managed" = 0/yes ]; then
@@ -1102,8 +1106,8 @@ END
 and drains it when it is told to stop"
     return
   elif has_preflight; then
-    response="the controller did not take the request. If its image is wrong: \
-$(how_to_set image.tag=TAG)"
+    response="the controller did not take the request. If its tag is wrong, use the chart's: \
+$(how_to_follow_chart)"
   else
     response="nothing could do it: $(how_to_set preflight.enabled=true)"
   fi
@@ -1468,8 +1472,13 @@ without_image_hash() {
 }
 # True if the pod differs from the new text by its image alone, and is not yet marked as new.
 lacks_mark() {
-  [ -z "$other_changes" ] && [ "$its_made_with" ] && [ "$its_made_with" = "$live_text" ] &&
-    [ "$its_made_with" != "$made_with" ]
+  [ -z "$other_changes" ] && [ "$its_made_with" ] && [ "$its_made_with" != "$made_with" ] &&
+    { [ "$its_made_with" = "$live_text" ] || has_current_text; }
+}
+# True if the pod's mark, NAME/TEXT.IMAGE, has the TEXT of the release. If Helm brings the
+# SidecarTemplate, that has changed already, and only the mark shows what the pod was made with.
+has_current_text() {
+  contains "${its_made_with##*/}" . && [ "${its_made_with%.*}" = "${made_with%.*}" ]
 }
 # True if no DrainRequest for $pod is pending or draining.
 has_no_active_drain() {

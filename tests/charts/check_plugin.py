@@ -704,7 +704,7 @@ class Explain(Managed):
         self.pod(waits="ErrImageNeverPull")
         self.assertRegex(self.explain(), "container capture does not run: ErrImageNeverPull. Fix the image, then kubectl .* delete pod ticdc-1\n")
         self.pod(waits="ImagePullBackOff", container="ticdc-drain")
-        self.assertRegex(self.explain(), "container ticdc-drain does not run: ImagePullBackOff. TiCDC still runs.*image.tag=TAG.* upgrade")
+        self.assertRegex(self.explain(), "container ticdc-drain does not run: ImagePullBackOff. TiCDC still runs.*image.tag=,image.digest=.* upgrade")
         self.pod(waits="CrashLoopBackOff")
         self.assertRegex(self.explain(), "logs ticdc-1 -c capture --previous")
 

@@ -1,0 +1,144 @@
+"""The plugin and the chart's notes never say that all is well when it is not, on canned objects.
+
+Each object that can be deleted, on a real API server: tests/cluster/sweep.py.
+"""
+import shutil
+
+import rendering
+from check_plugin import Managed, Plugin
+from rendering import CHART, NAMESPACE, ROLLOUT, render, run, values
+
+MARK = "drain.ticdc.dev/made-with"
+
+
+def release_data(*settings):
+    return render(*values(*settings))["ConfigMap"]["data"]
+
+
+class Witness(Managed):
+    def install_complete(self, *settings):
+        """A release whose status says that all is well."""
+        self.install()
+        self.api.controller = lambda: None
+        self.api.objects["configmaps"][0]["data"] = release_data("sidecarTemplate.rollout=AllPods", *settings)
+        self.template = self.api.add(
+            "sidecartemplates", "ticdc-drain", spec={**self.text["spec"], "rollout": "AllPods"},
+            metadata={"generation": 1, "labels": {"drain.ticdc.dev/from": "release"}},
+            status={"observedGeneration": 1, "pods": 2, "updated": 2, "reason": "Complete", "message": "all match",
+                    "conditions": [{"type": "NewPodsProtected", "status": "True", "message": "protected"}]})
+
+    def assert_doubted(self, cure):
+        check, status = self.run_plugin("check", way=1), self.run_plugin("status")
+        self.assertEqual((check.returncode, "ok  " in check.stdout), (1, False), check)
+        self.assertRegex(check.stdout, f"^WRONG  .*{cure}")
+        self.assertRegex(status.stdout, f"^AllPods: OLD STATUS: Complete.*\nNo current status: .*{cure}")
+
+    def test_a_controller_that_is_not_ready(self):
+        self.install_complete()
+        self.assertRegex(self.run_plugin("status").stdout, "^AllPods: Complete, 2 of 2 pods. all match\nPOD")
+        self.own_pod["status"]["conditions"][0]["status"] = "False"
+        self.api.logs["ticdc-drain-preflight-x"] = "401 Unauthorized"
+        self.assert_doubted("rollout restart deployment ticdc-drain-preflight")
+
+    def test_a_controller_that_is_scaled_to_zero_or_deleted(self):
+        self.install_complete()
+        self.api.objects["pods"].remove(self.own_pod)
+        self.api.objects["deployments"][0]["spec"]["replicas"] = 0
+        self.assert_doubted("scale deployment ticdc-drain-preflight --replicas=1")
+        self.api.objects["deployments"].clear()
+        self.assert_doubted("helm upgrade ticdc-drain ")
+
+    def test_the_system_chart_is_gone(self):
+        """A controller of 0.4.0 stays Ready then."""
+        self.install_complete()
+        self.api.add("serviceaccounts", "ticdc-drain" + ROLLOUT)
+        self.api.objects["deployments"][0]["spec"]["template"]["spec"]["serviceAccountName"] = "ticdc-drain" + ROLLOUT
+        self.assert_doubted("helm upgrade --install ticdc-drain-system ")
+        self.api.forbidden = {"clusterroles"}
+        self.assertEqual(self.run_plugin("check").returncode, 0)
+
+    def test_a_status_of_an_earlier_spec(self):
+        self.install_complete()
+        self.template["metadata"]["generation"] = 2
+        self.assert_doubted("has not looked at the SidecarTemplate")
+
+    def test_a_rollout_that_the_template_has_not_taken(self):
+        self.install_complete()
+        self.template["spec"]["rollout"] = "NewPods"
+        self.assertRegex(self.run_plugin("check").stdout, "NOTE   the release says AllPods, but .* says NewPods: kube")
+
+    def test_only_an_older_version_counts_as_a_kept_image(self):
+        self.install_complete()
+        images = {"tag=0.4.0": True, "tag=v0.4.10": True, "tag=0.100.0": False, "tag=0.4.0-own": False, "tag=": False,
+                  "digest=sha256:" + "0" * 64: False}
+        for way, (setting, is_kept) in enumerate(images.items()):
+            self.api.objects["configmaps"][0]["data"] = release_data("image." + setting)
+            done = self.run_plugin("check", way=way % 2)
+            named = "--set image.tag=,image.digest=\n" in done.stdout
+            self.assertEqual((done.returncode, named, "nothing to do" in done.stdout), (0, is_kept, not is_kept), done)
+
+    def test_no_pods_may_be_the_wrong_namespace(self):
+        self.install_complete()
+        self.api.objects["pods"] = [self.own_pod]
+        self.assertIn(f"{NAMESPACE} is the wrong namespace", self.run_plugin("check").stdout)
+
+
+class WithoutController(Plugin):
+    def test_upgrade_leaves_nothing_for_check_to_ask(self):
+        self.install(merged=False)
+        self.api.policies = True
+        template = self.api.add("sidecartemplates", "ticdc-drain", status={"reason": "NoStatus"},
+                                metadata={"labels": {"drain.ticdc.dev/from": "release"}})
+        for tag in "first", "second":
+            data = release_data("sidecarTemplate.enabled=true", "preflight.enabled=false", f"image.tag={tag}")
+            self.api.objects["configmaps"][0]["data"] = data
+            template["spec"] = rendering.parse(data["sidecartemplate.yaml"])[0]["spec"]
+            if tag == "first":
+                self.api.objects["pods"] = [self.api.make_again(pod) for pod in self.api.objects["pods"]]
+        self.assertIn("sidecar of another image", self.run_plugin("check").stdout)
+        self.assertEqual(self.run_plugin("upgrade", way=1).returncode, 0)
+        self.assertIn("NEXT   there is nothing to do", self.run_plugin("check").stdout)
+        self.assertEqual({pod["metadata"]["annotations"][MARK] for pod in self.api.objects["pods"]},
+                         {template["spec"]["madeWith"]})
+        self.assertRegex(self.run_plugin("status").stdout, "^POD ")
+
+
+class Notes(Plugin):
+    def setUp(self):
+        super().setUp()
+        self.install()
+        self.api.policies = True
+        self.release = self.api.objects["configmaps"][0]
+        shutil.copytree(CHART, self.path("chart"), ignore=self.objects_of_chart)
+
+    @staticmethod
+    def objects_of_chart(folder, names):
+        """The canned API server lacks some of their kinds."""
+        return [name for name in names if name == "crds" or folder.endswith("templates") and name.endswith(".yaml")]
+
+    def notes(self, *settings):
+        done = run("helm", "install", "ticdc-drain", self.path("chart"), "-n", NAMESPACE, "--dry-run=server",
+                   "--kubeconfig", self.path("config"), *values(*settings), env={"HOME": self.folder.name})
+        self.assertEqual(done.returncode, 0, done)
+        return done.stdout
+
+    def test_a_kept_image(self):
+        cure = "--set image.tag=,image.digest=\n"
+        self.assertRegex(self.notes("image.tag=0.4.0"), f"WARNING: .* the image at ticdc-drain:0.4.0(?s:.*){cure}")
+        self.release["data"] = release_data("image.tag=own")
+        self.assertNotIn(cure, self.notes("image.tag=own"))
+        self.release["metadata"]["labels"]["app.kubernetes.io/version"] = "0.4.0"
+        self.assertRegex(self.notes("image.tag=own"), f"NOTE: .* keeps the image at ticdc-drain:own(?s:.*){cure}")
+        self.assertNotIn(cure, self.notes("image.tag=own-2"))
+
+    def test_a_rollout_that_the_template_may_not_take(self):
+        wanted, claim = "sidecarTemplate.rollout=AllPods", "sidecarTemplate.rollout is AllPods"
+        template = self.api.add("sidecartemplates", "ticdc-drain", spec={"rollout": "NewPods"})
+        self.assertNotIn("AllPods", self.notes())
+        notes = self.notes(wanted)
+        self.assertEqual((claim in notes, "kubectl delete sidecartemplate" in notes), (False, True), notes)
+        template["metadata"]["labels"] = {"drain.ticdc.dev/from": "release"}
+        self.assertIn(claim, self.notes(wanted))
+        self.release["data"] = release_data(wanted)
+        notes = self.notes(wanted)
+        self.assertEqual((claim in notes, "kubectl patch sidecartemplate" in notes), (False, True), notes)
