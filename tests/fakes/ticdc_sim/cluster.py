@@ -169,6 +169,10 @@ class Cluster:
             silence_ms = slow_start.get("ms", 30000) if slow_start else self.durations.silence_ms
             capture.responds_ms = self.now() + silence_ms
             self.later(silence_ms, lambda: self.register_later(capture))
+            if self.placed and self.family.native_drain:
+                capture.awaits_work = True
+                delay_ms = random.Random(capture.id).uniform(*self.durations.first_work_ms)
+                self.later(delay_ms, lambda: schedulers.give_first_tables(self, capture))
             return capture
 
     def register_later(self, capture):

@@ -35,5 +35,6 @@ class Durations:
     stop_ms: int = 300
     silence_ms: int = 300  # of a new process: its port is open, and nothing responds
     register_ms: int = 200
+    first_work_ms: tuple = (4000, 20000)  # N1: from the start of a process until the balance gives it its first tables
     elect_ms: int = 150
     bootstrap_ms: int = 1000

@@ -10,6 +10,7 @@ from math import ceil
 _BALANCE_AFTER_CLEAR_MS = 120000
 _MAINTAINER_BALANCE_MS = 60000
 _SPAN_BALANCE_MS = 5000
+_FIRST_TABLES = 10
 
 
 def place_maintainers(cluster):
@@ -82,6 +83,24 @@ def _balance_changefeed(cluster, changefeed, now):
         _balance_mode(cluster, changefeed, [s for s in spans if s.mode == mode])
 
 
+def give_first_tables(cluster, capture):
+    """N1: a new process gets a few tables 4 to 20 s after its start, also while the balance pauses after a drain. That is
+    usually after its pod is Ready. Nothing is balanced while a node drains, or a coordinator is missing."""
+    if not capture.up or capture.liveness or capture.had_work:
+        capture.awaits_work = False
+        return
+    coordinator, nodes = cluster.coordinator(), cluster.members()
+    is_calm = coordinator and not coordinator.native.session and all(c.up and not c.liveness for c in nodes)
+    if not capture.registered or not is_calm:
+        cluster.later(1000, lambda: give_first_tables(cluster, capture))
+        return
+    capture.awaits_work = False
+    spans = [(cf, span) for cf in cluster.movable() for span in cf.spans.values()
+             if span.node not in ("", capture.id) and span.key not in cluster.span_operators]
+    for changefeed, span in spans[::len(nodes)][:_FIRST_TABLES]:
+        cluster.move_span(changefeed, span, capture)
+
+
 def refill(cluster, capture):
     """A process that has restarted in the pod of a drained capture gets its share of the tables at once.
 
@@ -100,7 +119,7 @@ def _balance_mode(cluster, changefeed, spans):
     nodes = cluster.members()
     load = Counter(s.node for s in spans)
     floor = len(spans) // len(nodes)
-    for node in nodes:
+    for node in [c for c in nodes if not c.awaits_work]:
         donors = [s for s in spans if load[s.node] > floor and s.node != node.id and s.key not in cluster.span_operators]
         while load[node.id] < floor and donors:
             span = max(donors, key=lambda s: load[s.node])
@@ -122,7 +141,8 @@ def balance_maintainers(cluster):
     floor = sum(load.values()) // len(nodes)
     for changefeed in cluster.changefeeds.values():
         poorest = min(nodes, key=lambda c: (load[c.id], c.id))
-        if load[poorest.id] < floor < load[changefeed.maintainer] and cluster.replicating(changefeed):
+        is_uneven = load[poorest.id] < floor < load[changefeed.maintainer]
+        if is_uneven and not poorest.awaits_work and cluster.replicating(changefeed):
             load[changefeed.maintainer] -= 1
             load[poorest.id] += 1
             cluster.move_maintainer(changefeed, poorest)
