@@ -107,16 +107,25 @@ static void read_word(const json_t *object, const char *path, char *into, size_t
 		memcpy(into, text, len + 1);
 }
 
-/* Returns the total of a progress field: 40 for "24/40", and 0 if it cannot be read. */
-static uint32_t read_total(const json_t *object, const char *path)
+/* Reads a progress field: "24/40" has a total of 40, of which 16 are left. Both are 0 if the field
+ * cannot be read. */
+static void read_progress(const json_t *object, const char *path, uint32_t *ret_total,
+			  uint32_t *ret_left)
 {
-	const char *text = td_json_get_string(object, path);
-	const char *slash = text ? strchr(text, '/') : NULL;
+	char text[32];
+	char *slash;
+	int64_t moved = 0;
 	int64_t total = 0;
 
-	if (slash)
+	(void)td_strlcpy_utf8(text, sizeof(text), td_json_get_string(object, path));
+	slash = strchr(text, '/');
+	if (slash) {
+		*slash = '\0';
 		(void)td_parse_int64(slash + 1, 0, UINT32_MAX, &total);
-	return (uint32_t)total;
+		(void)td_parse_int64(text, 0, total, &moved);
+	}
+	*ret_total = (uint32_t)total;
+	*ret_left = (uint32_t)(total - moved);
 }
 
 static const json_t *find_helped(const json_t *object)
@@ -146,6 +155,7 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	(void)td_time_parse(td_json_get_string(status, "startTime"), &ret->began_wall_ms);
 	(void)td_time_parse(td_json_get_string(status, "completionTime"), &ret->finished_wall_ms);
 	ret->has_status = td_json_get_string(status, "phase") != NULL;
+	ret->is_moving = td_json_string_equals(status, "phase", "Draining");
 	ret->is_drained = td_json_string_equals(status, "phase", "Drained");
 	ret->is_dry_run = td_json_string_equals(status, "phase", "DryRun");
 	ret->is_unresponsive = td_json_string_equals(status, "reason", "NoAnswer");
@@ -165,9 +175,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 		ret->helper =
 			td_hash_string(td_json_get_string_or(helped_condition, "message", ""));
 	}
-	ret->initial =
-		(struct td_work_counts){.maintainers = read_total(object, "status.changefeeds"),
-					.dispatchers = read_total(object, "status.tables")};
+	read_progress(status, "changefeeds", &ret->initial.maintainers, &ret->left.maintainers);
+	read_progress(status, "tables", &ret->initial.dispatchers, &ret->left.dispatchers);
 	(void)td_strlcpy_utf8(ret->process, sizeof(ret->process),
 			      td_json_get_string(status, "captureID"));
 	if (ret->is_drained && !ret->capture[0])

@@ -52,6 +52,8 @@ struct td_drainrequest {
 
 	/* True if the status has a phase. */
 	bool has_status;
+	/* True if the phase is Draining. */
+	bool is_moving;
 	/* True if the phase is Drained. */
 	bool is_drained;
 	/* True if the phase is DryRun. */
@@ -70,6 +72,8 @@ struct td_drainrequest {
 	/* The work at the start of the drain. These are the totals in status.tables and
 	 * status.changefeeds, which have the form "moved/total". */
 	struct td_work_counts initial;
+	/* The work that those two fields show as not moved yet. */
+	struct td_work_counts left;
 	/* status.podUID: the UID of the pod that is being drained for this DrainRequest. */
 	char taken_by[TD_UID_MAX];
 	/* The hash of status.selector, or 0. That label selector identifies the TiCDC cluster, as a

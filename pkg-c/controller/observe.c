@@ -88,6 +88,13 @@ static enum td_drain_phase phase_of(const struct td_drainrequest *drain)
 	return drain->is_finished ? TD_DRAIN_FAILED : TD_DRAIN_RUNNING;
 }
 
+static uint64_t work_key_of(const struct td_drainrequest *drain)
+{
+	uint64_t key = td_hash_add_text(drain->left.maintainers, drain->process);
+
+	return td_hash_add(key, drain->left.dispatchers) | 1;
+}
+
 /* Reads the pod's DrainRequest into *ret. If there are several, the order of preference is:
  * 1. the controller's unfinished request,
  * 2. a user's unfinished request,
@@ -118,6 +125,7 @@ static void read_request(const struct td_informer *drains, const struct td_kube_
 	ret->phase = phase_of(drain);
 	ret->created_wall_ms = drain->created_wall_ms;
 	ret->capture = ret->phase == TD_DRAIN_DONE ? drain->process : "";
+	ret->work_key = drain->is_moving ? work_key_of(drain) : 0;
 	ret->is_open = !drain->is_finished;
 	ret->is_served_locally = drain->help == TD_HELP_NONE;
 }
@@ -331,7 +339,7 @@ static bool follows_progress(const struct td_observer *observer, const struct td
 }
 
 static void set_probe_scope(struct td_observer *observer, const struct td_pod_snapshot *subject,
-			    uint64_t pod_set_key)
+			    uint64_t pod_set_key, struct td_clock *clock)
 {
 	const struct td_snapshot *snapshot = &observer->snapshot;
 	struct td_probe_scope *scope = &observer->probe_scope;
@@ -342,7 +350,10 @@ static void set_probe_scope(struct td_observer *observer, const struct td_pod_sn
 		return;
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+		struct td_work_history *work = &observer->history.pods[i].work;
 
+		if (td_history_follow_work(work, pod, clock) && pod == subject)
+			scope->standstill = work;
 		scope->survey_key = td_hash_add(scope->survey_key,
 						(uint64_t)observer->history.pods[i].ready_since_ms);
 		scope->survey_key = td_hash_add(scope->survey_key, pod->stable);
@@ -383,8 +394,8 @@ static void observe_progress(struct td_observer *observer, int64_t now_ms)
 	};
 
 	td_streak_update(unblocked, !is_blocked, now_ms);
-	scope->follows_progress = follows_progress(observer, next);
-	if (!scope->follows_progress || !input.drain_wall_ms || !checkpoints)
+	scope->lists_changefeeds = follows_progress(observer, next) || scope->standstill;
+	if (!follows_progress(observer, next) || !input.drain_wall_ms || !checkpoints)
 		return;
 	/* An older CRD does not keep the rollout's start over a restart of the controller. */
 	if (!input.start_wall_ms)
@@ -438,7 +449,8 @@ static void observe_values(struct td_observer *observer, const struct td_sidecar
 	snapshot->values_are_in_doubt = values == TD_VALUES_IN_DOUBT;
 }
 
-static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, int64_t now_ms)
+static void observe_subject(struct td_observer *observer, uint64_t pod_set_key,
+			    struct td_clock *clock)
 {
 	struct td_snapshot *snapshot = &observer->snapshot;
 	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
@@ -451,8 +463,8 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 
 	for (size_t i = 0; i < snapshot->count; i++)
 		subject.ready_pods += td_pod_of(observer->objects[i])->ready;
-	set_probe_scope(observer, pod, pod_set_key);
-	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, now_ms,
+	set_probe_scope(observer, pod, pod_set_key, clock);
+	destination = td_ticdc_probe_report(observer->probe, &observer->probe_scope, clock->now_ms,
 					    &snapshot->ticdc);
 	subject.pods_found = (struct td_pods_found_input){
 		.wanted = td_count_pods(snapshot),
@@ -463,7 +475,7 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key, 
 		.has_one_capture = has_one_capture(snapshot, destination),
 		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,
 	};
-	td_prechecks_report(observer->prechecks, &subject, now_ms, &snapshot->checks);
+	td_prechecks_report(observer->prechecks, &subject, clock->now_ms, &snapshot->checks);
 }
 
 void td_observe(struct td_observer *observer, const struct td_kube_object *template_object,
@@ -506,7 +518,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 	adopt_foreign_drain(observer);
 
 	observe_values(observer, template);
-	observe_subject(observer, pod_set_key, clock->now_ms);
+	observe_subject(observer, pod_set_key, clock);
 	observe_progress(observer, clock->now_ms);
 	snapshot->watch_is_stale = has_silent_watch(observer) || snapshot->checks.watch_lags;
 }

@@ -5,6 +5,7 @@
 #include "controller/ticdc_probe.h"
 
 #include "api/pod_endpoint.h"
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "controller/queue/query_time.h"
@@ -103,6 +104,9 @@ struct td_ticdc_probe {
 	enum td_load_state load;
 	struct td_query_time load_time;
 	char load_error[TD_TEXT_MAX];
+	/* What the last load read has shown about a drain that began at drain_wall_ms. */
+	struct td_standstill standstill;
+	int64_t drain_wall_ms;
 };
 
 /* A TiCDC endpoint, with the storage for its name and address. */
@@ -371,7 +375,7 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	probe->running.key = scope->survey_key;
 	probe->running.sent_ms = clock->now_ms;
 	probe->running.sent_wall_ms = clock->wall_ms;
-	probe->running.lacks_changefeeds = scope->follows_progress;
+	probe->running.lacks_changefeeds = scope->lists_changefeeds;
 	probe->running.members =
 		td_alloc((snapshot->count + probe->outsider_count) * sizeof(struct member));
 	probe->pending_calls = 0;
@@ -392,10 +396,10 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	if (gateway && find_endpoint(probe, gateway, &endpoint)) {
 		probe->captures_call =
 			td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
-		if (scope->follows_progress)
+		if (scope->lists_changefeeds)
 			probe->changefeeds_call = td_ticdc_list_changefeeds(ticdc, &endpoint.peer,
 									    on_changefeeds, probe);
-		probe->pending_calls += 1u + scope->follows_progress;
+		probe->pending_calls += 1u + scope->lists_changefeeds;
 	}
 	td_timer_arm(probe->timeout, probe->pending_calls ? SURVEY_TIMEOUT_MS : 0);
 }
@@ -417,7 +421,7 @@ static int64_t survey_due_ms(const struct td_ticdc_probe *probe, const struct td
 
 	if (!probe->last.members || probe->last.key != scope->survey_key)
 		return TD_NEVER_MS;
-	if (scope->follows_progress)
+	if (scope->lists_changefeeds)
 		period_ms = td_min_ms(period_ms, PROGRESS_PERIOD_MS);
 	if (scope->expects_progress || expects_election(probe, scope->subject))
 		period_ms = td_min_ms(period_ms, EXPECTANT_PERIOD_MS);
@@ -436,32 +440,51 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	else
 		probe->load =
 			td_work_counts_nonzero(&load->counts) ? TD_LOAD_HAS_WORK : TD_LOAD_EMPTY;
+	probe->standstill = (struct td_standstill){0};
+	if (load)
+		td_standstill_assess(&probe->standstill, load, td_ticdc_probe_checkpoints(probe),
+				     probe->drain_wall_ms);
 	(void)td_strlcpy_utf8(probe->load_error, sizeof(probe->load_error), load ? "" : err->text);
 	td_query_answered(&probe->load_time, probe->load_sent_ms, now_of(probe));
 	td_queue_add(probe->queue);
 }
 
+/* Identifies the proof or the standstill for which the load is read, or is 0 if there is none. */
+static uint64_t load_key_of(const struct td_probe_scope *scope)
+{
+	const struct td_work_history *work = scope->standstill;
+
+	return work ? td_hash_add(work->key, (uint64_t)work->since_ms) | 1 : scope->proof_key;
+}
+
 static void run_load_read(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
 			  enum td_pace pace, struct td_clock *clock)
 {
+	uint64_t key = load_key_of(scope);
 	struct endpoint endpoint;
+	const char *capture;
 
-	if (probe->load_key != scope->proof_key) {
+	if (probe->load_key != key) {
 		probe->load_call = td_ticdc_cancel(probe->load_call);
-		probe->load_key = scope->proof_key;
+		probe->load_key = key;
+		probe->standstill = (struct td_standstill){0};
 		probe->load = TD_LOAD_NOT_READ;
 		probe->load_time = (struct td_query_time){.observed_ms = TD_NEVER_MS};
 		probe->load_error[0] = '\0';
 	}
-	if (!scope->proof_key || probe->load_call ||
-	    !find_endpoint(probe, scope->subject, &endpoint))
+	if (!key || probe->load_call || !find_endpoint(probe, scope->subject, &endpoint))
 		return;
 	if (!td_clock_reached_or_wake(clock, probe->load_time.observed_ms + load_periods_ms[pace]))
 		return;
+	capture = scope->subject->drain.capture;
+	if (scope->standstill) {
+		capture = td_ticdc_probe_process(probe, scope->subject->uid).id;
+		probe->drain_wall_ms = scope->standstill->drain_wall_ms;
+	}
 	/* The request reads the process's metrics and then its capture ID. It fails unless that ID
 	 * is still the ID of the drained capture. */
-	probe->load_call = td_ticdc_get_load(probe->queue->context->ticdc, &endpoint.peer,
-					     scope->subject->drain.capture, on_load, probe);
+	probe->load_call = td_ticdc_get_load(probe->queue->context->ticdc, &endpoint.peer, capture,
+					     on_load, probe);
 	probe->load_sent_ms = clock->now_ms;
 }
 
@@ -517,6 +540,10 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 		probe->leaderless.is_running ? probe->survey_ms - probe->leaderless.since_ms : -1;
 	ret->error = probe->load_error[0] ? probe->load_error : probe->last.error;
 	ret->captures_error = probe->last.captures_error;
+	if (scope->standstill && probe->load_key == load_key_of(scope)) {
+		ret->standstill = probe->standstill;
+		ret->standstill.since_wall_ms = scope->standstill->since_wall_ms;
+	}
 	return ret->surveyed && scope->subject ? find_destination(probe, scope->subject)
 					       : TD_DESTINATION_UNKNOWN;
 }

@@ -2,10 +2,11 @@
  *
  * There are two kinds. A "survey" gets the status of every pod's TiCDC process, and the lists of
  * captures and changefeeds. A "load read" gets the metrics of a drained process, to verify that it
- * is empty. */
+ * is empty, or of a process whose drain stands still. */
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
+#include "controller/plan/history.h"
 #include "controller/queue/queue.h"
 #include "controller/plan/snapshot.h"
 #include "ticdc/checkpoints.h"
@@ -51,16 +52,18 @@ struct td_probe_scope {
 	/* Identifies the drain of `subject` that has finished, or is 0 if none has. A proof that
 	 * the capture is empty belongs to one drain, so a new value discards the old proof. */
 	uint64_t proof_key;
-	/* True if the survey also lists the changefeeds. */
-	bool follows_progress;
+	/* Set while no work has left `subject` for a minute of its drain, or else NULL. The probe
+	 * then finds out which changefeeds remain there, and whether they replicate. */
+	const struct td_work_history *standstill;
+	bool lists_changefeeds;
 	/* True if the rollout waits only for the changefeeds' next advance. */
 	bool expects_progress;
 };
 
 enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATION_FOUND };
 
-/* Copies the latest results from TiCDC into *ret. The caller fills in the members about
- * changefeeds. The return value says whether another capture can take the work of scope->subject,
+/* Copies the latest results from TiCDC into *ret. The caller fills in ret->progress.
+ * The return value says whether another capture can take the work of scope->subject,
  * or that this is unknown. */
 enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					  const struct td_probe_scope *scope, int64_t now_ms,

@@ -183,6 +183,8 @@ static void make_surroundings(const char *words, struct world *world)
 		.progress = {.is_awaited = has(words, "stuck"),
 			     .is_overdue = has(words, "for-long"),
 			     .stuck.text = "default/orders"},
+		.standstill = {.blocked_ms = has(words, "blocked") ? TD_STANDSTILL_MS : TD_STANDSTILL_MS - 1,
+			       .left = {.count = 1, .text = "default/orders"}},
 		.error = "",
 		.captures_error = has(words, "doubt") ? "HTTP 500" : "",
 	};
@@ -402,6 +404,9 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
 		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "another client"},
 		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "keeps its image: a policy"},
+		{"a blocked drain stalls, and opens nothing", ALL, "bare | bare draining", "blocked", "Draining!", WAIT, "default/orders"},
+		{"also while it is tried again", ALL, "bare | bare marked failed retry-due", "blocked", "Draining!", DELETE, "--grace-period=5"},
+		{"with a new request", REMOVE, "old | old marked asked", "blocked", "Draining!", DRAIN, "stands still"},
 		{"changefeeds must move", ALL, "bare | -", "stuck", "WaitingForPod", WAIT, ""},
 		{"and are named", ALL, "bare | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
 		{"also after the last pod", ALL, "- | -", "stuck", "WaitingForPod", WAIT, "no pod is left"},

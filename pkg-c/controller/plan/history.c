@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "controller/plan/rules.h"
 #include "controller/queue/api_error.h"
 
 #include <stdlib.h>
@@ -225,6 +226,25 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		ret->phase = TD_DRAIN_FAILED;
 		ret->retry_due = td_clock_reached_or_wake(clock, overdue_ms + DRAIN_RETRY_FIRST_MS);
 	}
+}
+
+bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,
+			    struct td_clock *clock)
+{
+	const struct td_drain_snapshot *drain = &pod->drain;
+	bool has_drain = drain->phase == TD_DRAIN_RUNNING || td_replacement_started(pod);
+
+	if (!has_drain || drain->phase == TD_DRAIN_DONE) {
+		work->key = 0;
+		return false;
+	}
+	if (drain->work_key && drain->work_key != work->key)
+		*work = (struct td_work_history){.key = drain->work_key,
+						 .since_ms = clock->now_ms,
+						 .since_wall_ms = clock->wall_ms};
+	if (drain->work_key)
+		work->drain_wall_ms = drain->created_wall_ms;
+	return work->key && td_clock_reached_or_wake(clock, work->since_ms + TD_STANDSTILL_MS);
 }
 
 void td_history_follow_preview(struct td_pod_history *history,

@@ -8,6 +8,18 @@
 #include "base/clock.h"
 #include "controller/plan/plan.h"
 
+/* Since when the DrainRequests of a pod have shown the same work as left. It outlasts a request
+ * that times out and is created again. */
+struct td_work_history {
+	/* The last work_key of struct td_drain_snapshot, or 0 while the pod is not being drained.
+	 */
+	uint64_t key;
+	int64_t since_ms;
+	int64_t since_wall_ms;
+	/* When the latest DrainRequest was created. */
+	int64_t drain_wall_ms;
+};
+
 struct td_pod_history {
 	char uid[TD_UID_MAX];
 
@@ -41,6 +53,7 @@ struct td_pod_history {
 	 * last changed. */
 	unsigned drain_failures;
 	struct td_streak drain_unconfirmed;
+	struct td_work_history work;
 
 	/* The result of the pod's last DrainRequest with spec.dryRun. The zero value,
 	 * TD_PREVIEW_NOT_NEEDED, doubles as "no result yet". */
@@ -89,6 +102,10 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
  * container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
+/* Records the work that the pod's DrainRequest shows as left. Returns true if that has been the
+ * same for TD_STANDSTILL_MS. */
+bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,
+			    struct td_clock *clock);
 /* Records the result of the pod's dry-run DrainRequest, and sets ret->preview. request is NULL if
  * the pod has no such request. */
 void td_history_follow_preview(struct td_pod_history *history,

@@ -214,18 +214,22 @@ static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_
 {
 	bool ticdc_was_asked =
 		snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
+	bool is_blocked = td_drain_is_blocked(snapshot);
+	enum td_situation draining =
+		is_blocked ? TD_SITUATION_DRAIN_BLOCKED : TD_SITUATION_DRAINING;
+	enum td_situation retry =
+		is_blocked ? TD_SITUATION_DRAIN_BLOCKED : TD_SITUATION_DRAIN_RETRY;
 
 	if (td_proof_has_expired(pod))
 		return act(snapshot, TD_SITUATION_DRAIN_EXPIRED, pod, TD_ACTION_DELETE_REQUEST,
 			   true);
 	switch (pod->drain.phase) {
 	case TD_DRAIN_NONE:
-		return act(snapshot, TD_SITUATION_DRAINING, pod, TD_ACTION_DRAIN,
+		return act(snapshot, draining, pod, TD_ACTION_DRAIN,
 			   td_watch_is_confirmed(snapshot) && ticdc_was_asked);
 	case TD_DRAIN_FAILED:
 		if (pod->drain.retry_due)
-			return act(snapshot, TD_SITUATION_DRAIN_RETRY, pod,
-				   TD_ACTION_DELETE_REQUEST, true);
+			return act(snapshot, retry, pod, TD_ACTION_DELETE_REQUEST, true);
 		return report(TD_SITUATION_DRAIN_FAILED, pod);
 	case TD_DRAIN_DONE:
 		if (pod->drain.confirmation_overdue)
@@ -234,7 +238,7 @@ static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_
 	case TD_DRAIN_RUNNING:
 		break;
 	}
-	return report(TD_SITUATION_DRAINING, pod);
+	return report(draining, pod);
 }
 
 static struct td_plan drain_and_evict(const struct td_snapshot *snapshot,

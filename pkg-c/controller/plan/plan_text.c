@@ -228,6 +228,17 @@ static void describe_no_progress(const struct facts *facts, char *message)
 
 /* ---- messages about updating, draining or evicting a pod ---- */
 
+static void describe_blocked_drain(const struct facts *facts, char *message)
+{
+	char standstill[TD_MESSAGE_MAX];
+
+	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
+	append(message, "the drain of %s stands still. %s. ", facts->pod->name, standstill);
+	append(message, "Replication had stopped before the drain: check the sinks. ");
+	append(message, "To replace the pod undrained: kubectl delete pod %s --grace-period=5",
+	       facts->pod->name);
+}
+
 static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 {
 	append(message,
@@ -416,6 +427,8 @@ static const struct {
 		 .text = "$pod: its sidecar gets the new image. TiCDC does not restart"},
 	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
 				   .text = "$pod is being drained: kubectl get drain $drain"},
+	[TD_SITUATION_DRAIN_BLOCKED] = {"Draining", TD_HEALTH_STALLED,
+					.describe = describe_blocked_drain},
 	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING,
 					.text = "$pod was drained before, and may have work again: "
 						"it is drained once more"},

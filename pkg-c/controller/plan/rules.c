@@ -173,6 +173,11 @@ bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_p
 	return is_half_drained && snapshot->ticdc.leaderless_ms >= LEADERLESS_MS;
 }
 
+bool td_drain_is_blocked(const struct td_snapshot *snapshot)
+{
+	return snapshot->ticdc.standstill.blocked_ms >= TD_STANDSTILL_MS;
+}
+
 /* ---- one disruption at a time ---- */
 
 static bool is_available(const struct td_pod_snapshot *pod)

@@ -60,6 +60,11 @@ bool td_replacement_started(const struct td_pod_snapshot *pod);
  * Only in this case is a pod evicted while it may still have work. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
+/* True if no work has left the pod that is being drained for a minute, and some of it belongs to a
+ * changefeed that stopped replicating before the drain and has stood still for that long. This only
+ * changes what the status says. */
+bool td_drain_is_blocked(const struct td_snapshot *snapshot);
+
 /* ---- one disruption at a time ---- */
 
 /* Returns a pod that must become available before the rollout may touch the pod `next`, or NULL if

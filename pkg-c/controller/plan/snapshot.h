@@ -4,6 +4,7 @@
 #ifndef TD_CONTROLLER_SNAPSHOT_H
 #define TD_CONTROLLER_SNAPSHOT_H
 
+#include "api/standstill.h"
 #include "controller/objects/sidecartemplate.h"
 #include "controller/plan/progress.h"
 
@@ -72,6 +73,9 @@ struct td_drain_snapshot {
 	/* True if the DrainRequest says Drained, but the controller has waited too long for TiCDC
 	 * to confirm that the pod is empty. */
 	bool confirmation_overdue;
+	/* A hash of the capture's ID and of the work that the DrainRequest shows as left, or 0
+	 * unless its phase is Draining. */
+	uint64_t work_key;
 	enum td_load_state load;
 	int64_t load_age_ms;
 };
@@ -177,6 +181,9 @@ struct td_ticdc_snapshot {
 	/* Whether the changefeeds that replicated when the rollout began still do. It is zeroed if
 	 * the rollout does not wait for them. */
 	struct td_progress progress;
+	/* What keeps work on the pod that is being drained. It is zeroed unless the pod's
+	 * DrainRequest has shown the same work for a minute. */
+	struct td_standstill standstill;
 	/* The error of a failed request to TiCDC, or "" if none has failed. If requests to several
 	 * pods have failed, the error of the pod that is updated next is preferred. */
 	const char *error;

@@ -1,0 +1,55 @@
+/* Compares the changefeeds that remain on a capture with their checkpoints. */
+#include "api/standstill.h"
+
+#include "base/date.h"
+#include "base/text.h"
+
+#define append(text, format, ...)                                                                  \
+	td_snprintf_utf8(text, TD_MESSAGE_MAX, "%s" format, text, __VA_ARGS__)
+
+static void add_changefeed(struct td_standstill *standstill, const char *name,
+			   const struct td_checkpoints *checkpoints, int64_t drain_wall_ms)
+{
+	const struct td_checkpoint *checkpoint =
+		checkpoints ? td_checkpoints_find(checkpoints, name) : NULL;
+	int64_t still_ms = checkpoint ? td_checkpoint_unchanged_ms(checkpoints, checkpoint) : 0;
+
+	td_name_list_add(&standstill->left, name);
+	if (still_ms < TD_REPLICATING_MS)
+		return;
+	td_name_list_add(&standstill->stuck, name);
+	if (!td_checkpoint_replicated_since(checkpoint, drain_wall_ms) &&
+	    still_ms > standstill->blocked_ms)
+		standstill->blocked_ms = still_ms;
+}
+
+void td_standstill_assess(struct td_standstill *standstill, const struct td_capture_load *load,
+			  const struct td_checkpoints *checkpoints, int64_t drain_wall_ms)
+{
+	const char *const *with_tables = load->changefeeds[TD_WORK_DISPATCHERS];
+	size_t count = load->changefeed_counts[TD_WORK_DISPATCHERS];
+
+	*standstill = (struct td_standstill){.since_wall_ms = standstill->since_wall_ms};
+	for (size_t i = 0; i < count; i++)
+		add_changefeed(standstill, with_tables[i], checkpoints, drain_wall_ms);
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
+
+		if (!td_strv_contains(with_tables, count, name))
+			add_changefeed(standstill, name, checkpoints, drain_wall_ms);
+	}
+}
+
+void td_standstill_describe(const struct td_standstill *standstill, char into[TD_MESSAGE_MAX])
+{
+	size_t left = standstill->left.count;
+	char since[TD_TIME_TEXT_MAX];
+
+	td_time_format(standstill->since_wall_ms, since);
+	td_snprintf_utf8(into, TD_MESSAGE_MAX, "No work has left the pod since %s", since);
+	if (left)
+		append(into, ". It holds work of %zu changefeed%s: %s", left, left == 1 ? "" : "s",
+		       standstill->left.text);
+	if (standstill->stuck.count)
+		append(into, ". The checkpoint stands still for %s", standstill->stuck.text);
+}

@@ -1,0 +1,36 @@
+/* Describes a "standstill": a drain during which no work leaves the capture. The usual cause is a
+ * sink that blocks without an error, because TiCDC closes a table only when its events are written.
+ * A long transaction looks the same, so a standstill is reported, and never ends a drain. This
+ * module does no I/O. */
+#ifndef TD_API_STANDSTILL_H
+#define TD_API_STANDSTILL_H
+
+#include "api/drain_status.h"
+#include "api/message.h"
+#include "ticdc/checkpoints.h"
+
+/* A standstill is reported once it has lasted this long. */
+#define TD_STANDSTILL_MS 60000
+
+struct td_standstill {
+	/* Since when no work has left the capture, or 0 if there is no standstill. */
+	int64_t since_wall_ms;
+	/* The changefeeds that have a maintainer or tables on the capture. */
+	struct td_name_list left;
+	/* Those of them whose checkpoint has been seen to stand still. */
+	struct td_name_list stuck;
+	/* For how long a changefeed that is left, and had stopped replicating before the drain, has
+	 * been seen to stand still. 0 if none is known. A healthy move also stops a checkpoint, but
+	 * only after the drain has begun. */
+	int64_t blocked_ms;
+};
+
+/* Fills in all members but since_wall_ms. `checkpoints` is NULL if they are not known.
+ * drain_wall_ms is when the drain began. */
+void td_standstill_assess(struct td_standstill *standstill, const struct td_capture_load *load,
+			  const struct td_checkpoints *checkpoints, int64_t drain_wall_ms);
+
+/* Writes sentences that say since when no work has left, and which changefeeds remain. */
+void td_standstill_describe(const struct td_standstill *standstill, char into[TD_MESSAGE_MAX]);
+
+#endif
