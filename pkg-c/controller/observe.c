@@ -205,6 +205,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 		.drift = td_sidecartemplate_drift(template, pod),
 		.excluded = template->only[0] && !td_pod_info_has_owner(pod, template->only),
 		.opted_out = pod->opted_out,
+		.tls_differs = td_pod_info_tls_differs(pod, observer->context->config->ticdc_ca[0]),
 		.image_was_changed =
 			pod->foreign_image && strcmp(pod->made_with, template->made_with) == 0,
 		.sidecar = pod->pod.sidecar,
@@ -445,7 +446,11 @@ static void observe_values(struct td_observer *observer, const struct td_sidecar
 	if (!snapshot->is_current)
 		return;
 	values = td_find_missing_values(&input, &observer->missing_values);
-	snapshot->missing_values = values == TD_VALUES_MISSING ? &observer->missing_values : NULL;
+	if (values == TD_VALUES_MISSING || values == TD_VALUES_MISSING_FOR_SOME)
+		snapshot->missing_values = &observer->missing_values;
+	if (values == TD_VALUES_ADVISED)
+		snapshot->several_clusters = &observer->missing_values;
+	snapshot->values_suit_other_pods = values == TD_VALUES_MISSING_FOR_SOME;
 	snapshot->values_are_in_doubt = values == TD_VALUES_IN_DOUBT;
 }
 
@@ -470,7 +475,7 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key,
 		.wanted = td_count_pods(snapshot),
 		.present = (int64_t)snapshot->count,
 		.config = observer->context->config,
-		.cluster_count = td_count_ticdc_clusters(snapshot, observer->context->config),
+		.several_clusters = snapshot->several_clusters,
 		.no_answer = any_preview_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
 		.has_one_capture = has_one_capture(snapshot, destination),
 		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,

@@ -230,6 +230,9 @@ static void a_dry_run_that_succeeds(void **state)
 }
 
 #define NO_SIDECAR(message) IS(FALSE, "NoSidecar", message, .cause = TD_CAUSE_NO_SIDECAR)
+#define WITH_TLS                                                                                                            \
+	POD(", 'labels': {'app.kubernetes.io/component': 'ticdc', 'pingcap.com/managed-by': 'tidb-operator'}",              \
+	    "{'name': 'ticdc', 'volumeMounts': [{'mountPath': '/var/lib/ticdc-tls'}]}")
 #define OTHER_CONTAINERS POD("", "{'name': 'capture'}, {'name': 'log'}")
 
 static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
@@ -254,6 +257,7 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		/* An admission policy serves every namespace. */
 		{.response = MATCHING, .has_webhook = true, .admitted = IS(TRUE, "Admitted", "")},
 		{.response = BARE, .request = LABELLED("ticdc"), .admitted = NO_SIDECAR("not installed or does not answer")},
+		{.response = WITH_TLS, .request = WITH_TLS, .admitted = NO_SIDECAR("its TLS does not fit the release")},
 		/* No control is possible, so both causes are named. */
 		{.response = BARE,
 		 .request = LABELLED("cdc"),

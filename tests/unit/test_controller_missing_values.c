@@ -22,7 +22,8 @@
 
 /* The state of a pod, as letters. a: its TiCDC answers. l: TiCDC lists it. u: its port is open, but gives no answer.
  * t: requests time out.
- * s: it has a Ready sidecar. o: that sidecar has older values. x: rolloutOnly excludes it. */
+ * s: it has a Ready sidecar. o: that sidecar has older values. x: rolloutOnly excludes it.
+ * n: it is newer than the other pods. */
 struct pod {
 	const char *labels, *volume, *state;
 };
@@ -36,7 +37,8 @@ static const struct row {
 	const char *names;
 	enum td_rollout_mode mode; /* AllPods, unless another is named or is_new_pods is set */
 	bool is_new_pods;
-	enum td_values otherwise; /* the result if no message is wanted */
+	enum td_values result; /* if it is not MISSING with a message, or COMPLETE without */
+	const char *says;      /* another part of the message */
 } rows[] = {
 	{.pods = {{V1("a"), PLAIN, "al"}, {V1("a"), PLAIN, ""}}},
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .wanted = "to a-tls. Run: " UPGRADE("ticdc.tls.secretName=a-tls")},
@@ -59,9 +61,12 @@ static const struct row {
 	{{{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "al"}},
 	 .wanted = UPGRADE(SELECT("a")) COPY("b", SELECT("b") ",cluster=b")},
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "u"}, {V1("C.c"), PLAIN, "a"}},
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .wanted = UPGRADE(SELECT("C.c")) COPY("b", SELECT("b") ",cluster=b,ticdc.tls.secretName=b-tls")
+		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("C.c"), PLAIN, "ax"}},
 	 .wanted = UPGRADE(SELECT("a") ",ticdc.tls.secretName=a-tls")
-		 COPY("b", SELECT("b") ",cluster=b,ticdc.tls.secretName=b-tls")
-			 COPY("c-c", SELECT("C.c") ",cluster=c-c,ticdc.tls.secretName=")},
+		 COPY("c-c", SELECT("C.c") ",cluster=c-c,ticdc.tls.secretName=")},
 	{{{V2("a"), PLAIN, "ax"}, {V2("b"), PLAIN, "al"}},
 	 .wanted = UPGRADE("podSelector=c=ticdc\\,pingcap.com/cluster=b")
 		 COPY("a", "podSelector=c=ticdc\\,pingcap.com/cluster=a,cluster=a")},
@@ -74,12 +79,54 @@ static const struct row {
 	/* Silence is no evidence for a second cluster. */
 	{.pods = {{V1("a"), PLAIN, "al"}, {V1("b"), PLAIN, ""}}},
 	{.pods = {{V1("a"), SECRET("a-tls"), "al"}, {V1("b"), SECRET("b-tls"), "t"}}, .has_tls = true},
-	{.pods = {{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "a"}}, .otherwise = TD_VALUES_IN_DOUBT},
+	{.pods = {{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "a"}}, .result = TD_VALUES_IN_DOUBT},
 	/* A release that already serves two clusters goes on. */
-	{.pods = {{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "al"}}, .is_new_pods = true},
-	{.pods = {{V1("a"), PLAIN, "aso"}, {V1("b"), PLAIN, "al"}}},
+	{{{V1("a"), PLAIN, "a"}, {V1("b"), PLAIN, "al"}},
+	 .is_new_pods = true,
+	 .result = TD_VALUES_ADVISED,
+	 .wanted = UPGRADE(SELECT("a")) COPY("b", SELECT("b") ",cluster=b")},
+	{{{V1("a"), PLAIN, "aso"}, {V1("b"), PLAIN, "al"}},
+	 .result = TD_VALUES_ADVISED,
+	 .wanted = UPGRADE(SELECT("a")) COPY("b", SELECT("b") ",cluster=b")},
+	{{{V1("a"), PLAIN, "asn"}, {V1("b"), PLAIN, "als"}},
+	 .result = TD_VALUES_ADVISED,
+	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a")},
 
-	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "a"}},
+	/* A later cluster does not fit. The release stays with the working one, even while that is down. */
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "als"}},
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .says = "cannot work in a: its pods use TLS, and the release does not.",
+	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
+	{{{V1("a"), SECRET("a-tls"), "s"}, {V1("b"), PLAIN, ""}},
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
+	{{{V1("a"), PLAIN, ""}, {V1("b"), SECRET("b-tls"), "alsx"}},
+	 .has_tls = true,
+	 .is_new_pods = true,
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .says = "cannot work in a: the release uses TLS, and its pods do not.",
+	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=,ticdc.tls.caSecretName=")},
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
+	 .has_tls = true,
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .says = "cannot work in a: its TiCDC rejects the release's requests.",
+	 .wanted = UPGRADE(SELECT("b"))
+		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
+	{{{V1("a"), PLAIN, "u"}},
+	 .has_tls = true,
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .wanted = UPGRADE("ticdc.tls.secretName=,ticdc.tls.caSecretName=")},
+	/* Two TidbClusters may be one TiCDC cluster, whose release has only lost its Secret. */
+	{{{V1("a"), SECRET("a-tls"), "uso"}, {V1("b"), SECRET("b-tls"), "uso"}},
+	 .wanted = UPGRADE("ticdc.tls.secretName=a-tls")},
+	/* No command can select pods without a cluster's label, or name a certificate that is in no Secret. */
+	{{{V1("a"), SECRET("a-tls"), "u"}, {"'app':'cdc'", PLAIN, "als"}},
+	 .result = TD_VALUES_MISSING_FOR_SOME,
+	 .says = "cannot work in a:",
+	 .wanted = "only if they use TLS"},
+	{{{V1("a"), ",'csi':{}", "u"}}, .result = TD_VALUES_MISSING_FOR_SOME, .wanted = "only if they use TLS"},
+
+	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "ax"}},
 	 .prefix = "drain.",
 	 .wanted = "Run: helm upgrade ticdc-drain \"$CHART\" -n db --reset-then-reuse-values --set-string 'drain." SELECT(
 		 "a") ",drain.ticdc.tls.secretName=a-tls'"},
@@ -88,15 +135,17 @@ static const struct row {
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .prefix = "x;", .wanted = "set ticdc.tls.secretName to a-tls."},
 };
 
-static void make_pod(const struct pod *pod, struct td_pod_info *info, struct td_pod_snapshot *ret)
+static void make_pod(const struct pod *pod, bool has_tls, struct td_pod_info *info, struct td_pod_snapshot *ret)
 {
 	json_t *json = parse_format("{'metadata':{'labels':{%s}},'spec':{'volumes':[{'name':'tls'%s}],'containers':["
-				    "{'name':'ticdc','volumeMounts':[{'name':'tls','mountPath':'/var/lib/ticdc-tls'}]}]}}",
-				    pod->labels, pod->volume);
+				    "{'name':'ticdc','volumeMounts':[{'name':'tls','mountPath':'%s'}]}]}}",
+				    pod->labels, pod->volume, pod->volume[0] ? "/var/lib/ticdc-tls" : "/other");
 
 	td_pod_info_from_json(json, info);
 	json_decref(json);
 	*ret = (struct td_pod_snapshot){.origin = &info->origin,
+					.tls_differs = td_pod_info_tls_differs(info, has_tls),
+					.created_wall_ms = strchr(pod->state, 'n') ? 2 : 1,
 					.rejects_request = strchr(pod->state, 'u') != NULL,
 					.process = TD_PROCESS_ABSENT,
 					.ready = true,
@@ -130,7 +179,7 @@ static enum td_values find(const struct row *row, struct td_condition *ret)
 	td_sidecartemplate_from_json(json, &template);
 	json_decref(json);
 	for (; snapshot.count < COUNT(pods) && row->pods[snapshot.count].labels; snapshot.count++)
-		make_pod(&row->pods[snapshot.count], &infos[snapshot.count], &pods[snapshot.count]);
+		make_pod(&row->pods[snapshot.count], row->has_tls, &infos[snapshot.count], &pods[snapshot.count]);
 	return td_find_missing_values(&(struct td_missing_values_input){&snapshot, &config, &template.release, "db"}, ret);
 }
 
@@ -140,22 +189,23 @@ static void all_missing_values_are_in_one_command(void **state)
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		struct td_condition condition = {0};
 		const char *wanted = rows[i].wanted;
+		enum td_values result = wanted && !rows[i].result ? TD_VALUES_MISSING : rows[i].result;
 		const char *found;
 
-		if (find(&rows[i], &condition) != (wanted ? TD_VALUES_MISSING : rows[i].otherwise))
+		if (find(&rows[i], &condition) != result)
 			fail_msg("row %zu: \"%s\"", i, condition.message);
 		if (!wanted)
 			continue;
 		found = strstr(condition.message, wanted);
-		if (!found || found[strlen(wanted)])
+		if (!found || found[strlen(wanted)] || (rows[i].says && !strstr(condition.message, rows[i].says)))
 			fail_msg("row %zu: %s", i, condition.message);
-		assert_int_equal(condition.status, TD_STATUS_FALSE);
+		assert_int_equal(condition.status, result == TD_VALUES_ADVISED ? TD_STATUS_TRUE : TD_STATUS_FALSE);
 	}
 }
 
 static void the_field_set_has_the_values_without_a_prefix(void **state)
 {
-	const struct row row = {{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "a"}}, .prefix = "drain."};
+	const struct row row = {{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "ax"}}, .prefix = "drain."};
 	struct td_condition condition;
 
 	(void)state;

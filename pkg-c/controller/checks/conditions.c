@@ -4,6 +4,7 @@
 #include "controller/checks/conditions.h"
 
 #include "api/pod_endpoint.h"
+#include "api/pod_tls.h"
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -320,6 +321,22 @@ static void describe_opted_out(struct td_condition *ret, const struct td_pod_tri
 	ret->cause = TD_CAUSE_OPTED_OUT;
 }
 
+static bool has_other_tls(const struct td_pod_trial *trial)
+{
+	const json_t *ticdc = find_container(trial->request, trial->template->container);
+
+	return ticdc && td_pod_tls_differs(trial->request, ticdc, trial->sidecar);
+}
+
+static void describe_other_tls(struct td_condition *ret)
+{
+	td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+			 "a new pod gets no sidecar, because its TLS does not fit the release.");
+	td_cure(ret, "Set ticdc.tls.secretName if TiCDC mounts a certificate at " TD_TLS_MOUNT_PATH
+		     ", and clear it otherwise");
+	ret->cause = TD_CAUSE_NO_SIDECAR;
+}
+
 /* True if injection would overwrite the user's own preStop hook on TiCDC's container. */
 static bool replaces_hook(const struct td_pod_trial *trial)
 {
@@ -388,6 +405,8 @@ void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_tri
 		describe_admitted(ret, trial);
 	else if (declines_sidecar(trial->request))
 		describe_opted_out(ret, trial);
+	else if (has_other_tls(trial))
+		describe_other_tls(ret);
 	else
 		describe_no_sidecar(ret, trial);
 }
@@ -774,12 +793,10 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 				 "listen there, new pods do not become Ready",
 				 tried_port(input));
 		suggest_port(ret, input);
+	} else if (input->several_clusters) {
+		*ret = *input->several_clusters;
 	} else {
 		td_condition_set(ret, TD_STATUS_TRUE, "Found", "there are %lld of %lld TiCDC pods",
 				 (long long)input->present, (long long)input->wanted);
-		if (input->cluster_count > 1)
-			td_cure(ret,
-				"in several TiCDC clusters. Each cluster should have a release "
-				"of its own (docs/operators.md)");
 	}
 }

@@ -82,8 +82,8 @@ struct td_pods_found_input {
 	/* The JSON of any one of the TiCDC pods, or NULL if none was read. */
 	const json_t *pod;
 	const struct td_config *config;
-	/* How many TiCDC clusters the pods belong to. */
-	size_t cluster_count;
+	/* The condition to report if the release works for several TiCDC clusters, or NULL. */
+	const struct td_condition *several_clusters;
 	/* NULL if TiCDC responds. Otherwise the reason why it does not, or "" if the reason is not
 	 * known. */
 	const char *no_answer;

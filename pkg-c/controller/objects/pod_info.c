@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "api/drainrequest.h"
+#include "api/pod_tls.h"
 
 #include <string.h>
 
@@ -233,17 +234,6 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 
 /* ---- the TiDB cluster and its TLS Secrets ---- */
 
-/* Returns the volume that is mounted at TiCDC's certificate path, or NULL. TiDB Operator v1 and v2
- * use the same path. */
-static const json_t *find_tls_volume(const json_t *object)
-{
-	const json_t *mounts = td_json_get_path(td_pod_find_ticdc_spec(object), "volumeMounts");
-	const json_t *mount = td_json_find(mounts, "mountPath", "/var/lib/ticdc-tls");
-
-	return td_json_find_by_name(td_json_get_path(object, "spec.volumes"),
-				    td_json_get_string_or(mount, "name", ""));
-}
-
 /* Returns the name of the Secret from which a projected volume takes this file, or NULL. TiDB
  * Operator v2 uses a projected volume if the CA and the key pair are in two Secrets. */
 static const char *find_projected_secret(const json_t *volume, const char *file)
@@ -259,11 +249,14 @@ static const char *find_projected_secret(const json_t *volume, const char *file)
 
 static void read_origin(const json_t *object, const struct td_pod *pod, struct td_pod_origin *ret)
 {
-	const json_t *volume = find_tls_volume(object);
+	const json_t *mount = td_find_tls_mount(td_pod_find_ticdc_spec(object));
+	const json_t *volume = td_json_find_by_name(td_json_get_path(object, "spec.volumes"),
+						    td_json_get_string_or(mount, "name", ""));
 	const char *key_pair = find_projected_secret(volume, "tls.crt");
 	const char *ca = find_projected_secret(volume, "ca.crt");
 
 	ret->is_from_operator = pod->ticdc.is_from_operator;
+	ret->has_tls_mount = mount != NULL;
 	/* Prefer pingcap.com/cluster. TiDB Operator v2 also sets app.kubernetes.io/instance, but
 	 * its source code marks that label for removal. */
 	ret->cluster_label = "pingcap.com/cluster";
@@ -284,6 +277,15 @@ bool td_pod_opts_out(const json_t *object)
 	const char *inject = annotation(object, TD_INJECT);
 
 	return inject && strcmp(inject, "false") == 0;
+}
+
+bool td_pod_info_tls_differs(const struct td_pod_info *pod, bool sidecar_uses_tls)
+{
+	bool is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0];
+
+	if (!pod->origin.is_from_operator || pod->opted_out || is_merged)
+		return false;
+	return pod->origin.has_tls_mount != sidecar_uses_tls;
 }
 
 bool td_pod_is_meant_to_end(const json_t *object)

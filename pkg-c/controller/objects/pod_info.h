@@ -36,6 +36,8 @@ struct td_pod_origin {
 	const char *cluster_label;
 	/* The name of the pod's TiDB cluster, or "" if the pod's labels name none. */
 	char cluster[TD_LABEL_MAX];
+	/* True if TiCDC's container has a volume at TD_TLS_MOUNT_PATH, of any kind. */
+	bool has_tls_mount;
 	/* The Secret with TiCDC's certificate and key, or "" if the pod mounts none. */
 	char tls_secret[TD_NAME_MAX];
 	/* The Secret with the CA, or "" if the CA is in tls_secret. */
@@ -100,6 +102,10 @@ const struct td_container_info *td_pod_info_container(const struct td_pod_info *
 
 /* True if the StatefulSet, Deployment, TidbCluster or TiCDCGroup of this name owns the pod. */
 bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
+
+/* True if the pod should get an injected sidecar, but admission leaves it out for its TLS. This is
+ * td_pod_tls_differs() for a cached pod. */
+bool td_pod_info_tls_differs(const struct td_pod_info *pod, bool sidecar_uses_tls);
 
 /* True if the pod has all of the given labels, or all of the given image pull Secrets. The arrays
  * hold hashes, as built by td_hash_labels() and td_hash_pull_secrets(). */

@@ -74,12 +74,17 @@ const struct td_pod_snapshot *td_plan_next_pod(const struct td_snapshot *snapsho
 /* To test injection, the controller submits a copy of an existing pod in a dry-run create. This
  * enum ranks the pods to copy, from worst to best. A pod without a sidecar (UNPROTECTED) is best,
  * because it is the most likely to reveal a problem. */
-enum evidence { EVIDENCE_OPTED_OUT, EVIDENCE_TERMINATING, EVIDENCE_ORDINARY, EVIDENCE_UNPROTECTED };
+enum evidence {
+	EVIDENCE_LEFT_ALONE,
+	EVIDENCE_TERMINATING,
+	EVIDENCE_ORDINARY,
+	EVIDENCE_UNPROTECTED
+};
 
 static enum evidence evidence_of(const struct td_pod_snapshot *pod)
 {
-	if (pod->opted_out)
-		return EVIDENCE_OPTED_OUT;
+	if (pod->opted_out || pod->tls_differs)
+		return EVIDENCE_LEFT_ALONE;
 	if (pod->terminating)
 		return EVIDENCE_TERMINATING;
 	return pod->sidecar == TD_SIDECAR_NONE ? EVIDENCE_UNPROTECTED : EVIDENCE_ORDINARY;

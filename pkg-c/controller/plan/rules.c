@@ -13,6 +13,9 @@ enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot
 		return TD_NEED_NEW_POD;
 	if (pod->excluded || pod->drift == TD_DRIFT_NONE)
 		return TD_NEED_NOTHING;
+	/* A new pod would get no sidecar either. */
+	if (pod->tls_differs && mode != TD_ROLLOUT_REMOVE)
+		return TD_NEED_NOTHING;
 	if (replaces_pods && (pod->drift & TD_DRIFT_SPEC))
 		return TD_NEED_NEW_POD;
 	if ((pod->drift & TD_DRIFT_IMAGE) && !pod->image_refusal[0])

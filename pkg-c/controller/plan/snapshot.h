@@ -91,6 +91,9 @@ struct td_pod_snapshot {
 	/* True if spec.rolloutOnly limits the rollout to a workload that does not own this pod. */
 	bool excluded;
 	bool opted_out;
+	/* True if admission gives the pod no sidecar, because its TLS is not that of the release.
+	 */
+	bool tls_differs;
 	/* True if the sidecar was not injected, but is written into the pod template of the pod's
 	 * owner. */
 	bool is_merged;
@@ -215,6 +218,11 @@ struct td_snapshot {
 	/* A status condition that lists the required Helm values that are not set. NULL if all are
 	 * set. */
 	const struct td_condition *missing_values;
+	/* True if the values are missing only for some pods, so that injection must stay on. */
+	bool values_suit_other_pods;
+	/* The advice to give each TiCDC cluster its own release, if the release works for several.
+	 * Otherwise NULL. */
+	const struct td_condition *several_clusters;
 	/* True if a Helm value, such as the TLS Secret, seems to be missing, but TiCDC's responses
 	 * have neither confirmed nor refuted that yet. */
 	bool values_are_in_doubt;

@@ -1,9 +1,11 @@
 /* Groups the pods by TiDB cluster, and works out which Helm values each cluster still needs.
  *
  * A missing value blocks the rollout, so false alarms must be avoided. The TLS Secret is not
- * reported as missing if TiCDC responds to the controller, or if a sidecar already works. */
+ * reported as missing if TiCDC responds to the controller, or if a sidecar already works. The
+ * exception is a pod whose spec keeps admission from adding the sidecar (api/pod_tls.h). */
 #include "controller/status/missing_values.h"
 
+#include "api/pod_tls.h"
 #include "base/buf.h"
 #include "base/text.h"
 #include "controller/objects/cure.h"
@@ -30,6 +32,10 @@ struct group {
 	 * TLS settings work. */
 	bool has_working_sidecar;
 	bool has_sidecar;
+	/* True if a pod's TLS, on or off, is not that of the release. */
+	bool tls_differs;
+	/* When the oldest of the pods was created. */
+	int64_t created_wall_ms;
 	bool was_asked;
 	bool is_unreachable;
 	bool rejects_request;
@@ -50,6 +56,9 @@ static void add_pod(struct group *group, const struct td_pod_snapshot *pod)
 	group->has_working_sidecar |=
 		pod->sidecar == TD_SIDECAR_RUNS && pod->ready && !(pod->drift & TD_DRIFT_SPEC);
 	group->has_sidecar |= pod->sidecar != TD_SIDECAR_NONE;
+	group->tls_differs |= pod->tls_differs;
+	if (pod->created_wall_ms < group->created_wall_ms)
+		group->created_wall_ms = pod->created_wall_ms;
 	group->was_asked |= pod->process != TD_PROCESS_NOT_ASKED;
 	group->is_unreachable |= pod->process == TD_PROCESS_UNREACHABLE;
 	group->rejects_request |= pod->rejects_request;
@@ -74,7 +83,8 @@ static size_t group_by_cluster(const struct td_snapshot *snapshot,
 		if (at == CLUSTERS_MAX)
 			continue;
 		if (at == count)
-			groups[count++] = (struct group){.origin = pod->origin};
+			groups[count++] =
+				(struct group){.origin = pod->origin, .created_wall_ms = INT64_MAX};
 		add_pod(&groups[at], pod);
 	}
 	return count;
@@ -94,9 +104,40 @@ static bool has_tls(const struct td_missing_values_input *input)
 	return input->config->ticdc_ca[0] != '\0';
 }
 
+/* True if the controller or a sidecar has reached TiCDC with the release's settings. */
+static bool is_reached(const struct group *group)
+{
+	return group->responds || group->has_working_sidecar;
+}
+
 static bool lacks_tls_secret(const struct td_missing_values_input *input, const struct group *group)
 {
-	return group->tls && !has_tls(input) && !group->responds && !group->has_working_sidecar;
+	return group->tls && !has_tls(input) && (group->tls_differs || !is_reached(group));
+}
+
+static bool has_needless_tls(const struct td_missing_values_input *input, const struct group *group)
+{
+	return has_tls(input) && group->tls_differs;
+}
+
+/* True if the release's sidecar cannot reach the group's TiCDC. */
+static bool is_shut_out(const struct group *group)
+{
+	return group->tls_differs || (group->rejects_request && !is_reached(group));
+}
+
+/* True if the release shuts one cluster out, and suits another. If a difference in TLS tells them
+ * apart, the other counts as suited even while it is down, so that it keeps its injection. */
+static bool suits_only_some(const struct group *all, const struct group *groups, size_t count)
+{
+	bool suits_one = false;
+	bool shuts_one_out = false;
+
+	for (size_t i = 0; i < count; i++) {
+		suits_one |= !groups[i].tls_differs && (all->tls_differs || is_reached(&groups[i]));
+		shuts_one_out |= is_shut_out(&groups[i]);
+	}
+	return suits_one && shuts_one_out;
 }
 
 /* True if the selected pods belong to more than one TiCDC cluster. Different labels do not prove
@@ -119,26 +160,33 @@ static bool are_separate(const struct td_missing_values_input *input, const stru
 	return false;
 }
 
-size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot, const struct td_config *config)
+/* True if the release should rather be kept for cluster `a` than for `b`. */
+static bool has_better_claim(const struct td_missing_values_input *input, const struct group *a,
+			     const struct group *b)
 {
-	const struct td_missing_values_input input = {.snapshot = snapshot, .config = config};
-	struct group groups[CLUSTERS_MAX];
-	size_t count = group_by_cluster(snapshot, groups);
+	bool a_is_protected = a->has_sidecar && !is_shut_out(a);
+	bool b_is_protected = b->has_sidecar && !is_shut_out(b);
 
-	return are_separate(&input, groups, count) ? count : 1;
+	if (a_is_protected != b_is_protected)
+		return a_is_protected;
+	if (a->is_included != b->is_included)
+		return a->is_included;
+	if (a->tls_differs != b->tls_differs)
+		return b->tls_differs;
+	if (has_tls(input) && a->responds != b->responds)
+		return a->responds;
+	return a->created_wall_ms < b->created_wall_ms;
 }
 
 /* A Helm release serves only one TiCDC cluster. This function chooses that cluster, and moves it to
- * groups[0]. It prefers the cluster named by the Helm value rolloutOnly, and then a cluster that
- * accepts the release's TLS certificate. */
+ * groups[0]. */
 static void choose_own_cluster(const struct td_missing_values_input *input, struct group *groups,
 			       size_t count)
 {
 	for (size_t i = 1; i < count; i++) {
 		const struct group first = groups[0];
-		bool fits_better = has_tls(input) && groups[i].responds && !first.responds;
 
-		if (groups[i].is_included && (!first.is_included || fits_better)) {
+		if (has_better_claim(input, &groups[i], &first)) {
 			groups[0] = groups[i];
 			groups[i] = first;
 		}
@@ -162,6 +210,10 @@ static void add_own_values(const struct td_missing_values_input *input, const st
 {
 	if (own->origin)
 		add_selector(input, own, values);
+	if (has_needless_tls(input, own)) {
+		td_helm_values_add(values, "ticdc.tls.secretName", "");
+		td_helm_values_add(values, "ticdc.tls.caSecretName", "");
+	}
 	if (!lacks_tls_secret(input, own))
 		return;
 	td_helm_values_add(values, "ticdc.tls.secretName", own->tls->tls_secret);
@@ -177,7 +229,8 @@ static void add_other_values(const struct td_missing_values_input *input, const 
 {
 	bool gets_secret = lacks_tls_secret(input, own);
 	bool may_copy_ca = has_tls(input) || (gets_secret && own->tls->ca_secret[0]);
-	bool needs_secret = other->tls && (has_tls(input) || !other->responds);
+	bool needs_secret =
+		other->tls && (has_tls(input) || other->tls_differs || !other->responds);
 	bool needs_none = gets_secret || (has_tls(input) && other->origin->is_from_operator);
 	char name[TD_LABEL_MAX];
 
@@ -199,6 +252,24 @@ static void add_other_values(const struct td_missing_values_input *input, const 
 
 /* ---- the message ---- */
 
+/* Appends a sentence for the first cluster in which the sidecar cannot work, if there is one. */
+static void explain_shut_out(const struct td_missing_values_input *input,
+			     const struct group *groups, size_t count, struct td_buf *text)
+{
+	const char *difference = has_tls(input) ? "the release uses TLS, and its pods do not"
+						: "its pods use TLS, and the release does not";
+
+	for (size_t i = 0; i < count; i++) {
+		if (!is_shut_out(&groups[i]))
+			continue;
+		(void)td_buf_append_format(
+			text, " The sidecar cannot work in %s: %s.", groups[i].origin->cluster,
+			groups[i].tls_differs ? difference
+					      : "its TiCDC rejects the release's requests");
+		return;
+	}
+}
+
 static void explain(const struct td_missing_values_input *input, const struct group *groups,
 		    size_t count, struct td_buf *text)
 {
@@ -213,7 +284,14 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 					   "). Keep this release for %s. Each other cluster needs "
 					   "a release of its own, with another value of cluster.",
 					   own->origin->cluster);
+		explain_shut_out(input, groups + 1, count - 1, text);
 	}
+	if (has_needless_tls(input, own))
+		(void)td_buf_append_format(
+			text,
+			"%sTiCDC's pods mount no certificate at " TD_TLS_MOUNT_PATH
+			": clear ticdc.tls.secretName.",
+			count > 1 ? " " : "");
 	if (!lacks_tls_secret(input, own))
 		return;
 	(void)td_buf_append_format(text, "%sTiCDC requires TLS: set ticdc.tls.secretName to %s",
@@ -271,6 +349,24 @@ static void describe(const struct td_missing_values_input *input, const struct g
 		td_cure_values(ret, "%s", plain_values.text);
 }
 
+static void describe_without_command(const struct td_missing_values_input *input,
+				     const struct group *groups, size_t count,
+				     struct td_condition *ret)
+{
+	struct td_buf cause;
+
+	td_buf_init(&cause, sizeof(ret->message) - 1);
+	explain_shut_out(input, groups, count, &cause);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, "ValuesMissing",
+		"the TLS of some pods does not fit the release.%s Each TiCDC cluster needs a "
+		"release whose podSelector selects only its pods, and whose "
+		"ticdc.tls.secretName is set only if they use TLS",
+		td_buf_str(&cause));
+	ret->cause = TD_CAUSE_VALUES_MISSING;
+	td_buf_done(&cause);
+}
+
 /* True if podSelector must match only one TiCDC cluster.
  *
  * Older charts allowed several, so a release that is already in use is exempt. It is in use if a
@@ -288,24 +384,75 @@ static bool awaits_capture_list(const struct group *all)
 	return !all->was_asked || (all->responds && !all->is_listed && !all->is_unreachable);
 }
 
+/* True if the pods whose TLS differs can be given other values by a helm command. That needs the
+ * name of their Secret, and a label that tells them from the release's other pods. */
+static bool has_command(const struct td_missing_values_input *input)
+{
+	for (size_t i = 0; i < input->snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &input->snapshot->pods[i];
+		bool lacks_label = !pod->tls_differs && !pod->opted_out && !pod->origin->cluster[0];
+		bool lacks_secret =
+			pod->tls_differs && !has_tls(input) && !pod->origin->tls_secret[0];
+
+		if (lacks_label || lacks_secret)
+			return false;
+	}
+	return true;
+}
+
+static enum td_values judge_several_clusters(const struct td_missing_values_input *input,
+					     const struct group *all, struct group *groups,
+					     size_t count, struct td_condition *ret)
+{
+	/* If the clusters differ in TLS, admission keeps them apart, so injection can stay on. */
+	bool holds_injection = needs_one_cluster(input, all) && !all->tls_differs;
+
+	choose_own_cluster(input, groups, count);
+	describe(input, groups, count, ret);
+	if (holds_injection || lacks_tls_secret(input, &groups[0]))
+		return TD_VALUES_MISSING;
+	for (size_t i = 0; i < count; i++)
+		if (is_shut_out(&groups[i]))
+			return TD_VALUES_MISSING_FOR_SOME;
+	ret->status = TD_STATUS_TRUE;
+	ret->reason = "Found";
+	ret->cause = TD_CAUSE_OTHER;
+	return TD_VALUES_ADVISED;
+}
+
+static enum td_values judge(const struct td_missing_values_input *input, const struct group *all,
+			    struct td_condition *ret)
+{
+	struct group groups[CLUSTERS_MAX] = {0};
+	size_t count = group_by_cluster(input->snapshot, groups);
+	bool is_divided = suits_only_some(all, groups, count);
+	bool is_new_release = needs_one_cluster(input, all);
+	bool has_wrong_tls = lacks_tls_secret(input, all) || has_needless_tls(input, all);
+	/* A release in use that has lost its TLS value needs only that value back. */
+	bool counts_clusters = is_new_release || !has_wrong_tls;
+
+	if (all->tls_differs && !has_command(input)) {
+		describe_without_command(input, groups, count, ret);
+		return TD_VALUES_MISSING_FOR_SOME;
+	}
+	if (is_divided || (counts_clusters && are_separate(input, groups, count)))
+		return judge_several_clusters(input, all, groups, count, ret);
+	if (has_wrong_tls) {
+		describe(input, all, 1, ret);
+		return has_tls(input) ? TD_VALUES_MISSING_FOR_SOME : TD_VALUES_MISSING;
+	}
+	return is_new_release && count > 1 && awaits_capture_list(all) ? TD_VALUES_IN_DOUBT
+								       : TD_VALUES_COMPLETE;
+}
+
 enum td_values td_find_missing_values(const struct td_missing_values_input *input,
 				      struct td_condition *ret)
 {
 	const struct group all = group_all_pods(input->snapshot);
-	struct group groups[CLUSTERS_MAX] = {0};
-	size_t count =
-		needs_one_cluster(input, &all) ? group_by_cluster(input->snapshot, groups) : 0;
+	enum td_values values;
 
 	if (input->snapshot->mode == TD_ROLLOUT_REMOVE)
 		return TD_VALUES_COMPLETE;
-	if (are_separate(input, groups, count)) {
-		choose_own_cluster(input, groups, count);
-		describe(input, groups, count, ret);
-	} else if (lacks_tls_secret(input, &all)) {
-		describe(input, &all, 1, ret);
-	} else {
-		return count > 1 && awaits_capture_list(&all) ? TD_VALUES_IN_DOUBT
-							      : TD_VALUES_COMPLETE;
-	}
-	return all.was_asked ? TD_VALUES_MISSING : TD_VALUES_IN_DOUBT;
+	values = judge(input, &all, ret);
+	return values == TD_VALUES_MISSING && !all.was_asked ? TD_VALUES_IN_DOUBT : values;
 }

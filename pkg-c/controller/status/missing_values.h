@@ -18,16 +18,17 @@ enum td_values {
 	/* A Helm value, such as the TLS Secret's name, may be missing. Whether it is needed depends
 	 * on responses from TiCDC that have not arrived yet. */
 	TD_VALUES_IN_DOUBT,
+	/* New pods must get no sidecar until the values are set. */
 	TD_VALUES_MISSING,
+	/* The sidecar cannot work in some pods. Other new pods must still get it. */
+	TD_VALUES_MISSING_FOR_SOME,
+	/* The release serves several TiCDC clusters, and is not known to fail in any of them. */
+	TD_VALUES_ADVISED,
 };
 
-/* Decides whether required Helm values are not set. For TD_VALUES_MISSING, *ret is a False
- * condition, whose message lists the missing values and a helm command that sets them. */
+/* Decides whether Helm values are missing or advised. If so, *ret is the condition PodsFound, whose
+ * message lists the values and a helm command that sets them. It is False if values are missing. */
 enum td_values td_find_missing_values(const struct td_missing_values_input *input,
 				      struct td_condition *ret);
-
-/* Returns how many TiCDC clusters the pods belong to. TidbClusters that share a PD form one TiCDC
- * cluster, so this can be 1 even if the pods' cluster labels differ. */
-size_t td_count_ticdc_clusters(const struct td_snapshot *snapshot, const struct td_config *config);
 
 #endif

@@ -88,6 +88,10 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
 		return true;
 	}
+	if (snapshot->values_suit_other_pods) {
+		*ret = *snapshot->missing_values;
+		return true;
+	}
 	if (snapshot->missing_values) {
 		td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
 				 "new pods get no sidecar until the release has the values that "

@@ -112,7 +112,7 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 	/* New pods must get no sidecar while a Helm value is missing. For example, without
 	 * ticdc.tls.secretName they would never become Ready. While it is unknown whether a value
 	 * is missing, an earlier refusal stays. */
-	if (snapshot->missing_values ||
+	if ((snapshot->missing_values && !snapshot->values_suit_other_pods) ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;
 	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED
@@ -165,6 +165,19 @@ static void compose(const struct td_status_report *report, const struct td_store
 	if (snapshot->futile_replacements)
 		describe_futility(snapshot->futile_replacements,
 				  &ret->conditions[TD_CONDITION_REPLACEMENT_MATCHES]);
+}
+
+/* Appends advice to the message of a Ready status. A command must end the message, so there is room
+ * for only one note. */
+static void append_note(const struct td_snapshot *snapshot, const struct td_stored_status *stored,
+			const char *namespace_, char message[TD_PLAN_MESSAGE_MAX])
+{
+	size_t len = strlen(message);
+
+	td_kept_image_append(&stored->template, namespace_, message, TD_PLAN_MESSAGE_MAX);
+	if (!message[len] && snapshot->several_clusters)
+		td_snprintf_utf8(message + len, TD_PLAN_MESSAGE_MAX - len, ". Note: %s",
+				 snapshot->several_clusters->message);
 }
 
 static struct td_status_summary summarize(const struct td_sidecartemplate_status *status,
@@ -328,8 +341,7 @@ enum td_status_sync td_status_sync(struct td_template_writer *writer,
 	status.message = message;
 	status.namespace_ = writer->queue->context->namespace_;
 	if (td_situation_health(plan->situation) == TD_HEALTH_READY)
-		td_kept_image_append(&stored->template, status.namespace_, message,
-				     sizeof(message));
+		append_note(report->snapshot, stored, status.namespace_, message);
 	compose(report, stored, &status);
 	summary = summarize(&status, plan);
 	has_changed = summary.key != writer->written.key;
