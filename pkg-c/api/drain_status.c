@@ -279,10 +279,13 @@ static void append_returned_tables(const struct td_core *core, struct td_drain_s
 static void describe_no_other_capture(const struct td_core *core, const char *pod,
 				      struct td_drain_status *ret)
 {
-	bool are_lost = core->peer_loss.since_ms != INT64_MAX;
+	const char *cause = "";
 
-	set_message(ret, "no other TiCDC capture can take the work of %s%s%s", pod,
-		    are_lost ? " (the other captures do not respond)" : "",
+	if (core->no_successor_ms != INT64_MAX)
+		cause = " (all TiCDC pods are terminating, and no new pod has come)";
+	else if (core->peer_loss.since_ms != INT64_MAX)
+		cause = " (the other captures do not respond)";
+	set_message(ret, "no other TiCDC capture can take the work of %s%s%s", pod, cause,
 		    core->desired.pod_terminating
 			    ? ": replication continues from its checkpoint when one is back"
 			    : ", so the pod keeps it");

@@ -65,6 +65,7 @@ static void forget_responses(struct td_core *core)
 	core->resigns = 0;
 	core->unregistered_ms = INT64_MAX;
 	core->no_destination_ms = INT64_MAX;
+	core->no_successor_ms = INT64_MAX;
 	core->no_coordinator_ms = INT64_MAX;
 	core->zero_ms = INT64_MAX;
 	core->blocked_ms = INT64_MAX;
@@ -135,6 +136,8 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->has_ended == b->has_ended && a->drained_remotely == b->drained_remotely &&
 	       a->since_ms == b->since_ms && a->deadline_ms == b->deadline_ms &&
 	       a->endpoint_is_guess == b->endpoint_is_guess &&
+	       a->all_terminating == b->all_terminating &&
+	       a->successor_is_due == b->successor_is_due &&
 	       a->peers_terminating == b->peers_terminating;
 }
 
@@ -189,6 +192,8 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 		/* Until TiCDC's next list of captures arrives, assume that the other terminating
 		 * pods still run their captures. */
 		core->peers.has_terminating = desired->peers_terminating;
+	if (!desired->successor_is_due)
+		core->no_successor_ms = INT64_MAX;
 	if (old->endpoint_is_guess && !desired->endpoint_is_guess) {
 		/* TiCDC's real port and TLS name are now known. Forget the earlier failures, which
 		 * may have come from a wrong guess. */
@@ -352,6 +357,13 @@ static void store_network(struct td_core *core, bool connected)
 		status->failing_ms = core->clock.now_ms;
 }
 
+/* Stores whether a list of the pods has shown that the successor is still missing. */
+static void store_pods(struct td_core *core, bool all_terminating)
+{
+	track_since(core, TD_REQUEST_PODS, &core->no_successor_ms,
+		    all_terminating && core->desired.successor_is_due);
+}
+
 static void store_response(struct td_core *core, const struct td_response *response)
 {
 	td_peer_loss_observe(core, response);
@@ -382,6 +394,9 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	case TD_REQUEST_NETWORK:
 		store_network(core, response->connected);
 		break;
+	case TD_REQUEST_PODS:
+		store_pods(core, response->all_terminating);
+		break;
 	case TD_REQUEST_PEERS:
 	case TD_REQUEST_RESIGN:
 	case TD_REQUEST_COUNT:
@@ -389,12 +404,18 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	}
 }
 
+/* True if this kind of request goes to the API server of Kubernetes. */
+static bool asks_kubernetes(enum td_request_kind kind)
+{
+	return kind == TD_REQUEST_NETWORK || kind == TD_REQUEST_PODS;
+}
+
 /* True if a request of this kind may be slow even when all is well. Other requests time out after
  * FIRST_TIMEOUT_MS on their first attempt, and may be retried through another capture. */
 static bool may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
-	       kind == TD_REQUEST_PEERS || kind == TD_REQUEST_NETWORK;
+	       kind == TD_REQUEST_PEERS || asks_kubernetes(kind);
 }
 
 static void record_failure(struct td_core *core, enum td_request_kind kind, const char *error,
@@ -521,7 +542,7 @@ static void run_states(struct td_core *core)
 static bool is_forwarded(enum td_request_kind kind)
 {
 	return !returns_status(kind) && kind != TD_REQUEST_SHARING && kind != TD_REQUEST_PEERS &&
-	       kind != TD_REQUEST_NETWORK;
+	       !asks_kubernetes(kind);
 }
 
 static void start_request(struct td_core *core, enum td_request_kind kind, struct td_request *ret)

@@ -108,6 +108,10 @@ struct td_desired {
 	int64_t deadline_ms;
 	/* The number of other TiCDC pods that are terminating. */
 	unsigned peers_terminating;
+	/* All TiCDC pods are terminating (a "full stop"). */
+	bool all_terminating;
+	/* A pod has gone during the full stop, and its successor could be created now. */
+	bool successor_is_due;
 };
 
 /* ---- requests and responses ---- */
@@ -134,6 +138,8 @@ enum td_request_kind {
 	TD_REQUEST_PEERS,
 	/* Contacts the API server, to see if this sidecar's network works. */
 	TD_REQUEST_NETWORK,
+	/* Lists the TiCDC pods, to confirm that all of them are terminating. */
+	TD_REQUEST_PODS,
 	TD_REQUEST_COUNT
 };
 
@@ -171,6 +177,8 @@ struct td_peers {
 	/* True if another terminating pod still runs a capture. A pod that is merely stuck in
 	 * Terminating, without a capture, does not count. */
 	bool has_terminating;
+	/* True if each other capture is down, or runs in a pod that is known to be terminating. */
+	bool has_only_terminating;
 	/* Another terminating pod has an earlier deadline, so it is drained first. */
 	bool has_earlier_deadline;
 	/* TiCDC is draining another capture, whose pod is terminating. */
@@ -232,6 +240,8 @@ struct td_response {
 	struct td_peer_probe probe;
 	/* The result of TD_REQUEST_NETWORK: whether the API server could be reached. */
 	bool connected;
+	/* The result of TD_REQUEST_PODS: all pods are terminating. False in any doubt. */
+	bool all_terminating;
 };
 
 /* ---- the state of a drain ---- */
@@ -384,6 +394,8 @@ struct td_core {
 	int64_t unregistered_ms;
 	/* Since when no other capture has been available to take work. */
 	int64_t no_destination_ms;
+	/* Since when a successor has been due, and each list of the pods has shown none. */
+	int64_t no_successor_ms;
 	/* Since when TiCDC has had no coordinator. */
 	int64_t no_coordinator_ms;
 	/* Since when TiCDC has been responding "0 remaining" to the drain request. */

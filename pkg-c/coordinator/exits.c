@@ -74,6 +74,34 @@ static bool is_process_down(const struct td_core *core)
 	       core->refused_ms > core->responded_ms;
 }
 
+/* True if all pods stop for good, so that a drain would only move the work to a pod that stops,
+ * too. The API server must confirm that for all of OVERDUE_MS: while it is down, no pod can be
+ * created. */
+static bool is_stop_for_good(struct td_core *core)
+{
+	int64_t pods_ms = core->polls[TD_REQUEST_PODS].fresh_ms;
+	int64_t captures_ms = core->polls[TD_REQUEST_CAPTURES].fresh_ms;
+	bool is_almost_drained = core->state == TD_STATE_PROVING || core->state == TD_STATE_EMPTY;
+
+	if (!core->desired.successor_is_due || is_almost_drained)
+		return false;
+	td_poll_every(core, TD_REQUEST_PODS, PODS_POLL_MS);
+	td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
+	if (pods_ms - core->no_successor_ms < OVERDUE_MS ||
+	    core->clock.now_ms - pods_ms > PODS_POLL_MS)
+		return false;
+	/* A capture in another namespace or Kubernetes cluster could still take the work. */
+	return core->peers.has_only_terminating && core->clock.now_ms - captures_ms < TD_STALE_MS;
+}
+
+/* True if no capture that could keep the work is left or expected. */
+static bool has_nowhere_to_go(struct td_core *core)
+{
+	if (!td_core_wants_drain(core) || !core->status.id[0])
+		return false;
+	return td_peer_loss_is_confirmed(core) || is_stop_for_good(core);
+}
+
 bool td_exits_check(struct td_core *core)
 {
 	bool is_terminal = td_state_is_terminal(core->state);
@@ -91,7 +119,7 @@ bool td_exits_check(struct td_core *core)
 		td_core_become(core, TD_STATE_TIMED_OUT);
 	else if (is_unresponsive(core))
 		td_core_become(core, TD_STATE_UNRESPONSIVE);
-	else if (td_core_wants_drain(core) && core->status.id[0] && td_peer_loss_is_confirmed(core))
+	else if (has_nowhere_to_go(core))
 		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
 	else
 		return true;

@@ -255,8 +255,7 @@ static bool is_blocked_by_older_build(const struct td_core *core)
 
 static void asking(struct td_core *core)
 {
-	int64_t delay_ms = core->peers.has_earlier_deadline ? HEAD_START_MS : 0;
-	int64_t start_ms = core->desired.since_ms + delay_ms;
+	int64_t start_ms = td_turn_start_ms(core);
 
 	td_poll_every(core, TD_REQUEST_STATUS,
 		      td_core_waits_for_slot(core) ? STATUS_POLL_MS : POLL_SLOW_MS);

@@ -19,6 +19,8 @@
 #define STATUS_POLL_MS (5 * SECOND)
 /* The poll interval of the list of captures, while the drain makes no progress. */
 #define CAPTURES_POLL_MS (5 * SECOND)
+/* How often the sidecar lists the pods while a successor is due. */
+#define PODS_POLL_MS (4 * SECOND)
 /* The initial backoff between two attempts to make TiCDC's coordinator resign. */
 #define RESIGN_MS (5 * SECOND)
 /* How often the sidecar polls TiCDC while no change is expected, for example after a finished
@@ -54,6 +56,9 @@
 /* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
  * so that TiCDC drains the more urgent pod first. */
 #define HEAD_START_MS (2 * SECOND)
+/* Replaces HEAD_START_MS if all pods are terminating, because the most urgent pod may have to
+ * resign as TiCDC's coordinator first. TiCDC could not begin a second drain sooner anyway. */
+#define FULL_STOP_HEAD_START_MS (6 * SECOND)
 /* With a TiCDC version that has no working drain, the sidecar moves the tables itself, once TiCDC's
  * preStop hook has connected. This is how long the sidecar waits for that hook. */
 #define HOOK_WAIT_MS (10 * SECOND)
@@ -65,6 +70,9 @@
 #define OPTIONAL_RESPONSE_MS (10 * SECOND)
 /* How long to wait for the replacement of a deleted pod to appear. */
 #define SUCCESSOR_MS (10 * SECOND)
+/* If all pods are terminating and a successor has not been created for this long, none is expected.
+ * That outlasts a change of the leader among the controllers that create pods. */
+#define OVERDUE_MS (30 * SECOND)
 /* After this long without progress, the sidecar lists TiCDC's captures to find the cause. */
 #define SLOW_MS (10 * SECOND)
 /* If TiCDC ignores a drain request for this long, the sidecar moves the tables itself. TiCDC

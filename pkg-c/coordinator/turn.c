@@ -42,9 +42,32 @@ static bool is_short_of_time(struct td_core *core)
 	return desired->deadline_ms && td_elapsed(core, desired->since_ms, wait_ms);
 }
 
+/* True if all pods are terminating, the local pod is the most urgent, and no other drain can have
+ * begun yet. It then goes first even if it is TiCDC's coordinator: it is normally the lowest
+ * ordinal, and a StatefulSet creates no successor before that pod has gone. */
+static bool leads_full_stop(const struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+
+	if (peers->has_earlier_deadline || peers->has_draining || peers->has_drained)
+		return false;
+	return core->desired.all_terminating &&
+	       core->clock.now_ms - core->desired.since_ms < HEAD_START_MS;
+}
+
+int64_t td_turn_start_ms(const struct td_core *core)
+{
+	const struct td_desired *desired = &core->desired;
+
+	if (!core->peers.has_earlier_deadline)
+		return desired->since_ms;
+	return desired->since_ms +
+	       (desired->all_terminating ? FULL_STOP_HEAD_START_MS : HEAD_START_MS);
+}
+
 bool td_turn_may_resign(struct td_core *core)
 {
-	return !core->peers.has_terminating ||
+	return !core->peers.has_terminating || leads_full_stop(core) ||
 	       td_observed_for(core, TD_REQUEST_CAPTURES, core->peer_marked_ms, SLOT_FREE_MS) ||
 	       is_short_of_time(core);
 }

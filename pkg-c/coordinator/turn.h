@@ -12,6 +12,9 @@
  * Otherwise the sidecar keeps sending them, so that a new coordinator gives the capture no work. */
 bool td_core_yields_slot(const struct td_core *core);
 
+/* Returns when the first drain request is due. A pod with an earlier deadline gets a head start. */
+int64_t td_turn_start_ms(const struct td_core *core);
+
 /* True if the local capture may now resign as TiCDC's coordinator.
  *
  * Suppose that pod B is terminating, and is draining or drained. A new coordinator would not know

@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "drain/full_stop.h"
 #include "drain/peer_probe.h"
 #include "drain/peers.h"
 #include "managed/managed.h"
@@ -44,6 +45,7 @@ struct td_driver {
 	struct td_managed *managed;
 	struct td_prober *prober;
 	struct td_kube_call *network_check;
+	struct td_kube_call *pod_list;
 	/* The tables whose move has already been requested. The set is cleared when `round`
 	 * changes, that is, when the drain starts a new pass over all tables. */
 	struct td_move_set moved;
@@ -203,6 +205,18 @@ static void on_network_checked(json_t *object, const struct td_error *err, void 
 					      .connected = err->code == TD_OK || err->http_status});
 }
 
+static void on_pods_listed(json_t *list, const struct td_error *err, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	const struct td_response response = {
+		.kind = TD_REQUEST_PODS,
+		.all_terminating = td_full_stop_is_confirmed(driver->context, list)};
+
+	(void)err;
+	driver->pod_list = NULL;
+	deliver(driver, &response);
+}
+
 /* ---- requests ---- */
 
 /* Returns the next listed capture that can take work, in round robin, or NULL. */
@@ -260,6 +274,8 @@ static void cancel(struct td_driver *driver, enum td_request_kind kind)
 		driver->prober = td_prober_cancel(driver->prober);
 	if (kind == TD_REQUEST_NETWORK)
 		driver->network_check = td_kube_cancel(driver->network_check);
+	if (kind == TD_REQUEST_PODS)
+		driver->pod_list = td_kube_cancel(driver->pod_list);
 }
 
 /* Starts to move the capture's remaining tables one by one. Returns false if no other capture can
@@ -397,6 +413,9 @@ static bool send_request(struct td_driver *driver, const struct td_request *requ
 		break;
 	case TD_REQUEST_NETWORK:
 		check_network(driver);
+		break;
+	case TD_REQUEST_PODS:
+		driver->pod_list = td_full_stop_list(driver->context, on_pods_listed, driver);
 		break;
 	case TD_REQUEST_COUNT:
 		break;

@@ -65,6 +65,7 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 
 	peers->has_unresponsive |= probed->reachability != TD_PROBED_ALIVE;
 	peers->has_terminating |= node->terminating && !is_down;
+	peers->has_only_terminating &= node->terminating || is_down;
 	peers->has_earlier_deadline |= stops_first && !is_down;
 	if (node->liveness > TD_ALIVE) {
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
@@ -121,7 +122,8 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 			    .count = count};
 	unsigned coordinators = 0;
 
-	*ret = (struct td_peers){.registered = td_ticdc_is_no_leader(err)};
+	*ret = (struct td_peers){.registered = td_ticdc_is_no_leader(err),
+				 .has_only_terminating = count > 0};
 	for (size_t i = 0; i < count; i++) {
 		if (probed[i].capture.is_coordinator && coordinators++ == 0)
 			(void)td_strlcpy_utf8(ret->coordinator, sizeof(ret->coordinator),

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "drain/driver.h"
+#include "drain/full_stop.h"
 #include "drain/outcome.h"
 #include "kube/reflector.h"
 
@@ -50,6 +51,7 @@ struct td_target {
 	struct active_request active;
 
 	struct td_termination termination;
+	struct td_full_stop full_stop;
 	/* The pod as it was last seen. All fields are zero until the pod is first seen. */
 	struct td_pod pod;
 	enum presence presence;
@@ -272,6 +274,8 @@ static void set_desired(struct td_target *target, bool hook_waits)
 		.endpoint_is_guess = fallbacks && fallbacks->is_guess,
 		.since_ms = target->termination.since_ms,
 		.deadline_ms = target->termination.until_ms,
+		.all_terminating = target->full_stop.is_on,
+		.successor_is_due = target->full_stop.is_successor_due,
 		.peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};
 
 	add_process_to_desired(target, td_loop_now_ms(context->loop), &desired);
@@ -367,6 +371,7 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
 		observe_pod(target, td_pod_of(pod));
 	else if (target->presence == POD_PRESENT)
 		target->presence = POD_REMOVED;
+	td_full_stop_observe(&target->full_stop, context->pods);
 	if (termination->is_terminating)
 		select_report(target);
 	select_request(target);

@@ -4,6 +4,8 @@
 #define SLACK_MS 2200	  /* a proof lasts two seconds; what arrives after it cannot be known */
 #define OLD_NEWS_MS 16000 /* so long an answer may be on its way */
 #define UNHEARD_MS 9000	  /* a list of captures is up to 5 s old, and two requests take their time */
+#define OVERDUE_MS 30000  /* a successor that is created sooner costs no drain */
+#define FUTILE_MS 45000	  /* by then the pods have stopped draining into each other */
 #define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
 
 static void note(const struct world *w, int64_t *since_ms, bool is_so)
@@ -42,6 +44,47 @@ static bool is_alone(const struct world *w, const struct pod *pod)
 	return w->ticdc.captures[pod->capture].liveness || !world_peers(w, pod).starting;
 }
 
+void judge_full_stop(struct world *w)
+{
+	note(w, &w->due_ms, w->full_stop.is_successor_due);
+	if (for_long(w, w->due_ms, OVERDUE_MS - TICK_MS))
+		w->overdue_ms = w->now_ms;
+}
+
+/* True if a successor is overdue, or was so when a list of the pods that is still recent was made. */
+static bool is_overdue(const struct world *w)
+{
+	return w->overdue_ms && !for_long(w, w->overdue_ms, 5500);
+}
+
+static bool has_any_fault(const struct world *w)
+{
+	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
+		if (f->from_ms <= w->now_ms && w->now_ms < f->until_ms + OLD_NEWS_MS)
+			return true;
+	return false;
+}
+
+/* True if the pod's work could only go to pods that leave, and nothing hides that from its sidecar. */
+static bool is_futile(const struct world *w, const struct pod *pod)
+{
+	return pod->full_stop.is_successor_due && pod->core.desired.hook_waits && pod->held && !has_any_fault(w) &&
+	       pod->core.state != TD_STATE_PROVING;
+}
+
+/* True if all pods were deleted together, nothing is wrong, and yet TiCDC drains another pod before the lowest ordinal. */
+static bool has_overtaken_lowest(const struct world *w, const struct pod *pod)
+{
+	const struct pod *lowest = w->pods;
+	bool is_calm = !w->fault_count && w->latency_ms <= 50 && !w->has_old_builds;
+
+	for (const struct pod *other = w->pods; other < w->pods + w->pod_count; other++)
+		is_calm = is_calm && other->leave_ms == lowest->leave_ms && other->request_ms == NEVER &&
+			  other->listed_ms < other->leave_ms - 5000;
+	return is_calm && pod != lowest && w->ticdc.target == pod->capture && lowest->held &&
+	       !w->ticdc.captures[lowest->capture].liveness;
+}
+
 static void look(struct world *w, struct pod *pod)
 {
 	struct holding holding = {0};
@@ -65,6 +108,7 @@ static void look(struct world *w, struct pod *pod)
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
 	note(w, &pod->placed_ms, others.available && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
 	note(w, &pod->unheard_ms, !world_peers(w, pod).alive);
+	note(w, &pod->futile_ms, is_futile(w, pod));
 	note(w, &pod->expected_ms, world_peers(w, pod).starting);
 	note(w, &pod->alone_ms, pod->core.desired.hook_waits && is_well(w, pod) && is_alone(w, pod));
 	note(w, &pod->nowhere_ms, !for_long(w, pod->placed_ms, OLD_NEWS_MS)); /* a moment may be missed */
@@ -82,6 +126,8 @@ static const char *object(const struct world *w, const struct pod *pod)
 		is_old = is_old || w->ticdc.captures[c].is_old;
 	if (state == TD_STATE_GONE && for_long(w, pod->listed_ms, OLD_NEWS_MS))
 		return "TiCDC knows this capture";
+	if (state == TD_STATE_NOWHERE_TO_GO && is_overdue(w))
+		return NULL;
 	if (state == TD_STATE_NOWHERE_TO_GO && for_long(w, pod->placed_ms, OLD_NEWS_MS))
 		return "somebody could take the work";
 	if (state == TD_STATE_NOWHERE_TO_GO && pod->capture != NOBODY && for_long(w, pod->headed_ms, OLD_NEWS_MS) &&
@@ -145,12 +191,17 @@ void judge(struct world *w, struct pod *pod)
 		w->complaint = "a pod stays in which nothing runs";
 	if (for_long(w, pod->alone_ms, ALONE_MS) && pod->released == TD_STATE_COUNT)
 		w->complaint = "a pod stays although its peers are lost";
+	if (for_long(w, pod->futile_ms, FUTILE_MS) && pod->released == TD_STATE_COUNT)
+		w->complaint = "pods that stop for good drain into each other";
 	if (td_core_has_valid_proof(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
 		w->complaint = "a gate opens while work is there";
 	if (pod->core.state == pod->state)
 		return;
 	if (td_state_is_terminal(pod->core.state) && object(w, pod))
 		w->complaint = object(w, pod);
+	w->tally.skips += pod->core.state == TD_STATE_NOWHERE_TO_GO && is_overdue(w);
+	if (pod->core.state == TD_STATE_MOVING && has_overtaken_lowest(w, pod))
+		w->complaint = "the lowest ordinal does not go first";
 	if (pod->core.state == TD_STATE_MOVING)
 		pod->drain_ms = w->now_ms;
 	if (pod->core.state == TD_STATE_EMPTY)

@@ -20,11 +20,11 @@ typedef void draw_fn(struct world *w, uint64_t number);
 
 /* ---- what a seed decides ---- */
 
-static void draw_pod(struct world *w, struct pod *pod, bool together)
+static void draw_pod(struct world *w, struct pod *pod, bool together, bool is_suspended)
 {
 	struct rng *rng = &w->rng;
 
-	pod->returns = !rng_chance(rng, 150);
+	pod->returns = !is_suspended && !rng_chance(rng, 150);
 	pod->is_old = w->ticdc.arch == NATIVE && w->has_old_builds && rng_chance(rng, 500);
 	if (rng_chance(rng, 200)) {
 		pod->request_ms = rng_range(rng, BEGIN_MS, BEGIN_MS + 30000);
@@ -58,17 +58,20 @@ static void draw_seed(struct world *w, uint64_t seed)
 {
 	struct rng rng = {.state = seed};
 	enum arch arch = rng_chance(&rng, 600) ? NATIVE : rng_chance(&rng, 600) ? CLASSIC : UNDRAINABLE;
-	bool together = rng_chance(&rng, 200);
+	bool together = rng_chance(&rng, 300);
+	bool is_suspended = together && rng_chance(&rng, 400);
 
 	world_init(w, arch, (int)rng_range(&rng, 1, PODS_MAX), seed + 1);
 	w->has_old_builds = rng_chance(&rng, 100);
+	w->is_ordered = rng_chance(&rng, 500);
+	w->creation_ms = rng_chance(&rng, 300) ? rng_range(&rng, 0, 45000) : 0;
 	w->latency_ms = rng_chance(&rng, 200) ? rng_range(&rng, 50, 1500) : 50;
 	w->ticdc.slowest_move_ms = rng_range(&rng, 200, 5000);
 	w->ticdc.linger_permille = (int)rng_range(&rng, 0, 1000);
 	w->ticdc.shares_data = rng_chance(&rng, 500);
 	w->ticdc.churn_permille = rng_chance(&rng, 300) ? (int)rng_range(&rng, 1, 3) : 0;
 	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
-		draw_pod(w, pod, together);
+		draw_pod(w, pod, together, is_suspended);
 	w->healed_ms = BEGIN_MS + 30000;
 	w->fault_count = rng_chance(&rng, 250) ? 0 : (int)rng_range(&rng, 1, FAULTS_MAX);
 	for (int i = 0; i < w->fault_count; i++)
@@ -78,7 +81,7 @@ static void draw_seed(struct world *w, uint64_t seed)
 /* ---- every pair of faults ---- */
 
 #define MOMENTS 4
-#define PATTERNS 3 /* who leaves: the coordinator, another one, all */
+#define PATTERNS 4 /* who leaves: the coordinator, another one, all, all for good */
 #define CASES (2 * ARCH_COUNT * PATTERNS * FAULT_COUNT * MOMENTS * FAULT_COUNT * MOMENTS)
 
 static uint64_t take(uint64_t *number, uint64_t choices)
@@ -99,8 +102,8 @@ static void draw_case(struct world *w, uint64_t number)
 	w->ticdc.shares_data = take(&number, 2) > 0;
 	pattern = take(&number, PATTERNS);
 	for (uint64_t i = 0; i < 3; i++) {
-		w->pods[i].returns = true;
-		if (pattern == i || pattern == 2)
+		w->pods[i].returns = pattern != 3;
+		if (pattern == i || pattern >= 2)
 			w->pods[i].leave_ms = w->pods[i].hook_ms = BEGIN_MS;
 	}
 	w->has_old_news = true;
@@ -203,7 +206,7 @@ static struct tally work_together(draw_fn *draw, uint64_t first, uint64_t count)
 /* A fault or an end that no seed meets proves nothing. */
 static bool show(const struct tally *all)
 {
-	bool whole = true;
+	bool whole = all->skips;
 
 	(void)printf("%llu runs, %llu failures; proven %.1f s after truly empty, %.1f s at worst\n",
 		     (unsigned long long)all->seeds, (unsigned long long)all->failures,
@@ -215,6 +218,7 @@ static bool show(const struct tally *all)
 			(void)printf("  let go: %-36s %8llu\n", td_state_name((enum td_core_state)i),
 				     (unsigned long long)all->releases[i]);
 		}
+	(void)printf("  %-44s %8llu\n", "of those, all pods stop for good", (unsigned long long)all->skips);
 	for (int i = 0; i < FAULT_COUNT; i++) {
 		whole = whole && all->met[i];
 		(void)printf("  fault: %-37s %8llu\n", world_fault_name((enum fault_kind)i),

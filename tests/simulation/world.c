@@ -61,6 +61,20 @@ static bool leaves_before(const struct pod *a, const struct pod *b)
 	return a->leave_ms < b->leave_ms || (a->leave_ms == b->leave_ms && a < b);
 }
 
+static void observe_full_stop(const struct world *w, struct full_stop *stop)
+{
+	int lowest = NOBODY;
+	bool is_on = true;
+
+	for (int i = w->pod_count - 1; i >= 0; i--) {
+		lowest = w->pods[i].exists ? i : lowest;
+		is_on = is_on && (!w->pods[i].exists || is_leaving(w, &w->pods[i]));
+	}
+	if (!is_on || !stop->is_on)
+		*stop = (struct full_stop){.is_on = is_on, .first = lowest};
+	stop->is_successor_due = is_on && lowest != stop->first;
+}
+
 static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 {
 	bool leaves = is_leaving(w, mine), requested = mine->request_ms <= w->now_ms && w->now_ms < mine->withdraw_ms;
@@ -69,6 +83,8 @@ static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 				  .requested = requested,
 				  .hook_waits = mine->hook_ms <= w->now_ms && mine->released == TD_STATE_COUNT &&
 						mine->capture != NOBODY,
+				  .all_terminating = mine->full_stop.is_on,
+				  .successor_is_due = mine->full_stop.is_successor_due,
 				  .is_down = has_ended,
 				  .has_ended = has_ended,
 				  .since_ms = leaves	  ? mine->leave_ms
@@ -84,7 +100,8 @@ static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 struct td_peers world_others(const struct world *w, const struct pod *mine)
 {
 	const struct ticdc *t = &w->ticdc;
-	struct td_peers others = {.registered = mine->capture != NOBODY && t->captures[mine->capture].listed};
+	struct td_peers others = {.registered = mine->capture != NOBODY && t->captures[mine->capture].listed,
+				  .has_only_terminating = true};
 
 	name(others.coordinator, t->coordinator);
 	for (int c = 0; c < t->capture_count; c++) {
@@ -98,6 +115,7 @@ struct td_peers world_others(const struct world *w, const struct pod *mine)
 		others.has_unresponsive = others.has_unresponsive || !capture->runs || world_has_fault(w, FAULT_HANG, pod);
 		others.has_drained = others.has_drained || (capture->runs && capture->liveness == 2 && leaves);
 		others.has_terminating = others.has_terminating || (capture->runs && leaves);
+		others.has_only_terminating &= leaves || (!capture->runs && !w->is_silent[c]);
 		others.has_earlier_deadline = others.has_earlier_deadline || (capture->runs && before);
 		others.has_draining = others.has_draining || (capture->runs && capture->liveness == 1 && leaves);
 		others.slot_pod_stays = others.slot_pod_stays || (capture->runs && capture->liveness == 2 && pod && !leaves);
@@ -145,6 +163,7 @@ static void start_pod(struct world *w, struct pod *pod, int64_t start_ms)
 			    .released = TD_STATE_COUNT};
 
 	fresh.stop_ms = fresh.leave_ms = fresh.hook_ms = fresh.request_ms = fresh.withdraw_ms = fresh.died_ms = NEVER;
+	fresh.create_ms = fresh.futile_ms = NEVER;
 	fresh.alone_ms = fresh.listed_ms = fresh.placed_ms = fresh.expected_ms = fresh.unheard_ms = NEVER;
 	td_core_init(&fresh.core, NULL, w->now_ms);
 	*pod = fresh;
@@ -185,8 +204,7 @@ static void run_kubelet(struct world *w, struct pod *pod)
 	if (is_leaving(w, pod) && pod->capture == NOBODY) {
 		w->tally.releases[pod->core.state] += pod->died_ms != NEVER;
 		start_pod(w, pod, NEVER);
-		plan_start(w, pod, w->now_ms + rng_range(&w->rng, 1000, 10000));
-		pod->exists = pod->returns;
+		pod->exists = false;
 	} else if (pod->start_ms <= w->now_ms) {
 		pod->capture = ticdc_start(&w->ticdc, pod->is_old);
 		pod->start_ms = NEVER;
@@ -194,6 +212,21 @@ static void run_kubelet(struct world *w, struct pod *pod)
 			td_core_capture_restarted(&pod->core, w->now_ms);
 		pod->anew_ms = w->now_ms;
 	}
+}
+
+/* Creates the successor of a pod that has gone. */
+static void run_statefulset(struct world *w, struct pod *pod)
+{
+	for (const struct pod *lower = w->pods; lower < pod && w->is_ordered; lower++)
+		if (lower->returns && (lower->capture == NOBODY || is_leaving(w, lower)))
+			return;
+	if (pod->create_ms == NEVER)
+		pod->create_ms = w->now_ms + w->creation_ms;
+	if (pod->create_ms > w->now_ms)
+		return;
+	start_pod(w, pod, NEVER);
+	plan_start(w, pod, w->now_ms + rng_range(&w->rng, 1000, 10000));
+	trace(w, pod, "* its successor is created");
 }
 
 /* ---- the sidecar ---- */
@@ -278,12 +311,25 @@ static void answer_drain(struct world *w, const struct td_request *question, str
 	}
 }
 
+static bool can_list_pods(const struct world *w, const struct pod *pod)
+{
+	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
+		if (f->kind == FAULT_WATCH && f->question % 2 && f->pod == index_of(w, pod) && is_on(w, FAULT_WATCH, f->pod))
+			return false;
+	return true;
+}
+
 static void serve(struct world *w, struct pod *pod, struct call *call)
 {
 	struct td_response *answer = &call->answer;
 	bool hangs = false;
 
 	call->served = true;
+	if (call->question.kind == TD_REQUEST_PODS) {
+		*answer = (struct td_response){.kind = TD_REQUEST_PODS,
+					       .all_terminating = w->full_stop.is_on && can_list_pods(w, pod)};
+		return;
+	}
 	if (call->question.kind == TD_REQUEST_PEERS) {
 		*answer = (struct td_response){.kind = TD_REQUEST_PEERS, .probe = world_peers(w, pod)};
 		/* The worst case: if no peer is alive, some peer is silent. */
@@ -343,6 +389,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		break;
 	case TD_REQUEST_PEERS:
 	case TD_REQUEST_NETWORK:
+	case TD_REQUEST_PODS:
 	case TD_REQUEST_COUNT:
 		break;
 	}
@@ -386,12 +433,6 @@ static bool take_answers(struct world *w, struct pod *pod)
 	return any;
 }
 
-static bool is_same(const struct td_desired *a, const struct td_desired *b)
-{
-	return a->pod_terminating == b->pod_terminating && a->hook_waits == b->hook_waits && a->requested == b->requested &&
-	       a->peers_terminating == b->peers_terminating && a->deadline_ms == b->deadline_ms && a->is_down == b->is_down;
-}
-
 /* It turns when an answer comes, when something else is wanted, and when the core wants to look again. */
 static void run_sidecar(struct world *w, struct pod *pod)
 {
@@ -404,7 +445,7 @@ static void run_sidecar(struct world *w, struct pod *pod)
 		judge(w, pod);
 		return;
 	}
-	if (!is_same(&goal, &pod->core.desired)) {
+	if (!td_desired_equal(&goal, &pod->core.desired)) {
 		td_core_set_desired(&pod->core, &goal, w->now_ms);
 		pod->anew_ms = w->now_ms;
 	}
@@ -477,6 +518,7 @@ static void begin_fault(struct world *w, const struct fault *f)
 		td_core_init(&pod->core, f->question % 2 ? &memory : NULL,
 			     w->now_ms); /* or its whole container was killed */
 		memset(pod->calls, 0, sizeof(pod->calls));
+		pod->full_stop = (struct full_stop){0};
 		if (f->question % 2 == 0 || !memory.has_lost_peers)
 			pod->alone_ms = NEVER; /* what it has not seen or kept, it must find out again */
 	} else if (f->kind == FAULT_LOSS) {
@@ -517,7 +559,8 @@ const char *world_fault_name(enum fault_kind kind)
 						       "a coordinator sleeps",
 						       "Stopping without a drain",
 						       "a maintainer too much is counted",
-						       "nodes or processes are lost"};
+						       "nodes or processes are lost",
+						       "the watch of the pods is silent"};
 
 	return names[kind];
 }
@@ -533,17 +576,26 @@ void world_step(struct world *w)
 	}
 	ticdc_tick(&w->ticdc, w->now_ms);
 	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
+		if (pod->exists && !is_on_dead_node(w, pod))
+			run_kubelet(w, pod);
+		if (!pod->exists && pod->returns)
+			run_statefulset(w, pod);
+	}
+	observe_full_stop(w, &w->full_stop);
+	judge_full_stop(w);
+	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
 		if (!pod->exists || is_on_dead_node(w, pod))
 			continue;
-		run_kubelet(w, pod);
-		if (pod->exists)
-			run_sidecar(w, pod);
+		if (!world_has_fault(w, FAULT_WATCH, pod))
+			observe_full_stop(w, &pod->full_stop);
+		run_sidecar(w, pod);
 	}
 }
 
 void world_init(struct world *w, enum arch arch, int pods, uint64_t seed)
 {
-	*w = (struct world){.rng = {.state = seed}, .pod_count = pods, .latency_ms = 50, .shown_pod = NOBODY};
+	*w = (struct world){
+		.rng = {.state = seed}, .pod_count = pods, .latency_ms = 50, .shown_pod = NOBODY, .due_ms = NEVER};
 	ticdc_init(&w->ticdc, arch, &w->rng);
 	for (int i = 0; i < pods; i++)
 		start_pod(w, &w->pods[i], 0);

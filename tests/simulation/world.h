@@ -25,6 +25,7 @@ enum fault_kind {
 	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon */
 	FAULT_MISCOUNT, /* its metrics count a maintainer too much (E) */
 	FAULT_LOSS,	/* nodes die, or processes crash and stay down: see begin_loss */
+	FAULT_WATCH,	/* a sidecar's watch of the pods is silent; half of the time its lists fail, too */
 	FAULT_COUNT
 };
 
@@ -42,6 +43,13 @@ struct call {
 	struct td_response answer;
 };
 
+/* Whether all pods leave, in truth or as a sidecar's watch shows it. The pods are one StatefulSet. */
+struct full_stop {
+	bool is_on;
+	int first; /* the lowest ordinal at its beginning */
+	bool is_successor_due;
+};
+
 struct pod {
 	bool exists;
 	int capture;		   /* NOBODY: its process does not run */
@@ -49,12 +57,14 @@ struct pod {
 	int64_t start_ms, stop_ms; /* its process begins to respond, ends then */
 	int64_t open_ms;	   /* from then until start_ms its port is open, and nothing responds */
 	int64_t leave_ms, hook_ms, deadline_ms, request_ms, withdraw_ms;
-	int64_t died_ms;  /* when its process was killed, while the pod left: then its sidecar alone keeps the pod */
-	int64_t lost_ms;  /* its node is dead until then */
-	bool has_crashed; /* its process has run, and waits for a restart */
-	bool returns;	  /* what replaces it is a new pod of the same name */
+	int64_t died_ms;   /* when its process was killed, while the pod left: then its sidecar alone keeps the pod */
+	int64_t lost_ms;   /* its node is dead until then */
+	bool has_crashed;  /* its process has run, and waits for a restart */
+	int64_t create_ms; /* it does not exist, and its successor is created then */
+	bool returns;	   /* what replaces it is a new pod of the same name */
 
 	struct td_core core;
+	struct full_stop full_stop;
 	struct call calls[TD_REQUEST_COUNT];
 	int64_t awake_ms; /* its machine stands still until then */
 	int64_t anew_ms;  /* when what the core asked before was given up */
@@ -68,6 +78,7 @@ struct pod {
 	int64_t nowhere_ms;  /* nobody can */
 	int64_t alone_ms;    /* all peers are lost, its hook waits, and its own process and sidecar work */
 	int64_t unheard_ms;  /* no other process that could coordinate TiCDC responds */
+	int64_t futile_ms;   /* a successor is due, and its sidecar can know that none comes */
 	int64_t expected_ms; /* another pod's capture is about to start */
 	int64_t stranded_ms; /* nobody schedules the tables that it has */
 	int64_t movable_ms;  /* somebody does */
@@ -89,6 +100,7 @@ struct pod {
 /* What happened, in one life or in many. All of one type, to be added up; but for the last, of which the highest counts. */
 struct tally {
 	uint64_t seeds, failures, releases[TD_STATE_COUNT], met[FAULT_COUNT];
+	uint64_t skips;		   /* drains that were given up because all pods stop for good */
 	uint64_t proofs, proof_ms; /* from truly empty, with a hook that waits, to proven, while nothing is wrong */
 	uint64_t proof_worst_ms;
 };
@@ -105,6 +117,11 @@ struct world {
 	int64_t latency_ms;	      /* of an answer, at most */
 	bool has_old_news;	      /* some take longer */
 	bool has_old_builds;
+	bool is_ordered;     /* OrderedReady: a pod is created only when those with lower ordinals respond */
+	int64_t creation_ms; /* the StatefulSet takes so long to create a pod */
+	struct full_stop full_stop;
+	int64_t due_ms;	    /* when a successor last became due */
+	int64_t overdue_ms; /* when a successor was last overdue; 0: never */
 	bool verbose;
 	int shown_pod;	       /* NOBODY: all. What happens in the world is shown of all */
 	int64_t origin_ms;     /* times are shown from here */
@@ -126,7 +143,8 @@ bool world_has_fault(const struct world *w, enum fault_kind kind, const struct p
 
 const char *world_fault_name(enum fault_kind kind);
 
-/* judge.c: looks at one pod after each step. */
+/* judge.c: looks at the world, and at one pod, after each step. */
+void judge_full_stop(struct world *w);
 void judge(struct world *w, struct pod *pod);
 void judge_resignation(struct world *w, struct pod *pod);
 

@@ -25,7 +25,8 @@ struct script {
 	struct td_work_counts counts;
 	struct td_peers others;
 	struct td_peer_probe peers;
-	bool is_cut_off; /* from the API server */
+	bool is_cut_off;   /* from the API server */
+	bool is_full_stop; /* a list of the pods confirms it */
 	enum td_family family;
 	int64_t left;
 	bool shares_data;
@@ -67,6 +68,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.no_leader = s->no_leader,
 		.probe = s->peers,
 		.connected = !s->is_cut_off,
+		.all_terminating = s->is_full_stop,
 		.covers_all = !s->has_more_tables,
 		.status = s->status,
 		.counts = s->counts,

@@ -21,6 +21,7 @@ static struct td_core core_in(enum td_core_state state)
 			       .last_error = "no answer in 3 s",
 			       .peer_loss.since_ms = INT64_MAX,
 			       .no_destination_ms = INT64_MAX,
+			       .no_successor_ms = INT64_MAX,
 			       .blocked_ms = INT64_MAX,
 			       .unmovable_ms = INT64_MAX};
 
@@ -465,13 +466,15 @@ static void a_hand_off_says_what_came_back(void **state)
 	assert_non_null(strstr(words_for(&core, POD).message, ". TiCDC has put at least 12 tables back"));
 }
 
-static void lost_peers_are_named_as_the_cause(void **state)
+static void lost_or_stopping_peers_are_named_as_the_cause(void **state)
 {
 	struct td_core core = core_in(TD_STATE_NOWHERE_TO_GO);
 
 	(void)state;
 	core.peer_loss.since_ms = 1;
 	assert_non_null(strstr(words_for(&core, POD).message, "(the other captures do not respond)"));
+	core.no_successor_ms = 1;
+	assert_non_null(strstr(words_for(&core, POD).message, "(all TiCDC pods are terminating, and no new pod has come)"));
 }
 
 int main(void)
@@ -497,7 +500,7 @@ int main(void)
 		cmocka_unit_test(a_dry_run_without_an_answer_has_failed),
 		cmocka_unit_test(changefeeds_that_nobody_can_move_are_named_whole),
 		cmocka_unit_test(a_hand_off_says_what_came_back),
-		cmocka_unit_test(lost_peers_are_named_as_the_cause),
+		cmocka_unit_test(lost_or_stopping_peers_are_named_as_the_cause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
