@@ -268,7 +268,7 @@ static void store_peers(struct td_core *core, const struct td_peers *peers)
 	core->peers = *peers;
 	if (!can_wait_for_drained_pod(core))
 		core->peers.has_drained = false;
-	if (peers->has_draining)
+	if (peers->has_draining && peers->has_earlier_deadline)
 		core->peer_draining_ms = core->clock.now_ms;
 	if (peers->has_draining || core->peers.has_drained)
 		core->peer_marked_ms = core->clock.now_ms;

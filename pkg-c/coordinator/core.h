@@ -377,7 +377,8 @@ struct td_core {
 	int64_t progress_ms;
 	/* When another terminating pod last disappeared, or INT64_MIN for never. */
 	int64_t peer_gone_ms;
-	/* When another terminating pod was last seen draining, or 0 for never. */
+	/* When another terminating pod was last seen draining while the local pod was not the most
+	 * urgent, or 0 for never. */
 	int64_t peer_draining_ms;
 	/* When another terminating pod was last seen draining or drained, or 0 for never. */
 	int64_t peer_marked_ms;

@@ -72,11 +72,8 @@ static bool check_destination(struct td_core *core)
 		span_ms = TD_ELECTION_MS;
 	} else if (peers->starting || core->desired.peers_terminating) {
 		span_ms = NEWCOMER_MS;
-		/* Pods are drained one at a time, earliest deadline first. Do not count the time
-		 * that this pod spends waiting for its turn. */
-		if (peers->has_earlier_deadline && !is_marked(core) &&
-		    core->peer_draining_ms > since_ms)
-			since_ms = core->peer_draining_ms;
+		if (!is_marked(core) && td_turn_waited_until_ms(core) > since_ms)
+			since_ms = td_turn_waited_until_ms(core);
 	} else if (since_ms < core->peer_gone_ms + SUCCESSOR_MS) {
 		since_ms = core->peer_gone_ms + SUCCESSOR_MS;
 	}

@@ -65,6 +65,12 @@ int64_t td_turn_start_ms(const struct td_core *core)
 	       (desired->all_terminating ? FULL_STOP_HEAD_START_MS : HEAD_START_MS);
 }
 
+int64_t td_turn_waited_until_ms(const struct td_core *core)
+{
+	return core->peer_gone_ms > core->peer_draining_ms ? core->peer_gone_ms
+							   : core->peer_draining_ms;
+}
+
 bool td_turn_may_resign(struct td_core *core)
 {
 	return !core->peers.has_terminating || leads_full_stop(core) ||

@@ -15,6 +15,10 @@ bool td_core_yields_slot(const struct td_core *core);
 /* Returns when the first drain request is due. A pod with an earlier deadline gets a head start. */
 int64_t td_turn_start_ms(const struct td_core *core);
 
+/* Returns until when the local pod has waited for other pods to be drained and to go. Their
+ * successors cannot start sooner, so the wait for a starting pod counts from then. */
+int64_t td_turn_waited_until_ms(const struct td_core *core);
+
 /* True if the local capture may now resign as TiCDC's coordinator.
  *
  * Suppose that pod B is terminating, and is draining or drained. A new coordinator would not know

@@ -4,6 +4,7 @@
 #define SLACK_MS 2200	  /* a proof lasts two seconds; what arrives after it cannot be known */
 #define OLD_NEWS_MS 16000 /* so long an answer may be on its way */
 #define UNHEARD_MS 9000	  /* a list of captures is up to 5 s old, and two requests take their time */
+#define NEWCOMER_MS 55000 /* a pod waits 60 s, by responses that take their time */
 #define OVERDUE_MS 30000  /* a successor that is created sooner costs no drain */
 #define FUTILE_MS 45000	  /* by then the pods have stopped draining into each other */
 #define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
@@ -116,6 +117,12 @@ static void look(struct world *w, struct pod *pod)
 	note(w, &pod->stranded_ms, runs && !for_long(w, pod->movable_ms, OLD_NEWS_MS)); /* here, too */
 }
 
+/* True if the pod has waited long enough for a capture that starts. A successor's time begins when its predecessor has gone. */
+static bool has_waited_for_newcomer(const struct world *w, const struct pod *pod)
+{
+	return for_long(w, pod->nowhere_ms, NEWCOMER_MS) && for_long(w, w->gone_ms, NEWCOMER_MS);
+}
+
 /* Why this end has no reason in the truth; NULL: it has one. */
 static const char *object(const struct world *w, const struct pod *pod)
 {
@@ -132,7 +139,7 @@ static const char *object(const struct world *w, const struct pod *pod)
 		return "somebody could take the work";
 	if (state == TD_STATE_NOWHERE_TO_GO && pod->capture != NOBODY && for_long(w, pod->headed_ms, OLD_NEWS_MS) &&
 	    for_long(w, pod->expected_ms, 3000) && !w->ticdc.captures[pod->capture].liveness &&
-	    for_long(w, pod->nowhere_ms, 3000) && !for_long(w, pod->nowhere_ms, 55000))
+	    for_long(w, pod->nowhere_ms, 3000) && !has_waited_for_newcomer(w, pod))
 		return "somebody may take the work soon";
 	if (state == TD_STATE_UNDRAINABLE && !is_old && !w->has_old_news && !for_long(w, pod->stranded_ms, 25000) &&
 	    pod->core.family != TD_FAMILY_UNKNOWN && !w->ticdc.captures[pod->capture].miscount)

@@ -205,6 +205,7 @@ static void run_kubelet(struct world *w, struct pod *pod)
 		w->tally.releases[pod->core.state] += pod->died_ms != NEVER;
 		start_pod(w, pod, NEVER);
 		pod->exists = false;
+		w->gone_ms = w->now_ms;
 	} else if (pod->start_ms <= w->now_ms) {
 		pod->capture = ticdc_start(&w->ticdc, pod->is_old);
 		pod->start_ms = NEVER;

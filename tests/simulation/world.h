@@ -120,6 +120,7 @@ struct world {
 	bool is_ordered;     /* OrderedReady: a pod is created only when those with lower ordinals respond */
 	int64_t creation_ms; /* the StatefulSet takes so long to create a pod */
 	struct full_stop full_stop;
+	int64_t gone_ms;    /* when a pod last went; 0: never */
 	int64_t due_ms;	    /* when a successor last became due */
 	int64_t overdue_ms; /* when a successor was last overdue; 0: never */
 	bool verbose;

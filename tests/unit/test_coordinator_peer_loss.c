@@ -190,6 +190,23 @@ static void a_capture_that_replicates_waits_for_a_pod_that_is_starting(void **st
 	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 12000, 15000);
 }
 
+static void a_successor_gets_its_time_after_a_long_drain_of_its_predecessor(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_last_capture(&s, (struct td_peer_probe){.starting = true});
+	s.goal.peers_terminating = 1;
+	s.others.has_earlier_deadline = s.others.has_draining = true;
+	script_want(&s);
+	script_pass(&s, 100000);
+	s.others.has_earlier_deadline = s.others.has_draining = false; /* its TiCDC has ended */
+	script_pass(&s, 10000);
+	s.goal.peers_terminating = 0;
+	script_want(&s);
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 60000, 63000);
+}
+
 static void a_draining_capture_waits_for_a_starting_pod_only_within_the_bound(void **state)
 {
 	struct script s;
@@ -335,6 +352,7 @@ int main(void)
 		cmocka_unit_test(a_coordinator_resigns_only_for_a_peer_that_responds),
 		cmocka_unit_test(a_capture_that_replicates_waits_for_a_pod_that_is_starting),
 		cmocka_unit_test(a_draining_capture_waits_for_a_starting_pod_only_within_the_bound),
+		cmocka_unit_test(a_successor_gets_its_time_after_a_long_drain_of_its_predecessor),
 		cmocka_unit_test(work_that_leaves_shows_a_live_peer),
 		cmocka_unit_test(an_empty_capture_is_proven_first),
 		cmocka_unit_test(the_loss_is_remembered_when_the_sidecar_restarts),
