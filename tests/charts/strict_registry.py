@@ -29,6 +29,10 @@ ALLOWED_PATH = re.compile(r"/v2/([^/]+/[^/]+/(blobs|manifests|tags)/.*)?")
 class Front(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
+    def handle(self):
+        with contextlib.suppress(ConnectionError):  # a client that was refused hangs up
+            super().handle()
+
     def read_body(self):
         if "Transfer-Encoding" not in self.headers:
             return self.rfile.read(int(self.headers.get("Content-Length", 0)))
