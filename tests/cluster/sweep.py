@@ -191,6 +191,8 @@ class Release:
             raise RuntimeError(f"check passed, but no controller keeps the status true: {self.check()}")
         if namespace != self.namespace:
             self.cluster.install_system_chart()
+            if not wait_for(self.gets_working_sidecar, period=1):
+                raise RuntimeError("new pods get no working sidecar after the object has come back")
         return "new pods get a working sidecar, and the status stays true | none needed"
 
 
@@ -225,11 +227,11 @@ def sweep_system_chart(cluster, names):
 
 
 def system_objects():
-    """By admission. An object that both have is deleted once."""
+    """By admission. An object that both have is deleted once. The whole chart comes last: its values go with it."""
     policies, webhook = (objects_of("ticdc-drain-system", SYSTEM_CHART, f"--set=admission={admission}")
                          for admission in ("policies", "webhook"))
-    return {"policies": selected("policies", [WHOLE_CHART, *policies]),
-            "webhook": selected("webhook", [WHOLE_CHART, *(name for name in webhook if name not in policies)])}
+    return {"policies": selected("policies", [*policies, WHOLE_CHART]),
+            "webhook": selected("webhook", [*(name for name in webhook if name not in policies), WHOLE_CHART])}
 
 
 def main():
