@@ -366,9 +366,11 @@ static const struct {
 		 .text = "the SidecarTemplate $other selects the same pods. Each release needs a "
 			 "podSelector that selects only its own TiCDC cluster. If one release is "
 			 "too many, set its rollout to Remove, and that of the other to AllPods"},
-	[TD_SITUATION_NO_PODS_YET] = {"NoPods", TD_HEALTH_READY,
-				      .text = "no pod has the labels $selector (podSelector), and "
-					      "the namespace has no other TiCDC pod"},
+	[TD_SITUATION_NO_PODS_YET] =
+		{"NoPods", TD_HEALTH_READY,
+		 .text = "no pod has the labels $selector (podSelector), and "
+			 "the namespace has no other TiCDC pod. If TiCDC runs already, this is the "
+			 "wrong namespace: install the release in that of the TiCDC pods"},
 	[TD_SITUATION_WRONG_SELECTOR] =
 		{"NoPods", TD_HEALTH_STALLED,
 		 .text = "no pod has the labels $selector (podSelector), but other pods have "
