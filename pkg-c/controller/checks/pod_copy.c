@@ -16,7 +16,7 @@
 #define FORMER_GRACE_PERIOD "drain.ticdc.dev/former-grace-period-seconds"
 /* Kubernetes 1.30 writes such an annotation for each container, and refuses a pod in which it names
  * no container. */
-#define SIDECAR_APPARMOR "container.apparmor.security.beta.kubernetes.io/" TD_SIDECAR_NAME
+#define SIDECAR_APPARMOR ("container.apparmor.security.beta.kubernetes.io/" TD_SIDECAR_NAME)
 #define TOKEN_VOLUME_PREFIX "kube-api-access-"
 /* The size of a key in managedFields, such as "f:memory" or "k:{"name":"ticdc"}". */
 #define FIELD_KEY_MAX 384

@@ -168,8 +168,8 @@ struct td_prechecks {
 	struct td_workload_cache cache;
 	struct td_workloads workloads;
 	uint64_t owners_key;
-	enum td_control control;
 	struct td_streak sidecar_refusals;
+	enum td_control control;
 	bool admission_is_unconfirmed;
 	struct td_condition conditions[TD_CONDITION_COUNT];
 };
