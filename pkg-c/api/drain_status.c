@@ -323,7 +323,9 @@ static void describe_drained(const struct td_core *core, const char *pod,
 	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
 	char initial[64];
 
-	if (!core->desired.pod_terminating)
+	if (core->family == TD_FAMILY_UNDRAINABLE)
+		set_message(ret, "%s is empty: all changefeeds were paused", pod);
+	else if (!core->desired.pod_terminating)
 		set_message(ret,
 			    "%s %s. TiCDC makes full use of it again only after a restart: kubectl "
 			    "delete pod %s",

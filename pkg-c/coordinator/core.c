@@ -52,6 +52,7 @@ static void forget_responses(struct td_core *core)
 	core->family = TD_FAMILY_UNKNOWN;
 	core->remaining = -1;
 	core->has_slot = false;
+	core->all_paused = false;
 	core->progress_ms = core->clock.now_ms;
 	core->peer_draining_ms = 0;
 	core->peer_marked_ms = 0;
@@ -390,6 +391,9 @@ static void store_response(struct td_core *core, const struct td_response *respo
 		break;
 	case TD_REQUEST_MOVE:
 		store_moves(core, response);
+		break;
+	case TD_REQUEST_CHANGEFEEDS:
+		core->all_paused = response->all_paused;
 		break;
 	case TD_REQUEST_NETWORK:
 		store_network(core, response->connected);

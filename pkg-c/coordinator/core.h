@@ -140,6 +140,8 @@ enum td_request_kind {
 	TD_REQUEST_NETWORK,
 	/* Lists the TiCDC pods, to confirm that all of them are terminating. */
 	TD_REQUEST_PODS,
+	/* Lists TiCDC's changefeeds, to see if all are paused. */
+	TD_REQUEST_CHANGEFEEDS,
 	TD_REQUEST_COUNT
 };
 
@@ -240,6 +242,8 @@ struct td_response {
 	struct td_peer_probe probe;
 	/* The result of TD_REQUEST_NETWORK: whether the API server could be reached. */
 	bool connected;
+	/* The result of TD_REQUEST_CHANGEFEEDS: each changefeed is paused or finished. */
+	bool all_paused;
 	/* The result of TD_REQUEST_PODS: all pods are terminating. False in any doubt. */
 	bool all_terminating;
 };
@@ -369,6 +373,8 @@ struct td_core {
 	 * TiCDC's new architecture, that proves that the drain has begun, because a queued drain
 	 * always reports 1. */
 	bool has_slot;
+	/* True if each changefeed was paused or finished in TiCDC's last list of them. */
+	bool all_paused;
 
 	/* ---- history ---- */
 

@@ -2,6 +2,7 @@
 #include "coordinator/proof.h"
 
 #include "coordinator/polling.h"
+#include "coordinator/timing.h"
 
 /* How long the metric counts.brokers (the tables that read events from this capture) can be stale.
  * TiCDC refreshes it every 5 s, and the rest is a margin. */
@@ -11,6 +12,8 @@
 #define BY_DURATION_MS 15000
 /* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
+/* How long the list of changefeeds may fail. It does so briefly while a new coordinator starts. */
+#define LIST_FAILS_MS 5000
 
 bool td_work_counts_nonzero(const struct td_work_counts *counts)
 {
@@ -120,6 +123,39 @@ bool td_proof_is_complete(struct td_core *core)
 	/* The capture counts as empty only if all evidence is recent. evidence_ms is the older of
 	 * two times: when the metrics were read, and when TiCDC reported that no work remains. */
 	if (core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
+		return false;
+	core->proof_ms = evidence_ms;
+	return true;
+}
+
+bool td_proof_by_pause_is_possible(struct td_core *core)
+{
+	/* Tables that the sidecar has moved may come back, even if the list lacks their changefeed:
+	 * it covers only one keyspace. */
+	bool has_work = td_work_counts_nonzero(&core->counts) || core->moved_ms != INT64_MIN;
+
+	if (core->family != TD_FAMILY_UNDRAINABLE || has_work)
+		return false;
+	if (td_core_is_failing(core, TD_REQUEST_COUNTS) ||
+	    td_elapsed(core, core->entered_ms, HAND_OFF_MS))
+		return false;
+	if (td_core_is_failing(core, TD_REQUEST_CHANGEFEEDS))
+		return !td_elapsed(core, core->polls[TD_REQUEST_CHANGEFEEDS].failing_ms,
+				   LIST_FAILS_MS);
+	return !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS) || core->all_paused;
+}
+
+bool td_proof_by_pause(struct td_core *core)
+{
+	int64_t evidence_ms = td_min_ms(core->polls[TD_REQUEST_COUNTS].received_ms,
+					core->polls[TD_REQUEST_CHANGEFEEDS].received_ms);
+
+	td_poll_now_and_every(core, TD_REQUEST_CHANGEFEEDS, POLL_SLOW_MS);
+	td_poll_now_and_every(core, TD_REQUEST_COUNTS, POLL_SLOW_MS);
+	if (!td_core_is_fresh(core, TD_REQUEST_COUNTS) ||
+	    !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS))
+		return false;
+	if (!core->all_paused || core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return false;
 	core->proof_ms = evidence_ms;
 	return true;

@@ -404,7 +404,8 @@ static void empty(struct td_core *core)
 	if (!core->desired.hook_waits)
 		td_core_become(core, TD_STATE_DRAINED);
 	else if (td_elapsed(core, core->proof_ms, TD_PROOF_VALID_MS))
-		td_core_become(core, TD_STATE_PROVING);
+		td_core_become(core, core->family == TD_FAMILY_UNDRAINABLE ? TD_STATE_HANDING_OFF
+									   : TD_STATE_PROVING);
 }
 
 /* The state Drained: the capture is empty and its process still runs. The sidecar keeps repeating
@@ -425,6 +426,18 @@ static void drained(struct td_core *core)
 	}
 }
 
+/* Ends a hand-off as Undrainable, unless the capture is empty because all changefeeds are paused.
+ */
+static void end_hand_off(struct td_core *core)
+{
+	if (core->peer_loss.since_ms != INT64_MAX)
+		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
+	else if (!td_proof_by_pause_is_possible(core))
+		td_core_become(core, TD_STATE_UNDRAINABLE);
+	else if (td_proof_by_pause(core))
+		td_core_become(core, TD_STATE_EMPTY);
+}
+
 /* The state HandingOff: TiCDC cannot drain the capture, so the sidecar moves the tables itself. It
  * does so just before the pod stops, because TiCDC's balancer refills an empty capture within
  * seconds.
@@ -434,7 +447,6 @@ static void drained(struct td_core *core)
 static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
-	bool has_lost_peers = core->peer_loss.since_ms != INT64_MAX;
 	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE;
 	bool resigns_first = is_coordinator(core) && core->peers.available;
 
@@ -453,8 +465,7 @@ static void handing_off(struct td_core *core)
 	else if ((may_drain && has_new_family) || defers_to_remote_drain(core))
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (td_hand_off_is_over(core, resigns_first))
-		td_core_become(core,
-			       has_lost_peers ? TD_STATE_NOWHERE_TO_GO : TD_STATE_UNDRAINABLE);
+		end_hand_off(core);
 }
 
 static const struct {

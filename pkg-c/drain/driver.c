@@ -177,6 +177,16 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 	deliver(driver, &response);
 }
 
+static void on_pause_checked(const struct td_changefeed *unpaused, size_t count,
+			     const struct td_error *err, void *userdata)
+{
+	struct td_response response = response_of(TD_REQUEST_CHANGEFEEDS, err);
+
+	(void)unpaused;
+	response.all_paused = count == 0;
+	deliver(userdata, &response);
+}
+
 static void on_pass_finished(const struct td_response *response, void *userdata)
 {
 	struct td_driver *driver = userdata;
@@ -410,6 +420,9 @@ static bool send_request(struct td_driver *driver, const struct td_request *requ
 		return start_single_moves(driver, request, &endpoint);
 	case TD_REQUEST_PEERS:
 		probe_peers(driver, request);
+		break;
+	case TD_REQUEST_CHANGEFEEDS:
+		*call = td_ticdc_list_changefeeds(ticdc, &endpoint, on_pause_checked, driver);
 		break;
 	case TD_REQUEST_NETWORK:
 		check_network(driver);

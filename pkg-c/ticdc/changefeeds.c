@@ -50,13 +50,13 @@ static int compare_names(const void *a, const void *b)
 
 static bool is_wanted(const struct changefeeds_call *op, const char *state)
 {
-	/* The states are sorted, because td_strv_contains() does a binary search. */
-	static const char *const failing[] = {"error", "failed", "pending", "warning"};
+	/* The states are sorted, because td_strv_contains() does a binary search. An unknown state
+	 * is not among them, so that it never passes for a pause. */
+	static const char *const resting[] = {"finished", "removed", "stopped"};
 
-	if (strcmp(state, "normal") == 0)
-		return true;
-	return op->with_failing &&
-	       td_strv_contains(failing, sizeof(failing) / sizeof(failing[0]), state);
+	if (!op->with_failing)
+		return strcmp(state, "normal") == 0;
+	return !td_strv_contains(resting, sizeof(resting) / sizeof(resting[0]), state);
 }
 
 /* Returns NULL on success, or the reason why the JSON is no valid list of changefeeds. */

@@ -92,7 +92,14 @@ def controller_tests():
         (binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
 
 
+def drain_tests():
+    binaries = ["%s/unit/%s" % (BUILD, os.path.basename(unit)[:-2]) for unit in sorted(glob.glob("tests/unit/test_drain_*.c"))]
+    return [(binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
+
+
 def tests_of(mutation):
+    if mutation.file.startswith("pkg-c/drain/") and not mutation.scenario:
+        return drain_tests()
     if mutation.scenario:
         return [scenario_of(mutation)]
     return controller_tests() if mutation.file.startswith("pkg-c/controller/") else core_tests(mutation.file)

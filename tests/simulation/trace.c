@@ -7,7 +7,7 @@
 #include <string.h>
 
 static const char *const names[TD_REQUEST_COUNT] = {"status", "counts", "sharing", "captures", "family", "resign",
-						    "drain",  "move",	"peers",   "network",  "pods"};
+						    "drain",  "move",	"peers",   "network",  "pods",	 "changefeeds"};
 
 void trace(const struct world *w, const struct pod *pod, const char *format, ...)
 {
@@ -60,6 +60,8 @@ static void say(const struct td_response *a, char *into, size_t size)
 		(void)snprintf(into, size, "%s", a->probe.alive ? "alive" : a->probe.starting ? "one may come" : "lost");
 	else if (a->kind == TD_REQUEST_PODS)
 		(void)snprintf(into, size, a->all_terminating ? "all leave" : "some may stay");
+	else if (a->kind == TD_REQUEST_CHANGEFEEDS)
+		(void)snprintf(into, size, a->all_paused ? "all are paused" : "some run");
 	else if (a->kind == TD_REQUEST_SHARING)
 		(void)snprintf(into, size, a->shares_data ? "data is shared" : "no");
 	else

@@ -29,7 +29,7 @@ struct script {
 	bool is_full_stop; /* a list of the pods confirms it */
 	enum td_family family;
 	int64_t left;
-	bool shares_data;
+	bool shares_data, all_paused;
 	bool moved, unmovable, unknown_capture, no_leader;
 	bool has_more_tables;		     /* than one pass moves */
 	bool refuses;			     /* nobody listens at my process' port: an error */
@@ -76,6 +76,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.family = s->family,
 		.remaining = s->left,
 		.shares_data = s->shares_data,
+		.all_paused = s->all_paused,
 		.moved = s->moved,
 		.unmovable = s->unmovable};
 }

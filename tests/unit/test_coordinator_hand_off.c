@@ -70,6 +70,81 @@ static void a_short_moment_without_tables_is_noticed_during_a_round(void **state
 	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
 }
 
+/* ---- an empty capture, and paused changefeeds ---- */
+
+static void begin_paused(struct script *s)
+{
+	script_begin(s, TD_FAMILY_UNDRAINABLE);
+	s->counts = (struct td_work_counts){0};
+	s->all_paused = true;
+}
+
+static void an_empty_capture_is_proven_while_all_changefeeds_are_paused(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	script_delete(&s);
+	script_until(&s, TD_STATE_EMPTY, 500);
+	assert_true(script_is_empty(&s));
+	s.all_paused = false; /* the proof expires, and is not renewed */
+	script_until(&s, TD_STATE_UNDRAINABLE, 3000);
+}
+
+static void a_request_is_drained_until_a_resumed_changefeed_brings_work(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.takes_ms[TD_REQUEST_COUNTS] = 4000;
+	s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
+	script_want(&s);
+	assert_true(script_until(&s, TD_STATE_DRAINED, 10000) >= 4000);
+	s.all_paused = false;
+	s.counts.dispatchers = 5;
+	script_until(&s, TD_STATE_UNDRAINABLE, 30000);
+}
+
+static void a_list_that_cannot_be_read_is_no_pause(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_silent = 0; is_silent <= 1; is_silent++) {
+		begin_paused(&s);
+		s.fails[TD_REQUEST_CHANGEFEEDS] = "400";
+		s.silent[TD_REQUEST_CHANGEFEEDS] = is_silent;
+		script_delete(&s);
+		script_until(&s, TD_STATE_UNDRAINABLE, 8500);
+		assert_true(s.core.proof_ms == INT64_MIN);
+	}
+	begin_paused(&s);
+	s.fails[TD_REQUEST_CHANGEFEEDS] = "coordinator is not fully initialized";
+	script_delete(&s);
+	script_pass(&s, 2000);
+	s.fails[TD_REQUEST_CHANGEFEEDS] = NULL;
+	script_until(&s, TD_STATE_EMPTY, 1500);
+}
+
+static void a_pause_proves_nothing_of_a_capture_that_has_or_had_work(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.counts.maintainers = 1;
+	script_delete(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 1500);
+
+	begin_hand_off(&s);
+	s.all_paused = true;
+	s.counts = (struct td_work_counts){0};
+	script_until(&s, TD_STATE_UNDRAINABLE, 500);
+	assert_int_equal(s.asked[TD_REQUEST_CHANGEFEEDS], 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -77,6 +152,10 @@ int main(void)
 		cmocka_unit_test(few_tables_are_not_worth_a_round_once_the_refill_has_begun),
 		cmocka_unit_test(tables_that_a_round_has_left_get_one_more_round_before_the_refill),
 		cmocka_unit_test(a_short_moment_without_tables_is_noticed_during_a_round),
+		cmocka_unit_test(an_empty_capture_is_proven_while_all_changefeeds_are_paused),
+		cmocka_unit_test(a_request_is_drained_until_a_resumed_changefeed_brings_work),
+		cmocka_unit_test(a_list_that_cannot_be_read_is_no_pause),
+		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,6 +53,7 @@ static void failing_changefeeds_are_listed_on_request(void **state)
 					     "{'items':[{'id':'a','state':'normal','checkpoint_tso':262144},"
 					     "{'id':'b','state':'warning','checkpoint_tso':524288},"
 					     "{'id':'c','state':'failed','checkpoint_tso':786432},"
+					     "{'id':'f','state':'unheard-of','checkpoint_tso':1048576},"
 					     "{'id':'d','state':'stopped'},{'id':'e','state':'finished'}]}"},
 					    {0}};
 	struct peer *peer = *state;
@@ -61,7 +62,7 @@ static void failing_changefeeds_are_listed_on_request(void **state)
 	peer->rules = rules;
 	assert_non_null(td_ticdc_list_changefeeds(peer->client, &to, on_running, peer));
 	peer_run(peer);
-	assert_string_equal(peer->got, " default/a@1 default/b@2 default/c@3");
+	assert_string_equal(peer->got, " default/a@1 default/b@2 default/c@3 default/f@4");
 }
 
 static void a_maintainer_is_ordered_to_another_capture(void **state)
