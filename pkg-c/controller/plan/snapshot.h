@@ -218,14 +218,14 @@ struct td_snapshot {
 	/* A status condition that lists the required Helm values that are not set. NULL if all are
 	 * set. */
 	const struct td_condition *missing_values;
-	/* True if the values are missing only for some pods, so that injection must stay on. */
-	bool values_suit_other_pods;
 	/* The advice to give each TiCDC cluster its own release, if the release works for several.
 	 * Otherwise NULL. */
 	const struct td_condition *several_clusters;
 	/* True if a Helm value, such as the TLS Secret, seems to be missing, but TiCDC's responses
 	 * have neither confirmed nor refuted that yet. */
 	bool values_are_in_doubt;
+	/* True if the values are missing only for some pods, so that injection must stay on. */
+	bool values_suit_other_pods;
 
 	const struct td_pod_snapshot *pods;
 	size_t count;

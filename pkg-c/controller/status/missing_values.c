@@ -214,7 +214,7 @@ static void add_own_values(const struct td_missing_values_input *input, const st
 		td_helm_values_add(values, "ticdc.tls.secretName", "");
 		td_helm_values_add(values, "ticdc.tls.caSecretName", "");
 	}
-	if (!lacks_tls_secret(input, own))
+	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
 	td_helm_values_add(values, "ticdc.tls.secretName", own->tls->tls_secret);
 	if (own->tls->ca_secret[0])
@@ -292,7 +292,7 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 			"%sTiCDC's pods mount no certificate at " TD_TLS_MOUNT_PATH
 			": clear ticdc.tls.secretName.",
 			count > 1 ? " " : "");
-	if (!lacks_tls_secret(input, own))
+	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
 	(void)td_buf_append_format(text, "%sTiCDC requires TLS: set ticdc.tls.secretName to %s",
 				   count > 1 ? " " : "", own->tls->tls_secret);
