@@ -134,8 +134,26 @@ static bool is_starting(const struct td_prober_options *options,
 	return !td_peers_has_started(options->started, object);
 }
 
-/* Sends a status request to the TiCDC in another pod. The request goes to the pod's IP, because the
- * DNS name of a lost pod may no longer resolve. */
+/* Returns the endpoint of the TiCDC in another pod. It connects to the pod's IP, because the DNS
+ * name of a lost pod may no longer resolve. */
+static struct td_ticdc_endpoint endpoint_of(const struct td_prober_options *options,
+					    const struct td_kube_object *pod,
+					    const char *local_address,
+					    struct td_pod_endpoint *storage)
+{
+	for (size_t i = 0; i < options->nodes->count; i++) {
+		const char *advertised = options->nodes->at[i].address;
+
+		if (!td_pod_has_address(pod, advertised, local_address))
+			continue;
+		td_pod_address(td_pod_of(pod)->ip, advertised, storage->address);
+		return (struct td_ticdc_endpoint){.name = advertised,
+						  .connect_to = storage->address};
+	}
+	return td_remote_endpoint(options->context->config, pod, storage);
+}
+
+/* Sends a status request to the TiCDC in another pod. */
 static void probe_pod(struct td_prober *prober, const struct td_prober_options *options,
 		      const struct td_kube_object *pod, const char *local_address)
 {
@@ -143,7 +161,6 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 	const struct peer facts = {.is_new = starts && td_pod_of(pod)->restarts <= 0,
 				   .is_initializing = starts && td_pod_of(pod)->started_wall_ms,
 				   .is_terminating = td_pod_is_terminating(pod)};
-	const char *advertised = NULL;
 	struct td_pod_endpoint storage;
 	struct td_ticdc_endpoint endpoint;
 
@@ -151,16 +168,7 @@ static void probe_pod(struct td_prober *prober, const struct td_prober_options *
 		prober->result.starting |= facts.is_new || facts.is_terminating;
 		return;
 	}
-	for (size_t i = 0; i < options->nodes->count && !advertised; i++)
-		if (td_pod_has_address(pod, options->nodes->at[i].address, local_address))
-			advertised = options->nodes->at[i].address;
-	if (advertised) {
-		td_pod_address(td_pod_of(pod)->ip, advertised, storage.address);
-		endpoint = (struct td_ticdc_endpoint){.name = advertised,
-						      .connect_to = storage.address};
-	} else {
-		endpoint = td_remote_endpoint(options->context->config, pod, &storage);
-	}
+	endpoint = endpoint_of(options, pod, local_address, &storage);
 	send_request(prober, &endpoint, facts);
 }
 
