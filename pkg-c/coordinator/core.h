@@ -349,15 +349,15 @@ struct td_core {
 	/* The capture's peak work in this drain. Progress is reported against this total. */
 	struct td_work_counts initial;
 	bool initial_known;
+	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
+	 * the local process. It is assumed to be on until the setting has been read. */
+	bool shares_data;
 	/* The send time of the last request that the TiCDC process answered, or INT64_MIN for
 	 * never. */
 	int64_t responded_ms;
 	/* The send time of the last request that got "connection refused", or INT64_MIN for
 	 * never. */
 	int64_t refused_ms;
-	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
-	 * the local process. It is assumed to be on until the setting has been read. */
-	bool shares_data;
 
 	/* ---- the last responses of TiCDC's coordinator ---- */
 
