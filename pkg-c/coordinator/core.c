@@ -54,6 +54,7 @@ static void forget_responses(struct td_core *core)
 	core->has_slot = false;
 	core->all_paused = false;
 	core->progress_ms = core->clock.now_ms;
+	core->work_left_ms = 0;
 	core->peer_draining_ms = 0;
 	core->peer_marked_ms = 0;
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
@@ -229,11 +230,23 @@ static void note_progress(struct td_core *core)
 	core->unmovable_ms = INT64_MAX;
 }
 
+/* True if work should be leaving the capture. That also holds after a timeout, which does not end
+ * TiCDC's drain. */
+static bool expects_moves(const struct td_core *core)
+{
+	return (core->state == TD_STATE_MOVING && !td_core_waits_for_slot(core)) ||
+	       core->state == TD_STATE_TIMED_OUT;
+}
+
 static void store_counts(struct td_core *core, const struct td_work_counts *counts)
 {
-	if (counts->maintainers + counts->dispatchers <
-	    core->counts.maintainers + core->counts.dispatchers)
+	bool has_less = counts->maintainers + counts->dispatchers <
+			core->counts.maintainers + core->counts.dispatchers;
+
+	if (has_less)
 		note_progress(core);
+	if (has_less || !expects_moves(core) || !core->work_left_ms)
+		core->work_left_ms = core->clock.now_ms;
 	if (core->state == TD_STATE_HANDING_OFF && core->moved_ms != INT64_MIN &&
 	    counts->dispatchers > core->counts.dispatchers) {
 		core->hand_off.returned += counts->dispatchers - core->counts.dispatchers;
@@ -598,6 +611,13 @@ int64_t td_core_wake_ms(const struct td_core *core)
 bool td_core_looks_empty(const struct td_core *core)
 {
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms && !td_work_counts_nonzero(&core->counts);
+}
+
+int64_t td_core_standstill_ms(const struct td_core *core)
+{
+	if (!core->work_left_ms || !td_work_counts_nonzero(&core->counts))
+		return 0;
+	return core->polls[TD_REQUEST_COUNTS].received_ms - core->work_left_ms;
 }
 
 bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms)

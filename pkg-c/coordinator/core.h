@@ -381,6 +381,9 @@ struct td_core {
 	/* When the drain last made progress, according to TiCDC's coordinator or to the capture's
 	 * metrics. */
 	int64_t progress_ms;
+	/* When the capture's metrics last showed that work had left, or were last read while TiCDC
+	 * was not moving this capture's work. 0 before the first read. */
+	int64_t work_left_ms;
 	/* When another terminating pod last disappeared, or INT64_MIN for never. */
 	int64_t peer_gone_ms;
 	/* When another terminating pod was last seen draining while the local pod was not the most
@@ -485,6 +488,10 @@ bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms);
 /* True if this drain is queued behind another capture's drain. TiCDC drains one capture at a
  * time. */
 bool td_core_waits_for_slot(const struct td_core *core);
+
+/* Returns for how long the capture's metrics have shown no work leaving, although TiCDC drains the
+ * capture. */
+int64_t td_core_standstill_ms(const struct td_core *core);
 
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);

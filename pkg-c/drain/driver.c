@@ -11,6 +11,7 @@
 #include "drain/full_stop.h"
 #include "drain/peer_probe.h"
 #include "drain/peers.h"
+#include "drain/standstill_probe.h"
 #include "managed/managed.h"
 #include "moves/executor.h"
 #include "api/pod_endpoint.h"
@@ -65,6 +66,7 @@ struct td_driver {
 	struct td_pod_endpoint peer_endpoint;
 	/* The changefeeds with tables on this capture, according to its latest metrics. */
 	struct td_strv changefeeds;
+	struct td_standstill_probe standstill;
 };
 
 static void schedule_tick(struct td_driver *driver, int64_t delay_ms)
@@ -130,6 +132,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
 	}
 	deliver(driver, &response);
+	if (!response.error)
+		td_standstill_probe_observe(&driver->standstill, &driver->core, load);
 }
 
 /* If a capture did not respond, reuses the state (alive, draining or stopping) that it last
@@ -465,6 +469,7 @@ struct td_driver *td_driver_new(const struct td_context *context,
 	struct td_driver *driver = td_alloc(sizeof(*driver));
 
 	driver->context = context;
+	driver->standstill.context = context;
 	driver->changed = changed;
 	driver->userdata = userdata;
 	td_core_init(&driver->core, snapshot, td_loop_now_ms(context->loop));
@@ -478,6 +483,7 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		cancel(driver, (enum td_request_kind)i);
 	td_managed_free(driver->managed);
+	td_standstill_probe_done(&driver->standstill);
 	td_strv_done(&driver->changefeeds);
 	td_strv_done(&driver->started);
 	td_move_set_done(&driver->moved);
@@ -524,4 +530,9 @@ const char *const *td_driver_changefeeds(const struct td_driver *driver)
 	static const char *const none[] = {NULL};
 
 	return driver->changefeeds.at ? (const char *const *)driver->changefeeds.at : none;
+}
+
+const struct td_standstill *td_driver_standstill(const struct td_driver *driver)
+{
+	return &driver->standstill.result;
 }

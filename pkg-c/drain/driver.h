@@ -5,6 +5,7 @@
 
 #include "coordinator/core.h"
 #include "api/context.h"
+#include "api/standstill.h"
 
 struct td_driver;
 
@@ -34,5 +35,8 @@ const struct td_core *td_driver_core(const struct td_driver *driver);
 /* Returns the changefeeds that had tables in this TiCDC at the last poll, each as "keyspace/name".
  * The list ends with NULL, and is valid until the next iteration of the event loop. */
 const char *const *td_driver_changefeeds(const struct td_driver *driver);
+
+/* Returns what keeps work on the capture, as of the last read of its metrics. */
+const struct td_standstill *td_driver_standstill(const struct td_driver *driver);
 
 #endif

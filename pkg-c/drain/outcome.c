@@ -232,10 +232,41 @@ static void name_lost_node(const struct td_outcome_input *input, struct td_drain
 		       node);
 }
 
+/* True if the message must say that the drain stands still. A drain that has timed out sooner than
+ * TD_STANDSTILL_MS counts if a changefeed was blocked before it began. */
+static bool stands_still(const struct td_outcome_input *input, const struct td_drain_status *status)
+{
+	const struct td_core *core = input->core;
+	int64_t standstill_ms = td_core_standstill_ms(core);
+
+	if (!standstill_ms || !input->standstill.since_wall_ms)
+		return false;
+	if (core->state == TD_STATE_TIMED_OUT)
+		return standstill_ms >= TD_STANDSTILL_MS || input->standstill.blocked_ms > 0;
+	return status->phase == TD_PHASE_DRAINING && standstill_ms >= TD_STANDSTILL_MS;
+}
+
+/* Appends what keeps work in the pod. More time is not advised, because nothing shows that it would
+ * help. */
+static void advise_on_standstill(const struct td_outcome_input *input,
+				 struct td_drain_status *status)
+{
+	char facts[TD_MESSAGE_MAX];
+
+	td_standstill_describe(&input->standstill, facts);
+	append(status, ". %s", facts);
+	if (status->phase == TD_PHASE_DRAINING)
+		append(status,
+		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",
+		       td_message_argument(input->pod_name, "POD"));
+}
+
 static void add_advice(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->pod->is_node_lost)
 		name_lost_node(input, status);
+	else if (stands_still(input, status))
+		advise_on_standstill(input, status);
 	else if (status->obstacle == TD_OBSTACLE_TIME)
 		advise_more_time(input, status);
 	else if (status->obstacle == TD_OBSTACLE_SLOT_POD)

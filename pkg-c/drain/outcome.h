@@ -5,6 +5,7 @@
 #define TD_DRAIN_OUTCOME_H
 
 #include "api/drainrequest.h"
+#include "api/standstill.h"
 #include "drain/termination.h"
 
 struct td_outcome_input {
@@ -20,6 +21,8 @@ struct td_outcome_input {
 	int64_t helper_proof_ms;
 	/* The changefeeds that have tables in the pod, NULL-terminated. */
 	const char *const *changefeeds;
+	/* What keeps work in the pod. It counts only while the core, too, sees a standstill. */
+	struct td_standstill standstill;
 	/* True if all containers of the pod have ended. */
 	bool is_gone;
 	/* True if the capture has been read with work since the pod was allowed to stop as empty.

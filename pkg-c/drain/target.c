@@ -47,6 +47,7 @@ struct td_target {
 	struct td_driver *driver;
 	/* The last state of the drain, saved when `driver` was freed. */
 	struct td_core last_core;
+	struct td_standstill last_standstill;
 	struct td_status_writer *report, *request, *duplicate;
 	struct active_request active;
 
@@ -337,6 +338,8 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 		.helper_proof_ms = target->helper_proof_ms,
 		.changefeeds =
 			target->driver ? td_driver_changefeeds(target->driver) : no_changefeeds,
+		.standstill = target->driver ? *td_driver_standstill(target->driver)
+					     : target->last_standstill,
 		.is_gone = is_gone,
 		.is_refilled = target->refilled_capture[0],
 		.slot_pod_is_safe_to_delete =
@@ -642,6 +645,7 @@ static void stop_driver(struct td_target *target)
 	if (!target->driver)
 		return;
 	target->last_core = *td_driver_core(target->driver);
+	target->last_standstill = *td_driver_standstill(target->driver);
 	target->driver = td_driver_free(target->driver);
 }
 

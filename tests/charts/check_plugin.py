@@ -717,6 +717,15 @@ class Explain(Managed):
             self.assertRegex(said, f"{words}: kubectl .* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$")
             self.assertRegex(said, "Pending, WaitingForSlot: a message. The sidecar of another pod drains it")
 
+    def test_a_drain_that_stands_still(self):
+        self.install()
+        self.pod(ready=True)
+        message = ("left to move: 16 tables, of 40 tables. No work has left the pod since 2030-01-01T00:00:00Z. "
+                   "It holds work of 1 changefeed: default/a. The checkpoint stands still for default/a. "
+                   "To let the pod stop undrained: kubectl ")
+        self.drain("MovingTables", phase="Draining", message=message + "-n tidb delete pod ticdc-1 --grace-period=5")
+        self.assertRegex(self.explain(), re.escape(message) + ".*delete pod ticdc-1 --grace-period=5\n")
+
     def test_a_drain_that_has_just_begun(self):
         self.install()
         self.use_real_clock()

@@ -202,6 +202,44 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	assert_ends_with(&test, "were not moved. Set a longer timeoutSeconds");
 }
 
+static void stand_still(struct test *test, int64_t span_ms)
+{
+	read_tables(test, 30, 40);
+	test->core.work_left_ms = 10000;
+	test->core.polls[TD_REQUEST_COUNTS].received_ms = 10000 + span_ms;
+	test->input.standstill = (struct td_standstill){.since_wall_ms = 5000, .left = {.count = 2, .text = "a, b"}};
+}
+
+static void a_standstill_is_reported_after_a_minute(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_MOVING);
+	stand_still(&test, 59999);
+	assert_ends_with(&test, "40 tables");
+	stand_still(&test, 60000);
+	test.input.standstill.stuck = (struct td_name_list){.count = 1, .text = "b"};
+	assert_ends_with(&test, "40 tables. No work has left the pod since 1970-01-01T00:00:05Z. It holds work of 2 "
+				"changefeeds: a, b. The checkpoint stands still for b. To let the pod stop undrained: "
+				"kubectl delete pod ticdc-1 --grace-period=5");
+	assert_string_equal(summary(&test)->reason, "MovingTables");
+}
+
+static void more_time_is_advised_only_if_it_could_have_helped(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	stand_still(&test, 60000);
+	assert_ends_with(&test, "2 changefeeds: a, b");
+	stand_still(&test, 30000);
+	assert_ends_with(&test, "Set a longer terminationGracePeriodSeconds");
+	test.input.standstill.blocked_ms = 10000;
+	assert_ends_with(&test, "2 changefeeds: a, b");
+}
+
 static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 {
 	struct test test;
@@ -266,6 +304,8 @@ int main(void)
 		cmocka_unit_test(a_capture_that_vanished_with_work_is_not_called_drained),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
 		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),
+		cmocka_unit_test(a_standstill_is_reported_after_a_minute),
+		cmocka_unit_test(more_time_is_advised_only_if_it_could_have_helped),
 		cmocka_unit_test(only_a_pod_that_a_request_has_drained_is_to_be_deleted),
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
 		cmocka_unit_test(ticdcs_error_brings_no_control_characters),

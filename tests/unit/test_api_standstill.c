@@ -1,0 +1,79 @@
+/* When a drain stands still, and which changefeeds are blamed for it. */
+#include "api/standstill.h"
+
+#include "coordinator_script.h"
+
+#define DRAIN_MS 100000
+
+static void the_core_counts_from_when_work_last_left(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	script_pass(&s, 40000);
+	s.counts.dispatchers--;
+	script_pass(&s, 2000);
+	assert_in_range(td_core_standstill_ms(&s.core), 0, 2000);
+
+	/* TiCDC's own count goes up and down while the tables stay. */
+	for (int i = 0; i < 10; i++) {
+		s.left += i % 2 ? 1 : -1;
+		script_pass(&s, 7000);
+	}
+	assert_in_range(td_core_standstill_ms(&s.core), 69000, 72000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+
+	/* Metrics that cannot be read show no standstill. */
+	s.fails[TD_REQUEST_COUNTS] = "HTTP 500";
+	script_pass(&s, 30000);
+	assert_in_range(td_core_standstill_ms(&s.core), 69000, 72000);
+}
+
+static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **state)
+{
+	static const char *const with_tables[] = {"healthy", "lagging", "moving", "unlisted"};
+	static const char *const with_maintainer[] = {"blocked", "healthy"};
+	struct td_capture_load load = {
+		.changefeeds = {[TD_WORK_MAINTAINERS] = with_maintainer, [TD_WORK_DISPATCHERS] = with_tables},
+		.changefeed_counts = {[TD_WORK_DISPATCHERS] = 4}};
+	struct td_checkpoints checkpoints = {0};
+	struct td_standstill standstill = {0};
+
+	(void)state;
+	for (int64_t at_ms = DRAIN_MS - 5000; at_ms <= DRAIN_MS + 65000; at_ms += 5000) {
+		int64_t until_drain_ms = td_min_ms(at_ms, DRAIN_MS);
+		const struct td_changefeed list[] = {{"blocked", DRAIN_MS - 15000},
+						     {"elsewhere", 1000},
+						     {"healthy", at_ms},
+						     {"lagging", until_drain_ms - 50000},
+						     {"moving", until_drain_ms - 2000}};
+
+		td_checkpoints_add_list(&checkpoints, list, 5, at_ms, at_ms);
+	}
+	td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+	assert_string_equal(standstill.stuck.text, "lagging, moving");
+	assert_int_equal(standstill.blocked_ms, 0);
+
+	load.changefeed_counts[TD_WORK_MAINTAINERS] = 2;
+	td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+	assert_string_equal(standstill.left.text, "healthy, lagging, moving and 2 more");
+	assert_int_equal(standstill.blocked_ms, 70000);
+
+	td_standstill_assess(&standstill, &load, NULL, DRAIN_MS);
+	assert_int_equal(standstill.left.count, 5);
+	assert_int_equal(standstill.stuck.count, 0);
+	assert_int_equal(standstill.blocked_ms, 0);
+	td_checkpoints_done(&checkpoints);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_core_counts_from_when_work_last_left),
+		cmocka_unit_test(only_a_changefeed_that_stopped_before_the_drain_blocks_it),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
