@@ -196,13 +196,13 @@ struct td_ticdc_snapshot {
 
 struct td_snapshot {
 	enum td_rollout_mode mode;
-	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
-	const char *only;
-	const char *selector;
 	/* True if the SidecarTemplate's sidecar has the same version as this controller. During an
 	 * upgrade, either one can be ahead of the other. */
 	bool is_current;
 	bool is_from_release;
+	/* spec.rolloutOnly: the workload whose pods are updated, or "" for all pods. */
+	const char *only;
+	const char *selector;
 	/* The name of a second SidecarTemplate that injects a sidecar into some of the same pods,
 	 * or "" if there is none. */
 	const char *conflicting_template;
