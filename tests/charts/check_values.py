@@ -71,7 +71,8 @@ class Values(unittest.TestCase):
 
     def test_only_a_label_gets_the_advice_about_commas(self):
         for setting, is_label in (("podSelector=a=b,team=data", True), ("replicaCount=2", False),
-                                  ("podSelector=a=b,app.kubernetes.io/instance=c", True), ("rbac.create=true", False)):
+                                  ("podSelector=a=b,app.kubernetes.io/instance=c", True), ("rbac.create=true", False),
+                                  ("replicas=2", False), ("args=foo", False)):
             done = template(*values(setting))
             self.assertIn("there is no such value", done.stderr)
             self.assertEqual("comma" in done.stderr, is_label, setting)

@@ -120,7 +120,9 @@ annotations:
 {{- if not (has $key $known) -}}
 {{- $cure := "The file values.yaml lists them all" -}}
 {{- /* The rest of --set podSelector=a=b,c=d arrives as the value c. Helm splits a label's key at its dots. */ -}}
-{{- $isLabel := and (eq $key (lower $key)) (or (kindIs "string" $value) (kindIs "int64" $value) (contains "/" (print $key $value))) -}}
+{{- $hasSelector := ne (include "ticdc-drain.podSelector" $) "app.kubernetes.io/component=ticdc" -}}
+{{- $isPlainLabel := and $hasSelector (eq $key (lower $key)) (or (kindIs "string" $value) (kindIs "int64" $value)) -}}
+{{- $isLabel := or $isPlainLabel (and (eq $key (lower $key)) (contains "/" (print $key $value))) -}}
 {{- if $isLabel -}}
 {{- $cure = print $cure ". If it is a label of podSelector: in --set a comma begins the next value, so write --set 'podSelector=a=b\\,c=d'" -}}
 {{- end -}}
