@@ -8,7 +8,7 @@ DOCKER    ?= $(firstword $(foreach builder,docker podman buildah,$(call find_pro
 PLATFORMS ?= linux/amd64,linux/arm64
 HELM      ?= $(call find_program,helm)
 DIST      := # a folder of make dist, whose image is published in place of a new one
-NAMES     := # nested or flat; publish.sh chooses by default
+NAMES     ?= # nested or flat; publish.sh chooses by default
 
 ifeq ($(HELM),)
 override HELM := $(CACHE)/bin/helm
