@@ -47,8 +47,8 @@ def stored_request(world):
 def change_version(world, heading, tag):
     """Runs the commands below a heading. Each sidecar gets the image, and TiCDC and the stored objects stay."""
     running, request = ticdc(world.pods()), stored_request(world)
-    commands, = guide.blocks()[heading]
-    guide.run(commands, world.namespace)
+    for commands in guide.blocks()[heading]:
+        guide.run(commands, world.namespace)
     assert world.status()["reason"] == "Complete", world.template()
     assert world.sidecars() == [tag] * world.count
     world.wait_settled()
