@@ -20,7 +20,7 @@ def scenario_progress_new_coordinator_voids_the_proof():
         former = wait_for("TiCDC has a coordinator", cluster.ticdc_owner_pod)
         cluster.fault("coordinator_failover")
         wait_for("another pod coordinates", lambda: cluster.ticdc_owner_pod() not in (None, former))
-        time.sleep(7)  # an eviction may rest on a survey that took 4 s, and ended 2 s ago
+        time.sleep(7)  # the age is the subject: an eviction may rest on a survey that began up to 6 s ago
         allow_evictions(cluster)
         cluster.wait_replaced(stop.pod, stop.uid)
         assert "drained_again" in cluster.log_of("preflight")
@@ -30,7 +30,7 @@ def block_a_sink(cluster):
     """The sink of one changefeed has taken nothing for 15 s, and reports no error. Returns that changefeed."""
     changefeed = cluster.sim("GET", "/sim/state")["changefeeds"][0]
     cluster.fault("sink_hangs", changefeeds=[changefeed])
-    time.sleep(15)
+    time.sleep(15)  # the age is the subject: the checkpoint must be clearly older than the drain
     return f"default/{changefeed}"
 
 
