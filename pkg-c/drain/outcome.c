@@ -85,14 +85,19 @@ static bool has_old_proof(const struct td_outcome_input *input)
 	return core->clock.now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
 }
 
+bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms)
+{
+	return td_work_counts_nonzero(&core->counts) &&
+	       core->polls[TD_REQUEST_COUNTS].fresh_ms >= since_ms;
+}
+
 /* True if the DrainRequest says Drained, and neither work nor a new process was seen since. */
 static bool has_previous_proof(const struct td_outcome_input *input)
 {
 	const struct td_drainrequest *previous = input->previous;
 	const struct td_core *core = input->core;
 	const char *running = core->status.id;
-	bool has_new_work = td_work_counts_nonzero(&core->counts) &&
-			    core->polls[TD_REQUEST_COUNTS].fresh_ms >= input->helper_proof_ms;
+	bool has_new_work = td_outcome_has_work_since(core, input->helper_proof_ms);
 
 	if (!previous || !previous->is_drained || has_new_work)
 		return false;

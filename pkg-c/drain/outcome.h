@@ -42,6 +42,9 @@ struct td_outcome {
 	struct td_drain_status status;
 };
 
+/* True if the last read of the capture shows work, and is not older than since_ms. */
+bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms);
+
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret);
 
 #endif

@@ -310,7 +310,7 @@ static void observe_refill(struct td_target *target)
 	if (core->desired.hook_waits || strcmp(target->refilled_capture, core->status.id) != 0)
 		target->refilled_capture[0] = '\0';
 	if (!core->desired.hook_waits && has_ended_as_drained(target) &&
-	    td_work_counts_nonzero(&core->counts))
+	    td_outcome_has_work_since(core, target->helper_proof_ms))
 		memcpy(target->refilled_capture, core->status.id, sizeof(core->status.id));
 }
 
@@ -379,8 +379,8 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
 		select_report(target);
 	select_request(target);
 	set_desired(target, hook_waits);
-	observe_refill(target);
 	observe_helper_proof(target);
+	observe_refill(target);
 	compute_outcome(target, false);
 	log_state(target);
 }
