@@ -97,6 +97,11 @@ static bool is_sign_of_life(const struct td_core *core, const struct td_response
 
 void td_peer_loss_observe(struct td_core *core, const struct td_response *response)
 {
+	/* A capture that has stopped looks available again once its pod is gone and its address
+	 * is silent. An earlier probe, which had no capture to ask, says nothing about it. */
+	if (response->kind == TD_REQUEST_CAPTURES &&
+	    response->peers.available > core->peers.available)
+		core->peer_loss.alive_ms = 0;
 	if (response->kind == TD_REQUEST_PEERS)
 		observe_probe(core, &response->probe);
 	else if (response->kind == TD_REQUEST_COUNTS)
