@@ -22,9 +22,12 @@ enum priority {
 	/* The controller has begun to drain the pod. Such a drain is finished before another pod is
 	 * touched. */
 	PRIORITY_STARTED,
-	/* The controller's drain of this pod is already in effect in TiCDC. This pod has the
-	 * highest priority, because TiCDC drains only one capture at a time. */
+	/* The controller's drain of this pod is already in effect in TiCDC, which drains only one
+	 * capture at a time. */
 	PRIORITY_STARTED_FIRST,
+	/* That drain is done. If two drains are in effect, the other waits until this pod has
+	 * left TiCDC's drain slot. */
+	PRIORITY_DRAINED,
 };
 
 static enum priority priority_of(const struct td_snapshot *snapshot,
@@ -32,9 +35,11 @@ static enum priority priority_of(const struct td_snapshot *snapshot,
 {
 	if (pod->terminating || td_pod_need(snapshot->mode, pod) == TD_NEED_NOTHING)
 		return PRIORITY_NONE;
+	if (td_replacement_started(pod) && pod->process == TD_PROCESS_DRAINED)
+		return pod->drain.phase == TD_DRAIN_DONE ? PRIORITY_DRAINED
+							 : PRIORITY_STARTED_FIRST;
 	if (td_replacement_started(pod))
-		return pod->process == TD_PROCESS_DRAINED ? PRIORITY_STARTED_FIRST
-							  : PRIORITY_STARTED;
+		return PRIORITY_STARTED;
 	if (td_pod_is_broken(pod))
 		return PRIORITY_BROKEN;
 	if (pod->drain.is_external)
