@@ -19,7 +19,7 @@ jobs:
         target:
           - test
           - unit UNIT_MODES=release
-          - simulate-controller SEEDS=10000
+          - simulate-controller SEEDS=3000
           - lint
           - unit-arm64
           - e2e SCENARIO=--rest

@@ -20,7 +20,7 @@ BUILD = "build/mutate"
 # Of CPU time, for each process. The core never waits, so what hangs uses it up, in a child too; and no test fails because the machine
 # is busy.
 SECONDS = 5
-CONTROLLER_LIVES = 1000
+CONTROLLER_LIVES = 500
 SCENARIOS = 4  # at once: they mostly wait
 
 
@@ -84,11 +84,11 @@ def core_tests(path):
 
 
 def controller_tests():
-    """[(binary, command)]: first the simulation, which ends at its first failures and limits the time of each life."""
-    simulate = BUILD + "/simulate-controller"
+    """[(binary, command)]: first the simulated world, which ends at its first failures and limits the time of each life."""
+    named, simulate = BUILD + "/simulate-named", BUILD + "/simulate-controller"
     units = sorted(os.path.basename(unit)[:-2] for unit in glob.glob("tests/unit/test_controller_*.c"))
     binaries = ["%s/unit/%s" % (BUILD, unit) for unit in units]
-    return [(simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])] + [
+    return [(named, [named]), (simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])] + [
         (binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
 
 

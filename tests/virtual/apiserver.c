@@ -48,16 +48,6 @@ const struct api_hooks *apiserver_hooks(void)
 	return &server.hooks;
 }
 
-void apiserver_reset(void)
-{
-	for (size_t i = 0; i < server.change_count; i++)
-		json_decref(server.history[i].after);
-	for (size_t i = 0; i < server.kind_count; i++)
-		free(server.kinds[i].entries);
-	free(server.history);
-	memset(&server, 0, sizeof(server));
-}
-
 json_t *api_status(int code, const char *reason, const char *format, ...)
 {
 	json_t *message;

@@ -33,8 +33,8 @@ struct api_link {
  * and comes back in each api_request. name is for the trace, and is copied. */
 struct td_kube_client *api_client_new(struct td_loop *loop, const char *name, const struct api_link *link, void *owner);
 
-/* How many of its watches the server has accepted and not ended. */
-size_t api_client_watch_count(const struct td_kube_client *client);
+/* True if the server has accepted its watch of this kind, and has not ended it. */
+bool api_client_is_watching(const struct td_kube_client *client, const char *plural);
 
 /* ---- the world's part ---- */
 

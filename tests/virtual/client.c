@@ -32,7 +32,6 @@ struct td_kube_client {
 };
 
 struct exchange {
-	LIST_ENTRY(exchange) entry;
 	struct td_kube_call *call; /* NULL: the call is over */
 	bool is_travelling;
 	const struct api_link *link;
@@ -59,7 +58,6 @@ struct td_kube_call {
 	int64_t heard_ms;
 };
 
-static LIST_HEAD(, exchange) exchanges;
 static LIST_HEAD(, td_kube_call) calls;
 static json_t *streamed; /* what PLACEHOLDER stands for */
 
@@ -75,19 +73,8 @@ static void free_if_unused(struct exchange *exchange)
 {
 	if (exchange->call || exchange->is_travelling)
 		return;
-	LIST_REMOVE(exchange, entry);
 	json_decref(exchange->request.body);
 	free(exchange);
-}
-
-void client_reset(void)
-{
-	if (!LIST_EMPTY(&calls))
-		abort(); /* the world has to free its clients */
-	while (!LIST_EMPTY(&exchanges)) {
-		LIST_FIRST(&exchanges)->is_travelling = false;
-		free_if_unused(LIST_FIRST(&exchanges));
-	}
 }
 
 struct td_kube_call *td_kube_cancel(struct td_kube_call *call)
@@ -110,16 +97,6 @@ struct td_kube_client *api_client_new(struct td_loop *loop, const char *name, co
 	*client = (struct td_kube_client){.loop = loop, .link = link, .owner = owner};
 	(void)snprintf(client->name, sizeof(client->name), "%s", name);
 	return client;
-}
-
-/* Defined so that the linker does not take the real client for it. A world may have its own. */
-__attribute__((weak)) struct td_kube_client *td_kube_client_new(struct td_http_client *http,
-								const struct td_kube_config *config, const char *user_agent)
-{
-	(void)http;
-	(void)config;
-	(void)fprintf(stderr, "%s uses the real network\n", user_agent);
-	abort();
 }
 
 struct td_kube_client *td_kube_client_free(struct td_kube_client *client)
@@ -247,14 +224,14 @@ void client_wake_watches(const char *plural)
 	}
 }
 
-size_t api_client_watch_count(const struct td_kube_client *client)
+bool api_client_is_watching(const struct td_kube_client *client, const char *plural)
 {
 	const struct td_kube_call *call;
-	size_t count = 0;
 
 	LIST_FOREACH (call, &calls, entry)
-		count += call->client == client && call->is_watching;
-	return count;
+		if (call->client == client && call->is_watching && strcmp(call->exchange->request.plural, plural) == 0)
+			return true;
+	return false;
 }
 
 static bool is_blocked(const struct td_kube_call *call)
@@ -456,7 +433,6 @@ static struct exchange *exchange_new(const struct td_kube_client *client, const 
 		exchange->next_change = strtoul(query_value(request, "resourceVersion"), NULL, 10) - API_FIRST_VERSION;
 		exchange->watch_ms = 1000 * strtol(query_value(request, "timeoutSeconds"), NULL, 10);
 	}
-	LIST_INSERT_HEAD(&exchanges, exchange, entry);
 	return exchange;
 }
 

@@ -7,9 +7,6 @@
 
 /* ---- loop.c ---- */
 
-/* Drops what is left of the previous life, and sets the clock to 0. */
-void loop_reset(void);
-
 /* The name of the process whose timer is running; "" if it is the world's. */
 const char *loop_running_process(void);
 
@@ -18,7 +15,6 @@ const char *loop_running_process(void);
 /* After n changes the resourceVersion is API_FIRST_VERSION + n. */
 #define API_FIRST_VERSION 1000
 
-void apiserver_reset(void);
 const struct api_hooks *apiserver_hooks(void);
 
 /* The response to a request that is no watch: a new reference. A list has at most `limit` items
@@ -35,8 +31,6 @@ size_t apiserver_first_kept_change(void);
 json_t *apiserver_event(const struct api_request *request, size_t index);
 
 /* ---- client.c ---- */
-
-void client_reset(void);
 
 /* The watches of this kind have something to deliver. NULL: all watches. */
 void client_wake_watches(const char *plural);

@@ -243,14 +243,3 @@ bool sim_step(int64_t until_ms)
 		run(timer);
 	return true;
 }
-
-void loop_reset(void)
-{
-	while (heap_count) {
-		assert(!heap[0]->loop); /* the world has to free its processes */
-		td_timer_free(heap[0]);
-	}
-	now_ms = 0;
-	sequence = 0;
-	steps_this_instant = 0;
-}

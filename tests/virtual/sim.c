@@ -22,7 +22,6 @@
 #define WORKERS 2
 #define TALLIES_MAX 256
 #define LIFE_CPU_S 10
-#define LIVES_FOR_REQUIRED_COUNTS 1000
 
 /* How often something happened. Workers are forks, so `what` is valid in each of them. */
 struct tally {
@@ -51,6 +50,7 @@ struct options {
 static struct results *results;
 static struct rng rng;
 static bool is_tracing, has_failed;
+static const char *life_name;
 
 /* ---- chance ---- */
 
@@ -160,6 +160,22 @@ void sim_count(const char *what)
 	find_tally(&results->counts, what)->count++;
 }
 
+uint64_t sim_counted(const char *what)
+{
+	return find_tally(&results->counts, what)->count;
+}
+
+uint64_t sim_seed(void)
+{
+	return results->seed;
+}
+
+void sim_name_life(const char *name)
+{
+	life_name = name;
+	sim_trace("world", "%s", name);
+}
+
 bool sim_has_failed(void)
 {
 	return has_failed;
@@ -169,6 +185,7 @@ void sim_fail(const char *format, ...)
 {
 	struct tally *tally;
 	va_list args;
+	int len = 0;
 
 	if (has_failed)
 		return;
@@ -178,8 +195,10 @@ void sim_fail(const char *format, ...)
 	if (tally->count++ > 0)
 		return;
 	tally->first_seed = results->seed;
+	if (life_name)
+		len = snprintf(tally->first_message, sizeof(tally->first_message), "%.200s: ", life_name);
 	va_start(args, format);
-	(void)vsnprintf(tally->first_message, sizeof(tally->first_message), format, args);
+	(void)vsnprintf(tally->first_message + len, sizeof(tally->first_message) - (size_t)len, format, args);
 	va_end(args);
 	sim_trace("FAILURE", "%s", tally->first_message);
 }
@@ -204,7 +223,7 @@ static int compare_tallies(const void *a, const void *b)
 /* True if no life has failed, and everything that is required has happened. */
 static bool print_results(const struct simulation *simulation, struct results *all)
 {
-	bool is_required = all->lives >= LIVES_FOR_REQUIRED_COUNTS && !all->is_stopped && simulation->required_counts;
+	bool is_required = all->lives >= simulation->usual_lives && !all->is_stopped;
 	bool is_good = all->failed_lives == 0;
 
 	(void)printf("%" PRIu64 " lives, %" PRIu64 " failed\n", all->lives, all->failed_lives);
@@ -245,11 +264,11 @@ static void live_in_fork(const struct simulation *simulation)
 		abort();
 	if (life == 0) {
 		live_with_limit(simulation);
-		_exit(0);
+		exit(0); /* not _exit: the leak check and the coverage counts need it */
 	}
 	(void)waitpid(life, &status, 0);
 	if (status != 0)
-		sim_fail("the life crashed or hung");
+		sim_fail("the life crashed, hung or leaked memory");
 }
 
 static void live(const struct simulation *simulation, uint64_t seed)
@@ -259,16 +278,10 @@ static void live(const struct simulation *simulation, uint64_t seed)
 	rng = (struct rng){.state = seed};
 	rng.state = rng_next(&rng);
 	has_failed = false;
-	if (simulation->forks_lives && !is_tracing) {
+	if (is_tracing)
+		live_with_limit(simulation);
+	else
 		live_in_fork(simulation);
-		return;
-	}
-	live_with_limit(simulation);
-	if (simulation->forks_lives)
-		_Exit(has_failed); /* without the leak check */
-	client_reset();
-	apiserver_reset();
-	loop_reset();
 }
 
 static _Noreturn void work(const struct simulation *simulation, const struct options *options, uint64_t worker,
@@ -279,7 +292,7 @@ static _Noreturn void work(const struct simulation *simulation, const struct opt
 		if (results->failed_lives && !options->wants_all_failures)
 			*is_stopped = true;
 	}
-	exit(0); /* not _exit: the leak check and the coverage counts need it */
+	_Exit(0);
 }
 
 static bool run_workers(const struct simulation *simulation, const struct options *options)
@@ -302,7 +315,7 @@ static bool run_workers(const struct simulation *simulation, const struct option
 		(void)waitpid(workers[worker], &status, 0);
 		has_failed = false;
 		if (status != 0)
-			sim_fail("the worker crashed or hung in this life, or leaked memory in an earlier life");
+			sim_fail("the worker crashed");
 		all->lives += results->lives;
 		all->failed_lives += results->failed_lives;
 		add_tallies(&all->counts, &results->counts);
@@ -313,7 +326,7 @@ static bool run_workers(const struct simulation *simulation, const struct option
 
 int sim_main(int argc, char **argv, const struct simulation *simulation)
 {
-	struct options options = {.first = 1, .count = LIVES_FOR_REQUIRED_COUNTS};
+	struct options options = {.first = 1, .count = simulation->usual_lives};
 
 	results = mmap(NULL, (1 + WORKERS) * sizeof(*results), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (results == MAP_FAILED)

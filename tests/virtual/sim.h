@@ -3,7 +3,8 @@
  * real ones.
  *
  * A simulation is many lives. A seed decides all of a life, so the same seed replays it. A
- * simulated process is a td_loop. To let it die, free what was made on the loop, then the loop. */
+ * life runs in a fork, and need not free what it can still reach. A simulated process is a
+ * td_loop. */
 #ifndef TD_VIRTUAL_SIM_H
 #define TD_VIRTUAL_SIM_H
 
@@ -12,13 +13,12 @@
 
 struct simulation {
 	const char *make_target; /* for the line that says how to replay a failure */
-	/* Builds a world, runs it with sim_step, and frees it. Clock and API server begin empty. */
+	/* Builds a world, and runs it with sim_step. Clock and API server begin empty. */
 	void (*live)(void);
-	/* Names of sim_count, ended by NULL. A run of 1000 lives fails if it never counts one of
-	 * them. */
+	/* Names of sim_count, ended by NULL. A run of at least usual_lives fails if it never counts one
+	 * of them. */
 	const char *const *required_counts;
-	/* Each life runs in a fork, so `live` need not free anything. */
-	bool forks_lives;
+	uint64_t usual_lives; /* without --seeds */
 };
 
 /* The whole program: [--first S] [--seeds N] [--all-failures] on two cores, or --seed S with a
@@ -47,7 +47,7 @@ void sim_name_process(struct td_loop *loop, const char *name);
 /* No timer of the process runs until then, and it gets no response. 0 thaws it. */
 void sim_freeze(struct td_loop *loop, int64_t until_ms);
 
-/* The same for good, for a process whose parts cannot be freed. Needs forks_lives. */
+/* The same for good. */
 void sim_kill(struct td_loop *loop);
 
 /* ---- chance ---- */
@@ -64,6 +64,11 @@ bool sim_has_failed(void);
 
 /* Counts that something happened, over all lives. what: a string constant. */
 void sim_count(const char *what);
+uint64_t sim_counted(const char *what); /* so far, in this worker's lives */
+
+uint64_t sim_seed(void);
+/* Puts a name before this life's failure. name: a string constant. */
+void sim_name_life(const char *name);
 
 /* A line of the trace, which only a replay prints. td_log writes there, too. */
 bool sim_is_tracing(void);

@@ -18,6 +18,7 @@ const char *const fault_names[FAULT_COUNT] = {
 	[FAULT_TICDC_RESIGNS] = "fault: TiCDC's coordinator resigns",
 	[FAULT_MOVES_STUCK] = "fault: TiCDC moves no table",
 	[FAULT_CHANGEFEED_STALLS] = "fault: a changefeed stalls with a replacement",
+	[FAULT_NEW_PODS_STALL] = "fault: new pods cannot replicate",
 	[FAULT_NODE_DIES] = "fault: a node dies",
 	[FAULT_NO_ROOM] = "fault: no node takes new pods",
 	[FAULT_PAUSED] = "fault: the operator is paused",
@@ -64,6 +65,9 @@ static const struct step {
 	{{FAULT_STALE_WATCH, MOMENT_ALL_PODS_NEW, AIM_ANY}, {FAULT_POD_DELETED, MOMENT_ALL_PODS_NEW, AIM_ANY}},
 	{{FAULT_SIDECAR_STRIPPED, MOMENT_DRAIN_BEGUN, AIM_ANY}, {FAULT_CONTROLLER_DIES, MOMENT_EVICTED, AIM_ANY}},
 	{{FAULT_CHANGEFEED_STALLS, MOMENT_DRAIN_BEGUN, AIM_ANY}, {FAULT_TICDC_RESIGNS, MOMENT_EVICTED, AIM_ANY}},
+	{{FAULT_NEW_PODS_STALL, MOMENT_DRAIN_BEGUN, AIM_ANY}, {FAULT_CONTROLLER_DIES, MOMENT_EVICTED, AIM_ANY}},
+	{{FAULT_BUDGET_BLOCKS, MOMENT_DRAIN_BEGUN, AIM_ANY}, {FAULT_TICDC_RESIGNS, MOMENT_DRAINED, AIM_ANY}},
+	{{FAULT_QUOTA_CUT, MOMENT_DRAINED, AIM_ANY}, {FAULT_STALE_WATCH, MOMENT_EVICTED, AIM_ANY}},
 };
 
 struct strike {
@@ -119,8 +123,10 @@ static const json_t *request_drain(const struct pod *pod)
 	json_t *metadata = json_pack("{s:s}", "generateName", sim_chance(500) ? "manual-" : "rollout-");
 	json_t *spec = json_pack("{s:s, s:s*}", "podName", pod->name, "reason", sim_chance(500) ? "maintenance" : NULL);
 
-	if (sim_chance(300))
+	if (sim_chance(600)) {
+		sim_count("person: gave a request the controller's name");
 		(void)json_object_set_new(metadata, "name", json_sprintf("rollout-%s-%.8s", pod->name, pod->uid));
+	}
 	return api_create("drainrequests", json_pack("{s:o, s:o}", "metadata", metadata, "spec", spec));
 }
 
@@ -330,6 +336,8 @@ void faults_notice_request(const json_t *before, const json_t *after)
 	const char *phase = text_at(after, "status.phase");
 	bool is_open_request = !node_at(after, "spec.podUID") && !node_at(after, "status.completionTime");
 
+	if (is_open_request && !before && !node_at(after, "spec.dryRun"))
+		faults_notice(MOMENT_DRAIN_ASKED, text_at(after, "spec.podName"));
 	if (!is_open_request || is_equal(phase, text_at(before, "status.phase")))
 		return;
 	if (is_equal(phase, "Draining"))
@@ -379,6 +387,8 @@ static int64_t draw_duration_ms(enum fault fault)
 		return SECONDS(world.traits.grace_s + 100);
 	if ((fault == FAULT_SIDECAR_STRIPPED || fault == FAULT_IMAGE_SET_BACK) && sim_chance(100))
 		return SECONDS(1200);
+	if (fault == FAULT_NEW_PODS_STALL)
+		return sim_range(SECONDS(30), SECONDS(300));
 	return sim_chance(600) ? sim_range(SECONDS(1), SECONDS(50)) : sim_range(SECONDS(50), SECONDS(240));
 }
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define SUSPENSION_MS SECONDS(200)
 #define FIRST_FAULT INCIDENT_DAEMON_KILLED
 #define FAULTS_MAX 4			/* of an episode */
 #define INCIDENTS_SPAN_MS (70 * SECOND) /* in which episodes begin */
@@ -49,6 +50,21 @@ static void delete_with_coordinator(struct pod *pod, const struct incident *inci
 		delete_pod(world.capture_pods[world.ticdc.coordinator], incident);
 }
 
+static void delete_all(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	FOR_EACH_REPLICA (each)
+		delete_pod(each, incident);
+}
+
+static void suspend(struct pod *pod, const struct incident *incident)
+{
+	for (int i = 0; i < world.owner_count; i++)
+		world.owners[i].next_try_ms = sim_now_ms() + SUSPENSION_MS;
+	world.busy_until_ms = later(world.busy_until_ms, sim_now_ms() + SUSPENSION_MS);
+	delete_all(pod, incident);
+}
+
 static void restart_sandbox(struct pod *pod, const struct incident *incident)
 {
 	(void)incident;
@@ -65,9 +81,10 @@ static void restart_ticdc(struct pod *pod, const struct incident *incident)
 struct request {
 	char name[32], pod_name[NAME_SIZE];
 	int64_t applied_ms;
+	bool is_seen_closed;
 };
 
-/* The user looks at the request now and then. TiCDC makes use of a drained pod again only after a
+/* The user looks at the request now and then. TiCDC makes use of a pod whose drain has begun again only after a
  * restart, so the user ends that with a deletion, or TiCDC happens to restart. */
 static void follow_request(void *userdata)
 {
@@ -75,14 +92,17 @@ static void follow_request(void *userdata)
 	const json_t *status = td_json_get_path(api_get("drainrequests", request->name), "status");
 	bool says_drained = td_json_string_equals(status, "phase", "Drained");
 	bool is_open = !td_json_get_path(status, "completionTime");
+	bool is_patient = sim_now_ms() < request->applied_ms + REQUEST_PATIENCE_MS;
 	struct pod *pod = pod_named(request->pod_name);
 
-	if (is_open && !says_drained && sim_now_ms() < request->applied_ms + REQUEST_PATIENCE_MS) {
-		sim_after(sim_range(SECOND, 20 * SECOND), follow_request, request);
+	if (is_open ? !says_drained && is_patient : !request->is_seen_closed) {
+		request->is_seen_closed = !is_open;
+		sim_after(sim_range(SECONDS(is_open ? 1 : 5), SECONDS(20)), follow_request, request);
 		return;
 	}
 	pending_requests--;
-	if (!is_open || !pod || pod->ended_ms != NEVER)
+	free(request);
+	if (!pod || pod->ended_ms != NEVER || (!is_open && !is_draining(pod)))
 		return;
 	if (says_drained && sim_chance(400))
 		container_kill(pod, &pod->ticdc);
@@ -192,6 +212,8 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_DELETION] = {"a deletion", 10, .begin = delete_pod},
 	[INCIDENT_DELETION_WITH_COORDINATOR] = {"a deletion together with the coordinator's pod", 3,
 						.begin = delete_with_coordinator},
+	[INCIDENT_DELETION_OF_ALL] = {"a deletion of all pods", 2, .begin = delete_all},
+	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
 	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
 	[INCIDENT_TICDC_RESTART] = {"a restart of TiCDC's container", 1, .begin = restart_ticdc},

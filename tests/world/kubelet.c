@@ -228,7 +228,7 @@ static void assign_address(struct pod *pod)
 
 static void schedule(struct pod *pod)
 {
-	pod->is_unschedulable = pod->owner && has_fault(FAULT_NO_ROOM);
+	pod->is_unschedulable = has_fault(FAULT_NO_ROOM);
 	pod->ticdc.due_ms = pod->sidecar.due_ms = sim_now_ms() + sim_range(500, 3000);
 	post_status(pod);
 }

@@ -14,7 +14,6 @@ struct world world;
 
 static void on_sent(const struct api_request *request)
 {
-	truth_note_sent(request);
 	if (is_controller(sender_of(request)))
 		judge_sent(request);
 }
@@ -23,10 +22,7 @@ static json_t *intercept(const struct api_request *request)
 {
 	json_t *refusal = network_refuse(request);
 
-	if (refusal)
-		return refusal;
-	truth_note_served(request);
-	return admission_intercept(request);
+	return refusal ? refusal : admission_intercept(request);
 }
 
 static void on_pod_patched(const json_t *object, const struct api_request *cause)

@@ -32,6 +32,8 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 
 	if (td_config_load(ret, argc, argv, &show_help, &show_version, &err) != TD_OK)
 		sim_fail("the sidecar's options are refused: %s", err.text);
+	for (int i = 0; i < argc; i++)
+		free(argv[i]);
 }
 
 /* The C library keeps each value that the variable has had, so each controller keeps its own. */
@@ -49,12 +51,12 @@ static void start_daemon(struct pod *pod)
 	td_daemon_start_fn start;
 	struct td_error err;
 
-	*daemon = (struct daemon){.pod = pod, .loop = td_loop_new()};
-	pod->daemon = daemon;
+	*daemon =
+		(struct daemon){.pod = pod, .loop = td_loop_new(), .started_ms = sim_now_ms(), .previous = pod->last_daemon};
+	pod->daemon = pod->last_daemon = daemon;
 	pod->daemon_due_ms = NEVER;
-	if (!pod->first_loop)
-		pod->first_loop = daemon->loop;
-	sim_share_clock(daemon->loop, pod->first_loop);
+	if (daemon->previous)
+		sim_share_clock(daemon->loop, daemon->previous->loop);
 	sim_name_process(daemon->loop, pod->name);
 	load_options(pod, &daemon->options);
 	set_environment(pod);

@@ -4,7 +4,9 @@
 
 #define BALANCE_MS SECONDS(5)
 #define LAG_MS SECONDS(2)
-#define USUAL_JOIN_MS SECOND
+#define USUAL_SILENCE_MS SECONDS(4)
+#define USUAL_JOIN_MS (USUAL_SILENCE_MS + SECOND)
+#define REFILL_MS SECONDS(5) /* after an election */
 
 /* In the order of their names, as the client lists them. */
 const char *const changefeed_names[FEEDS] = {"default/items", "default/orders", "default/stock", "default/users"};
@@ -44,18 +46,34 @@ bool has_destination(const struct pod *pod)
 	return false;
 }
 
+/* A process opens its port at once. It responds when it has reached PD and rebuilt its stores. */
+static int64_t draw_silence_ms(void)
+{
+	if (sim_now_ms() < SETUP_MS)
+		return sim_range(200, SECOND);
+	if (world.traits.silent_start_ms)
+		return world.traits.silent_start_ms;
+	return sim_range(200, sim_chance(150) ? SECONDS(50) : USUAL_SILENCE_MS);
+}
+
 void cluster_start_capture(struct pod *pod)
 {
+	int64_t silence_ms = draw_silence_ms();
+
 	if (world.ticdc.capture_count == CAPTURES_MAX) {
 		sim_fail("the model has no room for another capture");
 		return;
 	}
 	pod->capture = ticdc_start(&world.ticdc, false);
+	world.ticdc.captures[pod->capture].list_ms += silence_ms;
+	pod->silent_until_ms = sim_now_ms() + silence_ms;
+	pod->balanced_from_ms = pod->silent_until_ms + sim_range(SECONDS(4), SECONDS(20) - BALANCE_MS);
+	pod->cannot_replicate = has_fault(FAULT_NEW_PODS_STALL);
 	pod->trouble_until_ms[TROUBLE_TICDC_HUNG] = 0;
 	world.capture_pods[pod->capture] = pod;
 	world.has_had_mishap |= world.ticdc.captures[pod->capture].list_ms > sim_now_ms() + USUAL_JOIN_MS;
-	sim_trace(pod->name, "* TiCDC starts as capture-%d, and joins at %.1f", pod->capture,
-		  (double)world.ticdc.captures[pod->capture].list_ms / SECOND);
+	sim_trace(pod->name, "* TiCDC starts as capture-%d, responds at %.1f, and joins at %.1f", pod->capture,
+		  (double)pod->silent_until_ms / SECOND, (double)world.ticdc.captures[pod->capture].list_ms / SECOND);
 }
 
 /* ---- the coordinator ---- */
@@ -86,6 +104,26 @@ bool cluster_drain(const struct pod *pod)
 
 /* ---- work ---- */
 
+/* Moves tables to the capture from all that have more. */
+static void fill(int to)
+{
+	int tables[CAPTURES_MAX];
+
+	for (int c = 0; c < world.ticdc.capture_count; c++)
+		tables[c] = ticdc_holding(&world.ticdc, c).tables;
+	for (int i = 0; i < PIECES; i++) {
+		struct piece *piece = &world.ticdc.pieces[i];
+		bool is_settled_table = i % (1 + TABLES) != 0 && piece->at != NOBODY && piece->to == NOBODY;
+
+		if (!is_settled_table || tables[piece->at] <= tables[to] + 1)
+			continue;
+		tables[piece->at]--;
+		tables[to]++;
+		piece->to = to;
+		piece->move_ms = sim_now_ms() + sim_range(TICK_MS, SECOND);
+	}
+}
+
 /* The model balances only in the undrainable family. Here the others do so as well while no capture
  * is being drained, or a restarted process would stay empty, and no report about it could be wrong. */
 static void balance_tables(void)
@@ -101,20 +139,26 @@ static void balance_tables(void)
 		tables[c] = ticdc_holding(ticdc, c).tables;
 		if (capture->listed && (capture->liveness || !capture->runs))
 			return;
-		if (capture->listed && (emptiest == NOBODY || tables[c] < tables[emptiest]))
+		if (!capture->listed || sim_now_ms() < world.capture_pods[c]->balanced_from_ms)
+			continue;
+		if (emptiest == NOBODY || tables[c] < tables[emptiest])
 			emptiest = c;
 	}
-	for (int i = 0; emptiest != NOBODY && i < PIECES; i++) {
-		struct piece *piece = &ticdc->pieces[i];
-		bool is_settled_table = i % (1 + TABLES) != 0 && piece->at != NOBODY && piece->to == NOBODY;
+	if (emptiest != NOBODY)
+		fill(emptiest);
+}
 
-		if (!is_settled_table || tables[piece->at] <= tables[emptiest] + 1)
-			continue;
-		tables[piece->at]--;
-		tables[emptiest]++;
-		piece->to = emptiest;
-		piece->move_ms = sim_now_ms() + sim_range(TICK_MS, SECOND);
-	}
+/* A new coordinator of the native family knows of no drain, and gives a drained capture tables again. */
+static void refill_drained_captures(void)
+{
+	if (world.ticdc.arch != NATIVE || !cluster_has_coordinator() || world.ticdc.target != NOBODY)
+		return;
+	FOR_EACH_POD (pod)
+		if (is_drained(pod)) {
+			sim_count("ticdc: a new coordinator refilled a drained capture");
+			sim_trace("TiCDC", "* refills capture-%d", pod->capture);
+			fill(pod->capture);
+		}
 }
 
 /* Work that runs somewhere stays there. Work that runs nowhere is still placed. */
@@ -125,6 +169,11 @@ static void hold_moves_back(void)
 			piece->move_ms = later(piece->move_ms, sim_now_ms() + TICK_MS);
 }
 
+static bool does_its_work(int capture)
+{
+	return runs(capture) && !(world.capture_pods[capture]->cannot_replicate && has_fault(FAULT_NEW_PODS_STALL));
+}
+
 /* True if all work of the changefeed runs. The classic family has no maintainers. */
 static bool replicates(int feed)
 {
@@ -133,7 +182,7 @@ static bool replicates(int feed)
 	if (feed == STUCK_FEED && world.traits.has_stuck_changefeed)
 		return false;
 	for (int i = world.ticdc.arch == CLASSIC ? 1 : 0; i <= TABLES; i++)
-		if (!runs(world.ticdc.pieces[feed * (1 + TABLES) + i].at))
+		if (!does_its_work(world.ticdc.pieces[feed * (1 + TABLES) + i].at))
 			return false;
 	return cluster_has_coordinator();
 }
@@ -145,8 +194,12 @@ void cluster_tick(void)
 	if (has_fault(FAULT_MOVES_STUCK))
 		hold_moves_back();
 	ticdc_tick(&world.ticdc, sim_now_ms());
-	if (world.ticdc.coordinator != coordinator && world.ticdc.coordinator != NOBODY)
+	if (world.ticdc.coordinator != coordinator && world.ticdc.coordinator != NOBODY) {
 		sim_trace("TiCDC", "* capture-%d is the coordinator", world.ticdc.coordinator);
+		world.elected_ms = sim_now_ms();
+	}
+	if (sim_now_ms() == world.elected_ms + REFILL_MS)
+		refill_drained_captures();
 	if (sim_now_ms() % BALANCE_MS == 0)
 		balance_tables();
 	if (sim_now_ms() % SLOW_TICK_MS != 0)

@@ -145,7 +145,7 @@ static bool serve_at(struct td_ticdc_call *call, const struct pod *host)
 		refuse_connection(call);
 		return true;
 	}
-	if (has_trouble(host, TROUBLE_TICDC_HUNG))
+	if (is_ticdc_silent(host))
 		return false;
 	if (call->endpoint->reach != REACH_PROCESS)
 		return serve_through_coordinator(call, host->capture);
@@ -170,7 +170,7 @@ static void time_out(struct td_ticdc_call *call)
 
 static bool waits_for_hung_process(const struct td_ticdc_call *call, const struct pod *host)
 {
-	bool is_hung = is_serving(&host->ticdc) && has_trouble(host, TROUBLE_TICDC_HUNG);
+	bool is_hung = is_serving(&host->ticdc) && is_ticdc_silent(host);
 
 	return is_hung && port_of(call) == TICDC_PORT && call->timer && sim_now_ms() < call->deadline_ms;
 }
@@ -337,6 +337,7 @@ static void serve_drain(struct td_ticdc_call *call, int capture)
 	switch (call->capture == NOBODY ? UNKNOWN_CAPTURE : ticdc_drain(&world.ticdc, call->capture, &left)) {
 	case ACCEPTED:
 		call->answer.remaining = left;
+		truth_note_drain_served(call->capture);
 		break;
 	case UNKNOWN_CAPTURE:
 		refuse(call, 400, "CDC:ErrCaptureNotExist");

@@ -99,6 +99,7 @@ struct traits {
 	bool only_first_owner; /* spec.rolloutOnly */
 	bool ends_quietly;     /* ten minutes follow in which nothing happens */
 	int min_ready_s;
+	int64_t silent_start_ms; /* of each TiCDC process after the first ones. 0: drawn for each */
 };
 
 enum owner_kind { OWNER_STATEFULSET, OWNER_DEPLOYMENT, OWNER_GROUP, OWNER_KIND_COUNT };
@@ -147,6 +148,8 @@ struct daemon {
 	struct td_config options;
 	struct td_kube_client *kube;
 	struct td_http_server *servers[2];
+	struct daemon *previous; /* in its pod */
+	int64_t started_ms;
 	bool is_dead;
 	int64_t frozen_until_ms;
 };
@@ -180,10 +183,13 @@ struct pod {
 
 	struct container ticdc, sidecar; /* a controller runs in `sidecar` */
 	int capture;			 /* of the TiCDC process that runs or ran last; NOBODY before the first */
+	int64_t silent_until_ms;	 /* that process has opened its port, and responds from then on */
+	int64_t balanced_from_ms;	 /* TiCDC gives that process its share of the work from then on */
+	bool cannot_replicate;		 /* while FAULT_NEW_PODS_STALL lasts */
 	struct daemon *daemon;		 /* NULL while none runs */
 	struct td_shared_state *kept;
-	const struct td_loop *first_loop; /* all of its daemons have this clock */
-	int64_t daemon_due_ms;		  /* the supervisor starts or kills a daemon then */
+	struct daemon *last_daemon; /* also if it has died */
+	int64_t daemon_due_ms;	    /* the supervisor starts or kills a daemon then */
 	struct api_link link;
 	struct td_http_exchange *probe; /* the last request for /readyz */
 	int probe_failures;
@@ -236,6 +242,7 @@ struct world {
 
 	struct ticdc ticdc;
 	struct pod *capture_pods[CAPTURES_MAX];
+	int64_t elected_ms; /* the coordinator has been it since then */
 	int64_t checkpoint_ms[FEEDS];
 	int64_t stalled_since_ms; /* of STALLING_FEED, by FAULT_CHANGEFEED_STALLS; else NEVER */
 
@@ -304,6 +311,17 @@ static inline bool is_serving(const struct container *container)
 	return container->state == CONTAINER_RUNNING || container->state == CONTAINER_IN_HOOK;
 }
 
+/* True if the pod's TiCDC accepts connections, and does not respond yet. */
+static inline bool is_in_silent_start(const struct pod *pod)
+{
+	return is_serving(&pod->ticdc) && sim_now_ms() < pod->silent_until_ms;
+}
+
+static inline bool is_ticdc_silent(const struct pod *pod)
+{
+	return has_trouble(pod, TROUBLE_TICDC_HUNG) || is_in_silent_start(pod);
+}
+
 static inline int metrics_port(const struct pod *pod)
 {
 	return pod->flaw == FLAW_METRICS_PORT ? 9320 : METRICS_PORT;
@@ -339,6 +357,7 @@ enum fault {
 	FAULT_TICDC_RESIGNS,
 	FAULT_MOVES_STUCK,
 	FAULT_CHANGEFEED_STALLS, /* with the next eviction */
+	FAULT_NEW_PODS_STALL,	 /* they take work, and replicate nothing */
 	FAULT_NODE_DIES,
 	FAULT_NO_ROOM,
 	FAULT_PAUSED,
@@ -368,6 +387,7 @@ enum fault {
 /* The moments at which a fault can strike. Most faults matter only during a step of the rollout. */
 enum moment {
 	MOMENT_ANY,
+	MOMENT_DRAIN_ASKED,
 	MOMENT_DRAIN_BEGUN,
 	MOMENT_DRAINED,
 	MOMENT_EVICTION_CHECKED,
@@ -405,6 +425,8 @@ enum incident_kind {
 	/* What users and kubelets do. */
 	INCIDENT_DELETION,
 	INCIDENT_DELETION_WITH_COORDINATOR,
+	INCIDENT_DELETION_OF_ALL,
+	INCIDENT_SUSPENSION, /* all pods stop, and get no successors for a long time */
 	INCIDENT_REQUEST,
 	INCIDENT_NEW_SANDBOX,
 	INCIDENT_TICDC_RESTART,

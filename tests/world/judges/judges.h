@@ -28,9 +28,8 @@ void judge_end_quiet_period(void);
 
 /* ---- drains and reports ---- */
 
-void truth_note_sent(const struct api_request *request);
-void truth_note_served(const struct api_request *request);
 void truth_note_new_pod(void);
+void truth_note_drain_served(int capture);
 void truth_note_ticdc_ends(struct pod *pod, bool was_killed); /* before the process loses its work */
 
 void judge_reports_tick(void);

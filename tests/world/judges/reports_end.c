@@ -57,8 +57,7 @@ static bool timed_out_on_last_read(const struct pod *pod, const struct record *r
 	       truth_of(pod)->ending.tables_max > 0;
 }
 
-/* True if TiCDC ran on for long after its gate had opened, as it does without a kubelet. A report
- * that says Undrained keeps the numbers of that moment. */
+/* True if TiCDC ran on for long after its gate had opened, as it does without a kubelet. */
 static bool has_outlived_release(const struct pod *pod)
 {
 	const struct truth *truth = truth_of(pod);
@@ -81,7 +80,8 @@ static void judge_witnessed_report(const struct pod *pod, const struct record *r
 		sim_fail("%s has not written the last status of %s: %s", ending->witness->name, pod->name, message);
 	if (!says_drained && ending->was_proven && ending->witness == pod)
 		sim_fail("%s was proven empty, and its own sidecar says Undrained: %s", pod->name, message);
-	/* A report stays about an earlier process that has lost its work during the same stop. */
+	/* A report stays about an earlier process that has lost its work during the same stop. If it
+	 * says Undrained, it keeps the numbers that the gate opened on. */
 	if (ending->was_readable && is_about_last_process(pod, status) && (says_drained || !has_outlived_release(pod)))
 		judge_numbers(pod, ending, status);
 	count_report(report, says_drained);
@@ -111,7 +111,8 @@ static void judge_report(const struct pod *pod)
 		return;
 	if (says_drained && held_known_work && ending->witness && ending->was_readable)
 		sim_fail("%s stopped with work, and its report says Drained: %s", pod->name, message);
-	if (says_drained && held_known_work && !is_guess(message))
+	/* Only the sidecar that has released a pod watches it until it stops. */
+	if (says_drained && held_known_work && !is_guess(message) && !(has_outlived_release(pod) && !ending->witness))
 		sim_fail("%s stopped with work that no sidecar saw, and its report says Drained: %s", pod->name, message);
 	if (ending->was_proven && states_work_was_left(message) && !timed_out_on_last_read(pod, report))
 		sim_fail("%s was proven empty, and its report says that work was left: %s", pod->name, message);

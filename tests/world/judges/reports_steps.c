@@ -48,6 +48,7 @@ void judge_gate_opened(struct pod *pod, const char *line)
 	truth->gate_said_empty = strstr(line, "is empty") != NULL;
 	if (!holds_work(pod) || is_recent(truth->empty_ms, PROOF_MS))
 		return;
+	judge_giving_up(pod, line);
 	if (states_reason(line) || (strstr(line, "this container restarts") && looks_like_restart(pod)))
 		sim_count("gate: opened over work, with a reason");
 	else
@@ -81,7 +82,7 @@ void judge_drain_call(const struct daemon *caller, int capture)
 	struct truth *truth = truth_of(pod);
 	bool is_refused = pod->flaw == FLAW_PASSWORD || pod->flaw == FLAW_TICDC_PORT;
 	/* Only its own drain call shows a sidecar that TiCDC serves it, so its helper stays until then. */
-	int64_t needed_ms = later(needed_help_ms(pod, true), truth->held_back_ms);
+	int64_t needed_ms = later(needed_help_ms(pod, true), later(truth->held_back_ms, truth->blind_ms));
 
 	truth->has_called_for_drain |= caller->pod == pod;
 	if (truth->wanted_ms == NEVER && pod->deleted_ms == NEVER) {
@@ -136,8 +137,10 @@ static int64_t abandoned_ms(const struct pod *pod, const struct record *report)
 static void judge_help_comes(const struct pod *pod)
 {
 	const struct record *report = report_of(pod);
+	bool is_released =
+		truth_of(pod)->released_ms >= pod->deleted_ms && report && node_at(report->object, "status.completionTime");
 
-	if (!pod->sidecar.name || pod->daemon || !is_serving(&pod->ticdc))
+	if (!pod->sidecar.name || pod->daemon || !is_serving(&pod->ticdc) || is_released)
 		return;
 	if (is_help_overdue(pod, abandoned_ms(pod, report)))
 		sim_fail("%s is terminating without a sidecar, and gets no help", pod->name);
@@ -182,6 +185,7 @@ void judge_resignation(const struct daemon *caller)
 
 	if (!has_been_sound(caller->pod, CAUSE_MS) || is_recent(truth->blind_ms, CAUSE_MS))
 		return;
+	judge_own_resignation(caller->pod);
 	FOR_EACH_POD (pod)
 		if (would_be_refilled(pod) && !is_any_pod_short_of_time(pod))
 			sim_fail("%s makes the coordinator resign, which refills %s", caller->pod->name, pod->name);
@@ -192,6 +196,7 @@ void judge_reports_tick(void)
 	truth_tick();
 	if (sim_now_ms() % SECOND != 0)
 		return;
+	judge_full_stop();
 	FOR_EACH_POD (pod)
 		if (pod->deleted_ms != NEVER && !pod->is_removed)
 			judge_help_comes(pod);

@@ -9,7 +9,6 @@
 #define EVENTS_PER_MINUTE_MAX 20
 #define QUIET_REQUESTS_MAX 30
 #define DRAIN_REQUESTS_MAX 96
-#define WATCHES 3 /* of pods, DrainRequests and SidecarTemplates */
 
 const char *const sight_names[SIGHT_COUNT] = {
 	[SAW_EVICTION] = "judge: an empty pod was evicted",
@@ -38,7 +37,10 @@ static bool has_one_watching_controller(void)
 {
 	const struct pod *newest = controller_newest();
 
-	if (!newest || !newest->daemon || !is_current(newest) || api_client_watch_count(newest->daemon->kube) != WATCHES)
+	if (!newest || !newest->daemon || !is_current(newest))
+		return false;
+	if (!truth_of(newest)->watches_pods || !truth_of(newest)->watches_requests ||
+	    !api_client_is_watching(newest->daemon->kube, "sidecartemplates"))
 		return false;
 	FOR_EACH_CONTROLLER (older)
 		if (older != newest && older->daemon)
@@ -57,7 +59,7 @@ static bool is_cut_off(void)
 	return is_cut_from_api_server(controller) || sim_now_ms() < controller->link.stale_until_ms;
 }
 
-static bool is_cut_from_ticdc(void)
+bool is_cut_from_ticdc(void)
 {
 	const struct pod *controller = controller_newest();
 
@@ -183,6 +185,9 @@ void note_truth(void)
 {
 	note_if(world.release.template && mode_replaces(world.release.mode), &judge.replacing_mode_ms);
 	note_if(!has_fault(FAULT_PAUSED), &judge.unpaused_ms);
+	judge.sidecar_may_have_been_refused |= has_fault(FAULT_SIDECAR_REFUSED);
+	judge.sidecar_may_have_been_lost |=
+		has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_STRIPPED);
 	note_if(!is_pod_missing(), &judge.no_pod_missing_ms);
 	note_if(!has_fault(FAULT_WEBHOOK_AWAY) || is_injection_hidden(), &judge.injected_ms);
 	FOR_EACH_CONTROLLER (controller)
@@ -211,6 +216,7 @@ void judge_rollout_step(void)
 	if (!has_one_watching_controller())
 		disturb(SLOW_TICK_MS);
 	note_truth();
+	progress_step();
 	judge_begun_drains();
 	judge_rollout_status();
 }
@@ -220,6 +226,7 @@ static void note_new_spec(const json_t *template)
 {
 	memset(judge.replicas, 0, sizeof(judge.replicas));
 	judge.evicted_ms = 0;
+	progress_reset();
 	judge.claim = read_claim(template);
 	if (template)
 		judge.template_mode = world.release.mode;
@@ -249,6 +256,8 @@ static void note_served_request(const struct record *request)
 	    json_is_true(node_at(request->object, "spec.dryRun")))
 		return;
 	if (is_about_last_process(pod, node_at(request->object, "status"))) {
+		if (!record_of(pod)->is_requested)
+			sim_count("judge: a request of the rollout passed to the next pod");
 		record_of(pod)->is_requested = true;
 		record_of(pod)->requested_capture = pod->capture;
 	}

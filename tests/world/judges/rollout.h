@@ -5,7 +5,8 @@
  *  3. The status is true now.                                                  rollout_status.c
  *  4. Protection is never lost in silence.                                     rollout_status.c
  *  5. It goes on by itself, and replaces no pod more than three times.         rollout.c
- *  6. It respects the other pods, its scope, and changefeeds that stand still. rollout_actions.c
+ *  6. It respects the other pods, its scope, and changefeeds that stand still. rollout_actions.c,
+ *                                                                              rollout_progress.c
  *  7. Its load on the API server has a bound.                                  rollout.c
  *
  * No controller knows the present, so the rules make two allowances:
@@ -85,7 +86,7 @@ struct judge {
 	struct warning warnings[REASONS_MAX];
 	int warning_count;
 	int64_t stalled_since_ms, loss_unreported_ms;
-	bool sidecar_may_have_been_refused;
+	bool sidecar_may_have_been_refused, sidecar_may_have_been_lost;
 	struct span missing, unreported_block, lost, protected, refused, wrong_mark;
 };
 
@@ -117,6 +118,14 @@ bool is_blocked(const struct pod *pod);
 /* True if a dry run is refused for another reason, so that it does not show what it would have
  * got. */
 bool is_injection_hidden(void);
+
+/* True if the controller's requests to TiCDC may be lost. */
+bool is_cut_from_ticdc(void);
+
+void progress_step(void);
+void progress_reset(void); /* the rollout is over, or belongs to a former spec */
+void progress_note_action(const struct api_request *request, bool is_eviction);
+void judge_progress(const char *what, const struct api_request *request);
 
 void judge_new_drain(const struct pod *target, const struct api_request *request);
 void judge_begun_drains(void);

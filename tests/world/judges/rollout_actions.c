@@ -74,6 +74,9 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 	if (is_repeated)
 		return;
 	judge_new_replacement(target, "is drained", request);
+	if (is_available(target))
+		judge_progress("the next drain begins", request);
+	progress_note_action(request, false);
 	if (!is_undisturbed() || !is_available(target))
 		return;
 	FOR_EACH_REPLICA (pod)
@@ -100,6 +103,16 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 	}
 }
 
+/* A new coordinator knows of no drain, and may be about to refill the pod. */
+static void judge_proof(const struct pod *pod, const struct api_request *request)
+{
+	bool has_new_coordinator = cluster_has_coordinator() && world.ticdc.coordinator != truth_of(pod)->drained_by;
+
+	if (is_taken_out(pod) && has_new_coordinator && world.elected_ms < request->sent_ms - FRESH_LOAD_MS &&
+	    is_undisturbed())
+		sim_fail("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
+}
+
 void judge_eviction(const struct pod *pod, const struct api_request *request)
 {
 	const struct pod_record *record = record_of(pod);
@@ -108,6 +121,8 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	note_truth();
 	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
 	judge.evicted_ms = sim_now_ms();
+	progress_note_action(request, true);
+	judge_proof(pod, request);
 	replica_of(pod)->is_last_pod_evicted = true;
 	if (!is_equal(text_at(request->body, "deleteOptions.preconditions.uid"), pod->uid))
 		sim_fail("rule 1: the eviction of %s names no uid, so it could hit the next pod", pod->name);

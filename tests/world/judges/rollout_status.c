@@ -92,7 +92,6 @@ static void judge_first_look(const json_t *template)
 
 static void judge_completion(const struct api_request *request)
 {
-	note_truth();
 	FOR_EACH_REPLICA (pod)
 		if (record_of(pod)->matching_ms < request->sent_ms - FRESH_MS)
 			sim_fail("rule 3: the status becomes Complete while %s does not match", pod->name);
@@ -104,7 +103,7 @@ static void judge_completion(const struct api_request *request)
  * pod. */
 static void judge_finish(const struct api_request *request)
 {
-	note_truth();
+	judge_progress("the rollout becomes Complete", request);
 	FOR_EACH_REPLICA (pod)
 		if (!has_ended(pod) && record_of(pod)->ready_ms < request->sent_ms - FRESH_MS)
 			sim_fail("rule 3: the rollout becomes Complete while %s is not Ready", pod->name);
@@ -131,6 +130,7 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 	bool is_new_reason = !is_equal(claim.reason, former.reason);
 
 	judge.claim = claim;
+	note_truth();
 	if (sim_is_tracing())
 		sim_trace("status", "generation %lld%s%s%s%s, %s: %s", number_at(after, "status.observedGeneration"),
 			  claim.is_ready ? ", Ready" : "", claim.is_stalled ? ", STALLED" : "",
@@ -142,6 +142,8 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 		sim_fail("rule 3: the status is both Ready and Stalled");
 	if (!former.is_ready && is_equal(claim.reason, "Complete"))
 		judge_finish(request);
+	if (claim.is_ready)
+		progress_reset();
 	if (is_new_reason)
 		judge_new_reason(after, request);
 	if (claim.is_stalled && (!former.is_stalled || is_new_reason)) {
@@ -150,6 +152,8 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 	}
 	if (claim.is_unprotected && !former.is_unprotected)
 		sim_count(sight_names[SAW_LOSS]);
+	if (claim.is_unprotected && mode_injects(world.release.mode) && !judge.sidecar_may_have_been_lost)
+		sim_fail("rule 4: protection is reported as lost, but every new pod would have got its sidecar");
 	if (claim.is_marked && !former.is_marked)
 		sim_count(sight_names[SAW_MARK]);
 	if (claim.is_marked && !judge.sidecar_may_have_been_refused)
@@ -249,10 +253,10 @@ static void judge_protection(void)
 static void judge_refusal_mark(void)
 {
 	bool is_refused = has_fault(FAULT_SIDECAR_REFUSED) && !has_fault(FAULT_WEBHOOK_AWAY) && !is_injection_hidden();
-	bool may_be_refused = has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_QUOTA_CUT);
+	/* No quota of this world has room for a pod but not for its sidecar. */
+	bool may_be_refused = has_fault(FAULT_SIDECAR_REFUSED);
 	bool can_mark = is_injecting() && !world.traits.has_old_crd;
 
-	judge.sidecar_may_have_been_refused |= may_be_refused;
 	if (outlasts(&judge.refused, can_mark && is_refused, POLL_MS) && !judge.claim.is_marked)
 		sim_fail("mark: pods are refused for their sidecar, and it is not set");
 	if (outlasts(&judge.wrong_mark, judge.claim.is_marked && !may_be_refused, POLL_MS))

@@ -22,6 +22,7 @@ struct truth *truth_of(const struct pod *pod)
 		truths[truth_count] = (struct truth){.impaired_ms = sim_now_ms(),
 						     .stale_ms = LONG_AGO,
 						     .blind_ms = LONG_AGO,
+						     .faulty_ms = LONG_AGO,
 						     .asked_ms = LONG_AGO,
 						     .held_back_ms = LONG_AGO,
 						     .work_ms = LONG_AGO,
@@ -194,43 +195,22 @@ void truth_note_writer(struct record *record, struct pod *writer)
 		truth->ending.witness = NULL;
 	if (writer == record->subject)
 		truth->is_asking = asks_for_help(record->object);
-	if (writer == record->subject && record->writer && record->writer != writer)
+	if (writer == record->subject && record->writer && record->writer != writer &&
+	    has_trouble(writer, TROUBLE_KUBELET_LOST))
 		truth->displaced_helpers |= UINT64_C(1) << (record->writer - world.pods);
 	record->writer = writer;
 }
 
 /* ---- observing ---- */
 
-/* NULL if the request is not an informer's. */
-static struct cache *cache_of(const struct api_request *request)
+static void observe_watches(const struct pod *pod, struct truth *truth)
 {
-	struct truth *truth = truth_of(sender_of(request));
-
-	if (request->verb != TD_KUBE_LIST && request->verb != TD_KUBE_WATCH)
-		return NULL;
-	if (strcmp(request->plural, "pods") == 0)
-		return &truth->pods;
-	return strcmp(request->plural, "drainrequests") == 0 ? &truth->requests : NULL;
-}
-
-void truth_note_sent(const struct api_request *request)
-{
-	struct cache *cache = cache_of(request);
-
-	if (cache)
-		cache->is_watched = false;
-}
-
-/* A watch counts as open unless its response may be lost, or it gets 410 from a restarted server. */
-void truth_note_served(const struct api_request *request)
-{
-	struct cache *cache = cache_of(request);
-	const struct pod *pod = sender_of(request);
-
-	if (cache && request->verb == TD_KUBE_LIST)
-		cache->listed_ms = sim_now_ms();
-	else if (cache)
-		cache->is_watched = cache->listed_ms >= world.api_started_ms && !is_cut_from_api_server(pod);
+	if (pod->link.is_refused || !pod->daemon) {
+		truth->watches_pods = truth->watches_requests = false;
+	} else if (sim_now_ms() % SLOW_TICK_MS == 0) {
+		truth->watches_pods = api_client_is_watching(pod->daemon->kube, "pods");
+		truth->watches_requests = api_client_is_watching(pod->daemon->kube, "drainrequests");
+	}
 }
 
 static bool is_ready_in_api(const struct pod *pod)
@@ -259,11 +239,10 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 		truth->held_back_ms = now_ms;
 	if (runs)
 		truth->running_ms = now_ms;
-	if (pod->link.is_refused || !pod->daemon)
-		truth->pods.is_watched = truth->requests.is_watched = false;
-	if (!runs || is_cut_from_api_server(pod) || !truth->pods.is_watched || has_trouble(pod, TROUBLE_STALE_PODS))
+	observe_watches(pod, truth);
+	if (!runs || is_cut_from_api_server(pod) || !truth->watches_pods || has_trouble(pod, TROUBLE_STALE_PODS))
 		truth->impaired_ms = now_ms;
-	if (!truth->requests.is_watched || has_trouble(pod, TROUBLE_STALE_REQUESTS))
+	if (!truth->watches_requests || has_trouble(pod, TROUBLE_STALE_REQUESTS))
 		truth->stale_ms = now_ms;
 	if (!has_trouble(pod, TROUBLE_KUBELET_LOST))
 		truth->displaced_helpers = 0;
@@ -274,6 +253,8 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 		truth->unfit_ms = now_ms;
 	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) ||
 	    has_trouble(pod, TROUBLE_TICDC_SILENT) || pod->flaw == FLAW_TICDC_PORT)
+		truth->blind_ms = truth->faulty_ms = now_ms;
+	if (is_in_silent_start(pod))
 		truth->blind_ms = now_ms;
 }
 
@@ -296,6 +277,18 @@ static void observe_ticdc(const struct pod *pod, struct truth *truth)
 	truth->tables[sim_now_ms() / TICK_MS % HISTORY_TICKS] = (uint8_t)holding.tables;
 }
 
+static void observe_peers(const struct pod *pod, struct truth *truth)
+{
+	FOR_EACH_POD (peer)
+		if (peer != pod && is_serving(&peer->ticdc) && !is_ticdc_silent(peer) && !is_draining(peer))
+			truth->peer_ms = sim_now_ms();
+}
+
+void truth_note_drain_served(int capture)
+{
+	truth_of(world.capture_pods[capture])->drained_by = world.ticdc.coordinator;
+}
+
 void truth_tick(void)
 {
 	FOR_EACH_POD (pod) {
@@ -307,6 +300,8 @@ void truth_tick(void)
 		}
 		observe_sidecar(pod, truth);
 		observe_ticdc(pod, truth);
+		if (sim_now_ms() % SLOW_TICK_MS == 0)
+			observe_peers(pod, truth);
 		if (pod->deleted_ms != NEVER || pod->ticdc.state == CONTAINER_IN_HOOK)
 			note_wanted(pod);
 	}
@@ -329,8 +324,9 @@ void truth_note_ticdc_ends(struct pod *pod, bool was_killed)
 				  .was_proven = truth->gate_said_empty,
 				  .witness = find_witness(pod)};
 	ending->known_ms = sim_now_ms() - truth->unknown_ms;
-	ending->was_readable = ending->witness && !is_recent(truth->blind_ms, 60 * SECOND) &&
-			       !is_recent(truth_of(ending->witness)->blind_ms, 60 * SECOND);
+	ending->was_readable = ending->witness && !is_recent(truth->blind_ms, READ_MS) &&
+			       !is_recent(truth->faulty_ms, 60 * SECOND) &&
+			       !is_recent(truth_of(ending->witness)->faulty_ms, 60 * SECOND);
 	for (int i = 0; i < HISTORY_TICKS; i++) {
 		if (truth->tables[i] < ending->tables_min)
 			ending->tables_min = truth->tables[i];

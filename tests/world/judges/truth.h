@@ -23,12 +23,6 @@ struct ending {
 	const struct pod *witness;
 };
 
-/* A daemon's informer. */
-struct cache {
-	int64_t listed_ms;
-	bool is_watched;
-};
-
 /* Each time is the last moment at which it was so. */
 struct truth {
 	int64_t running_ms;   /* its daemon ran, and was not frozen */
@@ -37,17 +31,20 @@ struct truth {
 	int64_t stale_ms;     /* its cache of DrainRequests may have been behind */
 	int64_t unfit_ms;     /* it was not Ready or was terminating, so it helped no other pod */
 	int64_t blind_ms;     /* its TiCDC did not respond, or its sidecar's requests to TiCDC were lost */
+	int64_t faulty_ms;    /* the same, but not because that TiCDC was starting */
+	int64_t peer_ms;      /* another process responded, and could have become the coordinator */
 	int64_t asked_ms;     /* it had asked for help and not written since, or its node seemed lost */
 	int64_t held_back_ms; /* its daemon had not yet called for its drain, and TiCDC had marked another capture */
 	int64_t released_ms;  /* its gate opened */
 	int64_t empty_ms, work_ms;
 	int64_t unknown_ms; /* it was empty, or had hung ever since then */
-	struct cache pods, requests;
+	bool watches_pods, watches_requests;
 	uint8_t tables[HISTORY_TICKS];
 
 	int64_t wanted_ms; /* the first moment at which its drain was wanted; NEVER before */
 	bool is_requested; /* a user's DrainRequest has named it */
 	bool was_examined; /* a dry run of its drain has ended */
+	int drained_by;	   /* the coordinator that has served the last call for its drain */
 	bool is_asking;
 	bool has_called_for_drain; /* its current daemon has, for this pod */
 	/* A bit for each helper from which its own sidecar has taken a status back, while its kubelet is lost. */
@@ -83,5 +80,11 @@ struct record *report_of(const struct pod *pod); /* NULL if there is none */
 bool is_report(const json_t *object);
 bool is_about_last_process(const struct pod *pod, const json_t *status); /* of its TiCDC */
 bool asks_for_help(const json_t *object);
+
+/* ---- waiting.c ---- */
+
+void judge_giving_up(const struct pod *pod, const char *line); /* its gate has opened over work */
+void judge_full_stop(void);				       /* every second */
+void judge_own_resignation(const struct pod *pod);
 
 #endif

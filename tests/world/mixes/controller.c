@@ -25,6 +25,6 @@ int main(int argc, char **argv)
 	return sim_main(argc, argv,
 			&(struct simulation){.make_target = "simulate-controller",
 					     .live = live,
-					     .forks_lives = true,
+					     .usual_lives = 1000,
 					     .required_counts = required});
 }

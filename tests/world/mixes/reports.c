@@ -13,7 +13,8 @@ static void draw_merged_sidecars(struct traits *traits)
 {
 	bool is_first_rollout = sim_chance(150);
 
-	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = (int)sim_range(3, ORDINALS_MAX)};
+	world.owners[world.owner_count++] =
+		(struct owner){.name = "ticdc", .replicas = (int)sim_range(sim_chance(200) ? 2 : 3, ORDINALS_MAX)};
 	traits->arch = sim_chance(650) ? NATIVE : sim_chance(750) ? CLASSIC : UNDRAINABLE;
 	traits->has_merged_sidecars = true;
 	traits->has_idle_controller = is_first_rollout || sim_chance(200);
@@ -50,6 +51,7 @@ int main(int argc, char **argv)
 		"takeover: a helper, from another helper",
 		"takeover: the pod's own sidecar, from a helper",
 		"gate: opened over work, with a reason",
+		"gate: opened because all pods stop for good",
 		"report: Drained, by the pod's own sidecar",
 		"report: Drained, by a helper",
 		"report: Undrained, by the pod's own sidecar",
@@ -58,7 +60,7 @@ int main(int argc, char **argv)
 		NULL,
 	};
 	const struct simulation simulation = {
-		.make_target = "simulate-reports", .live = live, .forks_lives = true, .required_counts = required_counts};
+		.make_target = "simulate-reports", .live = live, .usual_lives = 1000, .required_counts = required_counts};
 
 	return sim_main(argc, argv, &simulation);
 }

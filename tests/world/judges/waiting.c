@@ -1,0 +1,104 @@
+/* For what a terminating pod waits, and for what it does not.
+ *
+ *  - A capture that is not draining gives a peer that is silent in its start a minute.
+ *  - A coordinator does not resign for peers that do not respond.
+ *  - When all pods are terminating, they give up their drains once a successor is overdue, and no
+ *    sooner. */
+#include "truth.h"
+
+#include <string.h>
+
+#define START_PATIENCE_MS SECONDS(55) /* of the documented 60 s */
+#define NOTICE_MS SECONDS(8)	      /* a probe of the peers has begun and ended */
+#define UNHEARD_MS SECONDS(12)	      /* a list of captures is up to 5 s old, and requests take their time */
+#define OVERDUE_MS SECONDS(29)	      /* of the documented 30 s */
+#define GIVING_UP_MS SECONDS(55)
+
+/* While all pods are terminating: since when an owner could have created a successor. Else NEVER. */
+static int64_t successor_due_ms = NEVER;
+/* The last time at which that had been so for OVERDUE_MS. */
+static int64_t overdue_ms = LONG_AGO;
+
+/* ---- all pods stop ---- */
+
+/* True if the pod has gone while all pods were terminating, and an owner of any policy would now
+ * replace it. An ordered StatefulSet waits for its lower ordinals. */
+static bool is_successor_due(const struct pod *gone)
+{
+	if (!gone->owner || !has_ended(gone))
+		return false;
+	FOR_EACH_REPLICA (pod) {
+		bool is_ahead = pod->owner->kind != OWNER_DEPLOYMENT && pod->ordinal < gone->ordinal;
+
+		if (!pod_is_terminating(pod) || (!has_ended(pod) && is_ahead))
+			return false;
+		if (gone->is_removed && pod->deleted_ms > gone->removed_ms)
+			return false;
+	}
+	return true;
+}
+
+/* True if the pod's sidecar has seen all of the stop, and could read TiCDC's list of captures. */
+static bool has_seen_full_stop(const struct pod *pod)
+{
+	int64_t span_ms = sim_now_ms() - pod->deleted_ms + CAUSE_MS;
+
+	if (world.owner_count > 1 || world.traits.has_foreign_capture || pod->flaw != FLAW_NONE)
+		return false;
+	FOR_EACH_POD (other)
+		if (other->owner && is_recent(truth_of(other)->faulty_ms, span_ms))
+			return false;
+	return has_been_sound(pod, span_ms);
+}
+
+void judge_full_stop(void)
+{
+	bool is_due = false;
+
+	FOR_EACH_POD (pod)
+		is_due |= is_successor_due(pod);
+	if (!is_due || successor_due_ms == NEVER)
+		successor_due_ms = is_due ? sim_now_ms() : NEVER;
+	if (!is_recent(successor_due_ms, OVERDUE_MS - SECOND))
+		overdue_ms = sim_now_ms();
+	FOR_EACH_REPLICA (pod) {
+		bool waits = pod->ticdc.state == CONTAINER_IN_HOOK && truth_of(pod)->released_ms < pod->deleted_ms;
+
+		if (waits && !is_recent(successor_due_ms, GIVING_UP_MS) && has_seen_full_stop(pod))
+			sim_fail("%s still drains, although all pods stop and no successor comes", pod->name);
+	}
+}
+
+/* ---- peers that start or hang ---- */
+
+/* True if the API server has shown for a while that the peer's TiCDC runs, and it is still silent. */
+static bool is_visibly_starting(const struct pod *peer)
+{
+	bool is_shown =
+		peer->owner && !peer->is_removed && !peer->is_stopping && !peer->trouble_until_ms[TROUBLE_KUBELET_LOST];
+
+	return is_shown && is_in_silent_start(peer) && peer->ticdc.started_wall_ms < sim_wall_ms() - NOTICE_MS;
+}
+
+void judge_giving_up(const struct pod *pod, const char *line)
+{
+	bool has_patience = !is_draining(pod) && is_recent(truth_of(pod)->wanted_ms, START_PATIENCE_MS);
+
+	if (strstr(line, "no new pod has come") && is_recent(truth_of(pod)->peer_ms, SECOND)) {
+		sim_count("gate: opened because all pods stop for good");
+		if (!is_recent(overdue_ms, NOTICE_MS) && has_been_sound(pod, CAUSE_MS))
+			sim_fail("%s gives up its drain, although no successor is overdue", pod->name);
+		return;
+	}
+	if (!strstr(line, "no other TiCDC capture can take") || !has_patience || !has_been_sound(pod, CAUSE_MS))
+		return;
+	FOR_EACH_POD (peer)
+		if (peer != pod && is_visibly_starting(peer))
+			sim_fail("%s stops with work, and has not waited for %s, which is starting", pod->name, peer->name);
+}
+
+void judge_own_resignation(const struct pod *pod)
+{
+	if (pod->capture == world.ticdc.coordinator && !is_recent(truth_of(pod)->peer_ms, UNHEARD_MS))
+		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);
+}

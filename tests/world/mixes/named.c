@@ -1,0 +1,233 @@
+/* simulate-named [--first S] [--seeds N] [--all-failures] | --seed S
+ *
+ * Lives with a script, for what seeds have found and for what they would rarely find. The judges are
+ * those of every life. The seeds take turns through the table, and decide only what a script leaves
+ * open, such as latencies. So no life depends on the number of a seed. */
+#include "../judges/judges.h"
+
+#include <stddef.h>
+
+#define RUNS 10 /* of each life */
+#define LIFE_COUNT (sizeof(lives) / sizeof(lives[0]))
+#define AT(seconds) .at_ms = SECONDS(seconds)
+#define FOR(seconds) .duration_ms = SECONDS(seconds)
+#define AT_ONCE .delay_ms = 1
+
+struct life {
+	const char *name;
+	/* The count that shows that the script has led where it should. At least one run must have it. */
+	const char *shows;
+	struct traits traits; /* with defaults for the timing and the grace period */
+	int replicas;
+	enum owner_kind owner;
+	bool is_ordered;
+	enum mode mode;		      /* unless the sidecars are merged */
+	struct fault_plan faults[4];  /* ended by one without a duration */
+	struct incident incidents[5]; /* ended by INCIDENT_NONE */
+};
+
+static const struct life lives[] = {
+	{
+		.name = "a person's request with the controller's name evicts no pod in Look",
+		.shows = "person: gave a request the controller's name",
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.faults = {{FAULT_MANUAL_DRAIN, FOR(60), .delay_ms = SECONDS(30)}},
+	},
+	{
+		.name = "a person's request with the controller's name evicts no pod in NewPods",
+		.shows = "person: gave a request the controller's name",
+		.replicas = 3,
+		.mode = MODE_NEW_PODS,
+		.faults = {{FAULT_MANUAL_DRAIN, FOR(60), .delay_ms = SECONDS(30)}},
+	},
+	{
+		.name = "a full quota and a stale watch do not turn injection off",
+		.shows = "judge: an empty pod was evicted",
+		.traits = {.has_exact_quota = true},
+		.replicas = 3,
+		.owner = OWNER_DEPLOYMENT,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_STALE_WATCH, MOMENT_EVICTED, FOR(100), AT_ONCE},
+			   {FAULT_POD_DELETED, MOMENT_EVICTED, AIM_OTHER, FOR(1), .delay_ms = SECONDS(15)}},
+	},
+	{
+		.name = "a rollout stops when its new pods cannot replicate",
+		.shows = "judge: the rollout stalled",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_NEW_PODS_STALL, MOMENT_DRAIN_BEGUN, FOR(300), AT_ONCE}},
+	},
+	{
+		.name = "a restart of the controller forgives no stall",
+		.shows = "judge: the rollout stalled",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_NEW_PODS_STALL, MOMENT_DRAIN_BEGUN, FOR(300), AT_ONCE},
+			   {FAULT_CONTROLLER_DIES, MOMENT_EVICTED, FOR(20), .delay_ms = SECONDS(60)}},
+	},
+	{
+		.name = "a pod that a new coordinator refills is drained again before its eviction",
+		.shows = "ticdc: a new coordinator refilled a drained capture",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_BUDGET_BLOCKS, MOMENT_DRAIN_BEGUN, FOR(25), AT_ONCE},
+			   {FAULT_TICDC_RESIGNS, MOMENT_DRAINED, FOR(1), .delay_ms = SECONDS(10)}},
+	},
+	{
+		.name = "a half-drained pod is evicted if only that gives TiCDC a coordinator",
+		.shows = "judge: a pod was evicted because TiCDC had no coordinator",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_MOVES_STUCK, MOMENT_DRAIN_ASKED, FOR(100), AT_ONCE},
+			   {FAULT_NODE_DIES, MOMENT_DRAIN_BEGUN, AIM_OTHER, FOR(200), .delay_ms = SECONDS(3)}},
+	},
+	{
+		.name = "a pod that keeps losing its sidecar is not replaced for ever",
+		.shows = "judge: the rollout stalled",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_SIDECAR_STRIPPED, FOR(900), .delay_ms = SETUP_MS}},
+	},
+	{
+		.name = "an old controller begins nothing while the new controller has no node",
+		.shows = "judge: an empty pod was evicted",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_NO_ROOM, FOR(60), .delay_ms = SECONDS(150)},
+			   {FAULT_NEW_TEXT, FOR(1), .delay_ms = SECONDS(151)}},
+	},
+	{
+		.name = "a controller that thaws writes no status of the former spec",
+		.shows = "fault: the controller freezes",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_CONTROLLER_FREEZES, MOMENT_EVICTED, FOR(50), AT_ONCE},
+			   {FAULT_STALE_WATCH, MOMENT_EVICTED, FOR(60), AT_ONCE},
+			   {FAULT_NEW_TEXT, MOMENT_EVICTED, FOR(1), .delay_ms = SECONDS(2)}},
+	},
+	{
+		.name = "no drain begins on a stale watch that hides a missing pod",
+		.shows = "judge: an empty pod was evicted",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_STALE_WATCH, FOR(60), .delay_ms = SECONDS(19)},
+			   {FAULT_NO_ROOM, FOR(40), .delay_ms = SECONDS(19)}},
+		.incidents = {{INCIDENT_DELETION, 0, .at_ms = 19100}},
+	},
+	{
+		.name = "a rollout is not Complete on a stale watch that hides a missing pod",
+		.shows = "fault: watches are stale",
+		.replicas = 3,
+		.mode = MODE_REMOVE,
+		.faults = {{FAULT_STALE_WATCH, FOR(60), .delay_ms = SECONDS(19)},
+			   {FAULT_NO_ROOM, FOR(40), .delay_ms = SECONDS(19)}},
+		.incidents = {{INCIDENT_DELETION, 0, .at_ms = 19100}},
+	},
+	{
+		.name = "a report takes Drained back when a released pod gets work again",
+		.shows = "status: no longer Drained, for new work",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 0, AT(40)},
+			      {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(80)},
+			      {INCIDENT_NEW_COORDINATOR, 1, AT(65)}},
+	},
+	{
+		.name = "the last pod waits for a successor that is silent in its start",
+		.shows = "report: Drained, by the pod's own sidecar",
+		.traits = {.has_merged_sidecars = true, .silent_start_ms = SECONDS(30)},
+		.replicas = 2,
+		.incidents = {{INCIDENT_DELETION_OF_ALL, 0, AT(40)}},
+	},
+	{
+		.name = "pods that all stop for good do not drain into each other",
+		.shows = "gate: opened because all pods stop for good",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 5,
+		.is_ordered = true,
+		.incidents = {{INCIDENT_SUSPENSION, 0, AT(40)}},
+	},
+	{
+		.name = "the last pod does not resign for a peer that has gone",
+		.shows = "report: Undrained, by the pod's own sidecar",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 2,
+		.incidents = {{INCIDENT_SUSPENSION, 0, AT(40)}},
+	},
+	{
+		.name = "the rollout finishes both drains if a request has passed to the next pod",
+		.shows = "judge: a request of the rollout passed to the next pod",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_FOCUS, FOR(1), AT_ONCE}},
+		.incidents = {{INCIDENT_STALE_REQUESTS_EVERYWHERE, 0, AT(24), .span_ms = SECONDS(40)}},
+	},
+	{
+		.name = "a helper reports a pod that outlives its TiCDC",
+		.shows = "report: Drained, by a helper",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_SIDECAR_HUNG, 2, AT(25), .span_ms = SECONDS(80)},
+			      {INCIDENT_DELETION, 2, AT(45)},
+			      {INCIDENT_TICDC_KILLED, 2, AT(80)}},
+	},
+	{
+		.name = "a released pod is refilled after its sidecar and its kubelet were lost",
+		.shows = "report: closed without a witness",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 0, AT(40)},
+			      {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(80)},
+			      {INCIDENT_SIDECAR_KILLED, 0, AT(60)},
+			      {INCIDENT_NEW_COORDINATOR, 1, AT(65)}},
+	},
+	{
+		.name = "a released pod that cannot be drained runs on without its kubelet",
+		.shows = "report: Undrained, by the pod's own sidecar",
+		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 0, AT(40)}, {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(40)}},
+	},
+};
+
+static void set_up(const struct life *life)
+{
+	world.traits = life->traits;
+	world.traits.slowest_move_ms = SECONDS(2);
+	world.traits.latency_ms = 20;
+	world.traits.grace_s = 600;
+	world.owners[world.owner_count++] = (struct owner){
+		.kind = life->owner, .name = "ticdc", .replicas = life->replicas, .is_ordered = life->is_ordered};
+	if (life->traits.has_merged_sidecars)
+		world.traits.first_version = (struct version){FIRST_VERSION, FIRST_VERSION};
+	else
+		release_install(life->mode, SETUP_MS);
+	for (const struct fault_plan *fault = life->faults; fault->duration_ms; fault++)
+		faults_add(*fault);
+	for (const struct incident *incident = life->incidents; incident->kind != INCIDENT_NONE; incident++)
+		incidents_add(*incident);
+}
+
+static void live(void)
+{
+	const struct life *life = &lives[sim_seed() % LIFE_COUNT];
+	uint64_t shown = sim_counted(life->shows);
+
+	sim_name_life(life->name);
+	set_up(life);
+	world_live();
+	if (sim_counted(life->shows) > shown)
+		sim_count(life->name);
+}
+
+int main(int argc, char **argv)
+{
+	const char *names[LIFE_COUNT + 1] = {0};
+	const struct simulation simulation = {
+		.make_target = "simulate-named", .live = live, .required_counts = names, .usual_lives = RUNS * LIFE_COUNT};
+
+	for (size_t i = 0; i < LIFE_COUNT; i++)
+		names[i] = lives[i].name;
+	return sim_main(argc, argv, &simulation);
+}
