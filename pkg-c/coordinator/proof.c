@@ -12,8 +12,8 @@
 #define BY_DURATION_MS 15000
 /* The time from when TiCDC's coordinator assigns a table until the capture's metrics show it. */
 #define PLACING_MS 1000
-/* How long the list of changefeeds may fail. It does so briefly while a new coordinator starts. */
-#define LIST_FAILS_MS 5000
+/* How long requests to TiCDC's coordinator may fail. They do briefly while a new one starts. */
+#define NEW_COORDINATOR_MS 5000
 
 bool td_work_counts_nonzero(const struct td_work_counts *counts)
 {
@@ -98,6 +98,15 @@ static bool may_be_getting_work(const struct td_core *core)
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms - core->first_zero_ms < PLACING_MS;
 }
 
+/* True if the oldest piece of evidence is recent enough. Its time then becomes core->proof_ms. */
+static bool accept_if_recent(struct td_core *core, int64_t evidence_ms)
+{
+	if (core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
+		return false;
+	core->proof_ms = evidence_ms;
+	return true;
+}
+
 bool td_proof_is_complete(struct td_core *core)
 {
 	const struct td_poll *drain = &core->polls[TD_REQUEST_DRAIN];
@@ -120,12 +129,17 @@ bool td_proof_is_complete(struct td_core *core)
 		if (drain->fresh_ms < evidence_ms)
 			evidence_ms = drain->fresh_ms;
 	}
-	/* The capture counts as empty only if all evidence is recent. evidence_ms is the older of
-	 * two times: when the metrics were read, and when TiCDC reported that no work remains. */
-	if (core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
-		return false;
-	core->proof_ms = evidence_ms;
-	return true;
+	/* evidence_ms is the older of two times: when the metrics were read, and when TiCDC
+	 * reported that no work remains. */
+	return accept_if_recent(core, evidence_ms);
+}
+
+/* True if TiCDC cannot drain, or if that is just being detected again, as after a resignation. */
+static bool may_be_undrainable(const struct td_core *core)
+{
+	if (core->family == TD_FAMILY_UNKNOWN)
+		return !td_core_failing_for(core, TD_REQUEST_FAMILY, NEW_COORDINATOR_MS);
+	return core->family == TD_FAMILY_UNDRAINABLE;
 }
 
 bool td_proof_by_pause_is_possible(struct td_core *core)
@@ -134,14 +148,14 @@ bool td_proof_by_pause_is_possible(struct td_core *core)
 	 * it covers only one keyspace. */
 	bool has_work = td_work_counts_nonzero(&core->counts) || core->moved_ms != INT64_MIN;
 
-	if (core->family != TD_FAMILY_UNDRAINABLE || has_work)
+	if (!may_be_undrainable(core) || has_work)
 		return false;
 	if (td_core_is_failing(core, TD_REQUEST_COUNTS) ||
 	    td_elapsed(core, core->entered_ms, HAND_OFF_MS))
 		return false;
 	if (td_core_is_failing(core, TD_REQUEST_CHANGEFEEDS))
 		return !td_elapsed(core, core->polls[TD_REQUEST_CHANGEFEEDS].failing_ms,
-				   LIST_FAILS_MS);
+				   NEW_COORDINATOR_MS);
 	return !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS) || core->all_paused;
 }
 
@@ -155,8 +169,7 @@ bool td_proof_by_pause(struct td_core *core)
 	if (!td_core_is_fresh(core, TD_REQUEST_COUNTS) ||
 	    !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS))
 		return false;
-	if (!core->all_paused || core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
+	if (core->family != TD_FAMILY_UNDRAINABLE || !core->all_paused)
 		return false;
-	core->proof_ms = evidence_ms;
-	return true;
+	return accept_if_recent(core, evidence_ms);
 }

@@ -92,6 +92,24 @@ static void an_empty_capture_is_proven_while_all_changefeeds_are_paused(void **s
 	script_until(&s, TD_STATE_UNDRAINABLE, 3000);
 }
 
+static void the_pause_counts_while_a_new_coordinator_is_examined(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.status.is_coordinator = true;
+	(void)strcpy(s.others.coordinator, "mine");
+	script_delete(&s);
+	script_until(&s, TD_STATE_HANDING_OFF, 500);
+	s.takes_ms[TD_REQUEST_FAMILY] = 2500;
+	(void)strcpy(s.others.coordinator, "other");
+	while (s.core.family != TD_FAMILY_UNKNOWN)
+		script_pass(&s, 10);
+	s.status.is_coordinator = false;
+	script_until(&s, TD_STATE_EMPTY, 5000);
+}
+
 static void a_request_is_drained_until_a_resumed_changefeed_brings_work(void **state)
 {
 	struct script s;
@@ -153,6 +171,7 @@ int main(void)
 		cmocka_unit_test(tables_that_a_round_has_left_get_one_more_round_before_the_refill),
 		cmocka_unit_test(a_short_moment_without_tables_is_noticed_during_a_round),
 		cmocka_unit_test(an_empty_capture_is_proven_while_all_changefeeds_are_paused),
+		cmocka_unit_test(the_pause_counts_while_a_new_coordinator_is_examined),
 		cmocka_unit_test(a_request_is_drained_until_a_resumed_changefeed_brings_work),
 		cmocka_unit_test(a_list_that_cannot_be_read_is_no_pause),
 		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
