@@ -147,6 +147,9 @@ bool td_proof_by_pause_is_possible(struct td_core *core)
 	/* Tables that the sidecar has moved may come back, even if the list lacks their changefeed:
 	 * it covers only one keyspace. */
 	bool has_work = td_work_counts_nonzero(&core->counts) || core->moved_ms != INT64_MIN;
+	/* After a resignation, the new coordinator lists nothing until it has heard from each
+	 * capture. That takes longer if one has just stopped. */
+	int64_t patience_ms = core->resigns ? TD_ELECTION_MS : NEW_COORDINATOR_MS;
 
 	if (!may_be_undrainable(core) || has_work)
 		return false;
@@ -155,7 +158,7 @@ bool td_proof_by_pause_is_possible(struct td_core *core)
 		return false;
 	if (td_core_is_failing(core, TD_REQUEST_CHANGEFEEDS))
 		return !td_elapsed(core, core->polls[TD_REQUEST_CHANGEFEEDS].failing_ms,
-				   NEW_COORDINATOR_MS);
+				   patience_ms);
 	return !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS) || core->all_paused;
 }
 

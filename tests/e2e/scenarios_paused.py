@@ -23,7 +23,7 @@ def scenario_paused_undrainable_pods_stop_without_a_warning():
     with cluster_of("N0", grace=120, **SMALL) as cluster:
         pause_all(cluster)
         for stop in (Stop(cluster, followers(cluster)[0]), Stop(cluster, cluster.ticdc_owner_pod())):
-            stop.delete().drained(30)
+            stop.delete().drained(45)
             assert "Undrained" not in warnings_of(stop)
             assert stop.status()["phase"] == "Drained" and stop.said("paused"), stop.status()
 

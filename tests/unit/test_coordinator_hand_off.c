@@ -107,7 +107,10 @@ static void the_pause_counts_while_a_new_coordinator_is_examined(void **state)
 	while (s.core.family != TD_FAMILY_UNKNOWN)
 		script_pass(&s, 10);
 	s.status.is_coordinator = false;
-	script_until(&s, TD_STATE_EMPTY, 5000);
+	s.fails[TD_REQUEST_CHANGEFEEDS] = "coordinator is not fully initialized";
+	script_pass(&s, 10000);
+	s.fails[TD_REQUEST_CHANGEFEEDS] = NULL;
+	script_until(&s, TD_STATE_EMPTY, 1500);
 }
 
 static void a_request_is_drained_until_a_resumed_changefeed_brings_work(void **state)
