@@ -320,7 +320,9 @@ struct td_failures td_informer_failures(const struct td_informer *informer)
 {
 	bool has_recovered = informer->reflector.confirmed_ms > informer->failures.last_ms;
 
-	return has_recovered ? (struct td_failures){0} : informer->failures;
+	if (has_recovered)
+		return (struct td_failures){0};
+	return informer->failures;
 }
 
 const struct td_kube_object *td_informer_get(const struct td_informer *informer, const char *name)
