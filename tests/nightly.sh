@@ -1,0 +1,30 @@
+#!/bin/sh
+# The tests that take too long for .ci/run, or that differ from run to run. A failed step does not stop the others.
+# usage: nightly.sh FIRST SEEDS     An empty FIRST is drawn at random.
+set -u
+
+first=${1:-$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')}
+seeds=$2
+results=
+status=0
+
+step() {
+  began=$(date +%s)
+  result=passed
+  echo "==== make $*"
+  "${MAKE:-make}" --no-print-directory "$@" || result=FAILED
+  [ $result = passed ] || status=1
+  results="$results$(printf '\n%s %5d s  make %s' $result $(($(date +%s) - began)) "$*")"
+}
+
+echo "The seeds begin at $first."
+for simulation in simulate simulate-controller simulate-reports; do
+  step "$simulation" FIRST="$first" SEEDS="$seeds"
+done
+step mutate
+step mutate-rows
+step sweep
+step test-debian
+
+echo "$results"
+exit $status
