@@ -41,10 +41,9 @@ static void remove_volumes(json_t *spec, const char *prefix)
 
 	remove_by_prefix(json_object_get(spec, "volumes"), prefix);
 	for (size_t list = 0; list < COUNT(container_lists); list++) {
-		const json_t *containers = json_object_get(spec, container_lists[list]);
-
-		json_array_foreach (containers, i, container)
+		json_array_foreach (json_object_get(spec, container_lists[list]), i, container) {
 			remove_by_prefix(json_object_get(container, "volumeMounts"), prefix);
+		}
 	}
 }
 
