@@ -8,7 +8,7 @@
 
 #define QUIET_MS SECONDS(600)
 
-enum sight { SAW_EVICTION, SAW_HEADLESS, SAW_IMAGE, SAW_STALL, SAW_LOSS, SAW_MARK, SAW_LOOK, SAW_QUIET, SIGHT_COUNT };
+enum sight { SAW_EVICTION, SAW_IMAGE, SAW_STALL, SAW_LOSS, SAW_MARK, SAW_LOOK, SAW_QUIET, SIGHT_COUNT };
 
 /* What the judge must have seen in a long run. */
 extern const char *const sight_names[SIGHT_COUNT];

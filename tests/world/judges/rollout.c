@@ -12,7 +12,6 @@
 
 const char *const sight_names[SIGHT_COUNT] = {
 	[SAW_EVICTION] = "judge: an empty pod was evicted",
-	[SAW_HEADLESS] = "judge: a pod was evicted because TiCDC had no coordinator",
 	[SAW_IMAGE] = "judge: a sidecar got a new image",
 	[SAW_STALL] = "judge: the rollout stalled",
 	[SAW_LOSS] = "judge: lost protection was reported",

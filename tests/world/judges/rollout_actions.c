@@ -95,7 +95,7 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 	if (record->empty_ms >= request->sent_ms - (is_undisturbed() ? FRESH_LOAD_MS : FRESH_MS)) {
 		sim_count("judge: a pod got tables between the last check and its eviction");
 	} else if (is_fresh(record->last_hope_ms, request)) {
-		sim_count(sight_names[SAW_HEADLESS]);
+		sim_count("judge: a pod was evicted because TiCDC had no coordinator");
 		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
 			sim_fail("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
 	} else {

@@ -277,11 +277,12 @@ static void observe_ticdc(const struct pod *pod, struct truth *truth)
 	truth->tables[sim_now_ms() / TICK_MS % HISTORY_TICKS] = (uint8_t)holding.tables;
 }
 
-static void observe_peers(const struct pod *pod, struct truth *truth)
+bool has_responding_peer(const struct pod *pod)
 {
 	FOR_EACH_POD (peer)
 		if (peer != pod && is_serving(&peer->ticdc) && !is_ticdc_silent(peer) && !is_draining(peer))
-			truth->peer_ms = sim_now_ms();
+			return true;
+	return false;
 }
 
 void truth_note_drain_served(int capture)
@@ -300,8 +301,8 @@ void truth_tick(void)
 		}
 		observe_sidecar(pod, truth);
 		observe_ticdc(pod, truth);
-		if (sim_now_ms() % SLOW_TICK_MS == 0)
-			observe_peers(pod, truth);
+		if (sim_now_ms() % SLOW_TICK_MS == 0 && has_responding_peer(pod))
+			truth->peer_ms = sim_now_ms();
 		if (pod->deleted_ms != NEVER || pod->ticdc.state == CONTAINER_IN_HOOK)
 			note_wanted(pod);
 	}

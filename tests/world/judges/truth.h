@@ -69,6 +69,7 @@ void truth_note_writer(struct record *record, struct pod *writer); /* after each
 
 bool is_recent(int64_t at_ms, int64_t span_ms);
 bool holds_work(const struct pod *pod);
+bool has_responding_peer(const struct pod *pod);	     /* true if that could become the coordinator */
 bool has_ended(const struct pod *pod);			     /* true if it is removed or in its last phase */
 bool has_been_sound(const struct pod *pod, int64_t span_ms); /* true if neither impaired nor stale */
 

@@ -99,6 +99,8 @@ void judge_giving_up(const struct pod *pod, const char *line)
 
 void judge_own_resignation(const struct pod *pod)
 {
-	if (pod->capture == world.ticdc.coordinator && !is_recent(truth_of(pod)->peer_ms, UNHEARD_MS))
+	bool has_heard_peer = has_responding_peer(pod) || is_recent(truth_of(pod)->peer_ms, UNHEARD_MS);
+
+	if (pod->capture == world.ticdc.coordinator && !has_heard_peer)
 		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);
 }
