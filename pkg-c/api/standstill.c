@@ -7,6 +7,23 @@
 #define append(text, format, ...)                                                                  \
 	td_snprintf_utf8(text, TD_MESSAGE_MAX, "%s" format, text, __VA_ARGS__)
 
+/* Kubernetes rounds the creation time of a DrainRequest down to a second. */
+#define ROUNDING_MS 1000
+/* A changefeed that was not watched before the drain is assumed to lag by up to this time. */
+#define UNWATCHED_LAG_MS 60000
+
+/* True if lag does not explain why the checkpoint is older than the drain. Only a list from before
+ * the drain tells a changefeed that had stopped from a changefeed that lagged. */
+static bool is_beyond_lag(const struct td_checkpoints *checkpoints,
+			  const struct td_checkpoint *checkpoint, int64_t drain_wall_ms)
+{
+	int64_t seen_wall_ms =
+		checkpoints->listed_wall_ms - td_checkpoint_unchanged_ms(checkpoints, checkpoint);
+
+	return seen_wall_ms <= drain_wall_ms + ROUNDING_MS ||
+	       checkpoint->value_wall_ms < drain_wall_ms - UNWATCHED_LAG_MS;
+}
+
 static void add_changefeed(struct td_standstill *standstill, const char *name,
 			   const struct td_checkpoints *checkpoints, int64_t drain_wall_ms)
 {
@@ -18,7 +35,10 @@ static void add_changefeed(struct td_standstill *standstill, const char *name,
 	if (still_ms < TD_REPLICATING_MS)
 		return;
 	td_name_list_add(&standstill->stuck, name);
-	if (!td_checkpoint_replicated_since(checkpoint, drain_wall_ms) &&
+	if (td_checkpoint_replicated_since(checkpoint, drain_wall_ms))
+		return;
+	standstill->has_old_checkpoint = true;
+	if (is_beyond_lag(checkpoints, checkpoint, drain_wall_ms) &&
 	    still_ms > standstill->blocked_ms)
 		standstill->blocked_ms = still_ms;
 }

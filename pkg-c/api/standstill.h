@@ -19,6 +19,8 @@ struct td_standstill {
 	struct td_name_list left;
 	/* Those of them whose checkpoint has been seen to stand still. */
 	struct td_name_list stuck;
+	/* True if such a checkpoint is older than the drain, perhaps only because it lagged. */
+	bool has_old_checkpoint;
 	/* For how long a changefeed that is left, and had stopped replicating before the drain, has
 	 * been seen to stand still. 0 if none is known. A healthy move also stops a checkpoint, but
 	 * only after the drain has begun. */

@@ -238,7 +238,7 @@ static void name_lost_node(const struct td_outcome_input *input, struct td_drain
 }
 
 /* True if the message must say that the drain stands still. A drain that has timed out sooner than
- * TD_STANDSTILL_MS counts if a changefeed was blocked before it began. */
+ * TD_STANDSTILL_MS counts if a checkpoint that stands still is older than the drain. */
 static bool stands_still(const struct td_outcome_input *input, const struct td_drain_status *status)
 {
 	const struct td_core *core = input->core;
@@ -247,7 +247,7 @@ static bool stands_still(const struct td_outcome_input *input, const struct td_d
 	if (!standstill_ms || !input->standstill.since_wall_ms)
 		return false;
 	if (core->state == TD_STATE_TIMED_OUT)
-		return standstill_ms >= TD_STANDSTILL_MS || input->standstill.blocked_ms > 0;
+		return standstill_ms >= TD_STANDSTILL_MS || input->standstill.has_old_checkpoint;
 	return status->phase == TD_PHASE_DRAINING && standstill_ms >= TD_STANDSTILL_MS;
 }
 

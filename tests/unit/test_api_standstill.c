@@ -1,6 +1,7 @@
 /* When a drain stands still, and which changefeeds are blamed for it. */
 #include "api/standstill.h"
 
+#include "controller/plan/history.h"
 #include "coordinator_script.h"
 
 #define DRAIN_MS 100000
@@ -68,11 +69,57 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 	td_checkpoints_done(&checkpoints);
 }
 
+/* Returns blocked_ms for a checkpoint that was first listed a minute after the drain had begun. */
+static int64_t blocked_ms_of_unwatched(int64_t age_ms)
+{
+	static const char *const names[] = {"orders"};
+	const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = names,
+					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1};
+	const struct td_changefeed orders = {"orders", DRAIN_MS - age_ms};
+	struct td_checkpoints checkpoints = {0};
+	struct td_standstill standstill = {0};
+
+	for (int64_t at_ms = DRAIN_MS + 60000; at_ms <= DRAIN_MS + 150000; at_ms += 5000)
+		td_checkpoints_add_list(&checkpoints, &orders, 1, at_ms, at_ms);
+	td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+	td_checkpoints_done(&checkpoints);
+	return standstill.blocked_ms;
+}
+
+static void lag_that_was_not_watched_before_the_drain_is_no_block(void **state)
+{
+	(void)state;
+	assert_int_equal(blocked_ms_of_unwatched(15000), 0);
+	assert_int_equal(blocked_ms_of_unwatched(61000), 90000);
+}
+
+static void a_drain_begins_with_its_first_request(void **state)
+{
+	struct td_pod_snapshot pod = {.drain = {.phase = TD_DRAIN_RUNNING, .work_key = 1, .created_wall_ms = DRAIN_MS}};
+	struct td_work_history work = {0};
+	struct td_clock clock = {0};
+
+	(void)state;
+	(void)td_history_follow_work(&work, &pod, &clock);
+	pod.drain.created_wall_ms += 600000;
+	pod.drain.work_key++;
+	(void)td_history_follow_work(&work, &pod, &clock);
+	assert_int_equal(work.drain_wall_ms, DRAIN_MS);
+
+	pod.drain.phase = TD_DRAIN_DONE;
+	(void)td_history_follow_work(&work, &pod, &clock);
+	pod.drain.phase = TD_DRAIN_RUNNING;
+	(void)td_history_follow_work(&work, &pod, &clock);
+	assert_int_equal(work.drain_wall_ms, pod.drain.created_wall_ms);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_core_counts_from_when_work_last_left),
 		cmocka_unit_test(only_a_changefeed_that_stopped_before_the_drain_blocks_it),
+		cmocka_unit_test(lag_that_was_not_watched_before_the_drain_is_no_block),
+		cmocka_unit_test(a_drain_begins_with_its_first_request),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

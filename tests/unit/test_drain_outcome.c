@@ -236,7 +236,7 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	assert_ends_with(&test, "2 changefeeds: a, b");
 	stand_still(&test, 30000);
 	assert_ends_with(&test, "Set a longer terminationGracePeriodSeconds");
-	test.input.standstill.blocked_ms = 10000;
+	test.input.standstill.has_old_checkpoint = true;
 	assert_ends_with(&test, "2 changefeeds: a, b");
 }
 

@@ -238,12 +238,13 @@ bool td_history_follow_work(struct td_work_history *work, const struct td_pod_sn
 		work->key = 0;
 		return false;
 	}
-	if (drain->work_key && drain->work_key != work->key)
-		*work = (struct td_work_history){.key = drain->work_key,
-						 .since_ms = clock->now_ms,
-						 .since_wall_ms = clock->wall_ms};
-	if (drain->work_key)
+	if (drain->work_key && !work->key)
 		work->drain_wall_ms = drain->created_wall_ms;
+	if (drain->work_key && drain->work_key != work->key) {
+		work->key = drain->work_key;
+		work->since_ms = clock->now_ms;
+		work->since_wall_ms = clock->wall_ms;
+	}
 	return work->key && td_clock_reached_or_wake(clock, work->since_ms + TD_STANDSTILL_MS);
 }
 

@@ -16,7 +16,7 @@ struct td_work_history {
 	uint64_t key;
 	int64_t since_ms;
 	int64_t since_wall_ms;
-	/* When the latest DrainRequest was created. */
+	/* When the first DrainRequest was created. Its moves may have stopped a checkpoint. */
 	int64_t drain_wall_ms;
 };
 

@@ -234,7 +234,7 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s stands still. %s. ", facts->pod->name, standstill);
-	append(message, "Replication had stopped before the drain: check the sinks. ");
+	append(message, "A checkpoint is older than the drain: check the sinks. ");
 	append(message, "To replace the pod undrained: kubectl delete pod %s --grace-period=5",
 	       facts->pod->name);
 }
