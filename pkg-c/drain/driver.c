@@ -181,13 +181,11 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 	deliver(driver, &response);
 }
 
-static void on_pause_checked(const struct td_changefeed *unpaused, size_t count,
-			     const struct td_error *err, void *userdata)
+static void on_pause_checked(bool all_paused, const struct td_error *err, void *userdata)
 {
 	struct td_response response = response_of(TD_REQUEST_CHANGEFEEDS, err);
 
-	(void)unpaused;
-	response.all_paused = count == 0;
+	response.all_paused = all_paused;
 	deliver(userdata, &response);
 }
 
@@ -426,7 +424,7 @@ static bool send_request(struct td_driver *driver, const struct td_request *requ
 		probe_peers(driver, request);
 		break;
 	case TD_REQUEST_CHANGEFEEDS:
-		*call = td_ticdc_list_changefeeds(ticdc, &endpoint, on_pause_checked, driver);
+		*call = td_ticdc_check_paused(ticdc, &endpoint, on_pause_checked, driver);
 		break;
 	case TD_REQUEST_NETWORK:
 		check_network(driver);

@@ -16,8 +16,12 @@
 
 struct changefeeds_call {
 	struct td_ticdc_call call;
+	/* Exactly one of the two callbacks is set. */
 	td_ticdc_changefeeds_fn done;
+	td_ticdc_paused_fn checked;
 	bool with_failing;
+	/* True if a paused or finished changefeed was listed. */
+	bool has_paused;
 	/* The names of the changefeeds, each ended by a 0 byte. */
 	struct td_buf names;
 	struct td_changefeed *changefeeds;
@@ -28,7 +32,10 @@ static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct changefeeds_call *op = (struct changefeeds_call *)call;
 
-	if (err->code == TD_OK)
+	if (op->checked)
+		op->checked(err->code == TD_OK && op->has_paused && !op->count, err,
+			    call->userdata);
+	else if (err->code == TD_OK)
 		op->done(op->changefeeds, op->count, err, call->userdata);
 	else
 		op->done(NULL, 0, err, call->userdata);
@@ -76,6 +83,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 
 		if (!id || !state)
 			return "a changefeed needs id and state";
+		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
 		if (!is_wanted(op, state))
 			continue;
 		if (!(tso > 0 && tso < 0x1p64))
@@ -107,12 +115,14 @@ static void handle_list(struct td_ticdc_call *call, const struct td_http_respons
 
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint, bool with_failing,
-					td_ticdc_changefeeds_fn done, void *userdata)
+					td_ticdc_changefeeds_fn done, td_ticdc_paused_fn checked,
+					void *userdata)
 {
 	struct changefeeds_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
 	op->done = done;
+	op->checked = checked;
 	op->with_failing = with_failing;
 	td_buf_init(&op->names, NAMES_MAX);
 	return td_ticdc_send(
@@ -127,12 +137,19 @@ struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *c
 						       const struct td_ticdc_endpoint *endpoint,
 						       td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, false, done, userdata);
+	return start_list(client, endpoint, false, done, NULL, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, true, done, userdata);
+	return start_list(client, endpoint, true, done, NULL, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client,
+					    const struct td_ticdc_endpoint *endpoint,
+					    td_ticdc_paused_fn done, void *userdata)
+{
+	return start_list(client, endpoint, true, NULL, done, userdata);
 }

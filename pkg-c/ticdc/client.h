@@ -227,4 +227,12 @@ struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata);
 
+typedef void (*td_ticdc_paused_fn)(bool all_paused, const struct td_error *err, void *userdata);
+
+/* Checks that all changefeeds are paused or finished. An empty list does not show that: the
+ * changefeeds may run in another keyspace. */
+struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client,
+					    const struct td_ticdc_endpoint *endpoint,
+					    td_ticdc_paused_fn done, void *userdata);
+
 #endif

@@ -35,6 +35,12 @@ def scenario_paused_but_the_list_cannot_be_read():
         Stop(cluster).delete().undrained("Undrainable", "looked empty", timeout=30)
 
 
+def scenario_paused_is_not_concluded_from_an_empty_list():
+    """The list is also empty if the changefeeds run in another namespace of TiCDC."""
+    with cluster_of("N0", grace=120, changefeeds=0, tables=0) as cluster:
+        Stop(cluster).delete().undrained("Undrainable", "looked empty", timeout=30)
+
+
 def scenario_paused_undrainable_rollout_completes():
     with rollout_of("N0", **SMALL) as cluster:
         pause_all(cluster)

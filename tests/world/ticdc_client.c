@@ -38,6 +38,7 @@ struct td_ticdc_call {
 		td_ticdc_load_fn load;
 		td_ticdc_tables_fn tables;
 		td_ticdc_changefeeds_fn running;
+		td_ticdc_paused_fn paused;
 	} done;
 	void *userdata;
 
@@ -612,4 +613,20 @@ struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, 
 						td_ticdc_changefeeds_fn done, void *userdata)
 {
 	return td_ticdc_list_normal_changefeeds(client, peer, done, userdata);
+}
+
+/* No changefeed of this world is paused. */
+static void deliver_paused(struct td_ticdc_call *call)
+{
+	call->done.paused(false, &call->err, call->userdata);
+}
+
+struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
+					    td_ticdc_paused_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR, serve_running, deliver_paused};
+	struct td_ticdc_call *call = send_request(client, peer, &endpoint, TIMEOUT_MS, userdata);
+
+	call->done.paused = done;
+	return call;
 }
