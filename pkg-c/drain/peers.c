@@ -10,8 +10,9 @@
 /* The load that is assumed for a capture that has not responded. The value is so high that the
  * capture gets work only if no other capture can take it. */
 #define UNKNOWN_LOAD (UINT32_MAX / 2)
-/* TiCDC lists a capture for up to 15 s after its death, and a drain reads that list every 2 s. */
-#define PREDECESSOR_MS 17000
+/* TiCDC lists a capture for up to 15 s after its death. The rest is for the probes that follow the
+ * list, and for the rounding of a container's start time. */
+#define PREDECESSOR_MS 20000
 /* The buffer size for a pod's uid and a restart count. */
 #define PROCESS_NAME_MAX 96
 
@@ -167,18 +168,20 @@ static bool has_started(const struct td_context *context, const struct td_kube_o
 			bool was_started, const struct td_probed_capture *probed, size_t count)
 {
 	int64_t started_wall_ms = td_pod_of(pod)->started_wall_ms;
+	/* So soon after the container's start, a listed capture may be its predecessor at the same
+	 * address. */
+	bool is_young = td_loop_wall_ms(context->loop) - started_wall_ms < PREDECESSOR_MS;
 
 	for (size_t i = 0; i < count; i++) {
 		bool responds = probed[i].reachability == TD_PROBED_ALIVE;
-		bool hangs = probed[i].reachability == TD_PROBED_SILENT && started_wall_ms;
+		bool hangs =
+			probed[i].reachability == TD_PROBED_SILENT && started_wall_ms && !is_young;
 
 		if (td_pod_has_address(pod, probed[i].capture.address, "") &&
 		    (responds || hangs || was_started))
 			return true;
 	}
-	/* A capture that leaves the list so soon after the container's start was its predecessor at
-	 * the same address. */
-	return was_started && td_loop_wall_ms(context->loop) - started_wall_ms >= PREDECESSOR_MS;
+	return was_started && !is_young;
 }
 
 void td_peers_note_started(const struct td_context *context, const struct td_probed_capture *probed,

@@ -204,6 +204,7 @@ static void the_capture_of_a_predecessor_does_not_make_a_peer_lost(void **state)
 	static const struct row successor = {.pods = POD("a", "", LISTENS RUNS(YOUNG, "0"))};
 
 	(void)state;
+	assert_int_equal(probe(&successor, "s"), STARTING);
 	assert_int_equal(probe(&successor, "s-"), STARTING);
 }
 
