@@ -281,7 +281,7 @@ static void describe_no_other_capture(const struct td_core *core, const char *po
 {
 	const char *cause = "";
 
-	if (core->no_successor_ms != INT64_MAX)
+	if (td_core_successor_is_overdue(core))
 		cause = " (all TiCDC pods are terminating, and no new pod has come)";
 	else if (core->peer_loss.since_ms != INT64_MAX)
 		cause = " (the other captures do not respond)";

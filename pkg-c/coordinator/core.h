@@ -489,6 +489,9 @@ bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms);
  * time. */
 bool td_core_waits_for_slot(const struct td_core *core);
 
+/* True if the lists of the pods have shown no successor for so long that none is expected. */
+bool td_core_successor_is_overdue(const struct td_core *core);
+
 /* Returns for how long the capture's metrics have shown no work leaving, although TiCDC drains the
  * capture. */
 int64_t td_core_standstill_ms(const struct td_core *core);

@@ -74,6 +74,11 @@ static bool is_process_down(const struct td_core *core)
 	       core->refused_ms > core->responded_ms;
 }
 
+bool td_core_successor_is_overdue(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_PODS].fresh_ms - core->no_successor_ms >= OVERDUE_MS;
+}
+
 /* True if all pods stop for good, so that a drain would only move the work to a pod that stops,
  * too. The API server must confirm that for all of OVERDUE_MS: while it is down, no pod can be
  * created. */
@@ -87,8 +92,7 @@ static bool is_stop_for_good(struct td_core *core)
 		return false;
 	td_poll_every(core, TD_REQUEST_PODS, PODS_POLL_MS);
 	td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
-	if (pods_ms - core->no_successor_ms < OVERDUE_MS ||
-	    core->clock.now_ms - pods_ms > PODS_POLL_MS)
+	if (!td_core_successor_is_overdue(core) || core->clock.now_ms - pods_ms > PODS_POLL_MS)
 		return false;
 	/* A capture in another namespace or Kubernetes cluster could still take the work. */
 	return core->peers.has_only_terminating && core->clock.now_ms - captures_ms < TD_STALE_MS;

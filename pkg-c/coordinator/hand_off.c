@@ -11,6 +11,8 @@
 /* A round takes about a second, in which the balancer returns about a fifth of the tables. So with
  * less than one in this many tables left, a further round would end with more. */
 #define FEW_TABLES_DIVISOR 4
+/* A capture with at most this many tables usually becomes empty before the balancer refills it. */
+#define SMALL_CAPTURE_TABLES 100
 
 static int64_t later_ms(int64_t a_ms, int64_t b_ms)
 {
@@ -20,6 +22,12 @@ static int64_t later_ms(int64_t a_ms, int64_t b_ms)
 static bool is_in_round(const struct td_hand_off *hand_off)
 {
 	return !hand_off->rounds || hand_off->begun > hand_off->rounds;
+}
+
+/* True if the hand-off may end before the capture is empty or refilled. */
+static bool is_large(const struct td_core *core)
+{
+	return core->initial.dispatchers > SMALL_CAPTURE_TABLES;
 }
 
 static bool has_few_tables(const struct td_core *core)
@@ -53,6 +61,8 @@ static bool has_bottomed_out(const struct td_core *core)
 		return false;
 	if (is_refilling(core))
 		return true;
+	if (!is_large(core))
+		return false;
 	return (has_few_tables(core) || core->hand_off.returned) &&
 	       td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, POLL_SLOW_MS);
 }
@@ -60,7 +70,7 @@ static bool has_bottomed_out(const struct td_core *core)
 static bool is_last_round(const struct td_core *core)
 {
 	return core->hand_off.rounds >= HAND_OFF_ROUNDS ||
-	       (core->hand_off.returned && has_few_tables(core));
+	       (is_large(core) && core->hand_off.returned && has_few_tables(core));
 }
 
 void td_hand_off_move_tables(struct td_core *core)

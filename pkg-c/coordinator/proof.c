@@ -14,6 +14,9 @@
 #define PLACING_MS 1000
 /* How long requests to TiCDC's coordinator may fail. They do briefly while a new one starts. */
 #define NEW_COORDINATOR_MS 5000
+/* How long an empty pod that could stop waits for the list of changefeeds. If they are not paused,
+ * TiCDC's balancer refills the pod within 5 s. */
+#define EMPTY_POD_WAIT_MS 1000
 
 bool td_work_counts_nonzero(const struct td_work_counts *counts)
 {
@@ -142,14 +145,22 @@ static bool may_be_undrainable(const struct td_core *core)
 	return core->family == TD_FAMILY_UNDRAINABLE;
 }
 
+/* Returns how long the list of changefeeds may fail or hang. */
+static int64_t list_patience_ms(const struct td_core *core)
+{
+	/* After a resignation, the new coordinator lists nothing until it has heard from each
+	 * capture. That takes longer if a capture has just stopped. */
+	if (core->resigns)
+		return TD_ELECTION_MS;
+	return core->desired.hook_waits ? EMPTY_POD_WAIT_MS : NEW_COORDINATOR_MS;
+}
+
 bool td_proof_by_pause_is_possible(struct td_core *core)
 {
+	const struct td_poll *list = &core->polls[TD_REQUEST_CHANGEFEEDS];
 	/* Tables that the sidecar has moved may come back, even if the list lacks their changefeed:
 	 * it covers only one keyspace. */
 	bool has_work = td_work_counts_nonzero(&core->counts) || core->moved_ms != INT64_MIN;
-	/* After a resignation, the new coordinator lists nothing until it has heard from each
-	 * capture. That takes longer if one has just stopped. */
-	int64_t patience_ms = core->resigns ? TD_ELECTION_MS : NEW_COORDINATOR_MS;
 
 	if (!may_be_undrainable(core) || has_work)
 		return false;
@@ -157,8 +168,9 @@ bool td_proof_by_pause_is_possible(struct td_core *core)
 	    td_elapsed(core, core->entered_ms, HAND_OFF_MS))
 		return false;
 	if (td_core_is_failing(core, TD_REQUEST_CHANGEFEEDS))
-		return !td_elapsed(core, core->polls[TD_REQUEST_CHANGEFEEDS].failing_ms,
-				   patience_ms);
+		return !td_elapsed(core, list->failing_ms, list_patience_ms(core));
+	if (list->in_flight && td_elapsed(core, list->sent_ms, list_patience_ms(core)))
+		return false;
 	return !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS) || core->all_paused;
 }
 

@@ -278,6 +278,9 @@ static void asking(struct td_core *core)
 			td_core_become(core, TD_STATE_HANDING_OFF);
 		else if (td_turn_is_overdue(core, start_ms))
 			diagnose_wait(core);
+	} else {
+		/* Another pod has a head start, which ends early if that pod drains or goes. */
+		td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
 	}
 }
 
@@ -448,7 +451,8 @@ static void handing_off(struct td_core *core)
 {
 	bool has_new_family = ensure_family(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
 	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE;
-	bool resigns_first = is_coordinator(core) && core->peers.available;
+	bool resigns_first =
+		core->desired.hook_waits && is_coordinator(core) && core->peers.available;
 
 	if (core->desired.pod_terminating && !core->desired.hook_waits &&
 	    !td_elapsed(core, core->desired.since_ms, HOOK_WAIT_MS))

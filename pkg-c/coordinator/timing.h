@@ -56,8 +56,8 @@
 /* A pod delays its drain request by this time if another terminating pod has an earlier deadline,
  * so that TiCDC drains the more urgent pod first. */
 #define HEAD_START_MS (2 * SECOND)
-/* Replaces HEAD_START_MS if all pods are terminating, because the most urgent pod may have to
- * resign as TiCDC's coordinator first. TiCDC could not begin a second drain sooner anyway. */
+/* Replaces HEAD_START_MS if all pods are terminating and no drain has begun, because the most
+ * urgent pod may have to resign as TiCDC's coordinator first. */
 #define FULL_STOP_HEAD_START_MS (6 * SECOND)
 /* With a TiCDC version that has no working drain, the sidecar moves the tables itself, once TiCDC's
  * preStop hook has connected. This is how long the sidecar waits for that hook. */

@@ -58,11 +58,13 @@ static bool leads_full_stop(const struct td_core *core)
 int64_t td_turn_start_ms(const struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
+	bool has_begun = core->peers.has_draining || core->peers.has_drained;
 
 	if (!core->peers.has_earlier_deadline)
 		return desired->since_ms;
-	return desired->since_ms +
-	       (desired->all_terminating ? FULL_STOP_HEAD_START_MS : HEAD_START_MS);
+	if (desired->all_terminating && !has_begun)
+		return desired->since_ms + FULL_STOP_HEAD_START_MS;
+	return desired->since_ms + HEAD_START_MS;
 }
 
 int64_t td_turn_waited_until_ms(const struct td_core *core)

@@ -1,6 +1,6 @@
 """How many tables a pod of an undrainable TiCDC still holds at SIGTERM, over 20 stops on the simulators.
 
-    python3 tests/bench/hand_off.py [--stops N] [--spread-ms MS] [BUILD ...]
+    python3 tests/bench/hand_off.py [--stops N] [--tables N] [--spread-ms MS] [BUILD ...]
 
 Each BUILD is a folder with a ticdc-drain-sidecar; the default is build/release. The builds take turns.
 
@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from claims import Stop, cluster_of  # noqa: E402
 from harness import ROOT, wait_for  # noqa: E402
 
-PODS, CHANGEFEEDS, TABLES = 3, 16, 600
+PODS, CHANGEFEEDS = 3, 16
 BALANCE_S = 5
 PARALLEL = 4
 
@@ -28,8 +28,8 @@ PARALLEL = 4
 def stop_pod(build, number, args):
     """Returns the fewest tables that the pod was seen with, its tables at SIGTERM, and the seconds until then."""
     builds = {f"ticdc-{index}": os.path.abspath(build) for index in range(PODS)}
-    with cluster_of("N0", early_allowed=True, pods=PODS, changefeeds=CHANGEFEEDS, tables=TABLES, grace=120,
-                    builds=builds, sim_args=("--seed", str(number + 1))) as cluster:
+    with cluster_of("N0", early_allowed=True, pods=PODS, changefeeds=CHANGEFEEDS, tables=PODS * args.tables,
+                    grace=120, builds=builds, sim_args=("--seed", str(number + 1))) as cluster:
         stop = Stop(cluster)
         cluster.fault("http", path_prefix="/api/v2/changefeeds/", action="slow", delay_ms=args.delay_ms)
         cluster.fault("balance_together", ms=args.spread_ms)
@@ -52,6 +52,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("builds", nargs="*", default=[os.path.join(ROOT, "build", "release")], metavar="BUILD")
     parser.add_argument("--stops", type=int, default=20)
+    parser.add_argument("--tables", type=int, default=200, help="in each pod")
     parser.add_argument("--spread-ms", type=int, default=3000, help="the maintainers balance within this span")
     parser.add_argument("--delay-ms", type=int, default=40, help="of each request about a changefeed")
     args = parser.parse_args()

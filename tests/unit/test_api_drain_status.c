@@ -473,7 +473,9 @@ static void lost_or_stopping_peers_are_named_as_the_cause(void **state)
 	(void)state;
 	core.peer_loss.since_ms = 1;
 	assert_non_null(strstr(words_for(&core, POD).message, "(the other captures do not respond)"));
-	core.no_successor_ms = 1;
+	core.no_successor_ms = core.polls[TD_REQUEST_PODS].fresh_ms = 1;
+	assert_non_null(strstr(words_for(&core, POD).message, "(the other captures do not respond)"));
+	core.polls[TD_REQUEST_PODS].fresh_ms += 30000;
 	assert_non_null(strstr(words_for(&core, POD).message, "(all TiCDC pods are terminating, and no new pod has come)"));
 }
 

@@ -170,6 +170,36 @@ static void the_other_pods_leave_it_time_for_an_election(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 1);
 }
 
+static void the_head_start_ends_when_the_first_pod_needs_it_no_more(void **state)
+{
+	(void)state;
+	for (int is_gone = 0; is_gone <= 1; is_gone++) {
+		struct script s;
+
+		begin_full_stop(&s);
+		s.others.has_earlier_deadline = true;
+		script_delete(&s);
+		script_pass(&s, 1000);
+		s.others.has_earlier_deadline = !is_gone;
+		s.others.has_draining = !is_gone;
+		script_pass(&s, 1200);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 1);
+	}
+}
+
+static void without_pd_the_pod_waits_only_until_its_ticdc_exits(void **state)
+{
+	struct script s;
+
+	(void)state;
+	await_successor(&s);
+	s.fails[TD_REQUEST_CAPTURES] = s.fails[TD_REQUEST_DRAIN] = "500";
+	assert_drains_for(&s, 2 * OVERDUE_MS);
+	s.refuses = s.goal.is_down = true;
+	script_want(&s);
+	script_until(&s, TD_STATE_DIED, 5100);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -183,6 +213,8 @@ int main(void)
 		cmocka_unit_test(an_empty_capture_is_proven_first),
 		cmocka_unit_test(a_coordinator_with_the_earliest_deadline_resigns_at_once),
 		cmocka_unit_test(the_other_pods_leave_it_time_for_an_election),
+		cmocka_unit_test(the_head_start_ends_when_the_first_pod_needs_it_no_more),
+		cmocka_unit_test(without_pd_the_pod_waits_only_until_its_ticdc_exits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

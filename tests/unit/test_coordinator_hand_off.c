@@ -70,6 +70,25 @@ static void a_short_moment_without_tables_is_noticed_during_a_round(void **state
 	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
 }
 
+static void a_small_pod_gets_both_rounds_and_waits_for_slow_moves(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_UNDRAINABLE);
+	s.counts.dispatchers = 77;
+	s.moved = true;
+	script_delete(&s);
+	hold_tables(&s, 77, 500);
+	hold_tables(&s, 15, 500);
+	hold_tables(&s, 16, 1500);
+	hold_tables(&s, 5, 2500);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
+	s.counts.dispatchers = 0;
+	script_until(&s, TD_STATE_UNDRAINABLE, 1100);
+}
+
 /* ---- an empty capture, and paused changefeeds ---- */
 
 static void begin_paused(struct script *s)
@@ -138,15 +157,23 @@ static void a_list_that_cannot_be_read_is_no_pause(void **state)
 		s.fails[TD_REQUEST_CHANGEFEEDS] = "400";
 		s.silent[TD_REQUEST_CHANGEFEEDS] = is_silent;
 		script_delete(&s);
-		script_until(&s, TD_STATE_UNDRAINABLE, 8500);
+		script_until(&s, TD_STATE_UNDRAINABLE, 1400);
 		assert_true(s.core.proof_ms == INT64_MIN);
 	}
+}
+
+static void a_running_coordinator_does_not_resign_for_the_check(void **state)
+{
+	struct script s;
+
+	(void)state;
 	begin_paused(&s);
-	s.fails[TD_REQUEST_CHANGEFEEDS] = "coordinator is not fully initialized";
-	script_delete(&s);
-	script_pass(&s, 2000);
-	s.fails[TD_REQUEST_CHANGEFEEDS] = NULL;
-	script_until(&s, TD_STATE_EMPTY, 1500);
+	s.status.is_coordinator = true;
+	s.takes_ms[TD_REQUEST_CHANGEFEEDS] = 2000;
+	s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
+	script_want(&s);
+	script_until(&s, TD_STATE_DRAINED, 5000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }
 
 static void a_pause_proves_nothing_of_a_capture_that_has_or_had_work(void **state)
@@ -173,10 +200,12 @@ int main(void)
 		cmocka_unit_test(few_tables_are_not_worth_a_round_once_the_refill_has_begun),
 		cmocka_unit_test(tables_that_a_round_has_left_get_one_more_round_before_the_refill),
 		cmocka_unit_test(a_short_moment_without_tables_is_noticed_during_a_round),
+		cmocka_unit_test(a_small_pod_gets_both_rounds_and_waits_for_slow_moves),
 		cmocka_unit_test(an_empty_capture_is_proven_while_all_changefeeds_are_paused),
 		cmocka_unit_test(the_pause_counts_while_a_new_coordinator_is_examined),
 		cmocka_unit_test(a_request_is_drained_until_a_resumed_changefeed_brings_work),
 		cmocka_unit_test(a_list_that_cannot_be_read_is_no_pause),
+		cmocka_unit_test(a_running_coordinator_does_not_resign_for_the_check),
 		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
 	};
 
