@@ -176,8 +176,9 @@ static void remove_default_resources(json_t *container, const json_t *sent)
 		json_t *amount;
 		void *next;
 
-		json_object_foreach_safe (amounts, next, resource, amount)
+		json_object_foreach_safe (amounts, next, resource, amount) {
 			remove_unless_sent(amounts, sent_amounts, resource);
+		}
 	}
 }
 
