@@ -16,7 +16,8 @@ RESOURCES = {
     "ticdcgroups": ("core.pingcap.com/v1alpha1", "TiCDCGroup", []), "clusters": ("core.pingcap.com/v1alpha1", "Cluster", []),
     "poddisruptionbudgets": ("policy/v1", "PodDisruptionBudget", ["pdb"]), "leases": ("coordination.k8s.io/v1", "Lease", []),
     "drainrequests": ("drain.ticdc.dev/v1alpha1", "DrainRequest", ["drain", "drains"]), "nodes": ("v1", "Node", []),
-    "clusterroles": ("rbac.authorization.k8s.io/v1", "ClusterRole", [])}
+    "clusterroles": ("rbac.authorization.k8s.io/v1", "ClusterRole", []), "roles": ("rbac.authorization.k8s.io/v1", "Role", []),
+    "rolebindings": ("rbac.authorization.k8s.io/v1", "RoleBinding", [])}
 CLUSTER_SCOPED = ("nodes", "clusterroles")
 GROUPS = sorted({version for version, _, _ in RESOURCES.values() if "/" in version})
 _PATH = re.compile(r"/(?:api|apis)/(?P<version>v1|[^/]+/v[^/]+)(?:/namespaces/[^/]+)?/(?P<plural>[^/]+)(?:/(?P<name>[^/]+))?(?:/proxy/(?P<proxy>.*)|/(?P<log>log))?")
@@ -220,6 +221,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             kinds = [] if self.server.before_1_30 else ["validating"] if self.server.webhook else ["validating", "mutating"]
             return 200, {"kind": "APIResourceList", "groupVersion": "admissionregistration.k8s.io/v1",
                          "resources": [{"name": f"{kind}admissionpolicies"} for kind in kinds]}
+        if path == f"/api/v1/namespaces/{self.server.namespace}":  # kubectl asks for it when an object is not found
+            return 200, {"kind": "Namespace", "apiVersion": "v1", "metadata": {"name": self.server.namespace}}
         if path == "/version":
             return 200, {"major": "1", "minor": "37", "gitVersion": "v1.37.0"}
         if path == "/api":

@@ -27,6 +27,15 @@ class Witness(Managed):
             status={"observedGeneration": 1, "pods": 2, "updated": 2, "reason": "Complete", "message": "all match",
                     "conditions": [{"type": "NewPodsProtected", "status": "True", "message": "protected"}]})
 
+    def add_rights(self):
+        account = "ticdc-drain" + ROLLOUT
+        self.api.objects["deployments"][0]["spec"]["template"]["spec"]["serviceAccountName"] = account
+        self.api.add("serviceaccounts", account)
+        self.api.add("secrets", "ticdc-drain-token")
+        self.api.add("roles", "ticdc-drain")
+        for name in account, account + "-as-sidecar", "ticdc-drain":
+            self.api.add("rolebindings", name)
+
     def assert_doubted(self, cure):
         check, status = self.run_plugin("check", way=1), self.run_plugin("status")
         self.assertEqual((check.returncode, "ok  " in check.stdout), (1, False), check)
@@ -51,11 +60,22 @@ class Witness(Managed):
     def test_the_system_chart_is_gone(self):
         """A controller of 0.4.0 stays Ready then."""
         self.install_complete()
-        self.api.add("serviceaccounts", "ticdc-drain" + ROLLOUT)
-        self.api.objects["deployments"][0]["spec"]["template"]["spec"]["serviceAccountName"] = "ticdc-drain" + ROLLOUT
+        self.add_rights()
         self.assert_doubted("helm upgrade --install ticdc-drain-system ")
         self.api.forbidden = {"clusterroles"}
-        self.assertEqual(self.run_plugin("check").returncode, 0)
+        done = self.run_plugin("check")
+        self.assertEqual((done.returncode, "may not read" in done.stdout), (0, False), done)
+        self.api.objects["pods"] = [self.own_pod]
+        self.assertRegex(self.run_plugin("check").stdout, "NOTE   .*you may not read the ClusterRole")
+
+    def test_only_a_sidecartemplate_needs_the_token_secret(self):
+        self.install_complete()
+        self.add_rights()
+        self.api.objects["secrets"] = []
+        self.assertIn("secret ticdc-drain-token is gone", self.run_plugin("check").stdout)
+        self.api.objects["sidecartemplates"].clear()
+        self.api.objects["configmaps"][0]["data"] = release_data("serviceAccount.tokenSecret=false")
+        self.assertNotIn("secret ticdc-drain-token is gone", self.run_plugin("check").stdout)
 
     def test_a_status_of_an_earlier_spec(self):
         self.install_complete()
