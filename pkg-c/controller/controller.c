@@ -216,7 +216,7 @@ bool td_controller_protection_lost(const struct td_controller *controller)
 {
 	const struct td_witness witness = describe_witness(controller);
 
-	return controller->alarm.is_lost ||
+	return controller->alarm.is_lost || controller->alarm.is_blind ||
 	       (controller->templates && td_witness_is_blind(&witness));
 }
 

@@ -34,12 +34,12 @@ static void describe_error(struct td_condition *ret, const struct td_error *err)
 			     "is gone. Then apply the release again");
 	} else if (td_error_is_webhook_failure(err)) {
 		/* ticdc-drain's own webhook fails open, so this is another webhook. */
-		td_condition_set(ret, TD_STATUS_FALSE, "WebhookFails",
+		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_WEBHOOK_FAILS,
 				 "another webhook fails, and blocks the request (%s).", err->text);
 		td_cure(ret, "Repair it. To find it: kubectl get "
 			     "mutatingwebhookconfigurations,validatingwebhookconfigurations");
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "RequestFails",
+		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_REQUEST_FAILS,
 				 "the request to the API server keeps failing: %s", err->text);
 	}
 }

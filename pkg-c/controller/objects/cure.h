@@ -12,6 +12,9 @@
 
 /* The reason of a condition whose check the controller may not send. */
 #define TD_REASON_NO_RIGHT "NoRight"
+/* The reasons of a condition whose check has got no verdict from the API server. */
+#define TD_REASON_WEBHOOK_FAILS "WebhookFails"
+#define TD_REASON_REQUEST_FAILS "RequestFails"
 
 /* Returns the name if it is a DNS name, and so safe in a shell command. Otherwise returns the
  * placeholder "NAME". */

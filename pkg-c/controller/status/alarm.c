@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "controller/status/protection.h"
+#include "controller/status/witness.h"
 #include "controller/objects/templates.h"
 
 /* A missing SidecarTemplate is reported only after this time, so that a user can delete and
@@ -91,6 +92,8 @@ void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *templa
 {
 	int64_t generation = template ? td_sidecartemplate_of(template)->generation : 0;
 	struct td_protection_input input = {.snapshot = snapshot};
+	bool checks_fail = td_protection_checks_fail(snapshot);
+	bool has_result;
 	bool is_lost;
 
 	if (generation != alarm->generation)
@@ -106,9 +109,14 @@ void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *templa
 		input.exposed_pods = count_exposed_pods(alarm, clock);
 	if (snapshot && snapshot->count > 0)
 		input.exposed_pods += (size_t)snapshot->checks.stray_pods;
-	if (!td_protection_assess(&input, &alarm->protection))
-		return;
+	has_result = td_protection_assess(&input, &alarm->protection);
+	if (has_result || checks_fail)
+		td_streak_update(&alarm->checks_fail, checks_fail, clock->now_ms);
+	alarm->is_blind = td_streak_lasts_or_wake(&alarm->checks_fail, TD_OUTAGE_MS, clock);
 	is_lost = alarm->protection.status == TD_STATUS_FALSE;
+	/* A failed check does not show that a loss is over. */
+	if (!has_result || (checks_fail && !is_lost))
+		return;
 	if (is_lost && (!alarm->is_lost || alarm->protection.cause != alarm->lost_cause))
 		report_loss(alarm, template);
 	alarm->is_lost = is_lost;

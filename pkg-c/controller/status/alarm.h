@@ -24,6 +24,9 @@ struct td_alarm {
 	 * ProtectionLost. */
 	bool is_lost;
 	enum td_cause lost_cause;
+	/* True if the checks have failed for so long that the controller cannot tell. */
+	bool is_blind;
+	struct td_streak checks_fail;
 
 	struct td_streak template_absent;
 	/* The last known spec.rollout of the SidecarTemplate. It is kept after the template is

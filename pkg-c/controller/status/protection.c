@@ -34,10 +34,9 @@ static void assess_without_injection(const struct td_protection_input *input,
 		td_cure_values(ret, "sidecarTemplate.rollout=AllPods");
 }
 
-static bool lacks_right(const struct td_condition *condition)
+static bool has_failed_for(const struct td_condition *condition, const char *reason)
 {
-	return condition->status == TD_STATUS_FALSE &&
-	       strcmp(condition->reason, TD_REASON_NO_RIGHT) == 0;
+	return condition->status == TD_STATUS_FALSE && strcmp(condition->reason, reason) == 0;
 }
 
 static void assess_admission(const struct td_condition *admitted, struct td_condition *ret)
@@ -48,7 +47,7 @@ static void assess_admission(const struct td_condition *admitted, struct td_cond
 
 	/* The rights come with the system chart, and so does injection. Without them, nothing would
 	 * show that injection has ended. */
-	if (gets_none || lacks_right(admitted))
+	if (gets_none || has_failed_for(admitted, TD_REASON_NO_RIGHT))
 		*ret = *admitted;
 	else if (admitted->cause == TD_CAUSE_OPTED_OUT || admitted->status == TD_STATUS_UNSET)
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
@@ -71,6 +70,19 @@ static bool withdraw_good_result(const struct td_snapshot *snapshot, struct td_c
 			 "whether a new pod would get the sidecar is not known, because a check "
 			 "keeps failing");
 	return true;
+}
+
+bool td_protection_checks_fail(const struct td_snapshot *snapshot)
+{
+	const struct td_condition *admitted;
+
+	if (!snapshot || snapshot->mode == TD_ROLLOUT_LOOK || snapshot->mode == TD_ROLLOUT_REMOVE)
+		return false;
+	admitted = snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
+	if (!admitted || !snapshot->checks.strays_are_known)
+		return snapshot->checks.error_lasts;
+	return has_failed_for(admitted, TD_REASON_REQUEST_FAILS) ||
+	       has_failed_for(admitted, TD_REASON_WEBHOOK_FAILS);
 }
 
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret)

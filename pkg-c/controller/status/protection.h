@@ -20,4 +20,7 @@ struct td_protection_input {
  * yet. */
 bool td_protection_assess(const struct td_protection_input *input, struct td_condition *ret);
 
+/* True if new pods should get a sidecar, and the requests that would show it keep failing. */
+bool td_protection_checks_fail(const struct td_snapshot *snapshot);
+
 #endif

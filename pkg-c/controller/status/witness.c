@@ -9,8 +9,6 @@
 #define DENIED_MS 20000
 /* A status that could not be written for this long is old, whatever the error. */
 #define UNWRITTEN_MS 30000
-/* An outage raises the alert only after this long. */
-#define OUTAGE_MS 120000
 
 static bool is_denied(const struct td_failures *failures)
 {
@@ -77,7 +75,7 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 
 bool td_witness_is_blind(const struct td_witness *witness)
 {
-	if (!witness->has_listed && witness->uptime_ms >= OUTAGE_MS)
+	if (!witness->has_listed && witness->uptime_ms >= TD_OUTAGE_MS)
 		return true;
-	return find_lost_access(witness) || writes_fail(witness, OUTAGE_MS);
+	return find_lost_access(witness) || writes_fail(witness, TD_OUTAGE_MS);
 }

@@ -10,6 +10,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* An outage raises the alert only after this long. */
+#define TD_OUTAGE_MS 120000
+
 /* What the controller knows about its own access to the API server. */
 struct td_witness {
 	struct td_failures pods, drains, templates, writes;
