@@ -53,6 +53,8 @@ struct survey {
 	/* True from the start of a survey that should list the changefeeds until it has the
 	 * list. */
 	bool lacks_changefeeds;
+	/* True if TiCDC has refused that list because no coordinator is at work. */
+	bool list_needs_coordinator;
 	/* The TiCDC processes that this round of requests queries. NULL before the round starts. */
 	struct member *members;
 	size_t member_count;
@@ -97,6 +99,9 @@ struct td_ticdc_probe {
 	struct election election;
 	struct td_checkpoints checkpoints;
 	struct td_streak unlisted;
+	/* The number of lists of changefeeds that have failed. Each passes the turn to another pod.
+	 */
+	size_t failed_lists;
 
 	struct td_ticdc_call *load_call;
 	uint64_t load_key;
@@ -171,6 +176,15 @@ static const char *find_coordinator(const struct survey *survey)
 		if (survey->members[i].status.is_coordinator)
 			return survey->members[i].status.id;
 	return NULL;
+}
+
+/* True if the changefeeds could not be listed, and TiCDC has not said that it lacks a coordinator.
+ * Without a coordinator no checkpoint advances, so that is no reason to stop watching them. */
+static bool is_list_out_of_reach(const struct survey *survey)
+{
+	bool lacks_coordinator = survey->has_no_leader || survey->list_needs_coordinator;
+
+	return survey->lacks_changefeeds && !lacks_coordinator;
 }
 
 static void follow_election(struct election *election, const struct survey *survey, int64_t now_ms)
@@ -262,7 +276,8 @@ static void finish_survey(void *userdata)
 	if (probe->last.captures)
 		remember_outsiders(probe, &probe->last);
 	td_streak_update(&probe->leaderless, is_leaderless(&probe->last), now_ms);
-	td_streak_update(&probe->unlisted, probe->last.lacks_changefeeds, now_ms);
+	td_streak_update(&probe->unlisted, is_list_out_of_reach(&probe->last), now_ms);
+	probe->failed_lists += probe->last.lacks_changefeeds;
 	follow_election(&probe->election, &probe->last, now_ms);
 }
 
@@ -327,6 +342,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	struct td_ticdc_probe *probe = userdata;
 
 	probe->changefeeds_call = NULL;
+	probe->running.list_needs_coordinator =
+		td_ticdc_is_no_leader(err) || td_ticdc_is_coordinator_starting(err);
 	if (err->code == TD_OK) {
 		td_checkpoints_add_list(&probe->checkpoints, changefeeds, count,
 					probe->running.sent_ms, probe->running.sent_wall_ms);
@@ -364,6 +381,24 @@ static const struct td_pod_snapshot *choose_gateway(const struct td_probe_scope 
 	return NULL;
 }
 
+/* Returns the pod through which to list the changefeeds: the gateway at first, and after each
+ * failure the next Ready pod of its TiCDC cluster. */
+static const struct td_pod_snapshot *choose_lister(const struct td_ticdc_probe *probe,
+						   const struct td_snapshot *snapshot,
+						   const struct td_pod_snapshot *gateway)
+{
+	size_t first = (size_t)(gateway - snapshot->pods) + probe->failed_lists;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[(first + i) % snapshot->count];
+		bool is_peer = strcmp(pod->origin->cluster, gateway->origin->cluster) == 0;
+
+		if (pod == gateway || (is_peer && pod->ready && !pod->terminating))
+			return pod;
+	}
+	return gateway;
+}
+
 static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
 			 const struct td_clock *clock)
 {
@@ -396,10 +431,13 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	if (gateway && find_endpoint(probe, gateway, &endpoint)) {
 		probe->captures_call =
 			td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
-		if (scope->lists_changefeeds)
-			probe->changefeeds_call = td_ticdc_list_changefeeds(ticdc, &endpoint.peer,
-									    on_changefeeds, probe);
-		probe->pending_calls += 1u + scope->lists_changefeeds;
+		probe->pending_calls++;
+	}
+	if (gateway && scope->lists_changefeeds &&
+	    find_endpoint(probe, choose_lister(probe, snapshot, gateway), &endpoint)) {
+		probe->changefeeds_call =
+			td_ticdc_list_changefeeds(ticdc, &endpoint.peer, on_changefeeds, probe);
+		probe->pending_calls++;
 	}
 	td_timer_arm(probe->timeout, probe->pending_calls ? SURVEY_TIMEOUT_MS : 0);
 }

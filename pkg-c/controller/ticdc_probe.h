@@ -70,7 +70,7 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					  struct td_ticdc_snapshot *ret);
 
 /* Returns the recorded checkpoints of the changefeeds, or NULL if TiCDC has not listed them for
- * 30 s although it was asked. */
+ * 30 s although it was asked, unless it says that it has no coordinator. */
 const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe);
 
 /* True if a survey that ended at since_ms or later has found a new coordinator. The first

@@ -105,6 +105,15 @@ static inline bool td_ticdc_is_no_leader(const struct td_error *err)
 	       strstr(err->text, "CDC:ErrOwnerNotFound");
 }
 
+/* True if TiCDC has responded that its new coordinator has not taken up its work yet. */
+static inline bool td_ticdc_is_coordinator_starting(const struct td_error *err)
+{
+	if (err->code != TD_ERR_HTTP)
+		return false;
+	return strstr(err->text, "coordinator is not fully initialized") ||
+	       strstr(err->text, "coordinator is not bootstrapped");
+}
+
 /* ---- the requests that a drain sends to TiCDC ---- */
 
 typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,

@@ -1,0 +1,122 @@
+/* When the controller gives up on the list of changefeeds. This file takes the place of TiCDC's client. */
+#include "base_test.h"
+#include "controller_caches.h"
+
+#include "controller/ticdc_probe.h"
+
+#define POD(name, ip) "{'metadata': {'name': '" name "', 'uid': '" name "'}, 'status': {'podIP': '" ip "'}}"
+#define SUBJECT_IP "127.0.0.2"
+
+/* The last request for the changefeeds. The other requests get no response. */
+static struct {
+	bool is_to_subject;
+	td_ticdc_changefeeds_fn done;
+	void *userdata;
+} list;
+
+struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+						td_ticdc_changefeeds_fn done, void *userdata)
+{
+	(void)client;
+	list.is_to_subject = strstr(endpoint->connect_to, SUBJECT_IP) != NULL;
+	list.done = done;
+	list.userdata = userdata;
+	return NULL;
+}
+
+struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+					  td_ticdc_response_fn done, void *userdata)
+{
+	(void)client, (void)endpoint, (void)done, (void)userdata;
+	return NULL;
+}
+
+struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+					    td_ticdc_captures_fn done, void *userdata)
+{
+	(void)client, (void)endpoint, (void)done, (void)userdata;
+	return NULL;
+}
+
+const struct td_capture *td_capture_find(const struct td_capture *captures, size_t count, const char *id)
+{
+	(void)captures, (void)count, (void)id;
+	return NULL;
+}
+
+static void reconcile(struct td_clock *clock, void *userdata)
+{
+	(void)clock;
+	(void)userdata;
+}
+
+/* True if the checkpoints are still known after a minute of these responses to the list. */
+static bool knows_checkpoints(const struct td_error *of_subject, const struct td_error *of_peer, const char *peers_cluster)
+{
+	static const struct td_config config = {
+		.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
+	struct caches caches = {.pod_items = POD("a", SUBJECT_IP) "," POD("b", "127.0.0.3")};
+	struct td_pod_info own = {0}, other = {0};
+	const struct td_pod_snapshot pods[] = {{.name = "a", .uid = "a", .ready = true, .origin = &own.origin},
+					       {.name = "b", .uid = "b", .ready = true, .origin = &other.origin}};
+	const struct td_snapshot snapshot = {.pods = pods, .count = COUNT(pods)};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = pods, .lists_changefeeds = true};
+	struct td_ticdc_probe *probe;
+	struct td_queue queue;
+	bool is_known;
+
+	(void)snprintf(other.origin.cluster, sizeof(other.origin.cluster), "%s", peers_cluster);
+	caches_start(&caches);
+	caches.context.config = &config;
+	td_queue_init(&queue, &caches.context, reconcile, NULL);
+	probe = td_ticdc_probe_new(&queue);
+	for (int i = 0; i < 6; i++) {
+		struct td_clock clock = td_loop_clock(caches.peer.loop);
+
+		list.done = NULL;
+		td_ticdc_probe_run(probe, &scope, TD_PACE_WAITING, &clock);
+		assert_non_null(list.done);
+		list.done(NULL, 0, list.is_to_subject ? of_subject : of_peer, list.userdata);
+		peer_run_for(&caches.peer, 10000);
+	}
+	is_known = td_ticdc_probe_checkpoints(probe) != NULL;
+	td_ticdc_probe_free(probe);
+	td_queue_done(&queue);
+	caches_stop(&caches);
+	return is_known;
+}
+
+static const struct td_error success = {.code = TD_OK};
+static const struct td_error closed = {.code = TD_ERR_TRANSPORT};
+static const struct td_error refused = {.code = TD_ERR_HTTP, .http_status = 401};
+static const struct td_error no_leader = {.code = TD_ERR_HTTP, .http_status = 500, .text = "election: no leader"};
+
+static void another_pod_of_the_same_cluster_is_asked_after_a_failure(void **state)
+{
+	(void)state;
+	assert_true(knows_checkpoints(&closed, &success, ""));
+	assert_false(knows_checkpoints(&closed, &success, "another"));
+}
+
+static void ticdc_without_a_coordinator_is_not_out_of_reach(void **state)
+{
+	(void)state;
+	assert_true(knows_checkpoints(&no_leader, &no_leader, ""));
+}
+
+static void ticdc_that_refuses_the_list_is_out_of_reach(void **state)
+{
+	(void)state;
+	assert_false(knows_checkpoints(&refused, &refused, ""));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(another_pod_of_the_same_cluster_is_asked_after_a_failure),
+		cmocka_unit_test(ticdc_without_a_coordinator_is_not_out_of_reach),
+		cmocka_unit_test(ticdc_that_refuses_the_list_is_out_of_reach),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
