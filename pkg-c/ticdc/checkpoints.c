@@ -82,6 +82,9 @@ void td_checkpoints_add_list(struct td_checkpoints *checkpoints,
 	struct td_checkpoint *at;
 
 	if (!count) {
+		if (!checkpoints->empty_lists)
+			checkpoints->first_empty_ms = sent_ms;
+		checkpoints->last_empty_ms = sent_ms;
 		checkpoints->empty_lists++;
 		return;
 	}

@@ -39,6 +39,9 @@ struct td_checkpoints {
 	/* The number of empty lists since then. A new owner of TiCDC's classic architecture lists
 	 * no changefeed for a moment, so an empty list does not erase the entries. */
 	unsigned empty_lists;
+	/* When the first and the last of these were requested. */
+	int64_t first_empty_ms;
+	int64_t last_empty_ms;
 };
 
 void td_checkpoints_done(struct td_checkpoints *checkpoints);

@@ -99,7 +99,7 @@ static void an_advance_during_a_long_gap_is_not_recent(void **state)
 	td_checkpoints_done(&checkpoints);
 }
 
-static void only_a_second_empty_list_shows_that_all_changefeeds_are_paused(void **state)
+static void only_lasting_empty_lists_show_that_all_changefeeds_are_paused(void **state)
 {
 	const struct td_changefeed stuck = {"a", START_S * 1000};
 	struct td_checkpoints checkpoints = {0};
@@ -112,9 +112,23 @@ static void only_a_second_empty_list_shows_that_all_changefeeds_are_paused(void 
 	list(&checkpoints, &stuck, 1, 210);
 	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
 	list(&checkpoints, NULL, 0, 215);
-	list(&checkpoints, NULL, 0, 220);
-	assert_int_equal(assess(&checkpoints, 220, &progress), GOES_ON);
+	list(&checkpoints, NULL, 0, 224);
+	assert_int_equal(assess(&checkpoints, 224, &progress), STALLS);
+	list(&checkpoints, NULL, 0, 225);
+	assert_int_equal(assess(&checkpoints, 225, &progress), GOES_ON);
 	td_checkpoints_done(&checkpoints);
+}
+
+static void a_cluster_without_changefeeds_waits_only_for_a_second_list(void **state)
+{
+	struct td_checkpoints checkpoints = {0};
+	struct td_progress progress;
+
+	(void)state;
+	list(&checkpoints, NULL, 0, 195);
+	assert_int_equal(assess(&checkpoints, 195, &progress), WAITS);
+	list(&checkpoints, NULL, 0, 196);
+	assert_int_equal(assess(&checkpoints, 196, &progress), GOES_ON);
 }
 
 static void three_changefeeds_are_named_and_the_others_counted(void **state)
@@ -137,7 +151,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_changefeed_that_replicated_at_the_start_must_have_advanced_recently),
 		cmocka_unit_test(an_advance_during_a_long_gap_is_not_recent),
-		cmocka_unit_test(only_a_second_empty_list_shows_that_all_changefeeds_are_paused),
+		cmocka_unit_test(only_lasting_empty_lists_show_that_all_changefeeds_are_paused),
+		cmocka_unit_test(a_cluster_without_changefeeds_waits_only_for_a_second_list),
 		cmocka_unit_test(three_changefeeds_are_named_and_the_others_counted),
 	};
 

@@ -12,6 +12,17 @@
 #define STEP_MAX_MS 60000
 /* This many empty lists in a row show that no changefeed should replicate. */
 #define EMPTY_LISTS 2
+/* After a list with changefeeds they must also span this time: a new owner lists none at first. */
+#define EMPTY_MS 10000
+
+static bool has_no_changefeeds(const struct td_checkpoints *checkpoints)
+{
+	int64_t empty_ms = checkpoints->last_empty_ms - checkpoints->first_empty_ms;
+
+	if (checkpoints->empty_lists < EMPTY_LISTS)
+		return false;
+	return !checkpoints->count || empty_ms >= EMPTY_MS;
+}
 
 static bool replicated_at(const struct td_checkpoint *checkpoint, int64_t wall_ms)
 {
@@ -41,7 +52,7 @@ void td_progress_assess(const struct td_checkpoints *checkpoints,
 			const struct td_progress_input *input, struct td_progress *ret)
 {
 	*ret = (struct td_progress){0};
-	if (checkpoints->empty_lists >= EMPTY_LISTS)
+	if (has_no_changefeeds(checkpoints))
 		return;
 	ret->is_awaited = !checkpoints->count;
 	for (size_t i = 0; i < checkpoints->count; i++) {
