@@ -136,8 +136,11 @@ const struct td_kube_object *td_find_drained_pod(const struct td_context *contex
 	struct td_drain_snapshot drain;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
+		bool has_begun;
+
 		read_request(context->drains, pod, &drain);
-		if (drain.is_open && !drain.is_external && !td_pod_is_terminating(pod))
+		has_begun = drain.work_key || drain.phase == TD_DRAIN_DONE;
+		if (has_begun && !drain.is_external && !td_pod_of(pod)->is_down)
 			return pod;
 	}
 	return NULL;

@@ -47,8 +47,8 @@ struct td_observer {
 void td_observe(struct td_observer *observer, const struct td_kube_object *template,
 		const struct td_stored_status *stored, struct td_clock *clock);
 
-/* Returns a non-terminating pod with an unfinished DrainRequest that the controller has created, or
- * NULL. */
+/* Returns the pod that holds TiCDC's drain slot for a DrainRequest of the controller, or NULL. In
+ * TiCDC's new architecture a capture holds it from the start of its drain until it has stopped. */
 const struct td_kube_object *td_find_drained_pod(const struct td_context *context);
 
 void td_observer_done(struct td_observer *observer);

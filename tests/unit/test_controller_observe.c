@@ -4,7 +4,10 @@
 
 #include "controller/observe.h"
 
-#define REQUEST(name, more) "{'metadata': {'name': '" name "', 'uid': 'r'}, 'spec': {'podName': 'ticdc-0'" more "}}"
+#define REQUEST_IN(phase, name, more)                                                                                       \
+	"{'metadata': {'name': '" name "', 'uid': 'r'}, 'spec': {'podName': 'ticdc-0'" more                                 \
+	"}, 'status': {'phase': '" phase "'}}"
+#define REQUEST(name, more) REQUEST_IN("Draining", name, more)
 /* The spec.reason that the controllers of all releases write. */
 #define REASON ", 'reason': 'the pod is to be replaced'"
 
@@ -39,10 +42,35 @@ static void only_name_and_reason_together_make_a_request_the_controllers(void **
 	}
 }
 
+static bool holds_slot(const char *pod, const char *request)
+{
+	struct caches caches = {.pod_items = pod, .drain_items = request};
+	bool is_found;
+
+	caches_start(&caches);
+	is_found = td_find_drained_pod(&caches.context) != NULL;
+	caches_stop(&caches);
+	return is_found;
+}
+
+#define POD(more) "{'metadata': {'name': 'ticdc-0', 'uid': '12345678-0000'" more "}}"
+#define TERMINATING ", 'deletionTimestamp': '2026-01-01T00:00:00Z'"
+#define OWN(phase) REQUEST_IN(phase, "rollout-ticdc-0-12345678", REASON)
+
+static void a_pod_holds_the_drain_slot_from_its_drain_until_it_stops(void **state)
+{
+	(void)state;
+	assert_false(holds_slot(POD(""), OWN("Pending")));
+	assert_true(holds_slot(POD(""), OWN("Draining")));
+	assert_true(holds_slot(POD(TERMINATING), OWN("Draining")));
+	assert_true(holds_slot(POD(TERMINATING), OWN("Drained")));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_name_and_reason_together_make_a_request_the_controllers),
+		cmocka_unit_test(a_pod_holds_the_drain_slot_from_its_drain_until_it_stops),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,6 +19,8 @@ static bool waits_for_slot(const struct td_context *context, const struct td_kub
 
 	if (!drained || !td_pod_is_terminating(object) || pod->sidecar != TD_SIDECAR_NONE)
 		return false;
+	if (object == drained)
+		return false;
 	if (strcmp(info->origin.cluster, td_pod_info_of(drained)->origin.cluster) != 0)
 		return false;
 	return runs_ticdc && !td_drainrequest_has_drained(context->drains, object->name);
