@@ -99,15 +99,15 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 	else if (ticdc == TICDC_HAS_ENDED && others[0])
 		td_snprintf_utf8(
 			into, TD_MESSAGE_MAX,
-			"TiCDC has stopped serving. The pod's other containers are: %s. Make each "
-			"of them end on SIGTERM. A program such as tail or sleep ignores that "
-			"signal if it is a container's first process",
+			"TiCDC's port refuses connections. The pod's other containers are: %s. "
+			"Make each of them end on SIGTERM. A program such as tail or sleep "
+			"ignores that signal if it is a container's first process",
 			others);
 	else if (ticdc == TICDC_HAS_ENDED)
 		td_snprintf_utf8(
 			into, TD_MESSAGE_MAX,
-			"TiCDC has stopped serving, and the pod has no other container. See "
-			"in its log whether its shutdown hangs or its start script goes on");
+			"TiCDC's port refuses connections, and the pod has no other container. "
+			"See in its log whether its shutdown hangs or its start script goes on");
 	else if (others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC could not be reached, so it is not known which container "

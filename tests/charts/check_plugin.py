@@ -791,7 +791,7 @@ class Explain(Managed):
             self.assertEqual(bool(re.search("(?s)SIGTERM does not reach TiCDC.*start TiCDC with exec", said)), is_over, said)
             self.assertNotRegex(said, "undrained|end the hook")
             self.assertEqual("or another container ignores it: log-shipper." in said, is_over, said)
-        self.event("TiCDCStillRunning", "TiCDC has stopped serving. The pod's other containers are: log-shipper.")
+        self.event("TiCDCStillRunning", "TiCDC's port refuses connections. The pod's other containers are: log-shipper.")
         said = self.explain()
         self.assertRegex(said, "(?s)former grace period of 120 s.*other containers are: log-shipper")
         self.assertNotRegex(said, "TiCDC still runs|exec")

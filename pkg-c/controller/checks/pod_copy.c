@@ -3,7 +3,9 @@
  * additions, and its dry run gets those of today.
  *
  * The additions are those of pkg/registry/core/pod and of the default plugins in
- * plugin/pkg/admission, in the source of Kubernetes 1.37. What other webhooks have added stays. */
+ * plugin/pkg/admission, in the source of Kubernetes 1.37. What other webhooks have added stays,
+ * except in the fields that remove_defaults() clears, such as tolerations and resources:
+ * managedFields does not tell a webhook's additions from those of a plugin. */
 #include "controller/checks/pod_copy.h"
 
 #include "base/json.h"
