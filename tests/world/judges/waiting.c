@@ -84,7 +84,7 @@ void judge_giving_up(const struct pod *pod, const char *line)
 {
 	bool has_patience = !is_draining(pod) && is_recent(truth_of(pod)->wanted_ms, START_PATIENCE_MS);
 
-	if (strstr(line, "no new pod has come") && is_recent(truth_of(pod)->peer_ms, SECOND)) {
+	if (strstr(line, "no new pod has come")) {
 		sim_count("gate: opened because all pods stop for good");
 		if (!is_recent(overdue_ms, NOTICE_MS) && has_been_sound(pod, CAUSE_MS))
 			sim_fail("%s gives up its drain, although no successor is overdue", pod->name);
