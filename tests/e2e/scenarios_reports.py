@@ -12,6 +12,8 @@ from harness import NAMESPACE, PODS, ROOT, wait_for
 
 # The last release in which any number of helpers could write a report.
 RELEASED_COMMIT = "0816bc0"
+# 0.4.0, beside which today's sidecars run in an upgrade.
+LAST_COMMIT = "53c2147"
 # Longer than the first helper waits for a silent sidecar.
 HELP_DELAY_SECONDS = 14
 
@@ -247,26 +249,26 @@ def scenario_ticdc_that_does_not_end_leaves_an_event():
 # ---- beside the sidecars of an earlier release ----
 
 @functools.cache
-def _build_released():
-    folder = os.path.join(ROOT, "build", RELEASED_COMMIT)
+def _build_released(commit):
+    folder = os.path.join(ROOT, "build", commit)
     os.makedirs(folder, exist_ok=True)
-    sources = subprocess.run(["git", "-C", ROOT, "archive", RELEASED_COMMIT, "Makefile", "cmd", "pkg-c"],
+    sources = subprocess.run(["git", "-C", ROOT, "archive", commit, "Makefile", "cmd", "pkg-c"],
                              check=True, stdout=subprocess.PIPE).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=sources, check=True)
-    subprocess.run(["make", "-s", "-C", folder, "MODE=mutate", f"VERSION={RELEASED_COMMIT}", "all"],
+    subprocess.run(["make", "-s", "-C", folder, "MODE=mutate", f"VERSION={commit}", "all"],
                    check=True, stdout=subprocess.DEVNULL, env={**os.environ, "MAKEFLAGS": ""})
     return os.path.join(folder, "build", "mutate")
 
 
-def released_build():
-    """The folder with the sidecar of RELEASED_COMMIT, which is built from the history on first use."""
+def released_build(commit=RELEASED_COMMIT):
+    """The folder with the sidecar of that commit, which is built from the history on first use."""
     with _build_lock:
-        return _build_released()
+        return _build_released(commit)
 
 
-def refused_sidecar_gets_help(released_pods):
+def refused_sidecar_gets_help(released_pods, commit=RELEASED_COMMIT):
     """The last pod's sidecar cannot reach its TiCDC. Then a healthy pod stops, and gets no help."""
-    builds = {pod: released_build() for pod in released_pods}
+    builds = {pod: released_build(commit) for pod in released_pods}
     with cluster_of("N1", grace=120, builds=builds, odd=("--ticdc-address", "127.0.0.1:1")) as cluster:
         stop = Stop(cluster, "ticdc-2").delete()
         assert stop.end(60)["phase"] == "Drained"
@@ -285,3 +287,11 @@ def scenario_released_sidecar_helps_a_current_sidecar():
 
 def scenario_current_sidecar_helps_a_released_sidecar():
     refused_sidecar_gets_help(released_pods=["ticdc-1", "ticdc-2"])
+
+
+def scenario_sidecar_of_the_last_release_helps_a_current_sidecar():
+    refused_sidecar_gets_help(released_pods=["ticdc-0"], commit=LAST_COMMIT)
+
+
+def scenario_current_sidecar_helps_a_sidecar_of_the_last_release():
+    refused_sidecar_gets_help(released_pods=["ticdc-1", "ticdc-2"], commit=LAST_COMMIT)
