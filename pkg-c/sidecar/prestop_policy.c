@@ -30,11 +30,19 @@ static bool waits(const struct td_prestop_input *input, enum td_hook hook)
 	return input->waiting_since_ms[hook] != INT64_MAX;
 }
 
+/* In a terminating pod, the span begins no sooner than the termination. A hook that has waited
+ * longer came for the restart of its container, and says nothing about the other hook. */
 static struct td_prestop_decision release_after(const struct td_prestop_input *input,
 						enum td_hook hook, int64_t span_ms)
 {
-	return waits(input, hook) ? release_at(input, input->waiting_since_ms[hook] + span_ms)
-				  : hold;
+	const struct td_termination *termination = input->termination;
+	int64_t since_ms = input->waiting_since_ms[hook];
+
+	if (!waits(input, hook))
+		return hold;
+	if (termination->is_terminating && since_ms < termination->since_ms)
+		since_ms = termination->since_ms;
+	return release_at(input, since_ms + span_ms);
 }
 
 /* Returns how long to hold TiCDC's preStop hook if the pod does not seem to be terminating. The

@@ -136,6 +136,21 @@ static void a_hook_in_a_pod_that_stays_waits_for_the_other_hook(void **state)
 	assert_false(is_final(&test));
 }
 
+/* The sidecar's container restarts for a new image, and then the pod is deleted. */
+static void the_wait_for_ticdcs_hook_begins_with_the_termination(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, false, TD_STATE_IDLE);
+	arrive(&test, TD_HOOK_SIDECAR, 0);
+	assert_string_equal(released_at(&test, 9000), "");
+	test.ending = (struct td_termination){.is_terminating = true, .since_ms = START_MS + 9000};
+	test.core.state = TD_STATE_DRAINED;
+	test.is_reported = true;
+	assert_released_at(&test, 9000 + TD_HOOK_ALONE_MS, "sidecar");
+}
+
 /* The kubelet kills at the end of the probe's grace period, but no sooner than 2 s after the
  * hook. */
 static void ticdcs_hook_does_not_delay_the_kill_after_a_failed_probe(void **state)
@@ -206,6 +221,7 @@ int main(void)
 		cmocka_unit_test(the_sidecar_waits_for_the_final_status_but_not_for_long),
 		cmocka_unit_test(hold_keeps_both_hooks_and_the_status_is_final),
 		cmocka_unit_test(a_hook_in_a_pod_that_stays_waits_for_the_other_hook),
+		cmocka_unit_test(the_wait_for_ticdcs_hook_begins_with_the_termination),
 		cmocka_unit_test(ticdcs_hook_does_not_delay_the_kill_after_a_failed_probe),
 		cmocka_unit_test(the_sidecar_stays_while_ticdcs_hook_may_still_come),
 		cmocka_unit_test(a_restarted_ticdc_reopens_the_drain),
