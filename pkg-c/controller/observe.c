@@ -490,7 +490,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 		const struct td_stored_status *stored, struct td_clock *clock)
 {
 	const struct td_sidecartemplate *template = td_sidecartemplate_of(template_object);
-	uint64_t spec_key = td_hash_add_text((uint64_t) template->generation, template_object->uid);
+	uint64_t spec_key = td_sidecartemplate_spec_key(template_object);
 	struct td_snapshot *snapshot = &observer->snapshot;
 	struct td_owners owners;
 	uint64_t pod_set_key;

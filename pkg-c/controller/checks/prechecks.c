@@ -118,8 +118,7 @@ struct td_owners td_prechecks_set_template(struct td_prechecks *prechecks,
 					   const struct td_kube_object *template,
 					   uint64_t pod_set_key, int64_t now_ms)
 {
-	uint64_t spec_key = td_hash_add_text((uint64_t)td_sidecartemplate_of(template)->generation,
-					     template->uid);
+	uint64_t spec_key = td_sidecartemplate_spec_key(template);
 
 	if (spec_key != prechecks->spec_key) {
 		(void)td_strlcpy_utf8(prechecks->template_name, sizeof(prechecks->template_name),

@@ -159,6 +159,11 @@ const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_obje
 	return object->value;
 }
 
+uint64_t td_sidecartemplate_spec_key(const struct td_kube_object *object)
+{
+	return td_hash_add_text((uint64_t)td_sidecartemplate_of(object)->generation, object->uid);
+}
+
 bool td_sidecartemplate_injects(const struct td_sidecartemplate *template)
 {
 	return template->mode == TD_ROLLOUT_NEW_PODS || template->mode == TD_ROLLOUT_ALL_PODS;

@@ -155,6 +155,10 @@ struct td_sidecartemplate {
 void td_sidecartemplate_from_json(const json_t *object, void *value);
 const struct td_sidecartemplate *td_sidecartemplate_of(const struct td_kube_object *object);
 
+/* Returns a hash of the uid and the generation. The generation alone does not identify a spec,
+ * because it begins again at 1 when the SidecarTemplate is recreated. */
+uint64_t td_sidecartemplate_spec_key(const struct td_kube_object *object);
+
 /* True if the template's spec.rollout makes new pods get the sidecar. */
 bool td_sidecartemplate_injects(const struct td_sidecartemplate *template);
 

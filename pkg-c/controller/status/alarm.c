@@ -90,15 +90,15 @@ static void report_loss(const struct td_alarm *alarm, const struct td_kube_objec
 void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,
 		     const struct td_snapshot *snapshot, struct td_clock *clock)
 {
-	int64_t generation = template ? td_sidecartemplate_of(template)->generation : 0;
+	uint64_t spec_key = template ? td_sidecartemplate_spec_key(template) : 0;
 	struct td_protection_input input = {.snapshot = snapshot};
 	bool checks_fail = td_protection_checks_fail(snapshot);
 	bool has_result;
 	bool is_lost;
 
-	if (generation != alarm->generation)
+	if (spec_key != alarm->spec_key)
 		alarm->protection = (struct td_condition){.status = TD_STATUS_UNSET};
-	alarm->generation = generation;
+	alarm->spec_key = spec_key;
 	td_streak_update(&alarm->template_absent, !snapshot, clock->now_ms);
 	if (snapshot)
 		alarm->last_mode = snapshot->mode;

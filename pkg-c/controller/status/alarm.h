@@ -15,10 +15,9 @@ struct td_alarm {
 	const struct td_informer *templates;
 	const char *template_name;
 
-	/* The condition NewPodsProtected, and the generation of the SidecarTemplate that it
-	 * describes. */
+	/* The condition NewPodsProtected, and the SidecarTemplate's spec that it describes. */
 	struct td_condition protection;
-	int64_t generation;
+	uint64_t spec_key;
 	/* Whether new pods would get no sidecar, and why, as of the last check. Both are kept when
 	 * the SidecarTemplate is edited, so that an edit does not repeat the Event
 	 * ProtectionLost. */
