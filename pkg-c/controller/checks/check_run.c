@@ -101,6 +101,13 @@ void td_check_store(struct check *check, const struct td_error *err, int64_t now
 	prechecks->is_evaluated = false;
 }
 
+/* Returns since when a check has been failing in this way. A denial does not inherit the time of
+ * other errors: an API server that was down denies all requests until it has loaded its roles. */
+static int64_t failing_since_ms(const struct td_check_result *result)
+{
+	return result->denials.is_running ? result->denials.since_ms : result->errors.since_ms;
+}
+
 static void handle_error(struct check *check, const struct td_error *err, int64_t now_ms)
 {
 	struct td_check_result *result = &check->result;
@@ -118,7 +125,7 @@ static void handle_error(struct check *check, const struct td_error *err, int64_
 	result->error_ms = now_ms;
 	check->err = *err;
 	check->err_lasts =
-		check->api_server_works && check->sent_ms - result->errors.since_ms >= patience_ms;
+		check->api_server_works && check->sent_ms - failing_since_ms(result) >= patience_ms;
 	if (check->err_lasts && td_check_is_dispensable(check, err) && err->http_status != 404)
 		td_check_store(check, err, now_ms);
 }
@@ -128,6 +135,7 @@ void td_check_on_response(json_t *object, const struct td_error *err, void *user
 	struct check *check = userdata;
 	int64_t now_ms = td_loop_now_ms(check->prechecks->queue->context->loop);
 
+	td_streak_update(&check->result.denials, td_error_is_denial(err), now_ms);
 	if (err->code != TD_OK) {
 		handle_error(check, err, now_ms);
 		return;

@@ -78,5 +78,5 @@ int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent)
 		return URGENT_PATIENCE_MS;
 	if (td_error_is_transient(err))
 		return TRANSIENT_PATIENCE_MS;
-	return td_error_lacks_permission(err) || err->http_status == 401 ? DENIAL_PATIENCE_MS : 0;
+	return td_error_is_denial(err) ? DENIAL_PATIENCE_MS : 0;
 }

@@ -44,6 +44,8 @@ struct td_check_result {
 	/* The current run of transient errors, and the time of the latest one. */
 	struct td_streak errors;
 	int64_t error_ms;
+	/* The end of that run, if its errors are denials: see td_error_is_denial(). */
+	struct td_streak denials;
 };
 
 struct td_check_demand {

@@ -37,6 +37,11 @@ bool td_error_lacks_permission(const struct td_error *err)
 	       mentions(err, " resource \"");
 }
 
+bool td_error_is_denial(const struct td_error *err)
+{
+	return td_error_lacks_permission(err) || err->http_status == 401;
+}
+
 bool td_error_is_webhook_failure(const struct td_error *err)
 {
 	return mentions(err, "failed calling webhook");

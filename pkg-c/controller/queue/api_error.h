@@ -12,6 +12,9 @@ bool td_error_is_transient(const struct td_error *err);
  * nothing about the pod in a dry-run create. */
 bool td_error_lacks_permission(const struct td_error *err);
 
+/* True if the API server does not accept the client's token, or the client lacks a permission. */
+bool td_error_is_denial(const struct td_error *err);
+
 bool td_error_is_budget_refusal(const struct td_error *err);
 bool td_error_has_several_budgets(const struct td_error *err);
 bool td_error_is_webhook_failure(const struct td_error *err);
