@@ -253,6 +253,7 @@ struct world {
 	int64_t busy_until_ms; /* what is scheduled for this life has ended by then */
 	bool has_had_mishap;   /* something has gone wrong, other than a restart of the API server */
 	int images_set_back;
+	int64_t scaled_up_ms; /* the last time at which an owner began to want more pods */
 };
 
 extern struct world world;

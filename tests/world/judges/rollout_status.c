@@ -6,6 +6,7 @@
 
 #define REPEAT_MS SECONDS(180) /* a stall that comes back this soon needs no second Event */
 #define NOTICE_MS SECONDS(10)  /* to report what a watch shows */
+#define OWNERS_MS SECONDS(35)  /* no watch shows the owners: a rollout lists them every 20 s, and waits 15 s for a list */
 
 static bool has_condition(const json_t *template, const char *type, const char *status)
 {
@@ -95,7 +96,11 @@ static void judge_completion(const struct api_request *request)
 	FOR_EACH_REPLICA (pod)
 		if (record_of(pod)->matching_ms < request->sent_ms - FRESH_MS)
 			sim_fail("rule 3: the status becomes Complete while %s does not match", pod->name);
-	if (judge.missing.ms > NOTICE_MS && is_pod_missing())
+	if (judge.missing.ms <= NOTICE_MS || !is_pod_missing())
+		return;
+	if (is_recent(world.scaled_up_ms, OWNERS_MS))
+		sim_count("judge: Complete, before a scale-up was seen");
+	else
 		sim_fail("rule 3: the status becomes Complete while a pod is missing");
 }
 
