@@ -284,6 +284,8 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"and the version", ALL, "bare | bare drained empty", "other-version conflict blind", "Replacing", EVICT, ""},
 		{"and the changefeeds", ALL, "bare | bare drained empty", "stuck gave-up", "Replacing", EVICT, ""},
 		{"of two, the pod with the slot", ALL, "bare marked draining | bare draining", "", "Draining", WAIT, "ticdc-0"},
+		{"of two marked pods, the empty pod", ALL, "bare marked drained empty | bare marked draining", "", "Replacing", EVICT, "ticdc-0"},
+		{"in either order", ALL, "bare marked draining | bare marked drained empty", "", "Replacing", EVICT, "ticdc-1"},
 		{"a budget is reported at once", ALL, "bare | bare draining", "budget unchecked", "Refused!", WAIT, "kubectl delete pod ticdc-1"},
 		{"a marked pod whose drain failed", NEW, "unready | bare marked failed retry-due", "", "Draining", DELETE, ""},
 		{"or whose request is gone", NEW, "unready | bare marked asked", "", "Draining", DRAIN, "ticdc-1"},

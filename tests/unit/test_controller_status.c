@@ -17,7 +17,9 @@ struct test {
 	struct td_queue queue;
 	struct td_event_recorder events;
 	struct td_template_writer writer;
+	struct td_snapshot snapshot;
 	struct td_plan plan;
+	enum td_status_sync result;
 };
 
 /* Stores the SidecarTemplate under this version, and lets the watch deliver it. */
@@ -48,23 +50,26 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 static void reconcile(struct td_clock *clock, void *userdata)
 {
 	static const struct td_condition conditions[TD_CONDITION_COUNT];
-	static const struct td_snapshot snapshot = {.is_current = true, .replaced_pod = "", .checks.watch_matches = true};
 	struct test *test = userdata;
-	const struct td_status_report report = {&snapshot, &test->plan, conditions, conditions, 0};
+	const struct td_status_report report = {&test->snapshot, &test->plan, conditions, conditions, 0};
 
-	(void)td_status_sync(&test->writer, &test->object, &report, clock);
+	test->result = td_status_sync(&test->writer, &test->object, &report, clock);
 }
 
 static void start(struct test *test)
 {
+	static const struct td_config config = {.pod_name = (char *)"controller"};
+
 	test->object =
 		(struct td_kube_object){.name = "drain", .uid = "u", .version = test->version, .value = &test->cached};
 	peer_start(&test->peer, on_request, test);
-	test->context = (struct td_context){.loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns"};
+	test->context = (struct td_context){
+		.config = &config, .loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns"};
 	td_queue_init(&test->queue, &test->context, reconcile, test);
 	test->events.queue = &test->queue;
 	test->writer = (struct td_template_writer){.queue = &test->queue, .events = &test->events};
 
+	test->snapshot = (struct td_snapshot){.is_current = true, .replaced_pod = "", .checks.watch_matches = true};
 	test->plan.situation = TD_SITUATION_POD_STARTING;
 	store(test, 100, NULL);
 	peer_run_for(&test->peer, 1000);
@@ -104,11 +109,36 @@ static void an_unchanged_status_is_written_again_after_etcd_was_restored(void **
 	stop(&test);
 }
 
+static void a_verdict_waits_for_a_list_that_confirms_the_watch(void **state)
+{
+	static const enum td_situation verdicts[] = {TD_SITUATION_COMPLETE, TD_SITUATION_TEMPLATE_OUTDATED};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(verdicts) / sizeof(verdicts[0]); i++) {
+		struct test test = {0};
+
+		start(&test);
+		test.plan.situation = verdicts[i];
+		test.snapshot.checks.watch_age_ms = TD_FRESH_CHECK_MS + 1;
+		td_queue_add(&test.queue);
+		peer_run_for(&test.peer, 10000);
+		assert_int_equal(test.result, TD_STATUS_NEEDS_POD_LIST);
+		assert_int_equal(test.accepted_writes, 1);
+
+		test.snapshot.checks.watch_age_ms = 0;
+		td_queue_add(&test.queue);
+		peer_run_for(&test.peer, 10000);
+		assert_int_equal(test.accepted_writes, 2);
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_status_is_written_after_etcd_was_restored),
 		cmocka_unit_test(an_unchanged_status_is_written_again_after_etcd_was_restored),
+		cmocka_unit_test(a_verdict_waits_for_a_list_that_confirms_the_watch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -179,6 +179,22 @@ static void a_coordinator_resigns_only_for_a_peer_that_responds(void **state)
 	}
 }
 
+/* TiCDC lists a stopped capture for seconds. It counts as available once its address is silent. */
+static void an_earlier_probe_does_not_vouch_for_a_capture_that_appears(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_as_last_capture(&s, (struct td_peer_probe){.alive = true});
+	for (int i = 0; i < 1000 && !s.asked[TD_REQUEST_PEERS]; i++)
+		script_pass(&s, 10);
+	assert_int_equal(s.asked[TD_REQUEST_PEERS], 1);
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .available = 1, .has_unresponsive = true};
+	s.peers.alive = false;
+	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+}
+
 static void a_capture_that_replicates_waits_for_a_pod_that_is_starting(void **state)
 {
 	struct script s;
@@ -350,6 +366,7 @@ int main(void)
 		cmocka_unit_test(a_coordinator_that_responds_is_a_live_peer),
 		cmocka_unit_test(peers_that_are_only_listed_are_lost),
 		cmocka_unit_test(a_coordinator_resigns_only_for_a_peer_that_responds),
+		cmocka_unit_test(an_earlier_probe_does_not_vouch_for_a_capture_that_appears),
 		cmocka_unit_test(a_capture_that_replicates_waits_for_a_pod_that_is_starting),
 		cmocka_unit_test(a_draining_capture_waits_for_a_starting_pod_only_within_the_bound),
 		cmocka_unit_test(a_successor_gets_its_time_after_a_long_drain_of_its_predecessor),
