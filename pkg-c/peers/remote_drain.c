@@ -50,7 +50,7 @@ enum state { WATCHING, HELPING, STOPPING, CLOSING, CLOSED };
  * status is still being written. */
 struct suspicion {
 	enum td_help_cause cause;
-	/* The hash of the DrainRequest's name. */
+	/* The hash of the DrainRequest's name, or 0 if there is no DrainRequest. */
 	uint64_t object;
 	char version[TD_REFLECTOR_VERSION_MAX];
 };
@@ -205,10 +205,15 @@ static struct suspicion suspect(const struct entry *entry, const struct td_pod *
 					    .helper = helper ? td_pod_of(helper) : NULL,
 					    .port = td_sidecar_probe_port(entry->probe),
 					    .has_taken_back = entry->has_taken_back};
-	struct suspicion suspicion = {.cause = td_help_cause(&input),
-				      .object = td_hash_string(object ? object->name : "")};
+	struct suspicion suspicion = {.cause = td_help_cause(&input)};
 
-	if (object && td_help_patience_ms(suspicion.cause) > 0)
+	/* The closed report of an earlier process counts as no report. So the wait goes on when
+	 * request_gc.c deletes it. */
+	if (!object ||
+	    (input.object->is_finished && td_drainrequest_is_outdated(input.object, pod)))
+		return suspicion;
+	suspicion.object = td_hash_string(object->name);
+	if (td_help_patience_ms(suspicion.cause) > 0)
 		(void)td_strlcpy_utf8(suspicion.version, sizeof(suspicion.version),
 				      object->version);
 	return suspicion;

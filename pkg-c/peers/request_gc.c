@@ -148,15 +148,26 @@ static void plan_for_report_without_pod(const struct td_request_gc *gc,
 	}
 }
 
+/* True if the pod is terminating, and its report says Drained of an earlier TiCDC process. Unless a
+ * sidecar reopens that report, it would pass for the result of this stop. */
+static bool is_misleading(const struct td_drainrequest *report, const struct td_kube_object *pod)
+{
+	return pod && td_pod_is_terminating(pod) && report->is_drained &&
+	       td_drainrequest_is_outdated(report, td_pod_of(pod));
+}
+
 /* Chooses the cleanup for a report, which is the DrainRequest that records a terminating pod's
- * drain. A finished report is deleted after a week. An unfinished report whose pod is gone gets a
- * final status, or is deleted if it never had a status. */
+ * drain. A finished report is deleted after a week, or sooner if it misleads. An unfinished report
+ * whose pod is gone gets a final status, or is deleted if it never had a status. */
 static void plan_for_report(const struct td_request_gc *gc, const struct td_drainrequest *drain,
 			    struct action *ret)
 {
+	const struct td_kube_object *pod = td_pod_find_by_uid(gc->context->pods, drain->report_of);
 	int64_t created_wall_ms = drain->created_wall_ms + gc->clock_ahead_ms;
 
-	if (!is_unfinished(gc, drain))
+	if (!is_unfinished(gc, drain) && is_misleading(drain, pod))
+		plan_deletion(td_pod_deleted_wall_ms(td_pod_of(pod)) + FIRST_STATUS_MS, ret);
+	else if (!is_unfinished(gc, drain))
 		plan_deletion(created_wall_ms + TD_DRAINREQUEST_TTL_S * 1000LL, ret);
 	else if (is_of_this_cluster(gc, drain) && !pod_runs(gc, drain->report_of))
 		plan_for_report_without_pod(gc, drain, ret);

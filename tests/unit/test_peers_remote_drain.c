@@ -145,6 +145,17 @@ static void no_help_begins_from_a_stale_cache(void **state)
 	}
 }
 
+static void the_deletion_of_an_outdated_report_delays_no_help(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF SIDECAR_DOWN, REPORT(1, CLOSED_BEFORE_A_RESTART));
+	json_object_clear(test.cluster.drains);
+	assert_int_equal(help_begins_s(&test), 5);
+	stop(&test);
+}
+
 static void help_needs_the_api_server_to_begin_but_not_to_go_on(void **state)
 {
 	struct test test;
@@ -312,6 +323,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(help_begins_for_a_cause_and_after_its_time),
 		cmocka_unit_test(no_help_begins_from_a_stale_cache),
+		cmocka_unit_test(the_deletion_of_an_outdated_report_delays_no_help),
 		cmocka_unit_test(help_needs_the_api_server_to_begin_but_not_to_go_on),
 		cmocka_unit_test(a_refusing_port_counts_only_while_the_report_stands_still),
 		cmocka_unit_test(a_helper_steps_back_when_another_daemon_has_written),

@@ -65,6 +65,15 @@ static bool has_outlived_release(const struct pod *pod)
 	return truth->released_ms >= pod->deleted_ms && truth->ending.at_ms > truth->released_ms + READ_MS;
 }
 
+/* True if the report became Drained before the pod was deleted, and TiCDC has started again since. */
+static bool is_from_earlier_stop(const struct pod *pod, const struct record *report)
+{
+	const json_t *status = td_json_get_path(report->object, "status");
+
+	return td_json_string_equals(status, "phase", "Drained") && report->drained_ms < pod->deleted_ms &&
+	       !is_about_last_process(pod, status);
+}
+
 static void judge_witnessed_report(const struct pod *pod, const struct record *report, bool says_drained)
 {
 	const struct ending *ending = &truth_of(pod)->ending;
@@ -109,6 +118,10 @@ static void judge_report(const struct pod *pod)
 	/* A pod whose TiCDC had ended before the deletion held nothing while it stopped. */
 	if (ending->at_ms < pod->deleted_ms)
 		return;
+	if (is_from_earlier_stop(pod, report) && !ending->witness && !ending->was_observed) {
+		sim_count("report: about an earlier process, for lack of an observer");
+		return;
+	}
 	if (says_drained && held_known_work && ending->witness && ending->was_readable)
 		sim_fail("%s stopped with work, and its report says Drained: %s", pod->name, message);
 	/* Only the sidecar that has released a pod watches it until it stops. */

@@ -11,6 +11,8 @@
 #define RECORDS_MAX 1024
 /* A helper learns of a pod's end from its removal, and then has this time for the last status. */
 #define LAST_STATUS_MS (5 * SECOND)
+/* A daemon that has seen a pod terminating for this long has cleaned up its outdated report. */
+#define CLEANUP_MS (30 * SECOND)
 
 static struct truth truths[PODS_MAX];
 static struct record records[RECORDS_MAX];
@@ -173,6 +175,14 @@ static const struct pod *find_witness(const struct pod *pod)
 	return is_able(writer, pod, CAUSE_MS) ? writer : NULL;
 }
 
+static bool is_stop_observed(const struct pod *pod)
+{
+	FOR_EACH_POD (other)
+		if (other != pod && !is_recent(pod->deleted_ms, CLEANUP_MS) && has_been_sound(other, CLEANUP_MS))
+			return true;
+	return false;
+}
+
 /* A sidecar that fails before it could write the last status is no witness. The pod's own sidecar
  * decides itself when it is done, by releasing its own hook. */
 static void check_witness(const struct pod *pod, struct ending *ending)
@@ -323,6 +333,7 @@ void truth_note_ticdc_ends(struct pod *pod, bool was_killed)
 				  .tables_min = holding.tables,
 				  .tables_max = holding.tables,
 				  .was_proven = truth->gate_said_empty,
+				  .was_observed = is_stop_observed(pod),
 				  .witness = find_witness(pod)};
 	ending->known_ms = sim_now_ms() - truth->unknown_ms;
 	ending->was_readable = ending->witness && !is_recent(truth->blind_ms, READ_MS) &&

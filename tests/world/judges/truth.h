@@ -18,6 +18,7 @@ struct ending {
 	int tables_min, tables_max; /* in its last READ_MS */
 	bool was_proven;	    /* its gate had said that it is empty, and it has stayed so */
 	bool was_readable;	    /* the witness could read it in its last minute */
+	bool was_observed;	    /* another daemon had long seen that the pod was terminating */
 	/* The pod whose sidecar was in charge of the report, and stayed able to write it. NULL if there
 	 * was no such sidecar. */
 	const struct pod *witness;
