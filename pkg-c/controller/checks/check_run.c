@@ -124,9 +124,9 @@ static void handle_error(struct check *check, const struct td_error *err, int64_
 	td_streak_update(&result->errors, true, now_ms);
 	result->error_ms = now_ms;
 	check->err = *err;
-	check->err_lasts =
+	result->error_lasts =
 		check->api_server_works && check->sent_ms - failing_since_ms(result) >= patience_ms;
-	if (check->err_lasts && td_check_is_dispensable(check, err) && err->http_status != 404)
+	if (result->error_lasts && td_check_is_dispensable(check, err) && err->http_status != 404)
 		td_check_store(check, err, now_ms);
 }
 

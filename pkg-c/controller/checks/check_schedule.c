@@ -61,15 +61,17 @@ int64_t td_check_schedule(struct td_check_result *result, uint64_t key,
 			  const struct td_check_demand *demand)
 {
 	bool has_result = result->kind != TD_RESULT_NONE && result->key == key;
+	int64_t retry_ms = td_streak_retry_ms(&result->errors, result->error_ms);
 	int64_t due_ms = TD_NEVER_MS;
 
 	if (has_result)
 		due_ms = result->kind == TD_RESULT_SKIPPED ? INT64_MAX
 							   : answer_due_ms(result, demand);
-	if (result->errors.is_running &&
-	    due_ms < td_streak_retry_ms(&result->errors, result->error_ms))
-		return td_streak_retry_ms(&result->errors, result->error_ms);
-	return due_ms;
+	if (!result->errors.is_running)
+		return due_ms;
+	/* A new error is followed up until it has passed or lasts, even if the last answer is
+	 * valid. The controller keeps listing the pods for as long as that is open. */
+	return result->error_lasts && due_ms > retry_ms ? due_ms : retry_ms;
 }
 
 int64_t td_error_patience_ms(const struct td_error *err, bool is_urgent)

@@ -44,7 +44,9 @@ struct td_check_result {
 	/* The current run of transient errors, and the time of the latest one. */
 	struct td_streak errors;
 	int64_t error_ms;
-	/* The end of that run, if its errors are denials: see td_error_is_denial(). */
+	/* True if the requests have been failing for long enough to report the error. */
+	bool error_lasts;
+	/* The current run of those errors that are denials: see td_error_is_denial(). */
 	struct td_streak denials;
 };
 

@@ -56,7 +56,7 @@ static int64_t pod_list_due_ms(const struct td_prechecks *prechecks, bool needs_
 		return list_matches ? result->time.observed_ms + TD_FRESH_CHECK_MS : TD_NEVER_MS;
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
 		if (prechecks->checks[id].result.errors.is_running &&
-		    !prechecks->checks[id].err_lasts)
+		    !prechecks->checks[id].result.error_lasts)
 			return result->time.observed_ms + LIVENESS_PERIOD_MS;
 	return INT64_MAX;
 }
@@ -159,7 +159,7 @@ static void report_results(const struct td_prechecks *prechecks, int64_t now_ms,
 		int64_t observed_ms = predates_action ? TD_NEVER_MS : result->time.observed_ms;
 		bool counts_for_age = result->kind == TD_RESULT_ANSWERED &&
 				      timing_of(prechecks, id).guards_action;
-		bool error_lasts = result->errors.is_running && check->err_lasts &&
+		bool error_lasts = result->errors.is_running && result->error_lasts &&
 				   !td_check_is_dispensable(check, &check->err);
 
 		if (counts_for_age && now_ms - observed_ms > ret->age_ms)

@@ -112,8 +112,6 @@ struct check {
 	struct td_error answer_err;
 	/* The last transient error, such as a timeout. The request is retried. */
 	struct td_error err;
-	/* True if the requests have been failing for long enough to report the error. */
-	bool err_lasts;
 
 	/* The request in flight, a hash of its inputs, and its send time. */
 	struct td_queue_call call;
