@@ -170,11 +170,17 @@ static void reconcile_template(struct td_controller *controller,
 	td_ticdc_probe_run(controller->probe, &observer->probe_scope, plan.pace, clock);
 }
 
-/* Reconciles the release's SidecarTemplate, or reports that it is missing or inaccessible.
- *
- * Returns whether to warn about pods without a sidecar. That is false if the template turns
- * injection off, or has not been read yet. */
-static bool reconcile_rollout(struct td_controller *controller, struct td_clock *clock)
+static enum td_sidecar_intent intent_of(const struct td_sidecartemplate *template)
+{
+	if (template->mode == TD_ROLLOUT_REMOVE)
+		return TD_SIDECARS_UNWANTED;
+	return td_sidecartemplate_injects(template) ? TD_SIDECARS_WANTED : TD_SIDECARS_UNDECIDED;
+}
+
+/* Reconciles the release's SidecarTemplate, or reports that it is missing or inaccessible. Returns
+ * whether the pods are meant to have sidecars. */
+static enum td_sidecar_intent reconcile_rollout(struct td_controller *controller,
+						struct td_clock *clock)
 {
 	const struct td_witness witness = describe_witness(controller);
 	const struct td_kube_object *template =
@@ -187,22 +193,22 @@ static bool reconcile_rollout(struct td_controller *controller, struct td_clock 
 	if (is_absent)
 		td_alarm_assess(&controller->alarm, NULL, NULL, clock);
 	if (is_absent || !template)
-		return is_absent;
+		return is_absent ? TD_SIDECARS_WANTED : TD_SIDECARS_UNDECIDED;
 	reconcile_template(controller, template, clock);
-	return td_sidecartemplate_injects(td_sidecartemplate_of(template));
+	return intent_of(td_sidecartemplate_of(template));
 }
 
 static void reconcile(struct td_clock *clock, void *userdata)
 {
 	struct td_controller *controller = userdata;
 	const struct td_context *context = controller->queue.context;
-	bool injection_enabled = true;
+	enum td_sidecar_intent intent = TD_SIDECARS_WANTED;
 
 	if (!is_synced(context->pods) || !is_synced(context->drains))
 		return;
 	if (controller->templates)
-		injection_enabled = reconcile_rollout(controller, clock);
-	td_previewer_reconcile(&controller->previewer, injection_enabled, clock);
+		intent = reconcile_rollout(controller, clock);
+	td_previewer_reconcile(&controller->previewer, intent, clock);
 	td_slot_warning_reconcile(&controller->slot_warning, td_find_drained_pod(context));
 	td_events_flush(&controller->events, clock);
 }

@@ -41,11 +41,13 @@ const struct td_drainrequest *td_previewer_find(const struct td_previewer *previ
 	return request ? td_drainrequest_of(request) : NULL;
 }
 
-static bool needs_dry_run(const struct td_kube_object *object)
+static bool needs_dry_run(const struct td_kube_object *object, enum td_sidecar_intent intent)
 {
 	const struct td_pod_info *pod = td_pod_info_of(object);
 	bool is_left_alone = pod->opted_out || pod->pod.is_meant_to_end || pod->pod.is_terminal;
 
+	if (intent == TD_SIDECARS_UNWANTED)
+		return false;
 	return pod->pod.sidecar == TD_SIDECAR_NONE && !is_left_alone;
 }
 
@@ -107,14 +109,14 @@ static void warn_of_missing_sidecar(struct td_previewer *previewer,
 }
 
 static void create_request(struct td_previewer *previewer, const char *name,
-			   const struct td_kube_object *pod, bool injection_enabled,
+			   const struct td_kube_object *pod, enum td_sidecar_intent intent,
 			   struct td_clock *clock)
 {
 	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests};
 
 	if (!take_turn_or_wake(previewer, td_hash_add_text(TD_KUBE_CREATE, pod->uid), clock))
 		return;
-	if (injection_enabled)
+	if (intent == TD_SIDECARS_WANTED)
 		warn_of_missing_sidecar(previewer, pod);
 	request.body = td_drainrequest_new_dry_run(name, pod->name, KEPT_S);
 	td_queue_send(previewer->queue, &previewer->call, &request, on_response, previewer);
@@ -124,7 +126,8 @@ static void create_request(struct td_previewer *previewer, const char *name,
 
 /* Returns one of this Helm release's finished dry-run DrainRequests whose pod is gone or no longer
  * needs a dry run. Returns NULL if there is none. */
-static const struct td_kube_object *find_orphan(const struct td_context *context)
+static const struct td_kube_object *find_orphan(const struct td_context *context,
+						enum td_sidecar_intent intent)
 {
 	const struct td_kube_object *object;
 
@@ -139,7 +142,7 @@ static const struct td_kube_object *find_orphan(const struct td_context *context
 		    drain->selector != td_hash_string(context->config->pod_selector))
 			continue;
 		pod = td_informer_get(context->pods, drain->pod);
-		if (!pod || !needs_dry_run(pod))
+		if (!pod || !needs_dry_run(pod, intent))
 			return object;
 	}
 	return NULL;
@@ -158,7 +161,7 @@ static bool is_outdated_or_wake(const struct td_previewer *previewer,
 	return !drain->is_dry_run && td_clock_reached_or_wake(clock, over_ms + FAILED_KEPT_MS);
 }
 
-void td_previewer_reconcile(struct td_previewer *previewer, bool injection_enabled,
+void td_previewer_reconcile(struct td_previewer *previewer, enum td_sidecar_intent intent,
 			    struct td_clock *clock)
 {
 	const struct td_context *context = previewer->queue->context;
@@ -167,13 +170,13 @@ void td_previewer_reconcile(struct td_previewer *previewer, bool injection_enabl
 
 	if (td_queue_is_busy(&previewer->call))
 		return;
-	request = find_orphan(context);
+	request = find_orphan(context, intent);
 	if (request) {
 		delete_request(previewer, request, clock);
 		return;
 	}
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
-		if (!needs_dry_run(pod) || td_pod_is_terminating(pod))
+		if (!needs_dry_run(pod, intent) || td_pod_is_terminating(pod))
 			continue;
 		name_request(name, pod->name);
 		request = td_informer_get(context->drains, name);
@@ -186,7 +189,7 @@ void td_previewer_reconcile(struct td_previewer *previewer, bool injection_enabl
 			(void)td_strlcpy_utf8(previewer->renewed_through,
 					      sizeof(previewer->renewed_through), pod->name);
 		if (!request) {
-			create_request(previewer, name, pod, injection_enabled, clock);
+			create_request(previewer, name, pod, intent, clock);
 			return;
 		}
 	}

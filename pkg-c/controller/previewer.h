@@ -29,11 +29,17 @@ struct td_previewer {
 	char warned_uid[TD_UID_MAX];
 };
 
-/* Creates or deletes at most one dry-run DrainRequest.
- *
- * If injection_enabled is true, it also records the Event NoSidecar for a pod that lacks a sidecar
- * while other pods have one. */
-void td_previewer_reconcile(struct td_previewer *previewer, bool injection_enabled,
+/* What it means that a pod has no sidecar. */
+enum td_sidecar_intent {
+	/* The sidecars are being removed, so there is nothing to preview. */
+	TD_SIDECARS_UNWANTED,
+	TD_SIDECARS_UNDECIDED,
+	/* The pod also gets the Event NoSidecar, if other pods have a sidecar. */
+	TD_SIDECARS_WANTED,
+};
+
+/* Creates or deletes at most one dry-run DrainRequest. */
+void td_previewer_reconcile(struct td_previewer *previewer, enum td_sidecar_intent intent,
 			    struct td_clock *clock);
 
 /* Returns the pod's dry-run DrainRequest. Returns NULL if there is none, or if it is left over from

@@ -110,6 +110,7 @@ void td_history_forget_attempts(struct td_history *history)
 		pod->drain_failures = 0;
 		pod->action_failures = 0;
 		pod->action_error[0] = '\0';
+		pod->preview_pending = (struct td_streak){0};
 	}
 }
 

@@ -85,8 +85,9 @@ struct td_pod_history *td_history_find(const struct td_history *history, const c
 /* Returns when any pod's readiness last changed, or when the controller first saw a pod. */
 int64_t td_history_last_readiness_change_ms(const struct td_history *history);
 
-/* Resets each pod's counts of failed drains, image updates and requests. Call it when the
- * SidecarTemplate's spec has changed, because the new spec may fix those failures. */
+/* Resets each pod's counts of failed drains, image updates and requests, and its wait for a
+ * preview. Call it when the SidecarTemplate's spec has changed, because the new spec may fix those
+ * failures. */
 void td_history_forget_attempts(struct td_history *history);
 
 /* Records the pod's current state in its history. Then sets the members of *ret that depend on how
