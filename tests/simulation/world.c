@@ -201,7 +201,8 @@ static void run_kubelet(struct world *w, struct pod *pod)
 	}
 	if (pod->died_ms != NEVER && pod->core.state != TD_STATE_DRAINED && !td_state_is_terminal(pod->core.state))
 		return;
-	if (is_leaving(w, pod) && pod->capture == NOBODY) {
+	/* The other pods see a deleted pod terminating before it goes, even if its TiCDC is down. */
+	if (pod->leave_ms <= w->now_ms - TICK_MS && pod->capture == NOBODY) {
 		w->tally.releases[pod->core.state] += pod->died_ms != NEVER;
 		start_pod(w, pod, NEVER);
 		pod->exists = false;
