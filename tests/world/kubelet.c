@@ -164,12 +164,15 @@ static bool run_hook(struct pod *pod, struct container *container)
 static void run_container(struct pod *pod, struct container *container)
 {
 	bool is_crash_looping = container == &pod->sidecar && has_trouble(pod, TROUBLE_CRASH_LOOP);
+	/* The kubelet waits for the containers that it stops, as for a new sandbox, before it starts TiCDC. */
+	bool awaits_sidecar = container == &pod->ticdc && pod->sidecar.state == CONTAINER_IN_HOOK;
+	bool is_held_back = pod->is_stopping || pod->is_unschedulable || is_crash_looping || awaits_sidecar;
 
 	if (!container->name)
 		return;
 	switch (container->state) {
 	case CONTAINER_WAITING:
-		if (!pod->is_stopping && !pod->is_unschedulable && !is_crash_looping && sim_now_ms() >= container->due_ms)
+		if (!is_held_back && sim_now_ms() >= container->due_ms)
 			start_container(pod, container);
 		break;
 	case CONTAINER_IN_HOOK:

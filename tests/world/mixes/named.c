@@ -231,6 +231,13 @@ static const struct life lives[] = {
 			      {INCIDENT_DELETION_OF_ALL, 0, AT(115)}},
 	},
 	{
+		.name = "a TiCDC that is killed in the drain for a new sandbox leaves no drained pod",
+		.shows = "judge: an empty pod was evicted",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_NEW_SANDBOX, 0, AT(200)}, {INCIDENT_TICDC_KILLED, 0, AT(201)}},
+	},
+	{
 		.name = "a released pod that cannot be drained runs on without its kubelet",
 		.shows = "report: Undrained, by the pod's own sidecar",
 		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true},
