@@ -259,6 +259,16 @@ static void read_node(const json_t *object, struct td_pod *pod)
 		(void)td_strlcpy_utf8(pod->lost_node, sizeof(pod->lost_node), name);
 }
 
+/* Returns when the condition Ready last changed, by the node's clock, or 0. */
+static int64_t read_ready_transition_wall_ms(const json_t *object)
+{
+	const json_t *ready = find_condition(object, "Ready");
+	int64_t wall_ms = 0;
+
+	(void)td_time_parse(td_json_get_string(ready, "lastTransitionTime"), &wall_ms);
+	return wall_ms;
+}
+
 void td_pod_from_json(const json_t *object, void *value)
 {
 	const char *deletion_timestamp = td_json_get_string(object, "metadata.deletionTimestamp");
@@ -288,6 +298,8 @@ void td_pod_from_json(const json_t *object, void *value)
 			   &pod->started_wall_ms))
 		(void)td_time_parse(td_json_get_string(ticdc, "state.terminated.startedAt"),
 				    &pod->started_wall_ms);
+	pod->readiness_has_changed = pod->started_wall_ms &&
+				     read_ready_transition_wall_ms(object) > pod->started_wall_ms;
 	pod->former_grace_ms = read_former_grace_ms(object);
 	pod->probe_grace_ms = read_probe_grace_ms(object);
 	read_node(object, pod);

@@ -51,6 +51,9 @@ struct td_pod {
 	int64_t restarts;
 	/* The condition Ready is True. */
 	bool ready;
+	/* The condition Ready has changed since TiCDC's current container started, so it is True
+	 * or has been. */
+	bool readiness_has_changed;
 	/* The kubelet reports that TiCDC's container does not run. */
 	bool is_down;
 	/* When TiCDC's container ended, by its node's clock, or 0. */

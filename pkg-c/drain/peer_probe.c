@@ -123,9 +123,10 @@ static bool is_starting(const struct td_prober_options *options,
 {
 	const struct td_pod *pod = td_pod_of(object);
 	int64_t now_wall_ms = td_loop_wall_ms(options->context->loop);
+	bool was_ready = pod->ready || pod->readiness_has_changed;
 	/* A sidecar is Ready only after its TiCDC has responded. It may stay Ready while TiCDC
 	 * restarts. */
-	bool has_responded = pod->ready && pod->sidecar == TD_SIDECAR_RUNS && pod->restarts <= 0;
+	bool has_responded = was_ready && pod->sidecar != TD_SIDECAR_NONE && pod->restarts <= 0;
 
 	if (has_responded || pod->ended_wall_ms || pod->is_node_lost)
 		return false;

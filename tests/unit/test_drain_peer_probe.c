@@ -21,6 +21,7 @@
 #define RUNS(since, restarts) TICDC("'restartCount':" restarts ",'state':{'running':{'startedAt':'" since "'}}")
 #define YOUNG "five seconds ago...."
 #define OLD "one minute ago......"
+#define NOT_READY(since) ",'conditions':[{'type':'Ready','status':'False','lastTransitionTime':'" since "'}]"
 #define NODE_LOST ",'conditions':[{'type':'Ready','status':'False'},{'type':'ContainersReady','status':'True'}]"
 #define STATUS(id, liveness) "{'id':'" id "','is_owner':false,'liveness':" liveness "}"
 
@@ -40,6 +41,8 @@ static const struct row {
 	{"is silent after a restart", POD("started", "", LISTENS READY RUNS(OLD, "1")), NULL, STARTING, NULL},
 	{"is silent and has responded before", POD("started", "", LISTENS RUNS(OLD, "0")), NULL, LOST, NULL},
 	{"is silent and Ready", POD("a", "", LISTENS READY RUNS(OLD, "0")), NULL, LOST, NULL},
+	{"is silent and was Ready", POD("a", "", LISTENS NOT_READY(YOUNG) RUNS(OLD, "0")), NULL, LOST, NULL},
+	{"is silent and was never Ready", POD("a", "", LISTENS NOT_READY(OLD) RUNS(YOUNG, "0")), NULL, STARTING, NULL},
 	{"is silent on a lost node", POD("a", "", LISTENS NODE_LOST RUNS(OLD, "0")), NULL, LOST, NULL},
 	{"has been silent since its start long ago", POD("a", "", LISTENS RUNS("2001-01-01T00:00:00Z", "0")), NULL, LOST,
 	 NULL},
