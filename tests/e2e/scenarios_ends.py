@@ -166,7 +166,8 @@ def scenario_old_build_among_them():
     with cluster_of("N1", early_allowed=True, grace=90) as cluster:
         stop, other = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("legacy_peer", capture=other.address)
-        stop.delete().undrained("Undrainable", "0 tables were not moved", timeout=40)
+        cluster.fault("balance_together", ms=10**9)  # no balance comes: on a busy machine it would win the race
+        stop.delete().undrained("Undrainable", " 0 tables were not moved", timeout=40)
         moves = [e["name"] for e in cluster.judge()["timeline"] if e["event"] == "move_start" and e["origin"] == stop.id]
         assert len(moves) == len(set(moves)) >= stop.before["dispatchers"], (len(moves), len(set(moves)), stop.before)
         assert not wait_for("the judge has its stop", stop.stop, 10)["truth"]["dispatchers"]

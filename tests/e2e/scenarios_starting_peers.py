@@ -19,7 +19,7 @@ def scenario_successor_is_silent_in_its_start():
             pod = cluster.pod(first.pod)
             is_new = pod and pod["metadata"]["uid"] != first.uid
             return is_new and any(c["type"] == "Ready" and c["status"] == "True"
-                                  for c in pod["status"].get("conditions", []))
+                                  for c in pod.get("status", {}).get("conditions", []))
         wait_for("the successor runs", successor_runs)
         # kube-sim calls each running pod Ready. A kubelet asks the sidecar, which waits for TiCDC's first response.
         not_ready = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
