@@ -91,6 +91,15 @@ bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms)
 	       core->polls[TD_REQUEST_COUNTS].fresh_ms >= since_ms;
 }
 
+/* True if the DrainRequest's status found no capture, and the kubelet has started TiCDC since. */
+static bool has_started_since_previous(const struct td_outcome_input *input)
+{
+	int64_t began_wall_ms = input->previous->began_wall_ms;
+
+	return !input->previous->process[0] && began_wall_ms &&
+	       input->pod->started_wall_ms >= began_wall_ms;
+}
+
 /* True if the DrainRequest says Drained, and neither work nor a new process was seen since. */
 static bool has_previous_proof(const struct td_outcome_input *input)
 {
@@ -99,7 +108,7 @@ static bool has_previous_proof(const struct td_outcome_input *input)
 	const char *running = core->status.id;
 	bool has_new_work = td_outcome_has_work_since(core, input->helper_proof_ms);
 
-	if (!previous || !previous->is_drained || has_new_work)
+	if (!previous || !previous->is_drained || has_started_since_previous(input) || has_new_work)
 		return false;
 	return !running[0] || strcmp(running, previous->process) == 0;
 }

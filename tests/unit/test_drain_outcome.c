@@ -291,6 +291,20 @@ static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
 	assert_ends_with(&test, "ticdc-1 was empty at its last report");
 }
 
+static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	test.core.status.id[0] = '\0';
+	test.previous = (struct td_drainrequest){.is_drained = true, .began_wall_ms = 30000};
+	test.pod.started_wall_ms = 1000;
+	assert_int_equal(summary(&test)->phase, TD_PHASE_DRAINED);
+	test.pod.started_wall_ms = 30000;
+	assert_int_equal(summary(&test)->phase, TD_PHASE_UNDRAINED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -310,6 +324,7 @@ int main(void)
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
 		cmocka_unit_test(ticdcs_error_brings_no_control_characters),
 		cmocka_unit_test(an_old_proof_of_a_pod_that_is_gone_is_called_old),
+		cmocka_unit_test(drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
