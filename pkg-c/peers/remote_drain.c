@@ -65,7 +65,8 @@ struct help {
 	char object[TD_NAME_MAX], object_uid[TD_UID_MAX];
 	/* The capture ID of the TiCDC that is being drained, or "" while it is not known. */
 	char capture[TD_ID_MAX];
-	int64_t began_ms;
+	/* Until this time, the first capture that responds at `ip` counts as the pod's. */
+	int64_t ip_trusted_until_ms;
 	bool is_failure_written;
 };
 
@@ -315,7 +316,7 @@ static void begin_help(struct entry *entry, const struct td_live_objects *live)
 	struct help *help = &entry->help;
 
 	entry->state = HELPING;
-	help->began_ms = now(entry);
+	help->ip_trusted_until_ms = now(entry) + IP_TRUSTED_MS;
 	memcpy(help->ip, td_pod_of(live->pod)->ip, sizeof(help->ip));
 	object_name(entry, help->object);
 	(void)td_strlcpy_utf8(help->object_uid, sizeof(help->object_uid),
@@ -447,8 +448,12 @@ static bool has_same_object(const struct entry *entry)
 static bool pin_process(struct entry *entry)
 {
 	struct help *help = &entry->help;
-	const char *capture = td_target_core(help->target)->status.id;
+	const struct td_core *core = td_target_core(help->target);
+	const char *capture = core->status.id;
 
+	/* A request that fails may mean that the pod has gone, and its IP is free. */
+	if (core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX)
+		help->ip_trusted_until_ms = INT64_MIN;
 	if (strcmp(capture, help->capture) == 0)
 		return true;
 	if (help->capture[0]) {
@@ -458,7 +463,7 @@ static bool pin_process(struct entry *entry)
 	/* This is the first capture ID seen at the pod's IP. Trust it only if that IP was recently
 	 * read from the API server. An older IP may belong to a new pod by now. */
 	memcpy(help->capture, capture, sizeof(help->capture));
-	return now(entry) - help->began_ms < IP_TRUSTED_MS;
+	return now(entry) < help->ip_trusted_until_ms;
 }
 
 /* Returns why the drain of the entry's pod must stop, or NULL if it may go on. */

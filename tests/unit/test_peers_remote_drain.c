@@ -156,6 +156,22 @@ static void the_deletion_of_an_outdated_report_delays_no_help(void **state)
 	stop(&test);
 }
 
+/* The pod may have gone during the failure, and its successor may have its IP. */
+static void a_first_response_after_a_failure_needs_a_new_read_of_the_pod(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF SIDECAR_DOWN, "");
+	assert_int_equal(help_begins_s(&test), 5);
+	test.cluster.api_status = 503;
+	test.cluster.capture = "successor";
+	(void)cluster_run(&test.cluster, 8000);
+	test.cluster.ticdc_requests = 0;
+	assert_int_equal(help_begins_s(&test), -1);
+	stop(&test);
+}
+
 static void help_needs_the_api_server_to_begin_but_not_to_go_on(void **state)
 {
 	struct test test;
@@ -323,6 +339,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(help_begins_for_a_cause_and_after_its_time),
 		cmocka_unit_test(no_help_begins_from_a_stale_cache),
+		cmocka_unit_test(a_first_response_after_a_failure_needs_a_new_read_of_the_pod),
 		cmocka_unit_test(the_deletion_of_an_outdated_report_delays_no_help),
 		cmocka_unit_test(help_needs_the_api_server_to_begin_but_not_to_go_on),
 		cmocka_unit_test(a_refusing_port_counts_only_while_the_report_stands_still),
