@@ -65,14 +65,17 @@ def scenario_load_balancer_cuts_watches():
     with cluster_of("N1") as cluster:
         def failures():
             return ["".join(line for line in cluster.ask_sidecar(pod, "/metrics").splitlines() if line.startswith("ticdc_drain_kube_f")) for pod in cluster.pods]
+        def watch_starts():
+            return [watch["startedAt"] for watch in cluster.kube_sim("GET", "/sim/watches")]
         def old_watches():
-            """A watch that is cut within its first second is a failure."""
-            return sum(time.time() - watch["startedAt"] / 1000 > 2 for watch in cluster.kube_sim("GET", "/sim/watches"))
+            """A watch that is cut within its first second is a failure. One that was cut stays listed for a moment."""
+            return sum(start not in cut and time.time() - start / 1000 > 2 for start in watch_starts())
         def wait_for_watches():
             wait_for("each sidecar watches pods and DrainRequests", lambda: old_watches() >= 2 * len(cluster.pods), 60, 0.2)
-        before = failures()
+        before, cut = failures(), []
         for how in ("reset", "close", "reset"):
             wait_for_watches()
+            cut += watch_starts()
             assert cluster.kube_sim("POST", "/sim/drop-watches", {"how": how})["dropped"]
         wait_for_watches()
         assert all(before) and failures() == before, (before, failures())
