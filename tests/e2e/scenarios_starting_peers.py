@@ -12,19 +12,23 @@ def scenario_successor_is_silent_in_its_start():
         first, last = Stop(cluster), Stop(cluster, cluster.ticdc_owner_pod())
         cluster.fault("slow_start", ms=SILENCE_MS, count=1)
         first.delete()
+        wait_for("its drain is on", first.moved)  # of two pods that are deleted at once, the lower ordinal goes first
         last.delete()
         first.drained()
 
-        def successor_runs():
+        def keep_successor_unready():
+            """In each status that it writes, kube-sim calls a running pod Ready. A kubelet asks the sidecar, which
+            waits for TiCDC's first response."""
             pod = cluster.pod(first.pod)
-            is_new = pod and pod["metadata"]["uid"] != first.uid
-            return is_new and any(c["type"] == "Ready" and c["status"] == "True"
-                                  for c in pod.get("status", {}).get("conditions", []))
-        wait_for("the successor runs", successor_runs)
-        # kube-sim calls each running pod Ready. A kubelet asks the sidecar, which waits for TiCDC's first response.
-        not_ready = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
-        cluster.kube("PATCH", f"{PODS}/{first.pod}/status", not_ready)
-        last.drained(90)
+            if pod and pod["metadata"]["uid"] != first.uid:
+                not_ready = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
+                cluster.kube("PATCH", f"{PODS}/{first.pod}/status", not_ready)
+
+        def has_ended():
+            keep_successor_unready()
+            return last.event("prestop-end")
+        wait_for("the last pod may stop", has_ended, 120, 0.5)
+        last.drained()
 
 
 def scenario_coordinator_stays_beside_a_frozen_peer():
