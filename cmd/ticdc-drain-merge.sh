@@ -549,7 +549,8 @@ $all_pods
 END
   if [ "$pod_count/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
     ticdc_is_absent; then
-    note "there are no TiCDC pods yet: no pod has the labels $selector, or a container $container"
+    none="no pod has the labels $selector, or a container $container"
+    note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
     wrong "no pod has the labels $selector" "$(how_to_set "podSelector=${likely:-LABEL=VALUE}")"
