@@ -230,11 +230,15 @@ static bool writes_report(const struct pod *writer, const struct record *request
 	return report && report != request && report->writer == writer;
 }
 
-/* True if the helper has already seen that the pod's sidecar outlives its kubelet, and that sidecar is well. */
-static bool has_been_displaced(const struct pod *helper, const struct record *record, const json_t *before)
+/* True if the helper had seen that the pod's sidecar outlives its kubelet when it sent its write, and
+ * that sidecar is well. A write that was already under way cannot be called back. */
+static bool has_been_displaced(const struct pod *helper, const struct record *record, const json_t *before,
+			       int64_t sent_ms)
 {
 	const struct pod *pod = record->subject;
 
+	if (sent_ms <= truth_of(pod)->displaced_ms)
+		return false;
 	if (record->writer != pod || asks_for_help(before) || !has_been_sound(pod, CAUSE_MS) ||
 	    !has_been_sound(helper, 60 * SECOND))
 		return false;
@@ -253,7 +257,7 @@ static void judge_takeover(const struct record *record, const struct pod *writer
 		sim_count("takeover: the pod's own sidecar, from a helper");
 	else if (has_ended(record->subject))
 		sim_count("takeover: after the pod's end"); /* reports_end.c looks at the result */
-	else if (has_been_displaced(writer, record, before))
+	else if (has_been_displaced(writer, record, before, cause->sent_ms))
 		sim_fail("%s and %s write %s by turns", writer->name, holder->name, name);
 	else if (!has_cause_for_takeover(record, before) && !writes_report(writer, record))
 		sim_fail("%s takes %s over from %s, which is well and has not asked for help", writer->name, name,

@@ -196,6 +196,27 @@ static void check_witness(const struct pod *pod, struct ending *ending)
 		ending->witness = NULL;
 }
 
+static void note_displaced(struct truth *truth, const struct pod *helper)
+{
+	uint64_t bit = UINT64_C(1) << (helper - world.pods);
+
+	if (!(truth->displaced_helpers & bit))
+		truth->displaced_ms = sim_now_ms();
+	truth->displaced_helpers |= bit;
+}
+
+static void note_second_proof(struct record *record, const struct pod *writer)
+{
+	const char *message = td_json_get_string_or(record->object, "status.message", "");
+	/* request_gc.c adds "and has stopped" when it closes a report that its writer has left open. */
+	bool repeats_first_proof = strstr(message, "at its last report") && !strstr(message, "and has stopped");
+
+	if (strstr(message, "is checked again"))
+		record->second_prover = writer;
+	else if (!repeats_first_proof || writer != record->second_prover)
+		record->second_prover = NULL;
+}
+
 void truth_note_writer(struct record *record, struct pod *writer)
 {
 	struct truth *truth = truth_of(record->subject);
@@ -207,7 +228,8 @@ void truth_note_writer(struct record *record, struct pod *writer)
 		truth->is_asking = asks_for_help(record->object);
 	if (writer == record->subject && record->writer && record->writer != writer &&
 	    has_trouble(writer, TROUBLE_KUBELET_LOST))
-		truth->displaced_helpers |= UINT64_C(1) << (record->writer - world.pods);
+		note_displaced(truth, record->writer);
+	note_second_proof(record, writer);
 	record->writer = writer;
 }
 

@@ -50,6 +50,7 @@ struct truth {
 	bool has_called_for_drain; /* its current daemon has, for this pod */
 	/* A bit for each helper from which its own sidecar has taken a status back, while its kubelet is lost. */
 	uint64_t displaced_helpers;
+	int64_t displaced_ms; /* when the last of these bits was added */
 	bool gate_said_empty; /* and the pod has held no work since */
 	struct ending ending;
 };
@@ -61,6 +62,8 @@ struct record {
 	struct pod *subject;  /* NULL if it names no pod */
 	struct pod *writer;   /* of its last status; NULL before the first */
 	int64_t drained_ms;   /* when its phase last became Drained */
+	/* The sidecar that has begun a second proof, and has written no newer finding since. */
+	const struct pod *second_prover;
 	bool is_report, is_from_controller;
 };
 
