@@ -7,6 +7,8 @@
 #define FRESH_LOAD_MS (SECONDS(2) + SLOW_TICK_MS)
 #define RESUME_MS SECONDS(70)
 #define HEADLESS_MS SECONDS(60)
+/* The rest of a survey that has become outdated, and the next survey, if both time out. */
+#define TWO_SURVEYS_MS SECONDS(8)
 
 /* True if what was last so at last_ms is recent enough for this request to rest on it. */
 static bool is_fresh(int64_t last_ms, const struct api_request *request)
@@ -168,10 +170,24 @@ static bool is_reported_drained(const struct pod *pod)
 	return false;
 }
 
+/* True if the controller cannot have the survey of TiCDC that rule 1 needs: a silent peer makes each
+ * survey last until its timeout, and a pod's change of readiness has outdated the last survey. */
+static bool awaits_survey(const struct pod *pod)
+{
+	bool has_silent_peer = false;
+	bool has_change = false;
+
+	FOR_EACH_REPLICA (peer) {
+		has_silent_peer |= peer != pod && is_ticdc_silent(peer);
+		has_change |= is_recent(peer->ready_since_ms, TWO_SURVEYS_MS);
+	}
+	return has_silent_peer && has_change;
+}
+
 static void judge_begun_drain(const struct pod *pod)
 {
 	struct pod_record *record = record_of(pod);
-	bool is_due = is_taken_out(pod) && is_drained(pod) && is_reported_drained(pod);
+	bool is_due = is_taken_out(pod) && is_drained(pod) && is_reported_drained(pod) && !awaits_survey(pod);
 	bool is_reported = judge.claim.is_stalled || !world.release.template;
 	bool has_obstacle = is_taken_out(pod) && may_be_blocked(pod);
 	int64_t eviction_ms = record->has_met_obstacle ? RESUME_MS : STALL_MS;
