@@ -232,8 +232,7 @@ static bool writes_report(const struct pod *writer, const struct record *request
 
 /* True if the helper had seen that the pod's sidecar outlives its kubelet when it sent its write, and
  * that sidecar is well. A write that was already under way cannot be called back. */
-static bool has_been_displaced(const struct pod *helper, const struct record *record, const json_t *before,
-			       int64_t sent_ms)
+static bool has_been_displaced(const struct pod *helper, const struct record *record, const json_t *before, int64_t sent_ms)
 {
 	const struct pod *pod = record->subject;
 
