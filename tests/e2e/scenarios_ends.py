@@ -184,7 +184,7 @@ def scenario_undrainable_and_its_first_word():
 
 def scenario_who_is_waited_for_is_there():
     """Three leave at once, and TiCDC drains one after the other. No report names a pod that has gone."""
-    with cluster_of("N1", pods=5, grace=120) as cluster, Said(cluster) as said:
+    with cluster_of("N1", pods=5, grace=180, sim_args=("--move-ms", "2000")) as cluster, Said(cluster) as said:
         stops = [Stop(cluster, pod).delete() for pod in followers(cluster)[:3]]
         for stop in stops:
             stop.drained(100)
