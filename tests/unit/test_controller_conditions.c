@@ -3,6 +3,7 @@
 
 #include "controller/queue/api_error.h"
 #include "controller/checks/conditions.h"
+#include "controller/checks/pod_trial.h"
 
 /* message is a part of the condition's message. NULL stands for "". */
 struct expected {

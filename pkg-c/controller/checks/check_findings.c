@@ -1,8 +1,9 @@
-/* Turns the stored answers of the checks into conditions, with the functions of conditions.h. */
+/* Turns the stored answers of the checks into conditions, with conditions.h and pod_trial.h. */
 #include "controller/checks/prechecks_internal.h"
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "controller/checks/pod_trial.h"
 #include "controller/checks/quota.h"
 
 /* Admission may need this long to see a changed SidecarTemplate. If a dry-run pod gets the wrong

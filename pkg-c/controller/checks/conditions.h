@@ -1,63 +1,25 @@
 /* Turns responses of the API server into the conditions of a SidecarTemplate. A condition's message
- * says what is wrong and how to fix it. This module does no I/O. Every function overwrites *ret. */
+ * says what is wrong and how to fix it. pod_trial.h has the conditions about a new pod. This module
+ * does no I/O. Every function overwrites *ret. */
 #ifndef TD_CONTROLLER_CONDITIONS_H
 #define TD_CONTROLLER_CONDITIONS_H
 
 #include "controller/checks/pod_requests.h"
+
+/* Computes a False condition for a check whose request has failed with `err`. */
+void td_condition_from_error(struct td_condition *ret, const struct td_error *err);
+
+/* Returns the entry of the pod's spec.containers that has this name, or NULL. */
+const json_t *td_pod_find_container(const json_t *pod, const char *name);
+
+/* Computes a False condition for a pod that lacks the container `wanted`. */
+void td_condition_no_container(struct td_condition *ret, const json_t *pod, const char *wanted);
 
 /* Computes the condition PodRecreated: whether the pod's owner would create a new pod after an
  * eviction. `pod` is NULL if no pod was read. If TiDB Operator is paused, ret->cause is
  * TD_CAUSE_PAUSED. */
 void td_condition_pod_recreated(struct td_condition *ret, const struct td_workload_cache *cache,
 				const struct td_workload_filter *filter, const json_t *pod);
-
-/* The "trial" of a replacement pod: its dry-run create, and what was found out about it. All
- * members are borrowed. */
-struct td_pod_trial {
-	const struct td_sidecartemplate *template;
-	/* The pod that would be replaced. NULL if the dry run simulates the creation of a missing
-	 * replica. */
-	const json_t *old_pod;
-	/* True if the quotas may count other pods than the controller assumes. Subtracting the old
-	 * pod's usage then cannot show that the sidecar is what exceeds a quota. */
-	bool usage_is_uncertain;
-	/* The pod that was sent in the dry-run create. */
-	const json_t *request;
-	/* The pod after admission. NULL: the request failed with err. */
-	const json_t *response;
-	const struct td_error *err;
-	/* The result of a second dry run that looks for the cause of a problem, for example by
-	 * leaving out the sidecar. Both members are NULL if there was no second dry run. */
-	const json_t *control_response;
-	const struct td_error *control_err;
-	/* The LIST response of ResourceQuotas, or NULL if they were not listed, for example for
-	 * lack of RBAC permission. */
-	const json_t *quotas;
-	/* spec.sidecar of the SidecarTemplate. */
-	const json_t *sidecar;
-	/* The Helm value podSelector. */
-	const char *selector;
-	/* True if a pod of ticdc-drain's webhook is in the release's namespace. */
-	bool namespace_has_webhook;
-};
-
-/* Decides whether a problem calls for a control experiment: a second dry run that differs in one
- * respect, such as leaving out the sidecar. Does not read the control_* members of `trial`. */
-enum td_control td_pod_trial_control(const struct td_pod_trial *trial);
-
-/* Computes the condition PodAdmitted: whether a dry-run create of the replacement pod succeeds,
- * with the right sidecar. It is Unknown if a ResourceQuota has no room until the old pod is
- * gone. */
-void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_trial *trial);
-
-/* These functions compute two warnings, which never block a rollout. TiCDCUnchanged is False if
- * replacing the pod would also change TiCDC, such as its image or its user. GracePeriodKept is
- * False if admission would shorten the new pod's grace period.
- *
- * A condition stays UNSET if the dry run gives no answer. `owner` is the pod's workload. */
-void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,
-				  const json_t *owner);
-void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial);
 
 /* Computes the condition EvictionAllowed from the result of a real or dry-run eviction. */
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err);

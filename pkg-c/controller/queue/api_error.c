@@ -37,6 +37,11 @@ bool td_error_lacks_permission(const struct td_error *err)
 	       mentions(err, " resource \"");
 }
 
+bool td_error_is_rejection(const struct td_error *err)
+{
+	return !td_error_is_transient(err) && !td_error_lacks_permission(err);
+}
+
 bool td_error_is_denial(const struct td_error *err)
 {
 	return td_error_lacks_permission(err) || err->http_status == 401;

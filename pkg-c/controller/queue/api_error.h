@@ -12,6 +12,9 @@ bool td_error_is_transient(const struct td_error *err);
  * nothing about the pod in a dry-run create. */
 bool td_error_lacks_permission(const struct td_error *err);
 
+/* True if the error is neither transient nor a missing permission: a retry gets it again. */
+bool td_error_is_rejection(const struct td_error *err);
+
 /* True if the API server does not accept the client's token, or the client lacks a permission. */
 bool td_error_is_denial(const struct td_error *err);
 

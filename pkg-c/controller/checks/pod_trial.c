@@ -1,0 +1,449 @@
+/* Judges the dry run of a new pod: whether the API server admits it with the right sidecar, and
+ * what else would change with it. A condition blames the sidecar only if the evidence shows that,
+ * because new pods are then created without it. */
+#include "controller/checks/pod_trial.h"
+
+#include "api/pod_tls.h"
+#include "base/json.h"
+#include "base/text.h"
+#include "controller/checks/conditions.h"
+#include "controller/checks/quota.h"
+#include "controller/objects/cure.h"
+#include "controller/queue/api_error.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- PodAdmitted: the dry run has failed ---- */
+
+static bool wants_sidecar(const struct td_pod_trial *trial)
+{
+	return trial->template->mode != TD_ROLLOUT_REMOVE;
+}
+
+static bool declines_sidecar(const json_t *pod)
+{
+	return td_pod_opts_out(pod) || td_pod_is_meant_to_end(pod);
+}
+
+/* The first quota that has no room for new_pod once the old pod is gone. NULL: all have room. */
+static const json_t *find_exceeded_quota(const struct td_pod_trial *trial, const json_t *new_pod)
+{
+	const json_t *quota;
+	size_t i;
+
+	json_array_foreach (td_json_get_path(trial->quotas, "items"), i, quota)
+		if (td_quota_exceeded_resource(quota, trial->old_pod, new_pod))
+			return quota;
+	return NULL;
+}
+
+/* Returns a copy of the dry run's pod, with the sidecar that admission would add. */
+static json_t *injected_pod_new(const struct td_pod_trial *trial)
+{
+	json_t *pod = json_deep_copy(trial->request);
+
+	if (wants_sidecar(trial) && !declines_sidecar(pod) && !td_pod_find_sidecar(pod))
+		(void)json_array_append_new(td_json_get_path(pod, "spec.containers"),
+					    json_deep_copy(trial->sidecar));
+	return pod;
+}
+
+/* Computes PodAdmitted after a ResourceQuota has rejected the dry-run pod only because the old pod
+ * still counts against it. The API server names just the first exceeded quota, so the others are
+ * checked here. */
+static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	json_t *pod = injected_pod_new(trial);
+	const json_t *quota = find_exceeded_quota(trial, pod);
+	const char *name = td_json_get_string_or(quota, "metadata.name", "");
+
+	if (quota) {
+		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+				 "the new pod would exceed the quota %s, even without the old pod. "
+				 "Raise its %s:",
+				 name, td_quota_exceeded_resource(quota, trial->old_pod, pod));
+		td_cure_command(ret, "kubectl edit resourcequota", name, "");
+		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
+			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
+	} else {
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "QuotaFull",
+			"a quota has room for a new pod only when the old one is gone. Until then "
+			"the API server does not show whether a new pod gets the sidecar");
+	}
+	json_decref(pod);
+}
+
+/* Suggests resources for the sidecar if a LimitRange has rejected the pod. That error reads
+ * "minimum memory usage per Container is 128Mi, but request is 32Mi". */
+static void suggest_resources(struct td_condition *condition, const struct td_error *err)
+{
+	const char *text = strstr(err->text, "minimum ");
+	char resource[32];
+	char quantity[32];
+
+	if (text && sscanf(text, "minimum %31[a-z-] usage per Container is %31[0-9A-Za-z]",
+			   resource, quantity) == 2)
+		td_cure_values(condition, "resources.requests.%s=%s,resources.limits.%s=%s",
+			       resource, quantity, resource, quantity);
+}
+
+static bool is_control_admitted(const struct td_pod_trial *trial)
+{
+	if (trial->control_response)
+		return true;
+	/* Quotas are checked last, so a control that only a quota refuses has passed any other rule
+	 * that refused the sidecar. If a quota has refused both pods, only arithmetic tells them
+	 * apart. */
+	if (trial->usage_is_uncertain && td_quota_is_exceeded(trial->err->text))
+		return false;
+	return trial->control_err &&
+	       td_quota_fits_after_delete(trial->control_err->text, trial->old_pod);
+}
+
+static void judge_failure(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	if (td_quota_fits_after_delete(trial->err->text, trial->old_pod)) {
+		judge_full_quota(ret, trial);
+		return;
+	}
+	if (td_pod_trial_control(trial) == TD_CONTROL_OPTED_OUT && is_control_admitted(trial)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+				 "the API server accepts a new pod only without the sidecar (%s).",
+				 trial->err->text);
+		td_cure(ret, "Change that rule, or the sidecar's values");
+		ret->cause = TD_CAUSE_SIDECAR_REFUSED;
+	} else {
+		td_condition_from_error(ret, trial->err);
+	}
+	suggest_resources(ret, trial->err);
+}
+
+/* ---- PodAdmitted: the dry run has succeeded ---- */
+
+static bool has_default_label(const json_t *pod)
+{
+	const char *value = td_json_get_map_value(pod, "metadata.labels", TD_DEFAULT_LABEL_KEY);
+
+	return value && strcmp(value, TD_DEFAULT_LABEL_VALUE) == 0;
+}
+
+/* True if the dry run can be repeated with app.kubernetes.io/component=ticdc added. By default the
+ * webhook sees only pods with that label, so its absence may explain a missing sidecar. */
+static bool can_try_default_label(const struct td_pod_trial *trial)
+{
+	/* If podSelector uses the same label key, changing its value would make the SidecarTemplate
+	 * stop selecting the pod. */
+	return !has_default_label(trial->request) &&
+	       !strstr(trial->selector, TD_DEFAULT_LABEL_KEY "=");
+}
+
+static bool is_in_kube_system(const json_t *pod)
+{
+	return td_json_string_equals(pod, "metadata.namespace", "kube-system");
+}
+
+/* The API server never asks the webhook about the pods of kube-system and of the webhook's own
+ * namespace, because those pods must not depend on it. */
+static void describe_left_out_namespace(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	if (is_in_kube_system(trial->response)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the webhook leaves out the namespace kube-system, so a new pod "
+				 "gets no sidecar.");
+		td_cure(ret, "Run TiCDC in another namespace. From Kubernetes 1.36 on, the system "
+			     "chart's admission=policies serves every namespace");
+	} else {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the webhook runs in this namespace, %s, and leaves out its own "
+				 "namespace, so a new pod gets no sidecar.",
+				 td_json_get_string_or(trial->response, "metadata.namespace", ""));
+		td_cure(ret, "Move the system chart ticdc-drain-system to a namespace of its own "
+			     "(docs/system-chart.md)");
+	}
+}
+
+static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	static const char add_to_pods[] =
+		"Add a label of theirs to the value pods of the system chart ticdc-drain-system: "
+		"for the label app=cdc, --set 'pods[0].app=cdc' (docs/system-chart.md)";
+	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
+	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
+
+	if (!td_pod_find_container(trial->request, trial->template->container)) {
+		td_condition_no_container(ret, trial->request, trial->template->container);
+		return;
+	}
+	if (default_label_works) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the webhook works, but does not cover pods with the labels %s, "
+				 "so a new pod gets no sidecar.",
+				 trial->selector);
+		td_cure(ret, add_to_pods);
+	} else if (trial->namespace_has_webhook || is_in_kube_system(trial->response)) {
+		describe_left_out_namespace(ret, trial);
+	} else if (default_label_was_tried) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "the API server adds no sidecar to a new pod: the webhook is not "
+				 "installed or does not answer.");
+		td_cure(ret,
+			"Install the system chart ticdc-drain-system. If its webhook's pods are "
+			"Ready, check the webhook's certificate. To see its pods: kubectl get pods "
+			"-A -l app.kubernetes.io/name=" TD_WEBHOOK_NAME);
+	} else {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecar",
+			"the API server adds no sidecar to a new pod. If the webhook is installed "
+			"and its pods are Ready, it does not cover pods with the labels %s.",
+			trial->selector);
+		td_cure(ret, add_to_pods);
+	}
+	ret->cause = TD_CAUSE_NO_SIDECAR;
+}
+
+/* Computes the condition PodAdmitted when the dry-run pod opts out of injection, by its annotation
+ * or its restartPolicy. */
+static void describe_opted_out(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	/* Block the rollout only if the existing pod does not opt out. That pod should have a
+	 * sidecar, but its replacement would get none. */
+	bool is_change = trial->old_pod && !declines_sidecar(trial->old_pod);
+
+	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
+			 "a new pod gets no sidecar, because its owner gives it %s",
+			 td_pod_opts_out(trial->request) ? "the annotation " TD_INJECT ": \"false\""
+							 : "a restartPolicy other than Always");
+	ret->cause = TD_CAUSE_OPTED_OUT;
+}
+
+static bool has_other_tls(const struct td_pod_trial *trial)
+{
+	const json_t *ticdc = td_pod_find_container(trial->request, trial->template->container);
+
+	return ticdc && td_pod_tls_differs(trial->request, ticdc, trial->sidecar);
+}
+
+static void describe_other_tls(struct td_condition *ret)
+{
+	td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+			 "a new pod gets no sidecar, because its TLS does not fit the release.");
+	td_cure(ret, "Set ticdc.tls.secretName if TiCDC mounts a certificate at " TD_TLS_MOUNT_PATH
+		     ", and clear it otherwise");
+	ret->cause = TD_CAUSE_NO_SIDECAR;
+}
+
+/* True if injection would overwrite the user's own preStop hook on TiCDC's container. */
+static bool replaces_hook(const struct td_pod_trial *trial)
+{
+	const json_t *ticdc = td_pod_find_container(trial->old_pod, trial->template->container);
+
+	return wants_sidecar(trial) && !td_pod_find_sidecar(trial->old_pod) &&
+	       td_json_get_path(ticdc, "lifecycle.preStop");
+}
+
+static void describe_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
+			 replaces_hook(trial) ? ". In it, the sidecar's preStop hook replaces "
+						"the hook that TiCDC's container has now"
+					      : "");
+}
+
+/* Computes PodAdmitted after the dry run has returned a pod with an injected sidecar. */
+static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod_trial *trial,
+				   const char *made_with)
+{
+	const struct td_sidecartemplate *template = trial->template;
+	const char *mode = td_json_get_map_value(trial->response, "metadata.annotations",
+						 "drain.ticdc.dev/rollout");
+
+	/* The webhook or admission policy copies spec.rollout into the annotation
+	 * drain.ticdc.dev/rollout of a dry-run pod. Old versions do not. */
+	if (!mode) {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "TooOld",
+			"the admission policies or the webhook are of an older version, and "
+			"do not know spec.rollout. Install or upgrade the system chart "
+			"ticdc-drain-system (docs/system-chart.md)");
+		ret->cause = TD_CAUSE_TOO_OLD;
+	} else if (!wants_sidecar(trial)) {
+		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
+				 "the API server still adds a sidecar to new pods");
+	} else if (strcmp(made_with, template->made_with) != 0 ||
+		   strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
+		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
+				 "the API server adds a sidecar to new pods that does not match "
+				 "the SidecarTemplate. Does another one select the same pods? "
+				 "kubectl get sidecartemplates");
+	} else {
+		describe_admitted(ret, trial);
+	}
+}
+
+static bool lacks_wanted_sidecar(const struct td_pod_trial *trial)
+{
+	return wants_sidecar(trial) && !td_pod_find_sidecar(trial->response);
+}
+
+void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	/* Injection sets the annotation drain.ticdc.dev/made-with. A sidecar without that
+	 * annotation was written into the pod template by the user. */
+	const char *made_with =
+		td_json_get_map_value(trial->response, "metadata.annotations", TD_MADE_WITH);
+
+	if (!trial->response)
+		judge_failure(ret, trial);
+	else if (made_with && td_pod_find_sidecar(trial->response))
+		judge_injected_sidecar(ret, trial, made_with);
+	else if (!lacks_wanted_sidecar(trial))
+		describe_admitted(ret, trial);
+	else if (declines_sidecar(trial->request))
+		describe_opted_out(ret, trial);
+	else if (has_other_tls(trial))
+		describe_other_tls(ret);
+	else
+		describe_no_sidecar(ret, trial);
+}
+
+enum td_control td_pod_trial_control(const struct td_pod_trial *trial)
+{
+	const json_t *request = trial->request;
+
+	if (!wants_sidecar(trial) || declines_sidecar(request) || td_pod_find_sidecar(request))
+		return TD_CONTROL_NONE;
+	if (trial->response) {
+		bool suspects_labels = lacks_wanted_sidecar(trial) && can_try_default_label(trial);
+
+		return suspects_labels ? TD_CONTROL_DEFAULT_LABEL : TD_CONTROL_NONE;
+	}
+	if (td_quota_fits_after_delete(trial->err->text, trial->old_pod))
+		return TD_CONTROL_NONE;
+	return td_error_is_rejection(trial->err) ? TD_CONTROL_OPTED_OUT : TD_CONTROL_NONE;
+}
+
+/* ---- side effects of a replacement ---- */
+
+#define USER_TEXT_MAX 32
+#define NO_SECCOMP "securityContext.seccompProfile=null"
+
+/* True if the pod is of an earlier revision of its StatefulSet, as with updateStrategy OnDelete. */
+static bool is_outdated(const json_t *pod, const json_t *owner)
+{
+	const char *revision =
+		td_json_get_map_value(pod, "metadata.labels", "controller-revision-hash");
+	const char *update_revision = td_json_get_string(owner, "status.updateRevision");
+
+	return revision && update_revision && strcmp(revision, update_revision) != 0;
+}
+
+static const char *ticdc_image(const struct td_pod_trial *trial, const json_t *pod)
+{
+	return td_json_get_string_or(td_pod_find_container(pod, trial->template->container),
+				     "image", "");
+}
+
+/* Describes the user of TiCDC's container. The container's runAsUser wins over the pod's. */
+static void format_user(const struct td_pod_trial *trial, const json_t *pod,
+			char into[USER_TEXT_MAX])
+{
+	const json_t *ticdc = td_pod_find_container(pod, trial->template->container);
+	int64_t id;
+
+	if (td_json_get_int(ticdc, "securityContext.runAsUser", &id) ||
+	    td_json_get_int(pod, "spec.securityContext.runAsUser", &id))
+		td_snprintf_utf8(into, USER_TEXT_MAX, "user %lld", (long long)id);
+	else
+		td_snprintf_utf8(into, USER_TEXT_MAX, "the image's user");
+}
+
+/* True if OpenShift has admitted the pod under its SecurityContextConstraints "anyuid". */
+static bool is_anyuid(const json_t *pod)
+{
+	const char *scc = td_json_get_map_value(pod, "metadata.annotations", "openshift.io/scc");
+
+	return scc && strcmp(scc, "anyuid") == 0;
+}
+
+/* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
+ * cause that although the owner's pod template has not changed. */
+static void add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
+{
+	const struct td_condition before = *condition;
+	bool has_other_change = before.status == TD_STATUS_FALSE;
+	bool leaves_anyuid = is_anyuid(trial->old_pod) && !is_anyuid(trial->response);
+	char old_user[USER_TEXT_MAX];
+	char new_user[USER_TEXT_MAX];
+	char change[TD_TEXT_MAX];
+
+	format_user(trial, trial->old_pod, old_user);
+	format_user(trial, trial->response, new_user);
+	if (!trial->old_pod || !trial->response || strcmp(old_user, new_user) == 0)
+		return;
+	td_snprintf_utf8(change, sizeof(change),
+			 "also changes the user of TiCDC's container from %s to %s%s", old_user,
+			 new_user, leaves_anyuid ? "." : "");
+	if (has_other_change)
+		td_condition_set(condition, TD_STATUS_FALSE, before.reason, "%s. It %s",
+				 before.message, change);
+	else
+		td_condition_set(condition, TD_STATUS_FALSE, "NewUser", "replacing %s %s",
+				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
+				 change);
+	if (leaves_anyuid) {
+		td_cure(condition, "OpenShift takes the new pod out of anyuid, which allows no "
+				   "seccomp profile. Set the value " NO_SECCOMP);
+		td_cure_values(condition, NO_SECCOMP);
+	}
+}
+
+void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,
+				  const json_t *owner)
+{
+	const char *name = td_json_get_string_or(trial->old_pod, "metadata.name", "");
+	const char *old_image = ticdc_image(trial, trial->old_pod);
+	const char *new_image = ticdc_image(trial, trial->response);
+	/* Compare the old pod with the pod that the dry run returned, not with the pod that was
+	 * sent. Admission webhooks may rewrite image names. */
+	bool is_comparable = owner && trial->old_pod && trial->response;
+
+	if (is_comparable && strcmp(old_image, new_image) != 0)
+		td_condition_set(ret, TD_STATUS_FALSE, "NewImage",
+				 "replacing %s also changes TiCDC's image from %s to %s", name,
+				 old_image, new_image);
+	else if (is_outdated(trial->old_pod, owner))
+		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
+				 "replacing %s also applies a pending change of its owner's pod "
+				 "template. TiCDC's image in it is %s",
+				 name, ticdc_image(trial, trial->request));
+	else if (is_comparable)
+		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
+				 "a new pod runs the same TiCDC as the old pod");
+	else
+		*ret = (struct td_condition){0};
+	add_new_user(ret, trial);
+}
+
+void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)
+{
+	long long wanted_s = trial->template->grace_s;
+	bool is_injected = td_json_get_map_value(trial->response, "metadata.annotations",
+						 TD_MADE_WITH) != NULL;
+	int64_t granted_s;
+
+	if (!is_injected ||
+	    !td_json_get_int(trial->response, "spec.terminationGracePeriodSeconds", &granted_s))
+		*ret = (struct td_condition){0};
+	else if (granted_s >= wanted_s)
+		td_condition_set(ret, TD_STATUS_TRUE, "Kept",
+				 "a new pod has a grace period of %lld s", (long long)granted_s);
+	else
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Shortened",
+			"a policy or a webhook cuts the grace period of a new pod from %lld s to "
+			"%lld s, and a drain that takes longer is cut short. Exempt TiCDC's pods "
+			"from it, or lower the value terminationGracePeriodSeconds",
+			wanted_s, (long long)granted_s);
+}
