@@ -1,4 +1,4 @@
-# The targets that make a release: docs/releasing.md. The Makefile includes this file.
+# The targets that make a release: CONTRIBUTING.md. The Makefile includes this file.
 # They must work with macOS's GNU make 3.81. That runs `command` in a shell only if the line has a redirection.
 
 find_program = $(shell command -v $(1) 2>/dev/null)

@@ -1,4 +1,4 @@
-# Fresh seeds, mutations and sweeps. This workflow has not run yet: docs/releasing.md says what to expect.
+# Fresh seeds, mutations and sweeps. This workflow has not run yet: CONTRIBUTING.md says what to expect.
 name: nightly
 
 on:

@@ -1,4 +1,4 @@
-# Tests, publishes and signs the version that a tag names. This workflow has not run yet: see docs/releasing.md.
+# Tests, publishes and signs the version that a tag names. This workflow has not run yet: see CONTRIBUTING.md.
 name: release
 
 on:

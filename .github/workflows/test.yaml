@@ -1,4 +1,4 @@
-# The tests of .ci/run, one job for each. This workflow has not run yet: docs/releasing.md says what to expect.
+# The tests of .ci/run, one job for each. This workflow has not run yet: CONTRIBUTING.md says what to expect.
 name: test
 
 on:
