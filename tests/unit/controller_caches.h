@@ -2,16 +2,16 @@
 #ifndef CONTROLLER_CACHES_H
 #define CONTROLLER_CACHES_H
 
+#include "informers.h"
 #include "kube_peer.h"
 
-#include "api/context.h"
-#include "api/drainrequest.h"
 #include "controller/objects/sidecartemplate.h"
 
 struct caches {
 	struct peer peer;
 	const char *pod_items, *drain_items;
-	struct td_informer *pods, *drains, *templates;
+	struct informers informers;
+	struct td_informer *templates;
 	struct td_context context;
 };
 
@@ -30,55 +30,31 @@ static inline void caches_on_request(struct peer *peer, const struct peer_reques
 	free(text);
 }
 
-static inline void caches_on_change(void *userdata)
-{
-	(void)userdata;
-}
-
-static inline void caches_on_failure(const struct td_error *err, void *userdata)
-{
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
-
-static inline struct td_informer *caches_watch(struct caches *caches, const struct td_kube_resource *resource, size_t size,
-					       void (*transform)(const json_t *object, void *value))
-{
-	const struct td_informer_options options = {.resource = resource,
-						    .namespace_ = "ns",
-						    .value_size = size,
-						    .transform = transform,
-						    .changed = caches_on_change,
-						    .failed = caches_on_failure};
-
-	return td_informer_new(caches->peer.loop, caches->peer.client, &options);
-}
-
 static inline void caches_start(struct caches *caches)
 {
 	static const struct td_config config = {.pod_name = (char *)"controller"};
+	const struct td_informer_options pods = {.value_size = sizeof(struct td_pod_info),
+						 .transform = td_pod_info_from_json};
+	const struct td_informer_options templates = {.resource = &td_sidecartemplates,
+						      .value_size = sizeof(struct td_sidecartemplate),
+						      .transform = td_sidecartemplate_from_json};
 
 	peer_start(&caches->peer, caches_on_request, caches);
-	caches->pods = caches_watch(caches, &td_pods, sizeof(struct td_pod_info), td_pod_info_from_json);
-	caches->drains = caches_watch(caches, &td_drainrequests, sizeof(struct td_drainrequest), td_drainrequest_from_json);
-	caches->templates =
-		caches_watch(caches, &td_sidecartemplates, sizeof(struct td_sidecartemplate), td_sidecartemplate_from_json);
 	caches->context = (struct td_context){.config = &config,
 					      .loop = caches->peer.loop,
 					      .kube = caches->peer.client,
 					      .namespace_ = "ns",
 					      .pod_name = "controller",
-					      .pod_uid = "u",
-					      .pods = caches->pods,
-					      .drains = caches->drains};
+					      .pod_uid = "u"};
+	informers_start(&caches->informers, &caches->context, pods);
+	caches->templates = informer_start(&caches->context, templates);
 	peer_run_for(&caches->peer, 100);
-	assert_non_null(td_informer_at(caches->pods, 0));
+	assert_non_null(td_informer_at(caches->context.pods, 0));
 }
 
 static inline void caches_stop(struct caches *caches)
 {
-	td_informer_free(caches->pods);
-	td_informer_free(caches->drains);
+	informers_stop(&caches->informers);
 	td_informer_free(caches->templates);
 	peer_stop(&caches->peer);
 }

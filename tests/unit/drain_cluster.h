@@ -13,7 +13,7 @@ struct cluster {
 	struct peer peer;
 	struct td_config config;
 	struct td_context context;
-	struct td_informer *pod_cache, *drain_cache;
+	struct informers informers;
 	json_t *pods, *drains; /* by name */
 	json_t *events;
 	int version;
@@ -163,12 +163,6 @@ static inline void cluster_on_request(struct peer *peer, const struct peer_reque
 	}
 }
 
-static inline void cluster_on_failure(const struct td_error *err, void *userdata)
-{
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
-
 /* The daemon runs in the pod ticdc-0 with the uid u-0. changed is called when a cache changes. */
 static inline void cluster_start(struct cluster *cluster, const char *pods, const char *drains,
 				 void (*changed)(void *userdata), void *userdata)
@@ -196,8 +190,8 @@ static inline void cluster_start(struct cluster *cluster, const char *pods, cons
 				       .process.name = cluster->config.ticdc_address};
 	context->ticdc = td_ticdc_client_new(cluster->peer.http, &(struct td_ticdc_options){0});
 	context->process.connect_to = context->process.name;
-	follow(context, (struct td_informer_options){.changed = changed, .failed = cluster_on_failure, .userdata = userdata},
-	       &cluster->pod_cache, &cluster->drain_cache);
+	informers_start(&cluster->informers, context,
+			(struct td_informer_options){.changed = changed, .userdata = userdata});
 }
 
 /* Runs for this time, and returns what was written meanwhile. */
@@ -211,8 +205,7 @@ static inline const char *cluster_run(struct cluster *cluster, int64_t ms)
 
 static inline void cluster_stop(struct cluster *cluster)
 {
-	td_informer_free(cluster->pod_cache);
-	td_informer_free(cluster->drain_cache);
+	informers_stop(&cluster->informers);
 	td_ticdc_client_free(cluster->context.ticdc);
 	peer_stop(&cluster->peer);
 	td_buf_done(&cluster->writes);

@@ -1,5 +1,6 @@
 /* The dry runs of a controller without a SidecarTemplate. The API server answers each at once. */
 #include "base_test.h"
+#include "informers.h"
 #include "kube_peer.h"
 
 #include "base/date.h"
@@ -20,7 +21,7 @@ struct test {
 	const char *drains; /* that are there at first */
 	const char *phase;  /* of the answers */
 	struct evhttp_request *watch;
-	struct td_informer *pods_informer, *drains_informer;
+	struct informers informers;
 	struct td_context context;
 	struct td_controller *controller;
 	struct td_buf story; /* "ask NAME; forget NAME; " */
@@ -69,23 +70,13 @@ static void on_change(void *userdata)
 	td_controller_enqueue(((struct test *)userdata)->controller);
 }
 
-static void on_failed(const struct td_error *err, void *userdata)
-{
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
-
-static struct td_informer *watch(struct test *test, const struct td_kube_resource *resource, size_t value_size,
-				 void (*transform)(const json_t *object, void *value))
-{
-	const struct td_informer_options options = {resource, "ns", NULL, value_size, transform, on_change, on_failed, test};
-
-	return td_informer_new(test->peer.loop, test->peer.client, &options);
-}
-
 static void start(struct test *test)
 {
 	static const struct td_config config = {.preflight = true, .pod_selector = (char *)"app=ticdc"};
+	const struct td_informer_options options = {.value_size = sizeof(struct td_pod_info),
+						    .transform = td_pod_info_from_json,
+						    .changed = on_change,
+						    .userdata = test};
 
 	td_buf_init(&test->story, 10000);
 	peer_start(&test->peer, on_request, test);
@@ -95,18 +86,14 @@ static void start(struct test *test)
 					    .namespace_ = "ns",
 					    .pod_name = "preflight",
 					    .pod_uid = "u"};
-	test->pods_informer = watch(test, &td_pods, sizeof(struct td_pod_info), td_pod_info_from_json);
-	test->drains_informer = watch(test, &td_drainrequests, sizeof(struct td_drainrequest), td_drainrequest_from_json);
-	test->context.pods = test->pods_informer;
-	test->context.drains = test->drains_informer;
+	informers_start(&test->informers, &test->context, options);
 	test->controller = td_controller_new(&test->context, "", "");
 }
 
 static void stop(struct test *test)
 {
 	td_controller_free(test->controller);
-	td_informer_free(test->pods_informer);
-	td_informer_free(test->drains_informer);
+	informers_stop(&test->informers);
 	td_buf_done(&test->story);
 	peer_stop(&test->peer);
 }

@@ -41,17 +41,6 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 		peer_stream_begin(peer, request);
 }
 
-static void on_changed(void *userdata)
-{
-	(void)userdata;
-}
-
-static void on_failed(const struct td_error *err, void *userdata)
-{
-	(void)err;
-	(void)userdata;
-}
-
 /* The caller frees the cache. */
 static struct td_informer *cache_of(struct test *test, const char *names)
 {
@@ -59,8 +48,8 @@ static struct td_informer *cache_of(struct test *test, const char *names)
 							   .namespace_ = "ns",
 							   .value_size = sizeof(struct td_pod),
 							   .transform = td_pod_from_json,
-							   .changed = on_changed,
-							   .failed = on_failed};
+							   .changed = informer_ignore_change,
+							   .failed = informer_ignore_failure};
 	struct td_informer *pods = td_informer_new(test->peer.loop, test->peer.client, &options);
 
 	test->list = list_of(names);

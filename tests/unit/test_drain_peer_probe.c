@@ -114,17 +114,6 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	free(pods);
 }
 
-static void on_changed(void *userdata)
-{
-	(void)userdata;
-}
-
-static void on_failed(const struct td_error *err, void *userdata)
-{
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
-
 static void on_probed(const struct td_peer_probe *probe, void *userdata)
 {
 	struct test *test = userdata;
@@ -145,7 +134,7 @@ static enum verdict probe(const struct row *row, const char *lists)
 	struct td_context context = {.namespace_ = "ns", .pod_name = "local", .pod_uid = "local"};
 	const struct td_prober_options options = {
 		.context = &context, .capture = "mine", .nodes = &nodes, .started = &started};
-	struct td_informer *pods, *drains;
+	struct informers informers;
 	int64_t began_ms;
 
 	peer_start(&test.peer, on_request, &test);
@@ -158,7 +147,7 @@ static enum verdict probe(const struct row *row, const char *lists)
 	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
 	td_pod_address("local.peer.localhost", context.process.name, listed[0].address);
 	td_pod_address(row->listed_host ? row->listed_host : "", context.process.name, listed[1].address);
-	follow(&context, (struct td_informer_options){.changed = on_changed, .failed = on_failed}, &pods, &drains);
+	informers_start(&informers, &context, (struct td_informer_options){0});
 	peer_run_for(&test.peer, 1000);
 	td_strv_add(&started, (const char *const[]){"started"}, 1);
 	for (const char *list = lists; *list; list++)
@@ -170,8 +159,7 @@ static enum verdict probe(const struct row *row, const char *lists)
 	assert_in_range(td_loop_now_ms(context.loop) - began_ms, 0, TD_PROBE_MS + 10);
 
 	td_strv_done(&started);
-	td_informer_free(drains);
-	td_informer_free(pods);
+	informers_stop(&informers);
 	td_ticdc_client_free(context.ticdc);
 	peer_stop(&test.peer);
 	if (test.probe.alive)

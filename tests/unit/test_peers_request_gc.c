@@ -1,6 +1,6 @@
 /* Housekeeping against an API server that has these pods and DrainRequests, takes every write, and is slow to tell of it. */
-#include "informers.h"
 #include "base_test.h"
+#include "informers.h"
 #include "kube_peer.h"
 
 #include "base/date.h"
@@ -24,7 +24,7 @@
 struct test {
 	struct peer peer;
 	const char *drains;
-	struct td_informer *pods_informer, *drains_informer;
+	struct informers informers;
 	struct td_context context;
 	struct td_request_gc *housekeeping;
 	const char *theirs;  /* a pod of the namespace that our selector does not find */
@@ -73,12 +73,6 @@ static void on_change(void *userdata)
 	td_request_gc_enqueue(((struct test *)userdata)->housekeeping);
 }
 
-static void on_failed(const struct td_error *err, void *userdata)
-{
-	(void)userdata;
-	fail_msg("%s", err->text);
-}
-
 static void start(struct test *test, const char *pod, const char *drains)
 {
 	static const struct td_config config = {.pod_selector = (char *)"app=ticdc"};
@@ -89,8 +83,7 @@ static void start(struct test *test, const char *pod, const char *drains)
 	peer_start(&test->peer, on_request, test);
 	*context = (struct td_context){
 		.config = &config, .loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns", .pod_name = pod};
-	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed, .userdata = test},
-	       &test->pods_informer, &test->drains_informer);
+	informers_start(&test->informers, context, (struct td_informer_options){.changed = on_change, .userdata = test});
 	test->housekeeping = td_request_gc_new(context);
 	assert_non_null(test->housekeeping);
 }
@@ -98,8 +91,7 @@ static void start(struct test *test, const char *pod, const char *drains)
 static void stop(struct test *test)
 {
 	td_request_gc_free(test->housekeeping);
-	td_informer_free(test->pods_informer);
-	td_informer_free(test->drains_informer);
+	informers_stop(&test->informers);
 	td_buf_done(&test->story);
 	peer_stop(&test->peer);
 }

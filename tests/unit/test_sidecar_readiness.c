@@ -27,7 +27,7 @@ enum lack {
 
 struct test {
 	struct peer peer;
-	struct td_informer *pods, *drains;
+	struct informers informers;
 	struct td_ticdc_client *ticdc;
 	struct td_config config;
 	struct td_context context;
@@ -131,17 +131,6 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	}
 }
 
-static void on_change(void *userdata)
-{
-	(void)userdata;
-}
-
-static void on_failed(const struct td_error *err, void *userdata)
-{
-	(void)err;
-	(void)userdata;
-}
-
 static void start(struct test *test)
 {
 	struct td_context *context = &test->context;
@@ -166,7 +155,7 @@ static void start(struct test *test)
 				       .pod_uid = "u",
 				       .process.name = test->peer.server + strlen("http://")};
 	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
-	follow(context, (struct td_informer_options){.changed = on_change, .failed = on_failed}, &test->pods, &test->drains);
+	informers_start(&test->informers, context, (struct td_informer_options){.failed = informer_ignore_failure});
 	test->ready = td_readiness_new(context, &test->was_ready, &test->family);
 	assert_non_null(test->ready);
 }
@@ -174,8 +163,7 @@ static void start(struct test *test)
 static void stop(struct test *test)
 {
 	td_readiness_free(test->ready);
-	td_informer_free(test->drains);
-	td_informer_free(test->pods);
+	informers_stop(&test->informers);
 	td_ticdc_client_free(test->ticdc);
 	peer_stop(&test->peer);
 }
