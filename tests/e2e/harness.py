@@ -233,11 +233,13 @@ class Cluster:
             sidecar += ["--ticdc-ca", self.tls["ca"], "--ticdc-cert", self.tls["client"][0], "--ticdc-key", self.tls["client"][1]]
         if name == "preflight":
             sidecar += ["--preflight", "--pod-selector", "app=ticdc"]
+        listen = dict(zip(sidecar, sidecar[1:]))["--listen"]  # the last of them counts
+        ports = [{"name": "drain", "containerPort": int(listen.rpartition(":")[2])}]
         own_hook = [program, "wait", port]
         # The container starts in vain, and ends again, while this file is there: see break_sidecar.
         sidecar = ["sh", "-c", '[ ! -e "$0" ] && exec "$@"; sleep 0.3; exit 1', self._broken(name), *sidecar]
         return ({"name": "ticdc", "command": capture, "env": env, "lifecycle": {"preStop": {"exec": {"command": [*hook(port), *self.hook_args]}}}},
-                {"name": "ticdc-drain", "command": sidecar, "env": env, "lifecycle": {"preStop": {"exec": {"command": own_hook}}}})
+                {"name": "ticdc-drain", "command": sidecar, "env": env, "ports": ports, "lifecycle": {"preStop": {"exec": {"command": own_hook}}}})
 
     def create_pod(self, name, app="ticdc", recreate=True):
         """app: its label, by which sidecars select the pods of their cluster. recreate: a StatefulSet is there to do it."""

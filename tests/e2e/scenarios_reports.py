@@ -103,12 +103,10 @@ def scenario_no_help_while_the_api_server_starts():
 def scenario_no_help_for_a_sidecar_with_another_metrics_port():
     """As in a rollout that changes ports.metrics: the usual port refuses, and the sidecar is well."""
     odd = ("--listen", "$(POD_IP):9320")
-    with cluster_of("N1", grace=120, tables=300, odd=odd, sim_args=("--move-ms", "5000")) as cluster:
+    with cluster_of("N1", grace=120, odd=odd) as cluster:
         pod = cluster.pods[-1]
         wait_for("it runs", lambda: '"event":"ready"' in cluster.log_of(pod), 60)
-        stop = Stop(cluster, pod).delete()
-        stop.drained(90)
-        assert not helpers(cluster), helpers(cluster)
+        drains_without_help(cluster, pod)
 
 
 def scenario_second_helper_leaves_the_report_to_the_first():
