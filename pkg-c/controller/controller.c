@@ -107,7 +107,7 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 		td_snprintf_utf8(message, sizeof(message),
 				 "no pod is replaced: the controller cannot read or write the "
 				 "SidecarTemplate. Install the system chart (ticdc-drain-system), "
-				 "then apply the release again: %s",
+				 "then apply the release again. The error: %s",
 				 denial->text);
 		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, NULL);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
@@ -126,8 +126,8 @@ static void report_abandoned_drain(struct td_controller *controller, bool templa
 	if (pod && !controller->abandoned_drain_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
 				 "the SidecarTemplate was deleted during the drain of %s, which "
-				 "gets no work until it restarts. When kubectl get drains shows it "
-				 "as Drained: kubectl delete pod %s",
+				 "gets no work until it restarts. Wait until kubectl get drains "
+				 "shows it as Drained, then restart it: kubectl delete pod %s",
 				 pod->name, pod->name);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
 				 message);

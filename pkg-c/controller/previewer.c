@@ -101,9 +101,10 @@ static void warn_of_missing_sidecar(struct td_previewer *previewer,
 			continue;
 		(void)td_strlcpy_utf8(previewer->warned_uid, sizeof(previewer->warned_uid),
 				      pod->uid);
-		td_events_record(previewer->events, &subject, "Warning", "NoSidecar",
-				 "Other TiCDC pods have a drain sidecar and this one has none, so "
-				 "it would stop undrained: kubectl ticdc-drain rollout");
+		td_events_record(
+			previewer->events, &subject, "Warning", "NoSidecar",
+			"Other TiCDC pods have a drain sidecar, but this pod has none, so it would "
+			"stop undrained. To add the sidecar: kubectl ticdc-drain rollout");
 		return;
 	}
 }

@@ -95,8 +95,8 @@ static void a_pod_says_why_it_is_not_ready(void **state)
 		{READY("False", "'status': 'False'"), "", false},
 		{READY("True", "'status': 'False', 'reason': 'ReadinessGatesNotReady'"), "", false},
 		{READY("True", "'status': 'False'"),
-		 "its node n1 does not respond. If the node is shut down, the taint node.kubernetes.io/out-of-service "
-		 "releases its pods",
+		 "its node n1 does not respond. If the node is shut down, give it the taint "
+		 "node.kubernetes.io/out-of-service, so that its pods are deleted",
 		 true},
 	};
 

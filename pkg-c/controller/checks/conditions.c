@@ -27,7 +27,7 @@ void td_condition_from_error(struct td_condition *ret, const struct td_error *er
 		/* ticdc-drain's own webhook fails open, so this is another webhook. */
 		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_WEBHOOK_FAILS,
 				 "another webhook fails, and blocks the request (%s).", err->text);
-		td_cure(ret, "Repair it. To find it: kubectl get "
+		td_cure(ret, "Repair that webhook. To find it: kubectl get "
 			     "mutatingwebhookconfigurations,validatingwebhookconfigurations");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_REQUEST_FAILS,
@@ -61,9 +61,9 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 		describe_paused(ret, cache->cluster, "suspended",
 				"--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
 	else if (pod && !td_pod_owner_reference(pod))
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoOwner",
-			"it has no owner, such as a StatefulSet, that would create a new pod");
+		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
+				 "the pod has no owner, such as a StatefulSet, that would create a "
+				 "new pod. Replace it yourself");
 	else if (workloads.replicas < 0)
 		td_condition_set(
 			ret, TD_STATUS_UNKNOWN, "NotKnown",
@@ -71,7 +71,7 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 			"TiCDCGroup was found, or the controller may not list them");
 	else
 		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
-				 "the owner creates a new pod for each that is deleted%s",
+				 "the pods' owner recreates each deleted pod%s",
 				 workloads.needs_operator ? ", as long as TiDB Operator runs" : "");
 }
 
@@ -100,8 +100,9 @@ void td_condition_no_container(struct td_condition *ret, const json_t *pod, cons
 			first = name;
 	}
 	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer",
-			 "the pods have no container %s. Their containers are:%s", wanted,
-			 td_buf_str(&names));
+			 "the pods have no container %s (value ticdc.containerName). Their "
+			 "containers are:%s",
+			 wanted, td_buf_str(&names));
 	ret->cause = TD_CAUSE_NO_CONTAINER;
 	if (first)
 		td_cure_values(ret, "ticdc.containerName=%s", td_name_for_command(first));
@@ -132,8 +133,8 @@ void td_condition_eviction_allowed(struct td_condition *ret, const struct td_err
 	} else {
 		td_condition_from_error(ret, err);
 		if (td_error_has_several_budgets(err))
-			td_cure(ret, "Let only one of them select the pod: kubectl get "
-				     "poddisruptionbudgets");
+			td_cure(ret, "Change the budgets so that only one selects the pod. To list "
+				     "them: kubectl get poddisruptionbudgets");
 	}
 }
 
@@ -156,10 +157,10 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 		td_condition_set(ret, TD_STATUS_TRUE, "Published",
 				 "the Service publishes pods that are not Ready yet");
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "Hidden",
-			"the Service %s hides a new TiCDC from the others until it is Ready:",
-			name);
+		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
+				 "the Service %s hides a new TiCDC pod from the other captures "
+				 "until it is Ready. To publish such pods:",
+				 name);
 		td_cure_command(ret, "kubectl patch service", name,
 				"-p '{\"spec\":{\"publishNotReadyAddresses\":true}}'");
 	}
@@ -177,7 +178,8 @@ void td_condition_sidecars_authorized(struct td_condition *ret, const char *secr
 		td_condition_set(ret, TD_STATUS_TRUE, "Authorized", "the sidecars' token works");
 	} else if (err->http_status == 403) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
-				 "the sidecars' account lacks a right. Apply the release again: %s",
+				 "the sidecars' ServiceAccount lacks a permission. Apply the "
+				 "release again to restore its Role. The error: %s",
 				 err->text);
 	} else if (err->http_status == 401) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NotValid",
@@ -187,7 +189,8 @@ void td_condition_sidecars_authorized(struct td_condition *ret, const char *secr
 				"kubectl delete secret",
 				secret, "");
 	} else {
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown", "%s", err->text);
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the sidecars' token could not be checked (%s)", err->text);
 	}
 }
 
@@ -285,11 +288,12 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 	if (td_ticdc_is_wrong_name(error)) {
 		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
 	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
-		td_cure(ret, "The Secret ticdc.tls.secretName needs the ca.crt that signed TiCDC's "
-			     "certificate, and a tls.crt and tls.key that TiCDC accepts");
+		td_cure(ret,
+			"The Secret named in ticdc.tls.secretName needs the ca.crt that signed "
+			"TiCDC's certificate, and a tls.crt and tls.key that TiCDC accepts");
 	} else {
-		td_cure(ret, "Does it use another port (ticdc.port), or require TLS "
-			     "(ticdc.tls.secretName)?");
+		td_cure(ret, "If it uses another port, set ticdc.port. If it requires TLS, set "
+			     "ticdc.tls.secretName");
 		suggest_port(ret, input);
 	}
 }
@@ -314,7 +318,7 @@ static void suggest_second_replica(struct td_condition *condition,
 				td_json_get_string(workloads->first, "metadata.name"),
 				"--type=merge -p '{\"spec\":{\"replicas\":2}}'");
 	else
-		td_cure(condition, "run two");
+		td_cure(condition, "set the replicas of its owner to 2");
 }
 
 static void describe_only_one_pod(struct td_condition *ret, const struct td_pods_found_input *input)
@@ -322,8 +326,9 @@ static void describe_only_one_pod(struct td_condition *ret, const struct td_pods
 	struct td_workloads workloads;
 
 	td_workloads_summarize(&workloads, input->cache, input->filter);
-	td_condition_set(ret, TD_STATUS_FALSE, "OnlyOnePod",
-			 "there is only one TiCDC pod, and its work has nowhere to go:");
+	td_condition_set(
+		ret, TD_STATUS_FALSE, "OnlyOnePod",
+		"there is only one TiCDC pod, and its work has nowhere to go. Add a second pod:");
 	ret->cause = TD_CAUSE_ONLY_ONE_POD;
 	suggest_second_replica(ret, &workloads);
 }
@@ -339,16 +344,18 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 	} else if (input->wanted == 1 && input->has_one_capture) {
 		describe_only_one_pod(ret, input);
 	} else if (input->has_one_capture) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
-				 "TiCDC has no other capture that takes work. A drained pod takes "
-				 "none until it restarts: kubectl get drains");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoOtherCapture",
+			"TiCDC has no other capture that takes work. A drained pod takes none "
+			"until it restarts. To find drained pods: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong
 		 * port, running sidecars still use the old one, and only new pods fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
-				 "TiCDC's container does not name port %u. If TiCDC does not "
-				 "listen there, new pods do not become Ready",
+				 "the sidecar uses port %u, which TiCDC's container does not "
+				 "declare. If TiCDC listens on another port, new pods do not "
+				 "become Ready until you set ticdc.port",
 				 tried_port(input));
 		suggest_port(ret, input);
 	} else if (input->several_clusters) {

@@ -67,10 +67,10 @@ static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial
 		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_UNKNOWN, "QuotaFull",
-			"a quota has room for a new pod only when the old one is gone. Until then "
-			"the API server does not show whether a new pod gets the sidecar");
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
+				 "a quota has room for a new pod only when the old pod is gone. "
+				 "The rollout can continue, but a dry run cannot show whether a "
+				 "new pod gets the sidecar");
 	}
 	json_decref(pod);
 }
@@ -112,7 +112,8 @@ static void judge_failure(struct td_condition *ret, const struct td_pod_trial *t
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
 				 "the API server accepts a new pod only without the sidecar (%s).",
 				 trial->err->text);
-		td_cure(ret, "Change that rule, or the sidecar's values");
+		td_cure(ret, "Change the rule that refuses it, or adapt the sidecar with the "
+			     "release's Helm values");
 		ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
 		td_condition_from_error(ret, trial->err);
@@ -150,13 +151,13 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 {
 	if (is_in_kube_system(trial->response)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the webhook leaves out the namespace kube-system, so a new pod "
-				 "gets no sidecar.");
+				 "the webhook skips the namespace kube-system, so a new pod gets "
+				 "no sidecar.");
 		td_cure(ret, "Run TiCDC in another namespace. From Kubernetes 1.36 on, the system "
 			     "chart's admission=policies serves every namespace");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the webhook runs in this namespace, %s, and leaves out its own "
+				 "the webhook runs in this namespace, %s, and skips its own "
 				 "namespace, so a new pod gets no sidecar.",
 				 td_json_get_string_or(trial->response, "metadata.namespace", ""));
 		td_cure(ret, "Move the system chart ticdc-drain-system to a namespace of its own "
@@ -167,8 +168,8 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	static const char add_to_pods[] =
-		"Add a label of theirs to the value pods of the system chart ticdc-drain-system: "
-		"for the label app=cdc, --set 'pods[0].app=cdc' (docs/system-chart.md)";
+		"Add one of these labels to the value pods of the system chart ticdc-drain-system. "
+		"For example, for app=cdc: --set 'pods[0].app=cdc' (docs/system-chart.md)";
 	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
 	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
 
@@ -228,7 +229,8 @@ static bool has_other_tls(const struct td_pod_trial *trial)
 static void describe_other_tls(struct td_condition *ret)
 {
 	td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-			 "a new pod gets no sidecar, because its TLS does not fit the release.");
+			 "a new pod gets no sidecar, because the pod and the release differ in "
+			 "whether they use TLS.");
 	td_cure(ret, "Set ticdc.tls.secretName if TiCDC mounts a certificate at " TD_TLS_MOUNT_PATH
 		     ", and clear it otherwise");
 	ret->cause = TD_CAUSE_NO_SIDECAR;
@@ -270,12 +272,14 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(trial)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
-				 "the API server still adds a sidecar to new pods");
+				 "the API server still adds a sidecar to new pods, although "
+				 "rollout is Remove. Check whether another SidecarTemplate selects "
+				 "them: kubectl get sidecartemplates");
 	} else if (strcmp(made_with, template->made_with) != 0 ||
 		   strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
-				 "the API server adds a sidecar to new pods that does not match "
-				 "the SidecarTemplate. Does another one select the same pods? "
+				 "new pods get a sidecar that does not match the SidecarTemplate. "
+				 "Check whether another SidecarTemplate selects the same pods: "
 				 "kubectl get sidecartemplates");
 	} else {
 		describe_admitted(ret, trial);
@@ -393,8 +397,9 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
 				 change);
 	if (leaves_anyuid) {
-		td_cure(condition, "OpenShift takes the new pod out of anyuid, which allows no "
-				   "seccomp profile. Set the value " NO_SECCOMP);
+		td_cure(condition, "OpenShift no longer admits the pod under the SCC anyuid, which "
+				   "forbids the sidecar's seccomp profile. To keep the user, set "
+				   "the value " NO_SECCOMP);
 		td_cure_values(condition, NO_SECCOMP);
 	}
 }
@@ -416,7 +421,7 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
 				 "replacing %s also applies a pending change of its owner's pod "
-				 "template. TiCDC's image in it is %s",
+				 "template. TiCDC's image in that template is %s",
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",

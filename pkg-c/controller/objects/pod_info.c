@@ -219,17 +219,19 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 		stuck = find_stuck_container(
 			td_json_get_path(object, "status.initContainerStatuses"));
 	if (pod->is_node_lost)
-		td_snprintf_utf8(into, TD_TEXT_MAX,
-				 "its node %.128s does not respond. If the node is shut down, the "
-				 "taint node.kubernetes.io/out-of-service releases its pods",
-				 td_json_get_string_or(object, "spec.nodeName", ""));
+		td_snprintf_utf8(
+			into, TD_TEXT_MAX,
+			"its node %.128s does not respond. If the node is shut down, give it the "
+			"taint node.kubernetes.io/out-of-service, so that its pods are deleted",
+			td_json_get_string_or(object, "spec.nodeName", ""));
 	else if (stuck)
 		td_snprintf_utf8(into, TD_TEXT_MAX, "container %s: %s",
 				 td_json_get_string_or(stuck, "name", ""),
 				 td_json_get_string(stuck, "state.waiting.reason"));
 	else if (td_json_string_equals(scheduled, "status", "False"))
-		td_snprintf_utf8(into, TD_TEXT_MAX, "%s",
-				 td_json_get_string_or(scheduled, "message", "no node takes it"));
+		td_snprintf_utf8(
+			into, TD_TEXT_MAX, "%s",
+			td_json_get_string_or(scheduled, "message", "it cannot be scheduled"));
 }
 
 /* ---- the TiDB cluster and its TLS Secrets ---- */

@@ -146,9 +146,9 @@ static const char *find_stuck_reason(const struct td_pod_history *history,
 	if (pod->not_ready_reason[0])
 		return pod->not_ready_reason;
 	if (history->ready_changes >= FLAPPING_CHANGES)
-		return "its containers start again and again";
+		return "its containers keep restarting";
 	if (!history->ready && td_clock_reached_or_wake(clock, history->ready_since_ms + STUCK_MS))
-		return "it has been waiting for 7 minutes";
+		return "the rollout has waited 7 minutes for it";
 	return "";
 }
 
@@ -169,7 +169,7 @@ static void follow_image(struct td_pod_history *history, const struct td_pod_inf
 		history->image_refusal[0] = '\0';
 	ret->image_refusal = history->image_refusal;
 	if (history->image_updates >= IMAGE_UPDATES_MAX && ret->drift != TD_DRIFT_NONE)
-		ret->image_refusal = "another client sets the image back each time";
+		ret->image_refusal = "another client undoes each change of the image";
 }
 
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,

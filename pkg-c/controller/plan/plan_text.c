@@ -54,7 +54,8 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 	};
 
 	append(message, "the release has changed since this SidecarTemplate was created. ");
-	append(message, "To update it: kubectl ticdc-drain %s", commands[facts->snapshot->mode]);
+	append(message, "To update the SidecarTemplate: kubectl ticdc-drain %s",
+	       commands[facts->snapshot->mode]);
 }
 
 /* ---- messages about the prechecks ---- */
@@ -64,15 +65,15 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
-		append(message, "new pods would not match the SidecarTemplate: %s", cause);
+		append(message, "the check of a new pod has failed: %s", cause);
 	else if (pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed)
-		append(message, "%s is drained and gets no work, but is not replaced: %s",
+		append(message, "%s is drained and gets no work, but cannot be replaced: %s",
 		       pod->name, cause);
 	else if (td_replacement_started(pod))
 		append(message, "%s is being drained and gets no work, but cannot be replaced: %s",
 		       pod->name, cause);
 	else
-		append(message, "%s stays as it is: %s", pod->name, cause);
+		append(message, "the rollout is blocked at %s: %s", pod->name, cause);
 }
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
@@ -90,16 +91,18 @@ static void describe_checking(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->plan->pod;
 
 	if (snapshot->watch_is_stale)
-		append(message, "the controller's watches lag behind, so the state of the pods is "
-				"not known");
+		append(message, "the controller's view of the pods is out of date. The rollout "
+				"continues when its watches have caught up");
 	else if (snapshot->values_are_in_doubt && snapshot->ticdc.surveyed)
 		describe_missing_capture_list(snapshot, message);
 	else if (pod)
-		append(message, "the controller checks whether %s can be replaced", pod->name);
+		append(message, "the controller is checking whether %s can be replaced", pod->name);
 	else
-		append(message, "the controller checks the pods, and what a new pod would get");
+		append(message, "the controller is checking the TiCDC pods, and whether a new pod "
+				"would be admitted");
 	if (snapshot->checks.error[0])
-		append(message, ". There is no answer yet: %s", snapshot->checks.error);
+		append(message, ". It retries a check that has no result yet: %s",
+		       snapshot->checks.error);
 }
 
 /* Appends the message for a failed precheck. A drained pod sits idle until it restarts, so the
@@ -121,7 +124,8 @@ static void describe_failed_check(const struct facts *facts, char *message)
 		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
 	append_refusal(pod, plan->check->message, message);
 	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
-		append(message, ". To replace this broken pod undrained: kubectl delete pod %s",
+		append(message,
+		       ". This pod is broken. To replace it undrained: kubectl delete pod %s",
 		       pod->name);
 }
 
@@ -129,15 +133,16 @@ static void describe_failed_check(const struct facts *facts, char *message)
 
 static void describe_settling_pod(const struct facts *facts, char *message)
 {
-	append(message, "%s is Ready. The rollout goes on when that has lasted %s",
-	       facts->pod->name, facts->pod->stable ? "for its owner's minReadySeconds" : "10 s");
+	append(message,
+	       "%s is Ready. The rollout continues when it has seen the pod stay Ready for %s",
+	       facts->pod->name, facts->pod->stable ? "its owner's minReadySeconds" : "10 s");
 }
 
 static void describe_stuck_pod(const struct facts *facts, char *message)
 {
 	const struct td_pod_snapshot *pod = facts->pod;
 
-	append(message, "%s does not %s: %s. kubectl describe pod %s says more", pod->name,
+	append(message, "%s does not %s: %s. For details: kubectl describe pod %s", pod->name,
 	       pod->terminating ? "stop" : "become Ready", pod->stuck_reason, pod->name);
 }
 
@@ -150,21 +155,23 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *next = td_plan_subject(snapshot);
 	bool owner_is_unknown = recreated && recreated->status == TD_STATUS_UNKNOWN;
 
-	append(message, "there are %zu of %lld pods: ", snapshot->count,
+	append(message, "only %zu of %lld pods exist: ", snapshot->count,
 	       (long long)snapshot->expected);
 	if (plan->check) {
 		append(message, "%s", plan->check->message);
 		return;
 	}
-	append(message,
-	       "kubectl get events --field-selector type=Warning says why no new pod is created");
+	append(message, "the rollout waits for a new pod. If none is created, look for the cause: "
+			"kubectl get events --field-selector type=Warning");
 	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
 		append(message,
 		       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: "
 		       "kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
-		append(message, ". If you have scaled in, set rollout to Look, and back to %s",
+		append(message,
+		       ". If you have scaled in on purpose, restart the rollout: set "
+		       "sidecarTemplate.rollout to Look, then back to %s",
 		       td_rollout_mode_name(snapshot->mode));
 	else if (plan->situation == TD_SITUATION_POD_MISSING_OVERDUE)
 		append(message, ". If an operator creates the pods, check that it runs");
@@ -175,9 +182,11 @@ static void describe_replacement(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->plan->pod;
 
 	if (pod)
-		append(message, "%s stops", pod->name);
+		append(message, "%s is terminating, and will be replaced", pod->name);
 	else
-		append(message, "%s is being replaced: the new pod is not created yet",
+		append(message,
+		       "%s is being replaced: the rollout waits for its owner to create the new "
+		       "pod",
 		       facts->snapshot->replaced_pod);
 }
 
@@ -190,40 +199,42 @@ static void describe_futile(const struct facts *facts, char *message)
 
 	append(message, "%s is new, but ", pod->is_target ? pod->name : "a replaced pod");
 	append(message, "does not match the SidecarTemplate, although a dry run does. ");
-	append(message,
-	       "Was the webhook away, or does a policy or another release change new pods? ");
+	append(message, "Check whether the webhook was down, or whether a policy or another "
+			"release changes new pods. ");
 	if (pod->is_target)
-		append(message, "kubectl get pod %s -o yaml. ", pod->name);
+		append(message, "To see the pod: kubectl get pod %s -o yaml. ", pod->name);
 	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX) {
-		append(message, "It is replaced again after %s",
+		append(message, "The rollout replaces it again after %s",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
 		return;
 	}
-	append(message, "It was replaced %d times. ", TD_REPLACEMENTS_MAX);
-	append(message, "When the cause is fixed, set rollout to Look, and back to %s",
+	append(message, "It was replaced %d times, and the rollout has given up. ",
+	       TD_REPLACEMENTS_MAX);
+	append(message,
+	       "When the cause is fixed, set sidecarTemplate.rollout to Look, then back to %s",
 	       td_rollout_mode_name(snapshot->mode));
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)
 {
 	if (facts->plan->pod)
-		append(message, "%s is next", facts->pod->name);
+		append(message, "%s is next. The rollout continues", facts->pod->name);
 	else
 		append(message, "no pod is left to replace. The rollout ends");
-	append(message, " when the changefeeds have advanced");
+	append(message, " when the changefeeds have advanced their checkpoints");
 }
 
 static void describe_no_progress(const struct facts *facts, char *message)
 {
 	if (facts->plan->pod)
-		append(message, "%s stays as it is", facts->pod->name);
+		append(message, "the rollout is blocked at %s", facts->pod->name);
 	else
 		append(message, "the rollout is not complete");
 	append(message,
 	       ": these changefeeds have stopped replicating since the rollout began: %s. ",
 	       facts->snapshot->ticdc.progress.stuck.text);
-	append(message, "The rollout goes on when they move or are paused, or with "
-			"replicationWaitSeconds=0");
+	append(message, "Repair or pause them, and the rollout continues. To skip this check, set "
+			"the value replicationWaitSeconds=0");
 }
 
 /* ---- messages about updating, draining or evicting a pod ---- */
@@ -233,8 +244,9 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 	char standstill[TD_MESSAGE_MAX];
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
-	append(message, "the drain of %s stands still. %s. ", facts->pod->name, standstill);
-	append(message, "A checkpoint is older than the drain: check the sinks. ");
+	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
+	append(message,
+	       "A changefeed's checkpoint is from before the drain began: check the sinks. ");
 	append(message, "To replace the pod undrained: kubectl delete pod %s --grace-period=5",
 	       facts->pod->name);
 }
@@ -245,7 +257,7 @@ static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
 	       facts->pod->name,
 	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
-	append(message, "To replace the pod all the same: kubectl delete pod %s", facts->pod->name);
+	append(message, "To replace the pod anyway: kubectl delete pod %s", facts->pod->name);
 }
 
 static void describe_refused_action(const struct facts *facts, char *message)
@@ -253,7 +265,7 @@ static void describe_refused_action(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->pod;
 
 	append_refusal(pod, pod->action_error, message);
-	append(message, ". This is tried again");
+	append(message, ". The controller keeps trying");
 	if (td_pod_looks_empty(pod))
 		append(message, ". To replace the empty pod now: kubectl delete pod %s", pod->name);
 }
@@ -270,9 +282,11 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 			first = snapshot->pods[i].name;
 	}
 	if (count == 1)
-		append(message, ". %s opts out (" TD_INJECT "), and is left alone", first);
+		append(message, ". %s opts out (annotation " TD_INJECT "), and is left alone",
+		       first);
 	else if (count > 1)
-		append(message, ". %s and %zu more opt out (" TD_INJECT "), and are left alone",
+		append(message,
+		       ". %s and %zu more opt out (annotation " TD_INJECT "), and are left alone",
 		       first, count - 1);
 }
 
@@ -285,8 +299,8 @@ static void describe_look(const struct facts *facts, char *message)
 	int64_t pods = td_count_pods(snapshot);
 
 	append(message,
-	       "nothing is changed. rollout: AllPods would bring the sidecar into %lld of %lld "
-	       "pods, one at a time",
+	       "nothing is changed, because sidecarTemplate.rollout is Look. AllPods would bring "
+	       "the sidecar into %lld of %lld pods, one at a time",
 	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
 	append_opted_out(snapshot, message);
 	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
@@ -301,10 +315,11 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 {
 	append(message, "%s still has the sidecar: ", facts->pod->name);
 	if (facts->pod->is_merged)
-		append(message, "it is a part of the owner's pod template. Take it out there "
+		append(message, "it is in the pod template of the pod's owner. Remove it there "
 				"(docs/older-ways.md)");
 	else
-		append(message, "rolloutOnly names another owner. Clear that value");
+		append(message, "sidecarTemplate.rolloutOnly limits the rollout to other pods. "
+				"Clear that value");
 }
 
 static void describe_only_new_pods(const struct facts *facts, char *message)
@@ -313,18 +328,19 @@ static void describe_only_new_pods(const struct facts *facts, char *message)
 
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
 		append(message,
-		       "the pods of %s match the SidecarTemplate. Other pods change when they are "
-		       "next created",
+		       "the pods of %s match the SidecarTemplate. rolloutOnly excludes the other "
+		       "pods, which change only when they are recreated",
 		       snapshot->only);
 	else
-		append(message, "pods get the current sidecar when they are next created. To "
-				"replace the running pods, set rollout to AllPods");
+		append(message, "new pods get the current sidecar. To drain and replace the "
+				"running pods, too, set sidecarTemplate.rollout to AllPods");
 	append_opted_out(snapshot, message);
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
 		if (pod->image_refusal[0]) {
-			append(message, ". %s keeps its image: %s", pod->name, pod->image_refusal);
+			append(message, ". The sidecar's image in %s cannot be updated: %s",
+			       pod->name, pod->image_refusal);
 			return;
 		}
 	}
@@ -343,8 +359,8 @@ static void describe_complete(const struct facts *facts, char *message)
 /* ---- the reason and the message of each situation ---- */
 
 static const char unselected_sidecars[] =
-	"pods without the labels $selector have this release's sidecar. Set a podSelector that "
-	"selects them, or give them a release of their own";
+	"some pods have this release's sidecar, but do not match its podSelector ($selector). Set "
+	"a podSelector that selects them, or give them a release of their own";
 
 static const struct {
 	const char *reason;
@@ -357,28 +373,32 @@ static const struct {
 } states[TD_SITUATION_COUNT] = {
 	[TD_SITUATION_RELEASE_STARTS] =
 		{"WaitingForRelease", TD_HEALTH_PROGRESSING,
-		 .text = "the rollout begins when the controller runs the new version: kubectl get "
-			 "pods -l app.kubernetes.io/component=preflight"},
+		 .text = "the rollout begins when the controller runs the new version. If this "
+			 "lasts, check its pod: kubectl get pods -l "
+			 "app.kubernetes.io/component=preflight"},
 	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED,
 					    .describe = describe_outdated_template},
 	[TD_SITUATION_CONFLICT] =
 		{"Conflict", TD_HEALTH_STALLED,
 		 .text = "the SidecarTemplate $other selects the same pods. Each release needs a "
-			 "podSelector that selects only its own TiCDC cluster. If one release is "
-			 "too many, set its rollout to Remove, and that of the other to AllPods"},
+			 "podSelector that selects only its own TiCDC cluster. If you need only "
+			 "one of the two, set sidecarTemplate.rollout to AllPods in that release, "
+			 "and to Remove in the other"},
 	[TD_SITUATION_NO_PODS_YET] =
 		{"NoPods", TD_HEALTH_READY,
-		 .text = "no pod has the labels $selector (podSelector), and "
-			 "the namespace has no other TiCDC pod. If TiCDC runs already, this is the "
-			 "wrong namespace: install the release in that of the TiCDC pods"},
+		 .text = "no pod has the labels $selector (podSelector), and the namespace has no "
+			 "other TiCDC pod. If TiCDC runs already, this is the wrong namespace: "
+			 "install the release in TiCDC's namespace"},
 	[TD_SITUATION_WRONG_SELECTOR] =
 		{"NoPods", TD_HEALTH_STALLED,
 		 .text = "no pod has the labels $selector (podSelector), but other pods have "
 			 "TiCDC's container or the sidecar. Set the value podSelector to labels of "
 			 "those pods"},
-	[TD_SITUATION_WRONG_OWNER] = {"NoPods", TD_HEALTH_STALLED,
-				      .text = "no pod belongs to $only: rolloutOnly must name a "
-					      "StatefulSet, Deployment, TidbCluster or TiCDCGroup"},
+	[TD_SITUATION_WRONG_OWNER] =
+		{"NoPods", TD_HEALTH_STALLED,
+		 .text = "no pod belongs to $only. Clear sidecarTemplate.rolloutOnly, or set it to "
+			 "the name of the pods' StatefulSet, Deployment, TidbCluster or "
+			 "TiCDCGroup"},
 	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
 					      .text = unselected_sidecars},
 	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED,
@@ -396,11 +416,14 @@ static const struct {
 					    .describe = describe_failed_check},
 	[TD_SITUATION_PREVIEW_OVERDUE] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "the dry run of a drain of $pod does not end: kubectl get drains -o wide"},
-	[TD_SITUATION_POD_TERMINATING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-					  .text = "$pod stops"},
+		 .text = "the rollout waits for the dry-run DrainRequest of $pod, which does not "
+			 "finish. For details: kubectl get drains -o wide"},
+	[TD_SITUATION_POD_TERMINATING] =
+		{"WaitingForPod", TD_HEALTH_PROGRESSING,
+		 .text = "the rollout waits for $pod, which is terminating"},
 	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-				       .text = "$pod is not Ready yet: kubectl describe pod $pod"},
+				       .text = "$pod is not Ready yet, and the rollout waits for "
+					       "it. If this lasts: kubectl describe pod $pod"},
 	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
 				       .describe = describe_settling_pod},
 	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED,
@@ -427,21 +450,22 @@ static const struct {
 	[TD_SITUATION_UPDATING_IMAGE] =
 		{"NewImage", TD_HEALTH_PROGRESSING,
 		 .text = "$pod: its sidecar gets the new image. TiCDC does not restart"},
-	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
-				   .text = "$pod is being drained: kubectl get drain $drain"},
+	[TD_SITUATION_DRAINING] =
+		{"Draining", TD_HEALTH_PROGRESSING,
+		 .text = "$pod is being drained. To see the progress: kubectl get drain $drain"},
 	[TD_SITUATION_DRAIN_BLOCKED] = {"Draining", TD_HEALTH_STALLED,
 					.describe = describe_blocked_drain},
 	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING,
-					.text = "$pod was drained before, and may have work again: "
-						"it is drained once more"},
+					.text = "$pod may have received work since its last drain, "
+						"so the controller drains it again"},
 	[TD_SITUATION_DRAIN_FAILED] =
 		{"NotDrained", TD_HEALTH_STALLED,
-		 .text = "$pod could not be drained: kubectl get drain $drain -o wide says why. It "
-			 "is tried again later. To try again now: kubectl delete drain $drain. To "
-			 "replace the pod undrained: kubectl delete pod $pod"},
+		 .text = "$pod could not be drained. To see why: kubectl get drain $drain -o wide. "
+			 "The controller tries again later. To try again now: kubectl delete drain "
+			 "$drain. To replace the pod undrained: kubectl delete pod $pod"},
 	[TD_SITUATION_DRAIN_RETRY] =
 		{"Draining", TD_HEALTH_PROGRESSING,
-		 .text = "the last drain of $pod has failed: it is tried again"},
+		 .text = "the last drain of $pod has failed. The controller is trying again"},
 	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
 					    .describe = describe_unconfirmed_drain},
 	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING,
@@ -457,9 +481,9 @@ static const struct {
 				      .describe = describe_kept_sidecar},
 	[TD_SITUATION_IMAGE_CHANGED] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "another client has changed the sidecar's image in $pod, and the pod "
-			 "keeps that image: $refusal. When that client has stopped: kubectl delete "
-			 "pod $pod"},
+		 .text = "another client has changed the sidecar's image in $pod, and the "
+			 "controller cannot restore it: $refusal. Stop that client from changing "
+			 "it, then replace the pod: kubectl delete pod $pod"},
 	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
 					.describe = describe_only_new_pods},
 	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, .describe = describe_complete},

@@ -52,7 +52,7 @@ void td_kept_image_append(const struct td_sidecartemplate *template, const char 
 	td_buf_init(&text, size - 1);
 	if (td_buf_append_format(&text,
 				 "%s. The chart is %s, but the value image.tag keeps the image at "
-				 "%s. An empty tag follows the chart.",
+				 "%s. Clear it to use the chart's version.",
 				 message, chart_version, image_version)) {
 		(void)td_helm_append_upgrade(&text, release, namespace_, &values);
 		(void)td_strlcpy_utf8(message, size, td_buf_str(&text));

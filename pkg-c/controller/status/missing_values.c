@@ -280,10 +280,11 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		for (size_t i = 0; i < count; i++)
 			(void)td_buf_append_format(text, "%s%s", i ? ", " : "",
 						   groups[i].origin->cluster);
-		(void)td_buf_append_format(text,
-					   "). Keep this release for %s. Each other cluster needs "
-					   "a release of its own, with another value of cluster.",
-					   own->origin->cluster);
+		(void)td_buf_append_format(
+			text,
+			"). Keep this release for %s. Each other cluster needs a release of its "
+			"own, with a different name in the value cluster.",
+			own->origin->cluster);
 		explain_shut_out(input, groups + 1, count - 1, text);
 	}
 	if (has_needless_tls(input, own))
@@ -357,12 +358,11 @@ static void describe_without_command(const struct td_missing_values_input *input
 
 	td_buf_init(&cause, sizeof(ret->message) - 1);
 	explain_shut_out(input, groups, count, &cause);
-	td_condition_set(
-		ret, TD_STATUS_FALSE, "ValuesMissing",
-		"the TLS of some pods does not fit the release.%s Each TiCDC cluster needs a "
-		"release whose podSelector selects only its pods, and whose "
-		"ticdc.tls.secretName is set only if they use TLS",
-		td_buf_str(&cause));
+	td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
+			 "the release's TLS values do not fit all selected pods.%s Each TiCDC "
+			 "cluster needs a release whose podSelector selects only its pods, and "
+			 "whose ticdc.tls.secretName is set only if they use TLS",
+			 td_buf_str(&cause));
 	ret->cause = TD_CAUSE_VALUES_MISSING;
 	td_buf_done(&cause);
 }

@@ -16,18 +16,18 @@ static void assess_without_injection(const struct td_protection_input *input,
 	if (pods == 0) {
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
 	} else if (!input->snapshot) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoSidecarTemplate",
-			"%zu %s next created, because the release has no SidecarTemplate any more. "
-			"Upgrade the release with sidecarTemplate.rollout=AllPods, or with Remove "
-			"to take the sidecars out",
-			pods, lose);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecarTemplate",
+				 "%zu %s recreated, because the release has no SidecarTemplate any "
+				 "more. Upgrade the release with sidecarTemplate.rollout=AllPods "
+				 "to keep the sidecars, or with Remove to take them out",
+				 pods, lose);
 		ret->cause = TD_CAUSE_NO_TEMPLATE;
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "Look",
-				 "%zu %s next created, because rollout is Look. Set it to NewPods "
-				 "or AllPods, or to Remove to take the sidecars out",
-				 pods, lose);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Look",
+			"%zu %s recreated, because sidecarTemplate.rollout is Look. Set it to "
+			"Remove to take the sidecars out, or to NewPods or AllPods to keep them",
+			pods, lose);
 		ret->cause = TD_CAUSE_LOOK_MODE;
 	}
 	if (pods && input->snapshot && input->snapshot->is_from_release)
@@ -57,7 +57,7 @@ static void assess_admission(const struct td_condition *admitted, struct td_cond
 	else
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 				 "the dry run does not show whether a new pod would get this "
-				 "sidecar: see PodAdmitted");
+				 "sidecar: see the condition PodAdmitted");
 }
 
 /* While the checks have no result, the last one stays. But a good result does not outlast a check
@@ -106,8 +106,8 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	}
 	if (snapshot->missing_values) {
 		td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
-				 "new pods get no sidecar until the release has the values that "
-				 "the condition PodsFound names");
+				 "new pods get no sidecar until the release's Helm values are "
+				 "corrected. The condition PodsFound says which values to set");
 		ret->cause = TD_CAUSE_VALUES_MISSING;
 		return true;
 	}
@@ -121,10 +121,11 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	if (selector_misses_pods) {
 		*ret = *found;
 	} else if (snapshot->count > 0 && snapshot->checks.stray_pods) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NotSelected",
-				 "pods without the labels %s have a sidecar, and lose it when they "
-				 "are next created. Set a podSelector that selects them",
-				 snapshot->selector);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NotSelected",
+			"some pods have a sidecar, but do not match podSelector (%s), so they lose "
+			"it when they are recreated. Set a podSelector that selects them",
+			snapshot->selector);
 		ret->cause = TD_CAUSE_NOT_SELECTED;
 	} else {
 		assess_admission(admitted, ret);

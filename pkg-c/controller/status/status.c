@@ -122,10 +122,10 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 static void describe_futility(unsigned count, struct td_condition *ret)
 {
 	count = count < TD_REPLACEMENTS_MAX ? count : TD_REPLACEMENTS_MAX;
-	td_condition_set(
-		ret, TD_STATUS_FALSE, futile_reasons[count],
-		"a pod was replaced %u of at most %d times, and does not match the SidecarTemplate",
-		count, TD_REPLACEMENTS_MAX);
+	td_condition_set(ret, TD_STATUS_FALSE, futile_reasons[count],
+			 "a replaced pod still does not match the SidecarTemplate (attempt %u of "
+			 "%d). See status.message for what to do",
+			 count, TD_REPLACEMENTS_MAX);
 }
 
 static enum td_condition_status status_of(bool holds)

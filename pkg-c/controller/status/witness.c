@@ -59,7 +59,7 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 	if (denial)
 		td_snprintf_utf8(into, size,
 				 "the API server refuses the controller (kubectl ticdc-drain check "
-				 "names the cure): %s",
+				 "says how to fix it): %s",
 				 denial->text);
 	else if (writes_fail(witness, UNWRITTEN_MS))
 		td_snprintf_utf8(into, size, "the SidecarTemplate's status cannot be written: %s",
