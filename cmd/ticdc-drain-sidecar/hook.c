@@ -28,8 +28,10 @@ int wait_at_gate(const char *port)
 		code = curl_easy_perform(curl);
 	}
 	if (code != CURLE_OK)
-		(void)fprintf(stderr, "ticdc-drain-sidecar: %s: %s\n", url,
-			      curl_easy_strerror(code));
+		(void)fprintf(stderr,
+			      "ticdc-drain-sidecar: the preStop hook gives up waiting for the "
+			      "sidecar at %s: %s\n",
+			      url, curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;
 }

@@ -81,10 +81,13 @@ static void describe_no_destination(const struct td_core *core, const char *pod,
 	if (core->peers.slot_pod_stays && !core->peers.has_draining) {
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		set_message(ret,
-			    "%s was drained and must restart before it can take the work of %s",
-			    drained, pod);
+			    "the drain of %s waits for %s, which was drained and can take work "
+			    "only after it restarts",
+			    pod, drained);
 	} else {
-		set_message(ret, "waits for another TiCDC capture that can take the work of %s",
+		set_message(ret,
+			    "the drain of %s waits for another TiCDC capture that can take its "
+			    "work. If this lasts, check that the other TiCDC pods are Ready",
 			    pod);
 	}
 }
@@ -99,20 +102,28 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 	const struct td_peers *peers = &core->peers;
 
 	if (ret->wants_help || td_core_failing_for(core, TD_REQUEST_DRAIN, TRANSIENT_MS)) {
-		set_message(ret, "TiCDC does not accept the drain of %s: %s", pod,
-			    core->last_error);
+		set_message(ret,
+			    "TiCDC does not accept the drain of %s. The sidecar keeps trying. The "
+			    "last error: %s",
+			    pod, core->last_error);
 	} else if (peers->slot_pod[0] && peers->slot_pod_stays) {
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
-		set_message(ret, "waits for %s, which was drained and still runs", peers->slot_pod);
+		set_message(ret,
+			    "the drain of %s waits for %s, which was drained and still runs. TiCDC "
+			    "drains one capture at a time, so that pod must restart first",
+			    pod, peers->slot_pod);
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
-		set_message(ret, "waits for %s, which TiCDC drains first", peers->slot_pod);
+		set_message(ret,
+			    "the drain of %s waits for %s, which is drained first: TiCDC drains "
+			    "one capture at a time",
+			    pod, peers->slot_pod);
 	} else if (td_core_waits_for_slot(core)) {
 		ret->reason = "WaitingForSlot";
 		set_message(ret, "%s waits for its turn: TiCDC drains one capture at a time", pod);
 	} else {
-		set_message(ret, "TiCDC is asked to drain %s", pod);
+		set_message(ret, "waiting for TiCDC to begin the drain of %s", pod);
 	}
 }
 
@@ -158,10 +169,15 @@ static const char *format_last_read(const struct td_core *core, char into[96])
 	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		return "How much work it held is not known";
 	if (td_core_looks_empty(core))
-		return "It looked empty, which was not proven yet";
-	(void)snprintf(into, 96, "When it was last asked it held %s",
+		return "It looked empty, but that was not confirmed";
+	(void)snprintf(into, 96, "When it was last asked, it held %s",
 		       format_work(core->family, &core->counts, work));
 	return into;
+}
+
+static const char *undrained_verdict(const struct td_core *core)
+{
+	return core->desired.pod_terminating ? "stops UNDRAINED" : "was NOT drained";
 }
 
 static void describe_out_of_time(const struct td_core *core, const char *pod, const char *verdict,
@@ -170,7 +186,7 @@ static void describe_out_of_time(const struct td_core *core, const char *pod, co
 	char work[96];
 
 	ret->obstacle = TD_OBSTACLE_TIME;
-	set_message(ret, "%s %s: %lld s were not enough. %s", pod, verdict, seconds,
+	set_message(ret, "%s %s: the drain timed out after %lld s. %s", pod, verdict, seconds,
 		    format_unmoved(core, work));
 }
 
@@ -178,7 +194,7 @@ static void describe_out_of_time(const struct td_core *core, const char *pod, co
 static void describe_undrained(const struct td_core *core, const char *pod, int64_t now_ms,
 			       struct td_drain_status *ret)
 {
-	const char *verdict = core->desired.pod_terminating ? "stops UNDRAINED" : "was NOT drained";
+	const char *verdict = undrained_verdict(core);
 	long long seconds = (long long)(now_ms - core->desired.since_ms) / 1000;
 	bool is_refusal =
 		is_refused(core) || td_core_failing_for(core, TD_REQUEST_MOVE, TRANSIENT_MS);
@@ -186,32 +202,43 @@ static void describe_undrained(const struct td_core *core, const char *pod, int6
 
 	if (core->state == TD_STATE_UNRESPONSIVE && td_core_looks_empty(core))
 		set_message(ret,
-			    "%s looked empty, but its TiCDC stopped answering before that was "
-			    "proven: %s",
+			    "%s looked empty, but counts as undrained: its TiCDC stopped "
+			    "responding before that was confirmed. The last error: %s",
 			    pod, core->last_error);
 	else if (core->state == TD_STATE_UNRESPONSIVE && holds_work(core))
 		set_message(ret,
-			    "%s %s: its TiCDC does not answer any more. %s. Its last error: %s",
+			    "%s %s: its TiCDC does not respond any more. %s. See TiCDC's log. The "
+			    "last error: %s",
 			    pod, verdict, format_last_read(core, work), core->last_error);
 	else if (core->state == TD_STATE_UNRESPONSIVE)
-		set_message(ret, "%s %s: its TiCDC does not answer: %s", pod, verdict,
-			    core->last_error);
+		set_message(
+			ret,
+			"%s %s: its TiCDC does not respond. See TiCDC's log%s. The last error: %s",
+			pod, verdict,
+			core->status.id[0] ? "" : ", and check the values ticdc.port and ticdc.tls",
+			core->last_error);
 	else if (core->state == TD_STATE_DIED)
-		set_message(ret, "%s %s: its TiCDC has ended before it was drained. %s", pod,
-			    verdict, format_last_read(core, work));
+		set_message(ret,
+			    "%s %s: its TiCDC has ended in the middle of the drain. %s. See "
+			    "TiCDC's log for the cause",
+			    pod, verdict, format_last_read(core, work));
 	else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core))
-		set_message(ret, "%s looked empty, but %lld s were not enough to make sure", pod,
-			    seconds);
+		set_message(ret,
+			    "%s looked empty, but counts as undrained: the drain timed out after "
+			    "%lld s, before that was confirmed",
+			    pod, seconds);
 	else if (core->state == TD_STATE_TIMED_OUT && is_refusal)
-		set_message(ret, "%s %s after %lld s. %s. The last error: %s", pod, verdict,
-			    seconds, format_unmoved(core, work), core->last_error);
+		set_message(ret,
+			    "%s %s: the drain timed out after %lld s, while requests to TiCDC "
+			    "failed. %s. The last error: %s",
+			    pod, verdict, seconds, format_unmoved(core, work), core->last_error);
 	else if (core->state == TD_STATE_TIMED_OUT)
 		describe_out_of_time(core, pod, verdict, seconds, ret);
 	else if (td_core_looks_empty(core))
-		set_message(ret, "%s looked empty, but %s", pod,
+		set_message(ret, "%s looked empty, but counts as undrained: %s", pod,
 			    core->family == TD_FAMILY_UNDRAINABLE
-				    ? "this version of TiCDC cannot confirm it. Upgrade it"
-				    : "TiCDC could not confirm it");
+				    ? "this version of TiCDC cannot confirm that. Upgrade TiCDC"
+				    : "TiCDC could not confirm that");
 	else if (is_refusal)
 		set_message(ret, "%s %s: TiCDC refuses to move its work. %s. The last error: %s",
 			    pod, verdict, format_unmoved(core, work), core->last_error);
@@ -232,16 +259,18 @@ static void describe_failed_dry_run(const struct td_core *core, const char *pod,
 	ret->phase = TD_PHASE_FAILED;
 	ret->is_fault = true;
 	if (core->state == TD_STATE_GONE)
-		set_message(ret, "could not look at %s: TiCDC has no capture in this pod", pod);
+		set_message(ret,
+			    "the dry run for %s failed: TiCDC has no capture in this pod. Check "
+			    "that its TiCDC runs and has joined its cluster",
+			    pod);
 	else if (core->state == TD_STATE_TIMED_OUT)
-		set_message(ret, "could not look at %s within %lld s%s%s", pod,
-			    (long long)(now_ms - core->desired.since_ms) / 1000,
-			    core->last_error[0] ? ": " : "", core->last_error);
+		set_message(ret, "the dry run for %s timed out after %lld s. Nothing was moved%s%s",
+			    pod, (long long)(now_ms - core->desired.since_ms) / 1000,
+			    core->last_error[0] ? ". The last error: " : "", core->last_error);
 	else
 		set_message(ret,
-			    "could not look at %s: its TiCDC does not answer (are ticdc.port and "
-			    "ticdc.tls "
-			    "right?): %s",
+			    "the dry run for %s failed: its TiCDC does not respond. Check the "
+			    "values ticdc.port and ticdc.tls. The last error: %s",
 			    pod, core->last_error);
 }
 
@@ -249,13 +278,14 @@ static void describe_failed_dry_run(const struct td_core *core, const char *pod,
  * the message buffer. The second half is reserved for advice. */
 static void append_changefeeds(const char *const *changefeeds, struct td_drain_status *ret)
 {
+	static const char heading[] = ". The tables of these changefeeds cannot move, because "
+				      "TiCDC runs no maintainer for them: ";
 	size_t used = strlen(ret->message);
 
 	for (size_t i = 0; changefeeds[i] && used < TD_MESSAGE_MAX / 2; i++) {
 		size_t room = TD_MESSAGE_MAX / 2 - used;
-		size_t len = (size_t)snprintf(
-			ret->message + used, room, "%s%s",
-			i ? ", " : ", because these have no maintainer: ", changefeeds[i]);
+		size_t len = (size_t)snprintf(ret->message + used, room, "%s%s", i ? ", " : heading,
+					      changefeeds[i]);
 
 		if (len >= room) {
 			ret->message[used] = '\0';
@@ -271,8 +301,8 @@ static void append_returned_tables(const struct td_core *core, struct td_drain_s
 
 	if (returned)
 		set_message(ret,
-			    "%s. TiCDC has put at least %u table%s back; each table is moved at "
-			    "most twice",
+			    "%s. TiCDC has put at least %u table%s back on the pod, and the "
+			    "sidecar moves each table at most twice",
 			    ret->message, returned, returned == 1 ? "" : "s");
 }
 
@@ -287,8 +317,10 @@ static void describe_no_other_capture(const struct td_core *core, const char *po
 		cause = " (the other captures do not respond)";
 	set_message(ret, "no other TiCDC capture can take the work of %s%s%s", pod, cause,
 		    core->desired.pod_terminating
-			    ? ": replication continues from its checkpoint when one is back"
-			    : ", so the pod keeps it");
+			    ? ", so the pod stops undrained. Replication continues from its "
+			      "checkpoint when a TiCDC pod is back"
+			    : ", so the pod was not drained. A drain needs a second TiCDC pod that "
+			      "is Ready");
 }
 
 static void describe_identifying(const struct td_core *core, const char *pod,
@@ -297,9 +329,15 @@ static void describe_identifying(const struct td_core *core, const char *pod,
 	if (core->no_destination_ms != INT64_MAX)
 		describe_no_destination(core, pod, ret);
 	else if (ret->wants_help)
-		set_message(ret, "the TiCDC of %s cannot be asked: %s", pod, core->last_error);
+		set_message(ret,
+			    "the drain of %s cannot begin, because requests to its TiCDC fail. The "
+			    "sidecar keeps trying. The last error: %s",
+			    pod, core->last_error);
+	else if (core->state == TD_STATE_IDLE)
+		set_message(ret, "no drain of %s is in progress", pod);
 	else
-		set_message(ret, "looking at TiCDC");
+		set_message(ret, "preparing the %s %s: reading the state of its TiCDC",
+			    core->desired.dry_run ? "dry run for" : "drain of", pod);
 }
 
 static void describe_moving(const struct td_core *core, const char *pod,
@@ -308,9 +346,12 @@ static void describe_moving(const struct td_core *core, const char *pod,
 	char remaining[64], initial[64];
 
 	if (!core->initial_known)
-		set_message(ret, "TiCDC moves the work of %s; the amount is not known yet", pod);
+		set_message(ret,
+			    "draining %s: its work is moving to other captures, and the amount is "
+			    "not known yet",
+			    pod);
 	else
-		set_message(ret, "left to move: %s, of %s",
+		set_message(ret, "draining %s: %s left to move (it began with %s)", pod,
 			    format_work(core->family, &core->counts, remaining),
 			    format_work(core->family, &core->initial, initial));
 }
@@ -324,17 +365,18 @@ static void describe_drained(const struct td_core *core, const char *pod,
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
-		set_message(ret, "%s is empty: all changefeeds were paused", pod);
+		set_message(ret, "%s is empty, because all changefeeds were paused", pod);
 	else if (!core->desired.pod_terminating)
 		set_message(ret,
-			    "%s %s. TiCDC makes full use of it again only after a restart: kubectl "
-			    "delete pod %s",
+			    "%s %s. A drained pod must restart before TiCDC makes full use of it "
+			    "again: kubectl delete pod %s",
 			    pod, progress, td_message_argument(pod, "POD"));
 	else if (core->initial.maintainers || core->initial.dispatchers)
-		set_message(ret, "%s is empty: %s were moved", pod,
+		set_message(ret, "%s is empty: %s were moved to other captures", pod,
 			    format_work(core->family, &core->initial, initial));
 	else
-		set_message(ret, "%s is empty", pod);
+		set_message(ret, "%s is empty: it holds no changefeeds or tables, and may stop",
+			    pod);
 }
 
 static void describe_dry_run(const struct td_core *core, const char *pod,
@@ -346,12 +388,18 @@ static void describe_dry_run(const struct td_core *core, const char *pod,
 	if (!td_work_counts_nonzero(&core->counts))
 		set_message(ret, "%s holds no work: a drain would move nothing", pod);
 	else if (core->family == TD_FAMILY_UNDRAINABLE)
-		set_message(ret, "this version of TiCDC cannot be drained: %s would be left in %s",
+		set_message(ret,
+			    "this version of TiCDC cannot be drained: %s would be left in %s. "
+			    "Upgrade TiCDC",
 			    work, pod);
 	else if (!core->peers.available)
-		set_message(ret, "no other TiCDC capture could take the %s of %s", work, pod);
+		set_message(ret,
+			    "a drain of %s would fail: no other TiCDC capture could take its work "
+			    "(%s). A drain needs a second TiCDC pod that is Ready",
+			    pod, work);
 	else
-		set_message(ret, "a drain would move %s off %s; nothing was moved", work, pod);
+		set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work,
+			    pod);
 }
 
 static void describe_unregistered(const struct td_core *core, const char *pod,
@@ -360,10 +408,15 @@ static void describe_unregistered(const struct td_core *core, const char *pod,
 	char unmoved[96];
 
 	if (holds_work(core))
-		set_message(ret, "%s stops UNDRAINED: TiCDC treats its capture as lost, %s", pod,
-			    format_unmoved(core, unmoved));
+		set_message(ret,
+			    "%s %s: the TiCDC cluster treats its capture as lost. %s. See TiCDC's "
+			    "log for the cause",
+			    pod, undrained_verdict(core), format_unmoved(core, unmoved));
 	else
-		set_message(ret, "TiCDC has no capture in %s: there is nothing to move", pod);
+		set_message(ret,
+			    "TiCDC has no capture in %s, so there is nothing to move. Its TiCDC is "
+			    "not running, or is not a member of the cluster",
+			    pod);
 }
 
 static bool is_failed_dry_run(const struct td_core *core)
@@ -393,7 +446,10 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		describe_identifying(core, pod, ret);
 		break;
 	case TD_STATE_MOVING_OWNERSHIP:
-		set_message(ret, "%s coordinates TiCDC: another capture takes over first", pod);
+		set_message(ret,
+			    "%s is TiCDC's coordinator. Its drain begins when another capture has "
+			    "taken over that role",
+			    pod);
 		break;
 	case TD_STATE_ASKING:
 		describe_waiting(core, pod, ret);
@@ -403,7 +459,9 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		describe_moving(core, pod, ret);
 		break;
 	case TD_STATE_PROVING:
-		set_message(ret, "%s looks empty; TiCDC is asked once more before it may stop",
+		set_message(ret,
+			    "%s looks empty. The sidecar is confirming that with TiCDC, which "
+			    "takes a few seconds",
 			    pod);
 		break;
 	case TD_STATE_EMPTY:
@@ -443,17 +501,14 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 		.phase = TD_PHASE_UNDRAINED, .reason = "SidecarLost", .is_fault = true};
 	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		set_message(ret,
-			    "%s stopped without a last report, and no other sidecar could read its "
-			    "TiCDC. "
-			    "It may have stopped "
-			    "undrained",
+			    "%s stopped without a last report from its sidecar, and no other "
+			    "sidecar could check its TiCDC. It may have stopped undrained",
 			    pod);
 	else if (td_core_looks_empty(core))
 		set_message(ret,
-			    "%s has stopped, and its own sidecar wrote no last report. It looked "
-			    "empty to "
-			    "another pod's sidecar, "
-			    "which had no time to prove that",
+			    "%s has stopped, and its own sidecar did not report the result. It "
+			    "looked empty to another pod's sidecar, but counts as undrained: there "
+			    "was no time to confirm that",
 			    pod);
 	else
 		set_message(ret,
@@ -470,7 +525,9 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 
 	*ret = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
-	set_message(ret, "%s stops UNDRAINED: it got work again after it was allowed to stop. %s",
+	set_message(ret,
+		    "%s stops UNDRAINED: it was drained and allowed to stop, but kept running, and "
+		    "TiCDC gave it work again. %s",
 		    pod, format_last_read(core, work));
 }
 
@@ -480,19 +537,16 @@ void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 	*ret = (struct td_drain_status){.reason = "CaptureGone"};
 	if (is_dry_run) {
 		ret->phase = TD_PHASE_FAILED;
-		set_message(ret, "TiCDC restarted before the dry run had an answer");
+		set_message(ret, "TiCDC restarted in the pod before the dry run had a result. To "
+				 "try again, create a new DrainRequest");
 	} else if (was_drained) {
 		ret->phase = TD_PHASE_DRAINED;
-		set_message(
-			ret,
-			"TiCDC was drained, and has restarted since. The new process in the pod "
-			"takes work again");
+		set_message(ret, "TiCDC was drained, and has restarted since. The new process in "
+				 "the pod takes work again. No action is needed");
 	} else {
 		ret->phase = TD_PHASE_UNDRAINED;
-		set_message(
-			ret,
-			"TiCDC restarted before it was drained. The new process in the pod takes "
-			"work again");
+		set_message(ret, "TiCDC restarted before it was drained. The new process in the "
+				 "pod takes work again. To drain it, create a new DrainRequest");
 	}
 }
 
@@ -502,11 +556,10 @@ void td_drain_status_describe_restart(const char *pod, enum td_family family,
 {
 	char work[64];
 
-	td_snprintf_utf8(into, TD_MESSAGE_MAX,
-			 "TiCDC restarts in %s and was NOT drained: it held %s. Only a pod that "
-			 "stops is drained, and not a "
-			 "container that restarts for a new image or a failed probe. To change "
-			 "TiCDC's image, replace the pod",
-			 pod,
-			 counts ? format_work(family, counts, work) : "an unknown amount of work");
+	td_snprintf_utf8(
+		into, TD_MESSAGE_MAX,
+		"TiCDC restarts in %s and was NOT drained: it held %s. A drain happens only when "
+		"the whole pod stops, not when a container restarts for a new image or a failed "
+		"probe. To change TiCDC's image with a drain, replace the pod",
+		pod, counts ? format_work(family, counts, work) : "an unknown amount of work");
 }

@@ -50,7 +50,7 @@ static void read_string(struct td_drainrequest *drain, const json_t *spec, const
 
 	if (value && (json_string_length(value) == 0 ||
 		      !td_strlcpy_utf8(into, size, json_string_value(value))))
-		set_invalid(drain, "spec.%s: %s is not a text of 1 to %zu characters", field,
+		set_invalid(drain, "spec.%s: %s is not a string of 1 to %zu characters", field,
 			    format_value(value, formatted), size - 1);
 }
 

@@ -106,7 +106,7 @@ static int read_bytes(struct td_buf *ret, const char *path)
 
 static void set_encoding_error(const char *path, struct td_error *err)
 {
-	(void)td_error_set(err, TD_ERR_INVALID, "%s: not a text: save it as UTF-8", path);
+	(void)td_error_set(err, TD_ERR_INVALID, "%s: not a text file: save it as UTF-8", path);
 }
 
 char *td_file_read(const char *path, size_t max, struct td_error *err)

@@ -52,7 +52,8 @@ json_t *td_json_parse(const char *text, size_t len, size_t flags, struct td_erro
 		return root;
 	json_decref(root);
 	if (is_too_large)
-		(void)td_error_set(err, TD_ERR_TOO_LARGE, "JSON that needs more than 32 MiB");
+		(void)td_error_set(err, TD_ERR_TOO_LARGE,
+				   "the JSON is too large: parsing it needs more than 32 MiB");
 	else
 		(void)td_error_set(err, TD_ERR_PROTOCOL, "bad JSON at byte %d: %s",
 				   parse_error.position, parse_error.text);

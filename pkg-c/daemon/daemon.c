@@ -17,7 +17,7 @@
 /* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
-#define PREVIOUS_SETTINGS_STAY "the previous settings stay in use"
+#define PREVIOUS_SETTINGS_STAY "the previous settings stay in use until this is corrected"
 
 /* ---- caches and signals ---- */
 
@@ -122,7 +122,9 @@ static void on_settings_invalid(const struct td_error *err, void *userdata)
 	if (daemon->args.shared->settings.len)
 		record_wrong_settings(daemon, err, PREVIOUS_SETTINGS_STAY);
 	else
-		record_wrong_settings(daemon, err, "the sidecar uses its options alone");
+		record_wrong_settings(daemon, err,
+				      "the settings file is ignored until this is corrected, and "
+				      "only the command-line options apply");
 }
 
 /* ---- parts that may fail to start ---- */
@@ -190,7 +192,8 @@ static bool check_service_account(struct td_daemon *daemon, struct td_error *err
 {
 	if (td_kube_config_check_service_account(&daemon->kube_config, err) == TD_OK)
 		return true;
-	td_error_wrap(err, "the sidecar has no account (kubectl ticdc-drain check)");
+	td_error_wrap(err, "the sidecar cannot read the files of its ServiceAccount. Run kubectl "
+			   "ticdc-drain check to find the cause. The error");
 	return false;
 }
 

@@ -83,7 +83,8 @@ static void finish_with_kube_error(struct request *request, const struct td_erro
 
 	if (status == 404)
 		finish_with_error(request, 404, "CDC:ErrCaptureNotExist",
-				  "no drain of this capture was asked for");
+				  "this capture has no DrainRequest from the drain API. Send PUT "
+				  "to this URL to start a drain");
 	else if (status == 401 || status == 403)
 		finish_with_error(request, status, "", err->text);
 	else
@@ -163,7 +164,8 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		create_object(request);
 	else
 		finish_with_error(request, 404, "CDC:ErrCaptureNotExist",
-				  "TiCDC knows no capture of this id");
+				  "TiCDC lists no capture with this ID. Its /api/v2/captures has "
+				  "the current IDs");
 }
 
 static void on_disconnected(void *userdata)
@@ -191,15 +193,17 @@ static struct request *accept_request(struct td_http_exchange *exchange,
 
 	if (!authorization || strncasecmp(authorization, BEARER, strlen(BEARER)) != 0) {
 		reply_error(exchange, 401, "CDC:ErrCredentialNotFound",
-			    "a bearer token of Kubernetes is needed (kubectl create token)");
+			    "the request has no bearer token. Send a Kubernetes token (kubectl "
+			    "create token ACCOUNT) in the header Authorization");
 		return NULL;
 	}
 	id = td_http_parameter(exchange, &len);
 	request = is_capture_id(id, len) ? td_alloc(sizeof(*request)) : NULL;
 	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token),
 					 authorization + strlen(BEARER))) {
-		reply_error(exchange, 400, "CDC:ErrAPIInvalidParam",
-			    "no capture id, or a token that is too long");
+		reply_error(
+			exchange, 400, "CDC:ErrAPIInvalidParam",
+			"the capture ID in the URL is not valid, or the bearer token is too long");
 		free(request);
 		return NULL;
 	}

@@ -237,7 +237,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",
 			      td_buf_str(&out), out.len);
 	else
-		reply_text(exchange, 500, "more than 64 KiB\n");
+		reply_text(exchange, 500, "the metrics are larger than the limit of 64 KiB\n");
 	td_buf_done(&out);
 }
 

@@ -15,16 +15,23 @@ bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MA
 	if (err->http_status == 401)
 		td_snprintf_utf8(into, TD_TEXT_MAX,
 				 "pods cannot be listed: the Kubernetes API does not accept the "
-				 "sidecar's token. Delete its Secret, and apply the release's "
-				 "objects again: %s",
+				 "sidecar's token. Delete the token's Secret, and apply the "
+				 "release again to get a new token. The error: %s",
+				 err->text);
+	else if (err->http_status == 403)
+		td_snprintf_utf8(into, TD_TEXT_MAX,
+				 "pods cannot be listed. Check the release's Role and RoleBinding. "
+				 "The error: %s",
 				 err->text);
 	else if (err->http_status)
-		td_snprintf_utf8(into, TD_TEXT_MAX, "pods cannot be listed (a missing right?): %s",
-				 err->text);
+		td_snprintf_utf8(
+			into, TD_TEXT_MAX,
+			"pods cannot be listed: the Kubernetes API responds with an error: %s",
+			err->text);
 	else
 		td_snprintf_utf8(into, TD_TEXT_MAX,
-				 "pods cannot be listed: the Kubernetes API does not answer (a "
-				 "NetworkPolicy?)");
+				 "pods cannot be listed: the Kubernetes API does not respond. "
+				 "Check that no NetworkPolicy blocks this pod from the API server");
 	td_message_sanitize(into);
 	return true;
 }

@@ -167,8 +167,8 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 			       peers))
 		response.error = NULL;
 	if (!response.error && !peers->registered && driver->lists_via_peer)
-		response.error = "another capture was asked, and does not list this pod's capture. "
-				 "It may belong to another TiCDC cluster";
+		response.error = "another pod's TiCDC does not list this pod's capture. The two "
+				 "pods may belong to different TiCDC clusters";
 	if (!response.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
@@ -446,8 +446,8 @@ static void tick(void *userdata)
 	struct td_request request;
 
 	while (td_core_next_request(&driver->core, now_ms, &request)) {
-		const struct td_response failure = {.kind = request.kind,
-						    .error = "could not be asked"};
+		const struct td_response failure = {
+			.kind = request.kind, .error = "the sidecar could not send its request"};
 
 		if (!send_request(driver, &request))
 			td_core_handle_response(&driver->core, &failure, now_ms);

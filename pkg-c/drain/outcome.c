@@ -13,7 +13,7 @@
  * report". */
 #define OLD_PROOF_MS 20000
 
-#define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
+#define OUT_OF_SERVICE "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
 
 #define set_message(status, ...)                                                                   \
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
@@ -116,14 +116,15 @@ static bool has_previous_proof(const struct td_outcome_input *input)
 static void describe_last_proof(const char *pod, struct td_drain_status *status)
 {
 	*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "ProvenEmpty"};
-	set_message(status, "%s was empty at its last report", pod);
+	set_message(status,
+		    "%s was empty at its last report, and no later check has confirmed that", pod);
 }
 
 static void describe_capture_gone(const char *pod, const char *more, struct td_drain_status *status)
 {
 	*status = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "CaptureGone", .is_fault = true};
-	set_message(status, "%s stops UNDRAINED: its capture has ended before it was drained%s",
+	set_message(status, "%s stops UNDRAINED: its TiCDC capture ended before it was drained%s",
 		    pod, more);
 }
 
@@ -136,10 +137,10 @@ static void describe_not_running(const struct td_outcome_input *input,
 
 	status->reason = "NotRunning";
 	if (input->core->desired.dry_run)
-		set_message(status, "could not look at %s", input->pod_name);
+		set_message(status, "the dry run for %s failed", input->pod_name);
 	else
 		set_message(status, "%s was NOT drained", input->pod_name);
-	append(status, ": its TiCDC does not run (kubectl describe pod %s)", argument);
+	append(status, ": its TiCDC does not run. To see why: kubectl describe pod %s", argument);
 }
 
 static void correct_verdict(const struct td_outcome_input *input, struct td_drain_status *status)
@@ -171,15 +172,20 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 static void keep_drained(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (td_phase_is_progressing(status->phase)) {
+		bool is_waiting = status->phase == TD_PHASE_PENDING;
+
 		status->phase = TD_PHASE_DRAINED;
 		status->reason = "ProvenEmpty";
-		set_message(status, "%s was empty, and is checked again: %s", input->pod_name,
-			    status->message);
+		set_message(status, "%s was empty, and is checked again. %s%s", input->pod_name,
+			    is_waiting ? "Current step: " : "No action is needed",
+			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
 		describe_last_proof(input->pod_name, status);
 		if (!input->is_gone && td_core_looks_empty(input->core))
-			set_message(status, "%s was proven empty earlier, and still looked empty",
-				    input->pod_name);
+			set_message(
+				status,
+				"%s was drained earlier, and still looked empty at the last check",
+				input->pod_name);
 	}
 }
 
@@ -205,15 +211,16 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 	long long grace_s = input->termination->grace_ms / 1000;
 
 	if (!is_terminating(input))
-		append(status, ". Set a longer %s", "timeoutSeconds");
+		append(status, ". Create a new DrainRequest with a longer %s", "timeoutSeconds");
 	else if (input->pod->is_grace_cut)
 		append(status,
 		       ". The pod was deleted with a grace period of %lld s, which is shorter than "
-		       "its own",
+		       "the grace period in its spec",
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(status,
-		       ". A node that shuts down gives the pod %lld s (nodeShutdownSeconds)",
+		       ". A node that shuts down gives the pod only %lld s. For more time, raise "
+		       "the kubelet's shutdownGracePeriod and the value nodeShutdownSeconds",
 		       grace_s);
 	else
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
@@ -235,14 +242,14 @@ static void name_lost_node(const struct td_outcome_input *input, struct td_drain
 
 	if (input->is_gone)
 		append(status,
-		       ". Its node %s was lost (the taint " OUT_OF_SERVICE
-		       " removes the pods of such a node)",
+		       ". Its node %s was lost. If other pods are stuck there and the node is off, "
+		       "give it the taint " OUT_OF_SERVICE,
 		       node);
 	else
 		append(status,
 		       ". Its node %s is lost, so Kubernetes cannot stop the pod. If the node is "
 		       "off, give it the "
-		       "taint " OUT_OF_SERVICE "=nodeshutdown:NoExecute",
+		       "taint " OUT_OF_SERVICE,
 		       node);
 }
 
@@ -269,6 +276,9 @@ static void advise_on_standstill(const struct td_outcome_input *input,
 
 	td_standstill_describe(&input->standstill, facts);
 	append(status, ". %s", facts);
+	if (input->standstill.stuck.count)
+		append(status, ": check %s",
+		       input->standstill.stuck.count == 1 ? "its sink" : "their sinks");
 	if (status->phase == TD_PHASE_DRAINING)
 		append(status,
 		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",

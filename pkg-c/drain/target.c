@@ -283,8 +283,8 @@ static void set_desired(struct td_target *target, bool hook_waits)
 	add_request_to_desired(target, &desired);
 	if (desired.pod_terminating && !core->desired.pod_terminating && !is_announced)
 		td_event_record(context, "Normal", "Draining",
-				"TiCDC's work moves to other pods before this one stops: kubectl "
-				"get drains");
+				"TiCDC's work moves to other pods before this pod stops. To see "
+				"the progress: kubectl get drains");
 	if (!td_desired_equal(&desired, &core->desired))
 		td_driver_set_desired(target->driver, &desired);
 }
@@ -537,7 +537,9 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 		td_status_writer_sync(target->duplicate, NULL);
 		return;
 	}
-	td_snprintf_utf8(status.message, sizeof(status.message), "%s already drains %s",
+	td_snprintf_utf8(status.message, sizeof(status.message),
+			 "%s already drains %s, so this DrainRequest does nothing. Watch that "
+			 "DrainRequest instead",
 			 target->active.name, target->context->pod_name);
 	(void)sync_object(target, target->duplicate,
 			  (struct td_write_input){.access = TD_ACCESS_WORKS, .is_unchanged = true},

@@ -124,7 +124,7 @@ static json_t *parse_response(const struct td_kube_call *call,
 	if (object && !json_is_object(object)) {
 		json_decref(object);
 		object = NULL;
-		(void)td_error_set(err, TD_ERR_PROTOCOL, "the answer is no object");
+		(void)td_error_set(err, TD_ERR_PROTOCOL, "the response is not a JSON object");
 	}
 	if (!object)
 		err->http_status = response->status;
@@ -227,7 +227,8 @@ static char *build_url(const char *server, const struct td_kube_request *request
 	bool fits;
 
 	if (is_unsafe_segment(request->namespace_) || is_unsafe_segment(request->name)) {
-		(void)td_error_set(err, TD_ERR_INVALID, "not the name of an object or namespace");
+		(void)td_error_set(err, TD_ERR_INVALID,
+				   "the name of the object or of its namespace is not valid");
 		return NULL;
 	}
 	td_buf_init(&url, URL_MAX);

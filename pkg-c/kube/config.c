@@ -33,7 +33,8 @@ enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *f
 	*ret = (struct td_kube_config){.namespace_ = namespace_};
 	if (!host || !*host || !port || !*port)
 		return td_error_set(err, TD_ERR_INVALID,
-				    "KUBERNETES_SERVICE_HOST or _PORT is not set: this is no pod");
+				    "KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not "
+				    "set: this program must run in a Kubernetes pod");
 	if (is_ipv6_address(host))
 		ret->server = td_asprintf("https://[%s]:%s", host, port);
 	else
@@ -92,8 +93,7 @@ char *td_kube_token_header(const char *token, struct td_error *err)
 	}
 	/* A newline in the token would start another header. */
 	if (!is_visible_ascii(token)) {
-		(void)td_error_set(err, TD_ERR_INVALID,
-				   "the token holds a character that no token has");
+		(void)td_error_set(err, TD_ERR_INVALID, "the token contains an invalid character");
 		return NULL;
 	}
 	return td_asprintf("Authorization: Bearer %s", token);

@@ -95,8 +95,8 @@ static enum td_error_code apply_change(struct td_informer *informer, enum change
 		after = NULL;
 	} else if (store->bytes >= STORE_MAX) {
 		free(after);
-		return td_error_set(&informer->error, TD_ERR_TOO_LARGE, "more than %zu objects",
-				    store->count);
+		return td_error_set(&informer->error, TD_ERR_TOO_LARGE,
+				    "there are more objects than the limit of %zu", store->count);
 	} else {
 		before = td_store_put(store, after);
 	}
@@ -114,7 +114,8 @@ static enum td_error_code handle_event(struct td_informer *informer, const json_
 	enum td_error_code code = TD_OK;
 
 	if (!type || !json_is_object(object))
-		return protocol_error(informer, "an event without type or object");
+		return protocol_error(informer,
+				      "the API server sent an event without a type or an object");
 	if (strcmp(type, "ERROR") == 0)
 		return td_kube_error_from_event(&informer->error, object);
 	if (strcmp(type, "ADDED") == 0 || strcmp(type, "MODIFIED") == 0)
@@ -122,12 +123,13 @@ static enum td_error_code handle_event(struct td_informer *informer, const json_
 	else if (strcmp(type, "DELETED") == 0)
 		code = apply_change(informer, CHANGE_DELETED, object);
 	else if (strcmp(type, "BOOKMARK") != 0)
-		return protocol_error(informer, "an event of unknown type");
+		return protocol_error(informer, "the API server sent an event of unknown type");
 	if (code != TD_OK)
 		return code;
 	code = td_reflector_event(&informer->reflector, version, td_loop_now_ms(informer->loop));
 	if (code != TD_OK)
-		return protocol_error(informer, "an event without a usable resourceVersion");
+		return protocol_error(
+			informer, "the API server sent an event without a usable resourceVersion");
 	return TD_OK;
 }
 
@@ -159,9 +161,10 @@ static bool on_data(const char *bytes, size_t len, void *userdata)
 	if (informer->error.code != TD_OK)
 		return false;
 	if (code == TD_ERR_TOO_LARGE)
-		(void)td_error_set(&informer->error, code, "an object over 4 MiB");
+		(void)td_error_set(&informer->error, code,
+				   "an object is larger than the limit of 4 MiB");
 	else
-		(void)td_error_set(&informer->error, code, "not the JSON that was expected");
+		(void)td_error_set(&informer->error, code, "the response is not the expected JSON");
 	return false;
 }
 
@@ -187,9 +190,11 @@ static void finish_list(struct td_informer *informer)
 	if (!list)
 		return;
 	if (!has_no_items_left(list)) {
-		(void)protocol_error(informer, "items is no array of objects");
+		(void)protocol_error(informer,
+				     "the response's \"items\" is not an array of objects");
 	} else if (td_reflector_listed(&informer->reflector, version, now_ms) != TD_OK) {
-		(void)protocol_error(informer, "a list without a usable resourceVersion");
+		(void)protocol_error(informer,
+				     "the API server sent a list without a usable resourceVersion");
 	} else {
 		td_store_done(&informer->store);
 		informer->store = informer->pending_list;

@@ -38,7 +38,8 @@ static void describe_other_body(struct td_error *err, int http_status)
 	 * Status means that the resource type itself is unknown. */
 	if (http_status == 404)
 		hint = ": no such resource; is its CustomResourceDefinition installed?";
-	(void)td_error_set(err, TD_ERR_HTTP, "%d without a Status%s", http_status, hint);
+	(void)td_error_set(err, TD_ERR_HTTP, "HTTP %d without a Kubernetes error message%s",
+			   http_status, hint);
 }
 
 enum td_error_code td_kube_error_from_status(struct td_error *err, int http_status,

@@ -32,7 +32,8 @@ struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
 	char *text;
 
 	if (!*name) {
-		(void)td_error_set(err, TD_ERR_PROTOCOL, "an object without a name");
+		(void)td_error_set(err, TD_ERR_PROTOCOL,
+				   "the API server sent an object without a name");
 		return NULL;
 	}
 	/* The allocation holds the struct, then the value, then the three strings. */

@@ -62,7 +62,7 @@ static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int r
 	}
 	if (call->is_sent && !call->may_resend) {
 		(void)td_error_set(&call->abort_error, TD_ERR_TRANSPORT,
-				   "the connection closed before an answer");
+				   "the connection closed before a response arrived");
 		return CURL_PREREQFUNC_ABORT;
 	}
 	call->is_sent = true;
@@ -98,7 +98,8 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *userdata)
 	td_timer_arm(call->timer, call->idle_timeout_ms);
 	call->header_bytes += len;
 	if (call->header_bytes > HEADER_BYTES_MAX) {
-		(void)td_error_set(&call->abort_error, TD_ERR_TOO_LARGE, "headers of over %d bytes",
+		(void)td_error_set(&call->abort_error, TD_ERR_TOO_LARGE,
+				   "the response's headers are larger than the limit of %d bytes",
 				   HEADER_BYTES_MAX);
 		return 0;
 	}
@@ -116,12 +117,13 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *userdata)
 	if (call->on_data && response_status(call->easy) / 100 == 2) {
 		if (!call->on_data(bytes, len, call->userdata))
 			(void)td_error_set(&call->abort_error, TD_ERR_CANCELLED,
-					   "ended by the receiver");
+					   "ticdc-drain stopped reading the response");
 		return call->state == TD_CALL_RUNNING && call->abort_error.code == TD_OK ? len : 0;
 	}
 	if (len > call->body.max - call->body.len)
 		(void)td_error_set(&call->abort_error, TD_ERR_TOO_LARGE,
-				   "an answer of over %zu bytes", call->body.max);
+				   "the response is larger than the limit of %zu bytes",
+				   call->body.max);
 	else
 		(void)td_buf_append(&call->body, bytes, len);
 	return call->abort_error.code == TD_OK ? len : 0;
@@ -166,8 +168,9 @@ void td_http_call_error(const struct td_http_call *call, CURLcode code, struct t
 	if (code == CURLE_OK) {
 		/* libcurl reports success if the connection closes between two header lines. */
 		if (!call->has_all_headers)
-			(void)td_error_set(err, TD_ERR_TRANSPORT,
-					   "the connection closed within the headers");
+			(void)td_error_set(
+				err, TD_ERR_TRANSPORT,
+				"the connection closed in the middle of the response's headers");
 	} else if (!call->is_sent) {
 		(void)td_error_set(err, TD_ERR_CONNECT, "%s", reason);
 		add_errno(call->easy, err);

@@ -23,7 +23,8 @@ static void take_openssl_error(struct td_error *err, const char *path)
 {
 	const char *reason = ERR_reason_error_string(ERR_peek_error());
 
-	(void)td_error_set(err, TD_ERR_INVALID, "%s: %s", path, reason ? reason : "not usable");
+	(void)td_error_set(err, TD_ERR_INVALID, "%s: %s", path,
+			   reason ? reason : "not a usable certificate or key");
 	ERR_clear_error();
 }
 

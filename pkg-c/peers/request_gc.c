@@ -141,9 +141,10 @@ static void plan_for_report_without_pod(const struct td_request_gc *gc,
 	} else {
 		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "SidecarLost", ret);
 		set_message(ret,
-			    "%.150s stopped without a last report: its sidecar was killed (out of "
-			    "memory? --force?), its node was lost, or the Kubernetes API did not "
-			    "accept it. It may have stopped undrained",
+			    "%.150s stopped without a last report from its sidecar. It may have "
+			    "stopped undrained. Possible causes: the sidecar was killed (out of "
+			    "memory, or a forced deletion), its node was lost, or the Kubernetes "
+			    "API did not accept the report",
 			    drain->pod);
 	}
 }
@@ -185,10 +186,10 @@ static void plan_for_request_without_pod(const struct td_request_gc *gc,
 {
 	if (drain->is_drained) {
 		plan_closing(gc, drain, TD_PHASE_DRAINED, "PodGone", ret);
-		set_message(ret, "the pod was drained, and is gone");
+		set_message(ret, "the pod was drained, and is gone. No action is needed");
 	} else if (drain->dry_run) {
 		plan_closing(gc, drain, TD_PHASE_FAILED, "PodGone", ret);
-		set_message(ret, "the pod was gone before it could be checked");
+		set_message(ret, "the pod was gone before the dry run had a result");
 	} else {
 		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "PodGone", ret);
 		set_message(ret, "the pod was gone before it was drained");
@@ -201,14 +202,19 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 	plan_closing(gc, drain, TD_PHASE_FAILED, "NotFound", ret);
 	ret->due_wall_ms = first_status_due_ms(gc, drain);
 	if (drain->pod[0]) {
-		set_message(ret, "spec.podName \"%s\": no TiCDC pod has this name", drain->pod);
+		set_message(ret,
+			    "spec.podName \"%s\": no TiCDC pod has this name. Check the name and "
+			    "the namespace, and create a new DrainRequest",
+			    drain->pod);
 		return;
 	}
 	/* Wait longer before failing a request that names a capture ID. Only the capture's own
 	 * sidecar recognizes the ID, and that sidecar may be hung until its watchdog restarts
 	 * it. */
 	ret->due_wall_ms += TD_WATCHDOG_TIMEOUT_MS;
-	set_message(ret, "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture",
+	set_message(ret,
+		    "spec.captureID \"%s\": no TiCDC pod with a sidecar runs this capture. Check "
+		    "the ID, or create a DrainRequest with spec.podName",
 		    drain->capture);
 }
 

@@ -97,17 +97,17 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 			into, TD_MESSAGE_MAX,
 			"TiCDC has not ended on SIGTERM, and still responds. " EXEC_ADVICE);
 	else if (ticdc == TICDC_HAS_ENDED && others[0])
-		td_snprintf_utf8(
-			into, TD_MESSAGE_MAX,
-			"TiCDC's port refuses connections. The pod's other containers are: %s. "
-			"Make each of them end on SIGTERM. A program such as tail or sleep "
-			"ignores that signal if it is a container's first process",
-			others);
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "TiCDC's port refuses connections, so it seems to have ended. The "
+				 "pod's other containers are: %s. Make each of them end on "
+				 "SIGTERM. A program such as tail or sleep ignores that signal if "
+				 "it is a container's first process",
+				 others);
 	else if (ticdc == TICDC_HAS_ENDED)
 		td_snprintf_utf8(
 			into, TD_MESSAGE_MAX,
-			"TiCDC's port refuses connections, and the pod has no other container. "
-			"See in its log whether its shutdown hangs or its start script goes on");
+			"TiCDC's port refuses connections, but its container has not ended. See "
+			"TiCDC's log: its shutdown may hang, or its start script may keep running");
 	else if (others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC could not be reached, so it is not known which container "

@@ -75,8 +75,10 @@ static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *
 	if (text)
 		code = td_config_set(config, name, is_null(value) ? NULL : text, &cause);
 	else
-		code = td_error_set(&cause, TD_ERR_INVALID,
-				    "must be one text or number, no list and no mapping: %s", name);
+		code = td_error_set(
+			&cause, TD_ERR_INVALID,
+			"this setting takes a string or a number, not a list or a mapping: %s",
+			name);
 	if (code == TD_OK)
 		return TD_OK;
 	/* The file names an option without its leading dashes, so the message does, too. */
@@ -122,7 +124,7 @@ static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *
 		if (root && count > 0)
 			(void)td_error_set(
 				err, TD_ERR_INVALID,
-				"line %zu: a second document begins: remove the line ---",
+				"line %zu: a second YAML document begins: remove the line \"---\"",
 				root->start_mark.line + 1);
 		else if (root)
 			(void)apply_document(config, &document, err);

@@ -46,7 +46,8 @@ static enum td_error_code check_address(const char *flag, const char *value, str
 	if (!value[0] || is_host_and_port(value))
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
-			    "--%s: not host:port (127.0.0.1:8300, [::1]:8300; no http://): \"%s\"",
+			    "--%s: must be host:port without http://, such as 127.0.0.1:8300 or "
+			    "[::1]:8300, not \"%s\"",
 			    flag, value);
 }
 
@@ -107,10 +108,11 @@ static enum td_error_code check_names(const struct td_config *config, struct td_
 				    "--log-level: not debug, info, warn or error: \"%s\"",
 				    config->log_level);
 	if (!is_dns_label(config->cluster))
-		return td_error_set(err, TD_ERR_INVALID,
-				    "--cluster: must be part of a Lease's name (lower case "
-				    "letters, digits and '-' inside, 63 at most): \"%s\"",
-				    config->cluster);
+		return td_error_set(
+			err, TD_ERR_INVALID,
+			"--cluster: must be a DNS label (at most 63 lower-case letters, digits and "
+			"'-', with no '-' at either end), not \"%s\"",
+			config->cluster);
 	return TD_OK;
 }
 

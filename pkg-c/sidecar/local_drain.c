@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 
-#define RESTARTS "this container restarts, the pod does not stop: nothing is moved"
+#define RESTARTS "this container restarts while the pod keeps running, so no work is moved"
 /* If the pod is still not terminating this long after TiCDC's preStop hook has arrived, probably
  * only TiCDC's container is restarting. The sidecar then counts TiCDC's work, for the Event
  * RestartedUndrained. */
@@ -123,8 +123,9 @@ static int64_t release_hooks_and_report(struct td_local_drain *drain,
 		&drain->prestop, input, td_target_flush_state(drain->target) != TD_FLUSH_PENDING);
 	if (sidecar.release)
 		td_gate_release(drain->options.gate, TD_HOOK_SIDECAR,
-				input->termination->is_terminating ? "the drain is over"
-								   : RESTARTS);
+				input->termination->is_terminating
+					? "the drain is over, so the sidecar may stop"
+					: RESTARTS);
 	return td_min_ms(ticdc.wake_ms, sidecar.wake_ms);
 }
 

@@ -37,8 +37,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 	name = td_message_argument(name, "CONTAINER");
 	if (exit_reason)
 		(void)snprintf(into, TD_TEXT_MAX,
-			       "container %.63s does not run, it has ended (%.40s): kubectl logs "
-			       "%s -c %.63s --previous",
+			       "container %.63s does not run: it has ended (%.40s). To see why: "
+			       "kubectl logs %s -c %.63s --previous",
 			       name, exit_reason, pod_name, name);
 	else if (strcmp(waiting_reason, "ErrImagePull") == 0 ||
 		 strcmp(waiting_reason, "ImagePullBackOff") == 0)
@@ -67,13 +67,12 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 	if (!td_json_get_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) ||
 	    grace_seconds >= 4 * reserve_seconds)
 		return false;
-	(void)snprintf(
-		into, TD_TEXT_MAX,
-		"terminationGracePeriodSeconds of this pod is %lld: that leaves %lld s for a "
-		"drain, and TiCDC's own "
-		"shutdown has less than shutdownReserveSeconds (%lld). Set it to %lld or more",
-		(long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
-		(long long)reserve_seconds, (long long)(4 * reserve_seconds));
+	(void)snprintf(into, TD_TEXT_MAX,
+		       "terminationGracePeriodSeconds of this pod is only %lld. That leaves %lld s "
+		       "for a drain, and less than shutdownReserveSeconds (%lld) for TiCDC's own "
+		       "shutdown. Set terminationGracePeriodSeconds to %lld or more",
+		       (long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
+		       (long long)reserve_seconds, (long long)(4 * reserve_seconds));
 	return true;
 }
 
@@ -105,10 +104,9 @@ bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 			    !names_another_pod(json_string_value(argument), namespace_, name))
 				continue;
 			(void)snprintf(into, TD_TEXT_MAX,
-				       "the preStop hook of this pod names another one (%.80s), as "
-				       "after a restore, so the "
-				       "sidecar ignores it. Drain the pod with a DrainRequest, "
-				       "then kubectl delete pod %.80s",
+				       "this pod's preStop hook names another pod (%.80s), as "
+				       "after a restore, so the sidecar ignores the hook. Drain "
+				       "the pod with a DrainRequest, then kubectl delete pod %.80s",
 				       json_string_value(argument) + 5, pod_argument(pod));
 			return true;
 		}

@@ -111,10 +111,11 @@ static enum td_network find_network(const struct td_gate *gate)
 
 static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 {
-	static const char taken[] =
-		"another pod's sidecar has this port: see the chart's value ports.hook\n";
-	static const char unknown[] = "this hook names another pod, and the sidecar cannot check "
-				      "that until the API server answers\n";
+	static const char taken[] = "another pod's sidecar has this port on the host network. Give "
+				    "each release its own port with the chart's value ports.hook\n";
+	static const char unknown[] =
+		"this preStop hook names another pod, so it may have reached the wrong sidecar. "
+		"The sidecar can check that only when the Kubernetes API responds. Try again\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 
@@ -155,7 +156,7 @@ struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const 
 				 .network = network,
 				 .changed = changed,
 				 .userdata = userdata,
-				 .text = "asking TiCDC"};
+				 .text = "the sidecar is checking whether this pod needs a drain"};
 	gate->since_ms[TD_HOOK_TICDC] = gate->since_ms[TD_HOOK_SIDECAR] = INT64_MAX;
 	gate->timer = td_timer_new(loop, send_progress, gate);
 	return gate;
@@ -170,7 +171,8 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
 		gate->loop,
 		&(struct td_http_server_options){.listen = listen, .idle_timeout_s = 10}, err);
 	if (!gate->server) {
-		td_error_wrap(err, "gate");
+		td_error_wrap(err, "the sidecar cannot open the port for the preStop hook (the "
+				   "chart's value ports.hook)");
 		return false;
 	}
 	td_http_server_route(gate->server, "GET", "/stop", on_ticdc, gate);

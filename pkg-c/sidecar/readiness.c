@@ -9,6 +9,7 @@
 #include "sidecar/replication_lag.h"
 #include "sidecar/pod_checks.h"
 #include "daemon/pod_list.h"
+#include "api/drain_status.h"
 #include "api/drainrequest.h"
 #include "api/message.h"
 #include "api/pod.h"
@@ -74,7 +75,7 @@ struct td_readiness {
 	int64_t responded_ms;
 	struct td_replication_lag lag;
 	char capture[TD_ID_MAX];
-	char missing[TD_TEXT_MAX];
+	char missing[TD_MESSAGE_MAX];
 	bool is_recorded;
 	/* The pod has been ready. Later failures are reported, but do not make it unready. */
 	bool has_been_ready;
@@ -117,7 +118,7 @@ static void retry(struct td_readiness *readiness, const char *format, ...)
 
 static void retry(struct td_readiness *readiness, const char *format, ...)
 {
-	char text[TD_TEXT_MAX];
+	char text[TD_MESSAGE_MAX];
 	va_list args;
 
 	va_start(args, format);
@@ -209,19 +210,19 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	readiness->has_restarted = td_pod_sidecar_restarts(object) > 0;
 	if (err->code != TD_OK)
 		retry(readiness,
-		      "this pod cannot be read (kubectl ticdc-drain check names a missing right): "
-		      "%s",
+		      "the sidecar cannot read its own pod from the Kubernetes API. Run kubectl "
+		      "ticdc-drain check to see whether a permission is missing. The error: %s",
 		      err->text);
 	else if (!td_pod_has_hook(object, "spec.containers", SIDECAR_HOOK) &&
 		 !td_pod_has_hook(object, "spec.initContainers", SIDECAR_HOOK))
-		retry(readiness, "the sidecar's own container has no preStop hook (" SIDECAR_HOOK
-				 " wait): a node that shuts down would "
-				 "not be noticed");
+		retry(readiness, "the sidecar's own container has no preStop hook, so it would not "
+				 "notice a node shutdown. Add the hook \"" SIDECAR_HOOK
+				 " wait\" to the pod template, then delete this pod");
 	else if (!td_pod_has_hook(object, "spec.containers", readiness->hook))
 		retry(readiness,
-		      "no container has a preStop hook that waits at http://localhost%s: fix the "
-		      "pod template, then delete "
-		      "this pod",
+		      "no container has a preStop hook that waits at http://localhost%s, so TiCDC "
+		      "would stop undrained. Add the hook to the pod template, then delete this "
+		      "pod",
 		      readiness->hook);
 	else if (td_check_hook_pod_name(object, text))
 		retry(readiness, "%s", text);
@@ -245,8 +246,9 @@ static void on_report_dry_run(json_t *object, const struct td_error *err, void *
 		advance(readiness);
 	else
 		retry(readiness,
-		      "this pod's drain could not be reported (kubectl ticdc-drain check names a "
-		      "missing right or CRD): %s",
+		      "the sidecar cannot create DrainRequests, so it could not report a drain of "
+		      "this pod. Run kubectl ticdc-drain check to see whether a permission or the "
+		      "CRD is missing. The error: %s",
 		      err->text);
 }
 
@@ -279,7 +281,10 @@ static bool retry_if_file_missing(struct td_readiness *readiness)
 
 	if (td_config_validate_files(readiness->context->config, &err) == TD_OK)
 		return false;
-	retry(readiness, "TiCDC cannot be asked (is the Secret there?): %s", err.text);
+	retry(readiness,
+	      "the sidecar cannot read a file that it needs to connect to TiCDC. Check the Secrets "
+	      "that the values ticdc.tls and ticdc.basicAuth name. The error: %s",
+	      err.text);
 	return true;
 }
 
@@ -310,7 +315,9 @@ static void on_status(const struct td_response *response, const struct td_error 
 		return;
 	}
 	if (err->code != TD_OK) {
-		retry(readiness, "no TiCDC in this pod (are ticdc.port and ticdc.tls right?): %s",
+		retry(readiness,
+		      "no TiCDC in this pod responds to the sidecar. If TiCDC is running, check "
+		      "the values ticdc.port and ticdc.tls. The error: %s",
 		      err->text);
 		return;
 	}
@@ -339,12 +346,13 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	} else if (is_within_timeout(readiness)) {
 		/* Go back to reading the local capture's ID, which may have changed. */
 		readiness->step = CHECK_TICDC;
-		retry(readiness, "TiCDC has not joined its cluster yet");
+		retry(readiness, "TiCDC has not joined its cluster yet. The pod waits up to a "
+				 "minute for that before it becomes Ready");
 	} else {
 		record(readiness, "Warning", "NotRegistered",
-		       "TiCDC runs in this pod, but has not joined the cluster for a minute: older "
-		       "ones may have to leave "
-		       "first");
+		       "TiCDC runs in this pod, but has not joined the cluster for a minute. The "
+		       "pod becomes Ready anyway, because in an upgrade a new TiCDC may join only "
+		       "after the old pods have stopped. If this is no upgrade, see TiCDC's log");
 		/* Skip the remaining checks. They ask TiCDC about its cluster, and TiCDC cannot
 		 * answer before it has joined. */
 		skip_remaining_checks(readiness);
@@ -362,13 +370,13 @@ static bool retry_if_unauthorized(struct td_readiness *readiness, const struct t
 		return false;
 	if (!config->ticdc_user[0] && !config->ticdc_user_file[0])
 		retry(readiness,
-		      "TiCDC requires a user, and this sidecar has none "
-		      "(ticdc.basicAuth.secretName, then a rollout): %s",
+		      "TiCDC requires a user, and this sidecar has none. Set the value "
+		      "ticdc.basicAuth.secretName, and roll out new pods. The error: %s",
 		      err->text);
 	else
 		retry(readiness,
-		      "TiCDC refuses the sidecar's user or password (ticdc.basicAuth.secretName, "
-		      "or that Secret): %s",
+		      "TiCDC refuses the sidecar's user or password. Correct the Secret that the "
+		      "value ticdc.basicAuth.secretName names. The error: %s",
 		      err->text);
 	return true;
 }
@@ -384,7 +392,10 @@ static void on_family(const struct td_response *response, const struct td_error 
 	if (retry_if_unauthorized(readiness, err))
 		return;
 	if (err->code != TD_OK && is_within_timeout(readiness))
-		retry(readiness, "TiCDC does not say whether it can be drained: %s", err->text);
+		retry(readiness,
+		      "TiCDC does not say whether it can be drained. The sidecar keeps asking for "
+		      "up to a minute. The last error: %s",
+		      err->text);
 	else
 		advance(readiness);
 }
@@ -406,11 +417,18 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 {
 	struct td_readiness *readiness = userdata;
 	struct td_loop *loop = readiness->context->loop;
-	bool is_over = td_replication_lag_wait_is_over(&readiness->lag, changefeeds, count, err,
-						       td_loop_now_ms(loop), td_loop_wall_ms(loop),
-						       readiness->missing);
+	char lag[TD_TEXT_MAX];
+	bool is_over =
+		td_replication_lag_wait_is_over(&readiness->lag, changefeeds, count, err,
+						td_loop_now_ms(loop), td_loop_wall_ms(loop), lag);
 
 	readiness->ticdc_call = NULL;
+	td_snprintf_utf8(
+		readiness->missing, sizeof(readiness->missing), "%s%s%s",
+		is_over ? "the pod becomes Ready without waiting longer for replication to catch "
+			  "up. "
+			: "the pod waits for replication to catch up before it becomes Ready. ",
+		err->code == TD_OK ? "" : "The changefeeds cannot be listed: ", lag);
 	td_message_sanitize(readiness->missing);
 	if (!is_over) {
 		record_missing(readiness, "Normal", "CatchingUp");
@@ -419,7 +437,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 						       : retry_delay_ms(readiness, LAG_POLL_MS));
 		return;
 	}
-	if (readiness->missing[0])
+	if (lag[0])
 		record(readiness, "Warning", "NotCaughtUp", readiness->missing);
 	advance(readiness);
 }
@@ -498,12 +516,13 @@ struct td_readiness *td_readiness_new(const struct td_context *context, bool *wa
 {
 	struct td_readiness *readiness = td_alloc(sizeof(*readiness));
 
-	*readiness = (struct td_readiness){.context = context,
-					   .was_ready = was_ready,
-					   .family = family,
-					   .began_ms = td_loop_now_ms(context->loop),
-					   .step = *was_ready ? CHECKS_DONE : CHECK_SELECTOR,
-					   .missing = "the API server has not answered yet"};
+	*readiness = (struct td_readiness){
+		.context = context,
+		.was_ready = was_ready,
+		.family = family,
+		.began_ms = td_loop_now_ms(context->loop),
+		.step = *was_ready ? CHECKS_DONE : CHECK_SELECTOR,
+		.missing = "the sidecar is starting, and waits for the Kubernetes API"};
 	(void)snprintf(readiness->hook, sizeof(readiness->hook), ":%lld/stop",
 		       (long long)context->config->gate_port);
 	readiness->timer = td_timer_new(context->loop, run_check, readiness);

@@ -42,7 +42,7 @@ static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct
 
 	if (err->http_status != 401)
 		return false;
-	td_error_wrap(&wrapped, "TiCDC refuses ticdc-user \"%s\"",
+	td_error_wrap(&wrapped, "with the new settings, TiCDC refuses ticdc-user \"%s\"",
 		      probe->context->config->ticdc_user);
 	finish(probe, &wrapped);
 	return true;
@@ -89,8 +89,10 @@ static void on_status(const struct td_response *response, const struct td_error 
 
 	(void)response;
 	if (err->code != TD_OK) {
-		td_error_wrap(&wrapped, "no TiCDC of this pod answers at ticdc-address %s",
-			      context->process.connect_to);
+		td_error_wrap(
+			&wrapped,
+			"with the new settings, no TiCDC of this pod responds at ticdc-address %s",
+			context->process.connect_to);
 		finish(probe, &wrapped);
 	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(context->ticdc, &context->process, on_family, probe);
@@ -119,7 +121,8 @@ static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 		probe_ticdc(probe);
 		return;
 	}
-	td_error_wrap(&wrapped, "pod-selector %s", probe->context->config->pod_selector);
+	td_error_wrap(&wrapped, "the new setting pod-selector %s",
+		      probe->context->config->pod_selector);
 	finish(probe, &wrapped);
 }
 

@@ -224,7 +224,9 @@ static void start_request(struct td_ticdc_call *call)
 	struct td_error err;
 
 	if (!call->request.path || !td_ticdc_is_address(call->route.name))
-		td_error_set(&err, TD_ERR_INVALID, "no request can be made of this");
+		td_error_set(&err, TD_ERR_INVALID,
+			     "the request was not sent, because its address or an argument is not "
+			     "valid");
 	else if (!needs_credentials || read_credentials(options, &user, &password, &err))
 		call->http = send_request(call, url, user, password);
 	if (!call->http)

@@ -74,7 +74,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 	size_t i;
 
 	if (!json_is_array(items))
-		return "no list of changefeeds";
+		return "the response has no list of changefeeds";
 	op->changefeeds = td_alloc(json_array_size(items) * sizeof(*op->changefeeds));
 	json_array_foreach (items, i, item) {
 		const char *id = td_ticdc_text(item, "id");
@@ -82,14 +82,14 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 		double tso = json_real_value(json_object_get(item, "checkpoint_tso"));
 
 		if (!id || !state)
-			return "a changefeed needs id and state";
+			return "the response has a changefeed without id or state";
 		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
 		if (!is_wanted(op, state))
 			continue;
 		if (!(tso > 0 && tso < 0x1p64))
-			return "a changefeed needs checkpoint_tso";
+			return "the response has a changefeed without a valid checkpoint_tso";
 		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
-			return "changefeeds with more than 4 MiB of names";
+			return "the changefeeds' names are larger than the limit of 4 MiB";
 		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TSO_PER_MS);
 	}
 	name = td_buf_str(&op->names);

@@ -133,9 +133,9 @@ static const char *parse_captures(struct captures_call *op, const json_t *list)
 	op->captures = td_alloc(op->count * sizeof(*op->captures));
 	for (size_t i = 0; i < op->count; i++)
 		if (!parse_capture(json_array_get(list, i), &op->captures[i]))
-			return "a capture needs id, address and is_owner";
+			return "the response has a capture without a valid id, address or is_owner";
 	qsort(op->captures, op->count, sizeof(*op->captures), compare_ids);
-	return op->count ? NULL : "no capture is listed, not even the one that answers";
+	return op->count ? NULL : "TiCDC's list of captures is empty";
 }
 
 static void handle_captures(struct td_ticdc_call *call, const struct td_http_response *response,

@@ -153,9 +153,9 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 	if (series == TD_SERIES_OWNERSHIP)
 		return;
 	if (value < 0 || value != floor(value))
-		invalidate(metrics, known[index].name, "is not a count");
+		invalidate(metrics, known[index].name, "is negative or not a whole number");
 	else if (sum > UINT32_MAX)
-		invalidate(metrics, known[index].name, "is too large to be true");
+		invalidate(metrics, known[index].name, "has an implausibly large value");
 	else
 		metrics->sum[series] = (int64_t)sum;
 }
@@ -222,7 +222,7 @@ static void buffer_piece(struct td_ticdc_metrics *metrics, const char *bytes, si
 	(void)td_buf_append(&metrics->line, bytes, len < room ? len : room);
 	if (len > room) {
 		if (find_series(metrics->line.data, metrics->line.len) >= 0)
-			invalidate(metrics, "a line of a series that matters", "is too long");
+			invalidate(metrics, "the line of a required metric", "is too long");
 		metrics->skipping = true;
 		td_buf_clear(&metrics->line);
 	}
@@ -264,11 +264,13 @@ static const char *find_error(const struct td_ticdc_metrics *metrics, bool is_cl
 	if (metrics->line.len || metrics->skipping)
 		return "the metrics end in the middle of a line";
 	if (!seen[TD_SERIES_OWNERSHIP])
-		return "ticdc_owner_ownership_counter is missing";
+		return "the metric ticdc_owner_ownership_counter is missing";
 	if (is_classic && has_new_architecture_series(seen))
-		return "a status of the classic family, metrics of the new architecture";
+		return "TiCDC's status shows its classic architecture, but its metrics show the "
+		       "new architecture";
 	if (!is_classic && !seen[TD_SERIES_REGISTERED])
-		return "ticdc_dispatcher_event_collector_registered_dispatcher_count is missing";
+		return "the metric ticdc_dispatcher_event_collector_registered_dispatcher_count is "
+		       "missing";
 	return NULL;
 }
 

@@ -62,10 +62,10 @@ static bool wants_tls(const struct td_http_response *response)
 static const char *describe_plain_response(const struct td_http_response *response)
 {
 	if (wants_tls(response))
-		return "TiCDC speaks TLS here (ticdc.tls.secretName)";
+		return "TiCDC expects TLS on this port: set the value ticdc.tls.secretName";
 	if (td_ticdc_response_is_unknown_route(response))
-		return "this build does not know the route";
-	return "without an explanation";
+		return "this version of TiCDC does not have this API";
+	return "the response has no error message";
 }
 
 /* Reads the error message from the body whatever the content type is: TiCDC sends some errors as
@@ -164,7 +164,8 @@ bool td_ticdc_parse_status(const struct td_http_response *response, struct td_ca
 			*ret_is_classic = is_classic;
 	} else if (root) {
 		td_error_set(err, TD_ERR_PROTOCOL,
-			     "no status: id, is_owner or liveness is missing or odd");
+			     "the response is not a TiCDC status: id, is_owner or liveness is "
+			     "missing or invalid");
 	}
 	json_decref(root);
 	return is_valid;
@@ -180,7 +181,7 @@ bool td_ticdc_parse_remaining(const struct td_http_response *response, int64_t *
 	if (is_valid)
 		*ret = remaining;
 	else if (root)
-		td_error_set(err, TD_ERR_PROTOCOL, "current_table_count is missing or no count");
+		td_error_set(err, TD_ERR_PROTOCOL, "the response has no valid current_table_count");
 	json_decref(root);
 	return is_valid;
 }

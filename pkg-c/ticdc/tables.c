@@ -105,7 +105,8 @@ static bool parse_response(struct tables_call *op, const struct td_http_response
 	bool is_valid = root && parse_root(op, root);
 
 	if (root && !is_valid)
-		td_error_set(err, TD_ERR_PROTOCOL, "no list of tables, or too long a one");
+		td_error_set(err, TD_ERR_PROTOCOL,
+			     "the response's list of tables is missing, invalid or too long");
 	json_decref(root);
 	return is_valid;
 }
@@ -176,7 +177,8 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 				"maintainer_addr", &maintainer, &maintainer_len, "config",
 				"consistent", "level", &level, &level_len) == 0;
 	if (!is_parsed || !is_this_changefeed(op, id, id_len)) {
-		td_error_set(err, TD_ERR_PROTOCOL, "not the detail of this changefeed");
+		td_error_set(err, TD_ERR_PROTOCOL,
+			     "the response does not describe this changefeed");
 	} else if (maintainer_len == 0) {
 		op->no_maintainer = true;
 		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed has no maintainer");

@@ -58,9 +58,7 @@ static void every_state_has_words_and_all_that_concern_the_pod_name_it(void **st
 		for (size_t p = 0; p < COUNT(phases); p++)
 			known = known || strcmp(td_phase_name(summary.phase), phases[p]) == 0;
 		assert_true(known && summary.reason[0] && summary.message[0]);
-		/* Counts that go down stand beside the pod's name already. */
-		if (i != TD_STATE_IDLE && i != TD_STATE_IDENTIFYING && i != TD_STATE_MOVING && i != TD_STATE_HANDING_OFF &&
-		    !strstr(summary.message, POD))
+		if (!strstr(summary.message, POD))
 			fail_msg("%s: \"%s\" does not name the pod", td_state_name(core.state), summary.message);
 	}
 }
@@ -106,11 +104,12 @@ static void progress_is_what_is_left_of_what_there_was(void **state)
 	struct td_core core = core_in(TD_STATE_MOVING);
 
 	(void)state;
-	assert_says(&core, "left to move: 0 changefeeds and 3 tables, of 1 changefeed and 40 tables");
+	assert_says(&core,
+		    "draining ticdc-1: 0 changefeeds and 3 tables left to move (it began with 1 changefeed and 40 tables)");
 	core.family = TD_FAMILY_CLASSIC; /* there a changefeed is at no capture */
-	assert_says(&core, "left to move: 3 tables, of 40 tables");
+	assert_says(&core, "draining ticdc-1: 3 tables left to move (it began with 40 tables)");
 	core.initial_known = false;
-	assert_says(&core, "TiCDC moves the work of ticdc-1; the amount is not known yet");
+	assert_says(&core, "draining ticdc-1: its work is moving to other captures, and the amount is not known yet");
 }
 
 static void the_pod_that_is_in_the_way_is_named(void **state)
@@ -118,34 +117,42 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 	struct td_core core = core_in(TD_STATE_ASKING);
 
 	(void)state;
-	assert_says(&core, "TiCDC is asked to drain ticdc-1");
+	assert_says(&core, "waiting for TiCDC to begin the drain of ticdc-1");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForTiCDC");
 	core.blocked_ms = 1; /* by one that is not there any more */
 	core.polls[TD_REQUEST_STATUS].fresh_ms = 1001;
 	assert_says(&core, "ticdc-1 waits for its turn: TiCDC drains one capture at a time");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
 	(void)strcpy(core.peers.slot_pod, "ticdc-0");
-	assert_says(&core, "waits for ticdc-0, which TiCDC drains first");
+	assert_says(&core,
+		    "the drain of ticdc-1 waits for ticdc-0, which is drained first: TiCDC drains one capture at a time");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
 	core.peers.slot_pod_stays = true;
-	assert_says(&core, "waits for ticdc-0, which was drained and still runs");
+	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
+			   "capture at a time, so that pod must restart first");
 	core.polls[TD_REQUEST_DRAIN].failing_ms = 0;
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
-	assert_says(&core, "waits for ticdc-0, which was drained and still runs");
+	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
+			   "capture at a time, so that pod must restart first");
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
-	assert_says(&core, "TiCDC does not accept the drain of ticdc-1: no answer in 3 s");
+	assert_says(
+		&core,
+		"TiCDC does not accept the drain of ticdc-1. The sidecar keeps trying. The last error: no answer in 3 s");
 
 	core = core_in(TD_STATE_IDENTIFYING);
-	assert_says(&core, "looking at TiCDC");
+	assert_says(&core, "preparing the drain of ticdc-1: reading the state of its TiCDC");
 	core.no_destination_ms = 0;
-	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
+	assert_says(&core, "the drain of ticdc-1 waits for another TiCDC capture that can take its work. If this lasts, "
+			   "check that the other TiCDC pods are Ready");
 	(void)strcpy(core.peers.slot_pod, "ticdc-0");
-	assert_says(&core,
-		    "waits for another TiCDC capture that can take the work of ticdc-1"); /* ticdc-0 is being drained */
+	assert_says(&core, "the drain of ticdc-1 waits for another TiCDC capture that can take its work. If this lasts, "
+			   "check that the other TiCDC pods are Ready"); /* ticdc-0 is being drained */
 	core.peers.slot_pod_stays = true;
-	assert_says(&core, "ticdc-0 was drained and must restart before it can take the work of ticdc-1");
+	assert_says(&core,
+		    "the drain of ticdc-1 waits for ticdc-0, which was drained and can take work only after it restarts");
 	core.peers.has_draining = true; /* it leaves by itself */
-	assert_says(&core, "waits for another TiCDC capture that can take the work of ticdc-1");
+	assert_says(&core, "the drain of ticdc-1 waits for another TiCDC capture that can take its work. If this lasts, "
+			   "check that the other TiCDC pods are Ready");
 }
 
 static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
@@ -154,12 +161,12 @@ static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
 
 	(void)state;
 	core.desired.requested = true;
-	assert_says(&core,
-		    "ticdc-1 is empty. TiCDC makes full use of it again only after a restart: kubectl delete pod ticdc-1");
+	assert_says(&core, "ticdc-1 is empty. A drained pod must restart before TiCDC makes full use of it again: kubectl "
+			   "delete pod ticdc-1");
 	core.desired.pod_terminating = true;
-	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved");
+	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved to other captures");
 	core.initial = (struct td_work_counts){0}; /* another sidecar had moved it all */
-	assert_says(&core, "ticdc-1 is empty");
+	assert_says(&core, "ticdc-1 is empty: it holds no changefeeds or tables, and may stop");
 }
 
 static void drained_is_said_only_of_what_is_empty(void **state)
@@ -170,13 +177,13 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 	assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Drained"); /* nothing runs there */
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Undrained");
-	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: TiCDC treats its capture as lost, 0 changefeeds and 3 tables were not moved");
+	assert_says(&core, "ticdc-1 was NOT drained: the TiCDC cluster treats its capture as lost. 0 changefeeds and 3 "
+			   "tables were not moved. See TiCDC's log for the cause");
 	core = core_in(TD_STATE_DIED);
 	core.desired.pod_terminating = true;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. When it was last asked it "
-			   "held 0 changefeeds and 3 tables");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. When it was last "
+			   "asked, it held 0 changefeeds and 3 tables. See TiCDC's log for the cause");
 	assert_true(words_for(&core, POD).is_fault);
 }
 
@@ -210,14 +217,16 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	core.desired.since_ms = 30000;
 	core.counts.maintainers = 2;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. 2 changefeeds and 3 tables were not moved");
+	assert_says(&core,
+		    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 0;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: 60 s were not enough. How much work it holds is not known");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. How much work it holds is not known");
 	core.state = TD_STATE_UNRESPONSIVE;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer: no answer in 3 s");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond. See TiCDC's log, and check the values "
+			   "ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not answer any more. When it was last asked it held 2 "
-			   "changefeeds and 3 tables. Its last error: no answer in 3 s");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond any more. When it was last asked, it held 2 "
+			   "changefeeds and 3 tables. See TiCDC's log. The last error: no answer in 3 s");
 	core.state = TD_STATE_UNDRAINABLE;
 	assert_says(
 		&core,
@@ -227,9 +236,12 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 			   "were not moved. Upgrade TiCDC");
 	core.desired.pod_terminating = false;
 	core.state = TD_STATE_TIMED_OUT;
-	assert_says(&core, "ticdc-1 was NOT drained: 60 s were not enough. 2 changefeeds and 3 tables were not moved");
+	assert_says(&core,
+		    "ticdc-1 was NOT drained: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_work_counts){0};
-	assert_says(&core, "ticdc-1 looked empty, but 60 s were not enough to make sure");
+	assert_says(
+		&core,
+		"ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was confirmed");
 }
 
 /* "0 tables were not moved" reads like a mistake, and hides that this is only how it looked. */
@@ -240,15 +252,18 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		enum td_family family;
 		const char *message;
 	} cases[] = {
-		{TD_STATE_TIMED_OUT, TD_FAMILY_NATIVE, "ticdc-1 looked empty, but 60 s were not enough to make sure"},
+		{TD_STATE_TIMED_OUT, TD_FAMILY_NATIVE,
+		 "ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was confirmed"},
 		{TD_STATE_UNRESPONSIVE, TD_FAMILY_NATIVE,
-		 "ticdc-1 looked empty, but its TiCDC stopped answering before that was proven: no answer in 3 s"},
-		{TD_STATE_UNDRAINABLE, TD_FAMILY_NATIVE, "ticdc-1 looked empty, but TiCDC could not confirm it"},
+		 "ticdc-1 looked empty, but counts as undrained: its TiCDC stopped responding before that was confirmed. "
+		 "The last error: no answer in 3 s"},
+		{TD_STATE_UNDRAINABLE, TD_FAMILY_NATIVE,
+		 "ticdc-1 looked empty, but counts as undrained: TiCDC could not confirm that"},
 		{TD_STATE_UNDRAINABLE, TD_FAMILY_UNDRAINABLE,
-		 "ticdc-1 looked empty, but this version of TiCDC cannot confirm it. Upgrade it"},
+		 "ticdc-1 looked empty, but counts as undrained: this version of TiCDC cannot confirm that. Upgrade TiCDC"},
 		{TD_STATE_DIED, TD_FAMILY_NATIVE,
-		 "ticdc-1 stops UNDRAINED: its TiCDC has ended before it was drained. It looked empty, which was not proven "
-		 "yet"},
+		 "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. It looked empty, but that was "
+		 "not confirmed. See TiCDC's log for the cause"},
 	};
 
 	(void)state;
@@ -276,14 +291,15 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	core.counts = (struct td_work_counts){0};
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(td_phase_name(summary.phase), "Undrained");
-	assert_string_equal(summary.message, "ticdc-1 has stopped, and its own sidecar wrote no last report. It looked "
-					     "empty to another pod's sidecar, which had no time to prove that");
+	assert_string_equal(summary.message,
+			    "ticdc-1 has stopped, and its own sidecar did not report the result. It looked empty to another "
+			    "pod's sidecar, but counts as undrained: there was no time to confirm that");
 	core.counts.dispatchers = 3;
 	summary = words_for(&core, POD);
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped before another pod's sidecar could finish its drain, so it is probably "
-			    "UNDRAINED. When it was last asked it held 0 changefeeds and 3 tables");
+			    "UNDRAINED. When it was last asked, it held 0 changefeeds and 3 tables");
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */
@@ -296,10 +312,11 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 	core.desired.since_ms = 30000;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_work_counts){.triggers = 2};
-	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: 60 s were not enough. The schema changes of 2 changefeeds were not moved");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. The schema changes of 2 changefeeds "
+			   "were not moved");
 	core.state = TD_STATE_MOVING;
-	assert_says(&core, "left to move: the schema changes of 2 changefeeds, of 1 changefeed and 40 tables");
+	assert_says(&core, "draining ticdc-1: the schema changes of 2 changefeeds left to move (it began with 1 changefeed "
+			   "and 40 tables)");
 }
 
 static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
@@ -316,8 +333,9 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 		core.polls[kinds[i]].failing_ms = 40000;
 		core.polls[kinds[i]].failed_ms = 80000;
 		(void)strcpy(core.last_error, "401 the credentials are wrong");
-		assert_says(&core, "ticdc-1 stops UNDRAINED after 60 s. 0 changefeeds and 3 tables were not moved. The last "
-				   "error: 401 the credentials are wrong");
+		assert_says(&core,
+			    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s, while requests to TiCDC failed. 0 "
+			    "changefeeds and 3 tables were not moved. The last error: 401 the credentials are wrong");
 	}
 }
 
@@ -383,10 +401,11 @@ static void a_pod_that_stays_keeps_the_work_that_nobody_can_take(void **state)
 
 	(void)state;
 	core.desired.requested = true;
-	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1, so the pod keeps it");
+	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1, so the pod was not drained. A drain needs "
+			   "a second TiCDC pod that is Ready");
 	core.desired.pod_terminating = true;
-	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1: replication continues from its checkpoint "
-			   "when one is back");
+	assert_says(&core, "no other TiCDC capture can take the work of ticdc-1, so the pod stops undrained. Replication "
+			   "continues from its checkpoint when a TiCDC pod is back");
 }
 
 static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
@@ -394,16 +413,18 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 	struct td_core core = core_in(TD_STATE_DRY_RUN);
 
 	(void)state;
-	assert_says(&core, "no other TiCDC capture could take the 0 changefeeds and 3 tables of ticdc-1");
+	assert_says(&core, "a drain of ticdc-1 would fail: no other TiCDC capture could take its work (0 changefeeds and 3 "
+			   "tables). A drain needs a second TiCDC pod that is Ready");
 	core.peers.available = 1;
-	assert_says(&core, "a drain would move 0 changefeeds and 3 tables off ticdc-1; nothing was moved");
+	assert_says(&core, "a drain would move 0 changefeeds and 3 tables off ticdc-1. This dry run moved nothing");
 	core.counts.dispatchers = 0;
 	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
 	core.peers.available = 0; /* nor does it need anybody */
 	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
-	assert_says(&core, "this version of TiCDC cannot be drained: 0 changefeeds and 3 tables would be left in ticdc-1");
+	assert_says(&core, "this version of TiCDC cannot be drained: 0 changefeeds and 3 tables would be left in ticdc-1. "
+			   "Upgrade TiCDC");
 }
 
 /* Nobody has asked for a drain, so it is neither done nor left undone. */
@@ -414,10 +435,13 @@ static void a_dry_run_without_an_answer_has_failed(void **state)
 		const char *reason, *message;
 	} cases[] = {
 		{TD_STATE_UNRESPONSIVE, "NoAnswer",
-		 "could not look at ticdc-1: its TiCDC does not answer (are ticdc.port and ticdc.tls right?): no answer in "
-		 "3 s"},
-		{TD_STATE_TIMED_OUT, "TimedOut", "could not look at ticdc-1 within 60 s: no answer in 3 s"},
-		{TD_STATE_GONE, "NotRegistered", "could not look at ticdc-1: TiCDC has no capture in this pod"},
+		 "the dry run for ticdc-1 failed: its TiCDC does not respond. Check the values ticdc.port and ticdc.tls. "
+		 "The last error: no answer in 3 s"},
+		{TD_STATE_TIMED_OUT, "TimedOut",
+		 "the dry run for ticdc-1 timed out after 60 s. Nothing was moved. The last error: no answer in 3 s"},
+		{TD_STATE_GONE, "NotRegistered",
+		 "the dry run for ticdc-1 failed: TiCDC has no capture in this pod. Check that its TiCDC runs and has "
+		 "joined its cluster"},
 	};
 
 	(void)state;
@@ -446,7 +470,7 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	assert_null(strstr(summary.message, "orders")); /* they can be moved */
 	core.unmovable_ms = 0;
 	td_drain_status_compute(&core, POD, two, 0, &summary);
-	assert_non_null(strstr(summary.message, ", because these have no maintainer: orders, bills"));
+	assert_non_null(strstr(summary.message, "because TiCDC runs no maintainer for them: orders, bills"));
 
 	for (size_t i = 0; i < COUNT(names); i++) {
 		(void)snprintf(names[i], sizeof(names[i]), "changefeed-of-team-%zu-end", i + 10);

@@ -11,8 +11,8 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 #define REFILLED                                                                                                            \
-	"Undrained ticdc-0 stops UNDRAINED: it got work again after it was allowed to stop. When it was last asked it "     \
-	"held 0 changefeeds and "
+	"Undrained ticdc-0 stops UNDRAINED: it was drained and allowed to stop, but kept running, and TiCDC gave it work "  \
+	"again. When it was last asked, it held 0 changefeeds and "
 
 struct test {
 	struct cluster cluster; /* first, because requests find the test by it */
@@ -115,7 +115,9 @@ static void start_released(struct test *test)
 	start(test, "");
 	(void)run(test, 10000);
 	test->finality = TD_FINAL;
-	assert_string_equal(run(test, 10000), "Drained ticdc-0 is empty, over; mark Drained; ");
+	assert_string_equal(
+		run(test, 10000),
+		"Drained ticdc-0 is empty: it holds no changefeeds or tables, and may stop, over; mark Drained; ");
 }
 
 static void stop(struct test *test)
@@ -141,7 +143,8 @@ static void the_report_of_a_released_pod_follows_its_work_and_stays_closed(void 
 	assert_string_equal(report_field(&test, "status.reason"), "Refilled");
 	assert_string_equal(td_json_get_string(json_array_get(test.cluster.events, 2), "type"), "Warning");
 	test.tables = 0;
-	assert_non_null(strstr(run(&test, 20000), "Drained ticdc-0 is empty: 0 changefeeds and 3 tables were moved, over"));
+	assert_non_null(strstr(run(&test, 20000),
+			       "Drained ticdc-0 is empty: 0 changefeeds and 3 tables were moved to other captures, over"));
 	assert_string_equal(report_field(&test, "status.phase"), "Drained");
 	stop(&test);
 }

@@ -66,9 +66,9 @@ static void totals_are_kept_only_for_the_same_process(void **state)
 	start(&test, TD_STATE_DRAINED);
 	read_tables(&test, 0, 50);
 	test.previous = (struct td_drainrequest){.process = "c-1", .initial.dispatchers = 200, .is_drained = true};
-	assert_ends_with(&test, "200 tables were moved");
+	assert_ends_with(&test, "200 tables were moved to other captures");
 	(void)strcpy(test.previous.process, "c-0");
-	assert_ends_with(&test, " 50 tables were moved");
+	assert_ends_with(&test, " 50 tables were moved to other captures");
 }
 
 static void remembered_totals_do_not_count_as_moved(void **state)
@@ -152,7 +152,7 @@ static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
 	read_tables(&test, 0, 0);
 	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
-	assert_ends_with(&test, "ticdc-1 was proven empty earlier, and still looked empty");
+	assert_ends_with(&test, "ticdc-1 was drained earlier, and still looked empty at the last check");
 	test.core.desired.pod_terminating = false;
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
@@ -191,15 +191,16 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
 	read_tables(&test, 3, 40);
-	assert_non_null(strstr(summary(&test)->message, "50 s were not enough"));
+	assert_non_null(strstr(summary(&test)->message, "timed out after 50 s"));
 	assert_ends_with(&test, "were not moved. Set a longer terminationGracePeriodSeconds");
 	test.ending.grace_ms = 30000;
-	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod 30 s (nodeShutdownSeconds)");
+	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. For more time, raise the "
+				"kubelet's shutdownGracePeriod and the value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
-	assert_ends_with(&test,
-			 "were not moved. The pod was deleted with a grace period of 30 s, which is shorter than its own");
+	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, which is shorter than the "
+				"grace period in its spec");
 	test.core.desired.pod_terminating = false;
-	assert_ends_with(&test, "were not moved. Set a longer timeoutSeconds");
+	assert_ends_with(&test, "were not moved. Create a new DrainRequest with a longer timeoutSeconds");
 }
 
 static void stand_still(struct test *test, int64_t span_ms)
@@ -217,12 +218,12 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	(void)state;
 	start(&test, TD_STATE_MOVING);
 	stand_still(&test, 59999);
-	assert_ends_with(&test, "40 tables");
+	assert_ends_with(&test, "40 tables)");
 	stand_still(&test, 60000);
 	test.input.standstill.stuck = (struct td_name_list){.count = 1, .text = "b"};
-	assert_ends_with(&test, "40 tables. No work has left the pod since 1970-01-01T00:00:05Z. It holds work of 2 "
-				"changefeeds: a, b. The checkpoint stands still for b. To let the pod stop undrained: "
-				"kubectl delete pod ticdc-1 --grace-period=5");
+	assert_ends_with(&test, "40 tables). No work has left the pod since 1970-01-01T00:00:05Z. It holds work of 2 "
+				"changefeeds: a, b. The checkpoint stands still for b: check its sink. To let the pod stop "
+				"undrained: kubectl delete pod ticdc-1 --grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
@@ -247,11 +248,12 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	(void)state;
 	start(&test, TD_STATE_ASKING);
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
-	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs");
+	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs. TiCDC drains one capture at a time, "
+				"so that pod must restart first");
 	test.input.slot_pod_is_safe_to_delete = true;
-	assert_ends_with(&test, "still runs: kubectl delete pod ticdc-0 (it is empty)");
+	assert_ends_with(&test, "restart first: kubectl delete pod ticdc-0 (it is empty)");
 	(void)strcpy(test.core.peers.slot_pod, "a; reboot");
-	assert_ends_with(&test, "still runs: kubectl delete pod POD (it is empty)");
+	assert_ends_with(&test, "restart first: kubectl delete pod POD (it is empty)");
 }
 
 static void a_lost_node_is_named_with_the_taint(void **state)
@@ -286,9 +288,9 @@ static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
 	read_tables(&test, 0, 0);
 	test.input.is_gone = true;
 	test.core.clock.now_ms = 5000;
-	assert_ends_with(&test, "ticdc-1 is empty");
+	assert_ends_with(&test, "ticdc-1 is empty: it holds no changefeeds or tables, and may stop");
 	test.core.clock.now_ms = 50000;
-	assert_ends_with(&test, "ticdc-1 was empty at its last report");
+	assert_ends_with(&test, "ticdc-1 was empty at its last report, and no later check has confirmed that");
 }
 
 static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later(void **state)

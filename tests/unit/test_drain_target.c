@@ -112,7 +112,7 @@ static void a_sidecar_calls_for_help_once(void **state)
 		struct test test;
 
 		start(&test, "", objects[i], NULL, i == 0);
-		assert_non_null(strstr(cluster_run(&test.cluster, 7000), "cannot be asked"));
+		assert_non_null(strstr(cluster_run(&test.cluster, 7000), "requests to its TiCDC fail"));
 		assert_string_equal(cluster_run(&test.cluster, 15000), "");
 		(void)cluster_run(&test.cluster, 20000);
 		test.finality = i == 0 ? TD_FINAL : TD_IN_PROGRESS;
@@ -219,8 +219,9 @@ static void a_pod_whose_ticdc_does_not_run_is_called_so(void **state)
 		const char *request, *message;
 	} cases[] = {
 		{REQUEST(0, "'dryRun':true,", ""),
-		 "could not look at ticdc-0: its TiCDC does not run (kubectl -n ns describe pod ticdc-0)"},
-		{REQUEST(0, "", ""), "ticdc-0 was NOT drained: its TiCDC does not run (kubectl -n ns describe pod ticdc-0)"},
+		 "the dry run for ticdc-0 failed: its TiCDC does not run. To see why: kubectl -n ns describe pod ticdc-0"},
+		{REQUEST(0, "", ""),
+		 "ticdc-0 was NOT drained: its TiCDC does not run. To see why: kubectl -n ns describe pod ticdc-0"},
 	};
 
 	(void)state;

@@ -208,14 +208,17 @@ static void client_tells_what_the_server_said(void **state)
 		 "\"details\":{\"causes\":[{\"message\":\"b needs 2 pods\"}]}}",
 		 "patch drainrequests/status ns/name: 429 TooManyRequests: a budget b needs 2 pods", -1, TD_ERR_HTTP},
 		{500, NULL, "{\"kind\":\"Status\"}", "patch drainrequests/status ns/name: 500: no message", -1, TD_ERR_HTTP},
-		{502, NULL, "<p>secret</p>", "patch drainrequests/status ns/name: 502 without a Status", -1, TD_ERR_HTTP},
+		{502, NULL, "<p>secret</p>",
+		 "patch drainrequests/status ns/name: HTTP 502 without a Kubernetes error message", -1, TD_ERR_HTTP},
 		{404, NULL, "404 page not found\n",
-		 "patch drainrequests/status ns/name: 404 without a Status: no such resource; is its "
+		 "patch drainrequests/status ns/name: HTTP 404 without a Kubernetes error message: no such resource; is its "
 		 "CustomResourceDefinition installed?",
 		 -1, TD_ERR_HTTP},
-		{302, NULL, "", "patch drainrequests/status ns/name: 302 without a Status", -1, TD_ERR_HTTP},
+		{302, NULL, "", "patch drainrequests/status ns/name: HTTP 302 without a Kubernetes error message", -1,
+		 TD_ERR_HTTP},
 		{200, NULL, "not json", "patch drainrequests/status ns/name: bad JSON at byte ", -1, TD_ERR_PROTOCOL},
-		{200, NULL, "[1]", "patch drainrequests/status ns/name: the answer is no object", -1, TD_ERR_PROTOCOL},
+		{200, NULL, "[1]", "patch drainrequests/status ns/name: the response is not a JSON object", -1,
+		 TD_ERR_PROTOCOL},
 		{200, NULL, "", "patch drainrequests/status ns/name: bad JSON at byte ", -1, TD_ERR_PROTOCOL},
 	};
 	const struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH,
@@ -530,7 +533,7 @@ static void client_says_why_it_could_not_start(void **state)
 	(void)state;
 	peer_start(&peer, answer_object, NULL);
 	call(&peer, &request, &result);
-	assert_string_equal(result.err.text, "get pods ns/..: not the name of an object or namespace");
+	assert_string_equal(result.err.text, "get pods ns/..: the name of the object or of its namespace is not valid");
 	peer.config.token_file = path;
 	call(&peer, &request, &result);
 	assert_string_equal(result.err.text, "get pods ns/..: /nonexistent/token: No such file or directory");

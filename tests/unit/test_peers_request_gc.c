@@ -126,7 +126,9 @@ static void request_is_left_to_its_pod_for_a_while_whatever_its_date_says(void *
 	(void)state;
 	start(&test, "ticdc-0", DRAIN("r", "\"podName\":\"ticdc-2\"", ""));
 	assert_done(&test, 9000, "");
-	assert_done(&test, 5000, "close r NotFound spec.podName \"ticdc-2\": no TiCDC pod has this name; ");
+	assert_done(&test, 5000,
+		    "close r NotFound spec.podName \"ticdc-2\": no TiCDC pod has this name. Check the name and the "
+		    "namespace, and create a new DrainRequest; ");
 	stop(&test);
 }
 
@@ -144,8 +146,9 @@ static void second_pod_waits_its_turn(void **state)
 static void report_of_a_lost_pod_is_closed(void **state)
 {
 	static const char answer[] =
-		"close r2 SidecarLost ticdc-1 stopped without a last report: its sidecar was killed (out of memory? "
-		"--force?), its node was lost, or the Kubernetes API did not accept it. It may have stopped undrained; ";
+		"close r2 SidecarLost ticdc-1 stopped without a last report from its sidecar. It may have stopped "
+		"undrained. Possible causes: the sidecar was killed (out of memory, or a forced deletion), its node was "
+		"lost, or the Kubernetes API did not accept the report; ";
 	struct test test = {.status = 503};
 
 	(void)state;
@@ -191,15 +194,17 @@ static void what_is_about_another_clusters_pod_is_left_to_it(void **state)
 		const char *drain, *done; /* when the pod is gone */
 	} cases[] = {
 		{DRAIN("r", "\"podName\":\"new-0\"", ""),
-		 "close r NotFound spec.podName \"new-0\": no TiCDC pod has this name; "},
+		 "close r NotFound spec.podName \"new-0\": no TiCDC pod has this name. Check the name and the namespace, "
+		 "and create a new DrainRequest; "},
 		{DRAIN("r", "\"podName\":\"new-0\"", TAKEN), "close r PodGone the pod was gone before it was drained; "},
 		{DRAIN("r", "\"captureID\":\"c\"", TAKEN), "close r PodGone the pod was gone before it was drained; "},
 		{DRAIN("r", "\"podName\":\"new-0\",\"dryRun\":true", TAKEN),
-		 "close r PodGone the pod was gone before it could be checked; "},
+		 "close r PodGone the pod was gone before the dry run had a result; "},
 		{DRAIN("r", REPORTED, ""), "delete r; "},
 		{DRAIN("r", REPORTED, "\"phase\":\"Draining\""),
-		 "close r SidecarLost new-0 stopped without a last report: its sidecar was killed (out of memory? "
-		 "--force?), its node was lost, or the Kubernetes API did not accept it. It may have stopped undrained; "},
+		 "close r SidecarLost new-0 stopped without a last report from its sidecar. It may have stopped undrained. "
+		 "Possible causes: the sidecar was killed (out of memory, or a forced deletion), its node was lost, or the "
+		 "Kubernetes API did not accept the report; "},
 	};
 
 	(void)state;
@@ -245,7 +250,9 @@ static void pod_without_a_sidecar_has_a_minute(void **state)
 	(void)state;
 	start(&test, "ticdc-0", DRAIN("r", "\"podName\":\"tikv-0\",\"dryRun\":true", ""));
 	assert_done(&test, 58000, "");
-	assert_done(&test, 10000, "close r NotFound spec.podName \"tikv-0\": no TiCDC pod has this name; ");
+	assert_done(&test, 10000,
+		    "close r NotFound spec.podName \"tikv-0\": no TiCDC pod has this name. Check the name and the "
+		    "namespace, and create a new DrainRequest; ");
 	stop(&test);
 }
 
@@ -260,7 +267,9 @@ static void what_cannot_be_a_pods_name_is_not_found(void **state)
 		char drain[300], done[200];
 
 		(void)snprintf(drain, sizeof(drain), DRAIN("r", "\"podName\":\"%s\"", ""), names[i]);
-		(void)snprintf(done, sizeof(done), "close r NotFound spec.podName \"%s\": no TiCDC pod has this name; ",
+		(void)snprintf(done, sizeof(done),
+			       "close r NotFound spec.podName \"%s\": no TiCDC pod has this name. Check the name and the "
+			       "namespace, and create a new DrainRequest; ",
 			       names[i]);
 		start(&test, "ticdc-0", drain);
 		assert_done(&test, 15000, done);
@@ -277,7 +286,9 @@ static void capture_has_time_to_be_found(void **state)
 	(void)state;
 	start(&test, "ticdc-0", DRAIN("r", "\"captureID\":\"c\"", ""));
 	assert_done(&test, 19000, "");
-	assert_done(&test, 5000, "close r NotFound spec.captureID \"c\": no TiCDC pod with a sidecar runs this capture; ");
+	assert_done(&test, 5000,
+		    "close r NotFound spec.captureID \"c\": no TiCDC pod with a sidecar runs this capture. Check the ID, or "
+		    "create a DrainRequest with spec.podName; ");
 	stop(&test);
 }
 
@@ -312,8 +323,9 @@ static void one_that_cannot_be_closed_keeps_the_others_from_nothing(void **state
 {
 #define LOST(name) DRAIN(name, "\"podName\":\"ticdc-1\",\"podUID\":\"former\"", "\"phase\":\"Draining\"")
 #define CLOSED(name)                                                                                                        \
-	"close " name " SidecarLost ticdc-1 stopped without a last report: its sidecar was killed (out of memory? "         \
-	"--force?), its node was lost, or the Kubernetes API did not accept it. It may have stopped undrained; "
+	"close " name " SidecarLost ticdc-1 stopped without a last report from its sidecar. It may have stopped "           \
+	"undrained. Possible causes: the sidecar was killed (out of memory, or a forced deletion), its node "               \
+	"was lost, or the Kubernetes API did not accept the report; "
 	struct test test = {.status = 403};
 
 	(void)state;

@@ -116,7 +116,7 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		{WITH_OTHERS(RUNS), REFUSES, "other containers are: log, proxy. Make", false},
 		{WITH_OTHERS(DOWN), FAILS, "other containers are: log, proxy. Make", false},
 		{WITH_OTHERS(RUNS), FAILS, "not known which container ignores SIGTERM: TiCDC's, or log, proxy", false},
-		{LINGERS, REFUSES, "the pod has no other container", false},
+		{LINGERS, REFUSES, "but its container has not ended", false},
 		{LINGERS, FAILS, "TiCDC's container has not ended", true},
 	};
 	/* A socket that is bound, and does not listen, refuses connections. */

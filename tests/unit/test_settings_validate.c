@@ -158,8 +158,8 @@ static void help_shows_the_range_of_a_number(void **state)
 	assert_non_null(file);
 	td_config_print_help(file);
 	assert_int_equal(fclose(file), 0);
-	assert_non_null(strstr(text, "1 to 65535 (default: 8321)"));
-	assert_non_null(strstr(text, "0 to 3600 (default: 30)"));
+	assert_non_null(strstr(text, "(range: 1 to 65535) (default: 8321)"));
+	assert_non_null(strstr(text, "(range: 0 to 3600) (default: 30)"));
 	assert_null(strstr(text, "0 to 0"));
 }
 

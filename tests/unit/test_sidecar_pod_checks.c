@@ -13,8 +13,8 @@ static void why_ticdc_does_not_run_is_told_once_with_the_way_out(void **state)
 {
 	static const char pull[] =
 		"container capture does not run, its image cannot be pulled: fix the image, then kubectl delete pod cdc-2",
-			  ended[] = "container capture does not run, it has ended (OOMKilled): kubectl logs cdc-2 -c "
-				    "capture --previous";
+			  ended[] = "container capture does not run: it has ended (OOMKilled). To see why: kubectl logs "
+				    "cdc-2 -c capture --previous";
 	static const struct {
 		const char *pod, *wanted; /* NULL: nothing */
 	} cases[] = {
@@ -55,9 +55,10 @@ static void a_grace_period_that_is_too_short_for_the_reserve_is_named(void **sta
 	(void)state;
 	assert_false(td_check_grace_period(pod, 15, text));
 	assert_true(td_check_grace_period(pod, 30, text));
-	assert_string_equal(text, "terminationGracePeriodSeconds of this pod is 60: that leaves 45 s for a drain, and "
-				  "TiCDC's own shutdown has less "
-				  "than shutdownReserveSeconds (30). Set it to 120 or more");
+	assert_string_equal(
+		text,
+		"terminationGracePeriodSeconds of this pod is only 60. That leaves 45 s for a drain, and less than "
+		"shutdownReserveSeconds (30) for TiCDC's own shutdown. Set terminationGracePeriodSeconds to 120 or more");
 	json_decref(pod);
 }
 

@@ -3,6 +3,8 @@
 
 #include "sidecar/prestop_server.h"
 
+#define FIRST_LINE "the sidecar is checking whether this pod needs a drain\n"
+
 struct test {
 	struct rig rig;
 	struct td_http_client *client;
@@ -113,8 +115,8 @@ static void hook_hears_progress_until_a_whole_answer_lets_it_go(void **state)
 	assert_int_equal(td_gate_waiting_since_ms(test.gate, TD_HOOK_TICDC), INT64_MAX);
 	rig_run(&test.rig);
 	assert_let_go(&hook);
-	assert_string_equal(td_buf_str(&hook.outcome.streamed), "asking TiCDC\nasking TiCDC\nasking TiCDC\n"
-								"2 tables left\n2 tables left\ndrained\n");
+	assert_string_equal(td_buf_str(&hook.outcome.streamed),
+			    FIRST_LINE FIRST_LINE FIRST_LINE "2 tables left\n2 tables left\ndrained\n");
 	outcome_done(&hook.outcome);
 	close_gate(&test);
 }
@@ -134,7 +136,7 @@ static void each_hook_hears_progress_however_often_others_come(void **state)
 		td_http_cancel(comes.call);
 		outcome_done(&comes.outcome);
 	}
-	assert_in_range(waits.outcome.streamed.len, 7 * strlen("asking TiCDC\n"), 9 * strlen("asking TiCDC\n"));
+	assert_in_range(waits.outcome.streamed.len, 7 * strlen(FIRST_LINE), 9 * strlen(FIRST_LINE));
 	td_http_cancel(waits.call);
 	outcome_done(&waits.outcome);
 	close_gate(&test);

@@ -514,7 +514,8 @@ static void serve_load(struct td_ticdc_call *call, int capture)
 	struct td_table tables[TABLES];
 
 	if (capture != call->capture) {
-		(void)td_error_set(&call->err, TD_ERR_PROTOCOL, "another process answers than before the metrics");
+		(void)td_error_set(&call->err, TD_ERR_PROTOCOL,
+				   "TiCDC's capture ID changed while the sidecar read its metrics");
 		return;
 	}
 	serve_status(call, capture);
