@@ -81,6 +81,7 @@ static void forget_process(struct td_core *core)
 {
 	core->status = (struct td_capture_status){.id = ""};
 	core->responded_ms = INT64_MIN;
+	core->refused_ms = INT64_MIN;
 	core->proof_ms = INT64_MIN;
 	core->desired.requested = false;
 	forget_responses(core);
@@ -91,8 +92,7 @@ static void forget_process(struct td_core *core)
 
 void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms)
 {
-	*core = (struct td_core){
-		.clock.now_ms = now_ms, .peer_gone_ms = INT64_MIN, .refused_ms = INT64_MIN};
+	*core = (struct td_core){.clock.now_ms = now_ms, .peer_gone_ms = INT64_MIN};
 	forget_process(core);
 	if (!snapshot)
 		return;

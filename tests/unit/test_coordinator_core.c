@@ -178,6 +178,27 @@ static void a_container_that_restarts_is_asked_anew(void **state)
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING); /* the hook still waits */
 }
 
+/* A late watch reports the restart only after the new process has responded. */
+static void a_refusal_from_before_a_restart_ends_no_drain(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	s.refuses = true;
+	script_pass(&s, 6000);
+	s.refuses = false;
+	(void)strcpy(s.status.id, "next");
+	script_pass(&s, 6000);
+	s.goal.is_down = true;
+	script_want(&s);
+	td_core_capture_restarted(&s.core, s.now_ms);
+	script_turn(&s);
+	script_pass(&s, 6000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+}
+
 static void a_sidecar_that_starts_in_the_middle_goes_on(void **state)
 {
 	struct script s;
@@ -471,6 +492,7 @@ int main(void)
 		cmocka_unit_test(answers_about_another_process_count_for_nothing),
 		cmocka_unit_test(what_it_held_at_first_is_remembered),
 		cmocka_unit_test(a_container_that_restarts_is_asked_anew),
+		cmocka_unit_test(a_refusal_from_before_a_restart_ends_no_drain),
 		cmocka_unit_test(a_sidecar_that_starts_in_the_middle_goes_on),
 		cmocka_unit_test(a_new_goal_begins_anew),
 		cmocka_unit_test(each_goal_begins_anew_but_for_a_drain_that_goes_on),
