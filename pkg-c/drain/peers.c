@@ -25,7 +25,27 @@ struct view {
 	const char *local_address;
 	const struct td_probed_capture *probed;
 	size_t count;
+	int64_t now_wall_ms;
 };
+
+/* True if the pod's TiCDC has run for so long that a listed capture at its address must be its own.
+ * Until then a silent capture may be its predecessor. */
+static bool has_outlasted_predecessor(const struct td_kube_object *pod, int64_t now_wall_ms)
+{
+	int64_t started_wall_ms = td_pod_of(pod)->started_wall_ms;
+
+	return started_wall_ms && now_wall_ms - started_wall_ms >= PREDECESSOR_MS;
+}
+
+/* True if the capture is drained, and still runs in a pod that is not terminating. */
+static bool stays_drained(const struct view *view, const struct td_probed_capture *probed,
+			  const struct td_kube_object *pod)
+{
+	if (!pod || td_pod_is_terminating(pod) || probed->status.liveness != TD_STOPPING)
+		return false;
+	return probed->reachability == TD_PROBED_ALIVE ||
+	       has_outlasted_predecessor(pod, view->now_wall_ms);
+}
 
 static bool has_capture(const struct view *view, const struct td_kube_object *pod)
 {
@@ -77,7 +97,7 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 		if (!peers->slot_pod_stays)
 			(void)td_strlcpy_utf8(peers->slot_pod, sizeof(peers->slot_pod),
 					      pod ? pod->name : probed->capture.id);
-		peers->slot_pod_stays |= pod && !node->terminating && node->liveness == TD_STOPPING;
+		peers->slot_pod_stays |= stays_drained(view, probed, pod);
 	}
 	if (stops_first)
 		node->liveness = TD_STOPPING;
@@ -120,7 +140,8 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 			    .local_pod = td_informer_get(context->pods, context->pod_name),
 			    .local_address = local_address,
 			    .probed = probed,
-			    .count = count};
+			    .count = count,
+			    .now_wall_ms = td_loop_wall_ms(context->loop)};
 	unsigned coordinators = 0;
 
 	*ret = (struct td_peers){.registered = td_ticdc_is_no_leader(err),
@@ -167,15 +188,12 @@ bool td_peers_has_started(const struct td_strv *started, const struct td_kube_ob
 static bool has_started(const struct td_context *context, const struct td_kube_object *pod,
 			bool was_started, const struct td_probed_capture *probed, size_t count)
 {
-	int64_t started_wall_ms = td_pod_of(pod)->started_wall_ms;
-	/* So soon after the container's start, a listed capture may be its predecessor at the same
-	 * address. */
-	bool is_young = td_loop_wall_ms(context->loop) - started_wall_ms < PREDECESSOR_MS;
+	bool is_old = has_outlasted_predecessor(pod, td_loop_wall_ms(context->loop));
+	bool is_young = td_pod_of(pod)->started_wall_ms && !is_old;
 
 	for (size_t i = 0; i < count; i++) {
 		bool responds = probed[i].reachability == TD_PROBED_ALIVE;
-		bool hangs =
-			probed[i].reachability == TD_PROBED_SILENT && started_wall_ms && !is_young;
+		bool hangs = probed[i].reachability == TD_PROBED_SILENT && is_old;
 
 		if (td_pod_has_address(pod, probed[i].capture.address, "") &&
 		    (responds || hangs || was_started))

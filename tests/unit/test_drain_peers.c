@@ -1,0 +1,64 @@
+/* What a list of TiCDC's captures says about the other pods. */
+#include "drain_cluster.h"
+#include "drain_objects.h"
+
+#include "base/date.h"
+#include "drain/peers.h"
+
+#define RESPONDS true
+#define SILENT false
+#define NOT_STARTED (-1)
+
+static void on_changed(void *userdata)
+{
+	(void)userdata;
+}
+
+/* TiCDC lists a drained capture at the address of ticdc-1, whose container has run for age_ms. */
+static bool drained_pod_stays(bool responds, int64_t age_ms)
+{
+	const struct td_probed_capture drained = {.capture = {.id = "drained", .address = "127.0.0.1:8300"},
+						  .reachability = responds ? TD_PROBED_ALIVE : TD_PROBED_SILENT,
+						  .status.liveness = TD_STOPPING};
+	struct td_node node;
+	struct td_nodes nodes = {.at = &node};
+	char started[TD_TIME_TEXT_MAX], pod[1000];
+	struct cluster cluster;
+	struct td_peers peers;
+
+	cluster_start(&cluster, "", "", on_changed, NULL);
+	td_time_format(td_loop_wall_ms(cluster.context.loop) - age_ms, started);
+	(void)snprintf(pod, sizeof(pod), POD(1, "", "'state':{'running':{'startedAt':'%s'}}", RUNS, NOT_READY),
+		       age_ms == NOT_STARTED ? "" : started);
+	cluster_put(&cluster, cluster.pods, pod);
+	(void)cluster_run(&cluster, 100);
+	assert_true(td_peers_summarize(&cluster.context, "local", &drained, 1, &(struct td_error){0}, &nodes, &peers));
+	assert_string_equal(peers.slot_pod, "ticdc-1");
+	cluster_stop(&cluster);
+	return peers.slot_pod_stays;
+}
+
+static void a_drained_pod_that_runs_on_keeps_the_slot_also_if_it_hangs(void **state)
+{
+	(void)state;
+	assert_true(drained_pod_stays(RESPONDS, 5000));
+	assert_true(drained_pod_stays(SILENT, 60000));
+}
+
+/* The coordinator would have to resign for a capture that has ended, and that capture could be elected. */
+static void a_starting_pod_is_not_taken_for_its_drained_predecessor(void **state)
+{
+	(void)state;
+	assert_false(drained_pod_stays(SILENT, NOT_STARTED));
+	assert_false(drained_pod_stays(SILENT, 5000));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_drained_pod_that_runs_on_keeps_the_slot_also_if_it_hangs),
+		cmocka_unit_test(a_starting_pod_is_not_taken_for_its_drained_predecessor),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
