@@ -312,8 +312,11 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,
 				&ret->status);
 	correct_verdict(input, &ret->status);
-	if (has_previous_proof(input))
+	if (has_previous_proof(input)) {
 		keep_drained(input, &ret->status);
+		/* Any work that this daemon has read is older than that proof. */
+		ret->core.counts = (struct td_work_counts){0};
+	}
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);
 	add_advice(input, &ret->status);

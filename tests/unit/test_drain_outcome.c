@@ -139,8 +139,10 @@ static void work_that_was_read_before_a_helpers_proof_is_gone(void **state)
 	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
 	test.input.helper_proof_ms = 85000;
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
+	assert_int_equal(test.outcome.core.counts.dispatchers, 0);
 	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 86000;
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Draining");
+	assert_int_equal(test.outcome.core.counts.dispatchers, 13);
 }
 
 static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
