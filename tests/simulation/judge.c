@@ -73,6 +73,13 @@ static bool is_futile(const struct world *w, const struct pod *pod)
 	       pod->core.state != TD_STATE_PROVING;
 }
 
+/* Only a list of captures shows that no capture elsewhere can take the work. Without a coordinator there is no list, and a
+ * pod waits for one election. */
+static int64_t futile_limit_ms(const struct world *w, const struct pod *pod)
+{
+	return for_long(w, pod->headed_ms, UNHEARD_MS) ? FUTILE_MS : FUTILE_MS + TD_ELECTION_MS;
+}
+
 /* True if all pods were deleted together, nothing is wrong, and yet TiCDC drains another pod before the lowest ordinal. */
 static bool has_overtaken_lowest(const struct world *w, const struct pod *pod)
 {
@@ -198,7 +205,7 @@ void judge(struct world *w, struct pod *pod)
 		w->complaint = "a pod stays in which nothing runs";
 	if (for_long(w, pod->alone_ms, ALONE_MS) && pod->released == TD_STATE_COUNT)
 		w->complaint = "a pod stays although its peers are lost";
-	if (for_long(w, pod->futile_ms, FUTILE_MS) && pod->released == TD_STATE_COUNT)
+	if (for_long(w, pod->futile_ms, futile_limit_ms(w, pod)) && pod->released == TD_STATE_COUNT)
 		w->complaint = "pods that stop for good drain into each other";
 	if (td_core_has_valid_proof(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
 		w->complaint = "a gate opens while work is there";

@@ -102,6 +102,20 @@ static void an_old_list_of_captures_is_no_evidence(void **state)
 	assert_drains_for(&s, 100000);
 }
 
+/* Without a coordinator TiCDC lists no captures, and a capture in another cluster may be elected. */
+static void without_a_coordinator_the_last_pod_waits_for_one_election(void **state)
+{
+	struct script s;
+
+	(void)state;
+	await_successor(&s);
+	assert_drains_for(&s, 25000);
+	s.others = (struct td_peers){.registered = true};
+	s.fails[TD_REQUEST_DRAIN] = "election: no leader";
+	s.no_leader = true;
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, OVERDUE_MS), TD_ELECTION_MS, TD_ELECTION_MS + 6100);
+}
+
 static void an_old_list_of_pods_is_no_evidence(void **state)
 {
 	struct script s;
@@ -209,6 +223,7 @@ int main(void)
 		cmocka_unit_test(the_time_begins_again_after_a_list_that_does_not_confirm),
 		cmocka_unit_test(a_capture_in_another_cluster_takes_the_work),
 		cmocka_unit_test(an_old_list_of_captures_is_no_evidence),
+		cmocka_unit_test(without_a_coordinator_the_last_pod_waits_for_one_election),
 		cmocka_unit_test(an_old_list_of_pods_is_no_evidence),
 		cmocka_unit_test(an_empty_capture_is_proven_first),
 		cmocka_unit_test(a_coordinator_with_the_earliest_deadline_resigns_at_once),
