@@ -19,7 +19,7 @@
 
 struct kind {
 	const char *name;
-	int weight;
+	int weight; /* 0: only for scripts */
 	void (*begin)(struct pod *pod, const struct incident *incident);
 	enum trouble trouble; /* for begin_trouble */
 };
@@ -118,7 +118,7 @@ static void apply_request(struct pod *pod, const struct incident *incident)
 
 	if (sim_chance(200))
 		(void)json_object_set_new(spec, "timeoutSeconds", json_integer(incident->span_ms / SECOND + 1));
-	if (sim_chance(150))
+	if (incident->kind == INCIDENT_DRY_RUN || sim_chance(150))
 		(void)json_object_set_new(spec, "dryRun", json_true());
 	*request = (struct request){.applied_ms = sim_now_ms()};
 	(void)td_strlcpy_utf8(request->pod_name, sizeof(request->pod_name), pod->name);
@@ -215,6 +215,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_DELETION_OF_ALL] = {"a deletion of all pods", 2, .begin = delete_all},
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
+	[INCIDENT_DRY_RUN] = {"a dry run", 0, .begin = apply_request},
 	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
 	[INCIDENT_TICDC_RESTART] = {"a restart of TiCDC's container", 1, .begin = restart_ticdc},
 	[INCIDENT_DAEMON_KILLED] = {"a daemon is killed", 4, .begin = kill_daemon},
@@ -237,6 +238,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_KUBELET_LOST] = {"only a kubelet is lost", 2, .begin = lose_kubelet},
 	[INCIDENT_TICDC_HUNG] = {"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
 	[INCIDENT_TICDC_LOSSY] = {"requests to TiCDC are lost or late", 2, begin_trouble, TROUBLE_TICDC_LOSSY},
+	[INCIDENT_METRICS_LOST] = {"reads of TiCDC's metrics are lost", 0, begin_trouble, TROUBLE_METRICS_LOST},
 };
 
 /* ---- when ---- */

@@ -230,7 +230,7 @@ static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const 
 	call->timer = td_timer_new(call->daemon->loop, deliver, call);
 	td_timer_arm(call->timer, timeout_ms);
 	delay_ms = draw_delay_ms(call->daemon);
-	if (delay_ms == NEVER)
+	if (delay_ms == NEVER || (timeout_ms == METRICS_TIMEOUT_MS && has_trouble(call->daemon->pod, TROUBLE_METRICS_LOST)))
 		call->has_arrived = true;
 	else
 		sim_after(delay_ms, arrive, call);

@@ -168,6 +168,7 @@ enum trouble {
 	TROUBLE_TICDC_HUNG,
 	TROUBLE_TICDC_LOSSY,  /* this daemon's requests to TiCDC are lost or late */
 	TROUBLE_TICDC_SILENT, /* all of them are lost */
+	TROUBLE_METRICS_LOST, /* only its reads of the metrics are lost */
 	TROUBLE_COUNT
 };
 
@@ -428,7 +429,8 @@ enum incident_kind {
 	INCIDENT_DELETION_WITH_COORDINATOR,
 	INCIDENT_DELETION_OF_ALL,
 	INCIDENT_SUSPENSION, /* all pods stop, and get no successors for a long time */
-	INCIDENT_REQUEST,
+	INCIDENT_REQUEST,    /* now and then it is a dry run */
+	INCIDENT_DRY_RUN,
 	INCIDENT_NEW_SANDBOX,
 	INCIDENT_TICDC_RESTART,
 	/* What goes wrong. */
@@ -451,6 +453,7 @@ enum incident_kind {
 	INCIDENT_KUBELET_LOST,
 	INCIDENT_TICDC_HUNG,
 	INCIDENT_TICDC_LOSSY,
+	INCIDENT_METRICS_LOST,
 	INCIDENT_KIND_COUNT
 };
 

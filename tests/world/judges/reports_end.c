@@ -86,8 +86,12 @@ static void judge_witnessed_report(const struct pod *pod, const struct record *r
 	bool could_not_read = is_by_helper && (!ending->was_readable || pod->node_lost_ms != NEVER || has_outlived_ticdc);
 	/* If TiCDC hangs or stops during a second proof, the witness can only repeat the first proof. */
 	bool was_cut_short = report->second_prover == ending->witness && !ending->held_work;
+	/* So can the pod's own sidecar, if its reads are lost while a helper empties the pod. */
+	bool repeats_helper = report->writer == pod && !ending->was_readable && !ending->held_work;
 
-	if (is_guess(message) && !could_not_read && !was_cut_short)
+	if (is_guess(message) && repeats_helper)
+		sim_count("report: the pod's own sidecar repeated a proof");
+	else if (is_guess(message) && !could_not_read && !was_cut_short)
 		sim_fail("%s has not written the last status of %s: %s", ending->witness->name, pod->name, message);
 	if (!says_drained && ending->was_proven && ending->witness == pod)
 		sim_fail("%s was proven empty, and its own sidecar says Undrained: %s", pod->name, message);

@@ -230,6 +230,20 @@ static bool writes_report(const struct pod *writer, const struct record *request
 	return report && report != request && report->writer == writer;
 }
 
+/* True if a helper's request was closed for another request of the same pod. A daemon serves one
+ * request for each pod, so the former helper has left this request to the writer of the other. */
+static bool has_yielded_to_other_request(const struct record *request)
+{
+	const struct record *other;
+
+	if (holder_of(request) == request->subject || !td_json_string_equals(request->object, "status.reason", "Duplicate"))
+		return false;
+	for (int i = 0; (other = record_at(i)); i++)
+		if (other != request && other->subject == request->subject && !other->is_report)
+			return true;
+	return false;
+}
+
 /* True if the helper had seen that the pod's sidecar outlives its kubelet when it sent its write, and
  * that sidecar is well. A write that was already under way cannot be called back. */
 static bool has_been_displaced(const struct pod *helper, const struct record *record, const json_t *before, int64_t sent_ms)
@@ -258,6 +272,8 @@ static void judge_takeover(const struct record *record, const struct pod *writer
 		sim_count("takeover: after the pod's end"); /* reports_end.c looks at the result */
 	else if (has_been_displaced(writer, record, before, cause->sent_ms))
 		sim_fail("%s and %s write %s by turns", writer->name, holder->name, name);
+	else if (has_yielded_to_other_request(record))
+		sim_count("takeover: a helper closed a duplicate");
 	else if (!has_cause_for_takeover(record, before) && !writes_report(writer, record))
 		sim_fail("%s takes %s over from %s, which is well and has not asked for help", writer->name, name,
 			 holder->name);

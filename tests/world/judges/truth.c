@@ -284,7 +284,7 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 	if (!is_ready_in_api(pod) || pod->deleted_ms != NEVER)
 		truth->unfit_ms = now_ms;
 	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) ||
-	    has_trouble(pod, TROUBLE_TICDC_SILENT) || pod->flaw == FLAW_TICDC_PORT)
+	    has_trouble(pod, TROUBLE_TICDC_SILENT) || has_trouble(pod, TROUBLE_METRICS_LOST) || pod->flaw == FLAW_TICDC_PORT)
 		truth->blind_ms = truth->faulty_ms = now_ms;
 	if (is_in_silent_start(pod))
 		truth->blind_ms = now_ms;
