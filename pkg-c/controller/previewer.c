@@ -17,6 +17,10 @@
  * effect of the previous request. */
 #define REPEAT_FIRST_MS 2000
 #define REPEAT_MAX_MS 60000
+/* On average, one request for each pod is created in CREATE_PERIOD_MS. A burst may use up the
+ * allowance of CREATE_BURST_MS. */
+#define CREATE_PERIOD_MS FAILED_KEPT_MS
+#define CREATE_BURST_MS 60000
 
 static void name_request(char into[TD_NAME_MAX], const char *pod)
 {
@@ -109,14 +113,31 @@ static void warn_of_missing_sidecar(struct td_previewer *previewer,
 	}
 }
 
+/* Each request starts a remote drain, which the queue does not limit. So creations have a limit of
+ * their own, in case another client keeps deleting the requests. That can be a second controller
+ * which reads another mode. */
+static void charge_creation(struct td_previewer *previewer, int64_t now_ms)
+{
+	int64_t pods = 1;
+
+	while (td_informer_at(previewer->queue->context->pods, (size_t)pods))
+		pods++;
+	if (previewer->refilled_ms < now_ms)
+		previewer->refilled_ms = now_ms;
+	previewer->refilled_ms += CREATE_PERIOD_MS / pods;
+}
+
 static void create_request(struct td_previewer *previewer, const char *name,
 			   const struct td_kube_object *pod, enum td_sidecar_intent intent,
 			   struct td_clock *clock)
 {
 	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_drainrequests};
 
+	if (!td_clock_reached_or_wake(clock, previewer->refilled_ms - CREATE_BURST_MS))
+		return;
 	if (!take_turn_or_wake(previewer, td_hash_add_text(TD_KUBE_CREATE, pod->uid), clock))
 		return;
+	charge_creation(previewer, clock->now_ms);
 	if (intent == TD_SIDECARS_WANTED)
 		warn_of_missing_sidecar(previewer, pod);
 	request.body = td_drainrequest_new_dry_run(name, pod->name, KEPT_S);

@@ -22,6 +22,8 @@ struct td_previewer {
 	uint64_t request_key;
 	unsigned repeats;
 	int64_t repeat_ms;
+	/* When the allowance for creating requests is full again. */
+	int64_t refilled_ms;
 	/* After startup, each pod's dry-run DrainRequest is recreated once, because the settings
 	 * may have changed. The pods are handled in name order, and this is the last one done. */
 	char renewed_through[TD_NAME_MAX];

@@ -20,6 +20,7 @@ struct test {
 	struct peer peer;
 	const char *drains; /* that are there at first */
 	const char *phase;  /* of the answers */
+	int creations;
 	struct evhttp_request *watch;
 	struct informers informers;
 	struct td_context context;
@@ -62,6 +63,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	(void)td_buf_append_format(&test->story, "%s %s; ", body ? "ask" : "forget", name);
 	peer_reply(request, 200, "{}");
 	tell(test, body ? "ADDED" : "DELETED", name);
+	test->creations += body != NULL;
 	json_decref(body);
 }
 
@@ -148,6 +150,23 @@ static void where_ticdc_has_not_answered_it_asks_again_soon(void **state)
 	stop(&test);
 }
 
+/* The other client may be a second controller that reads another mode. Each request costs a remote drain. */
+static void requests_that_another_client_deletes_are_created_at_a_low_rate(void **state)
+{
+	struct test test = {.drains = "", .phase = "DryRun"};
+
+	(void)state;
+	start(&test);
+	assert_done(&test, 5000, ASKED);
+	test.creations = 0;
+	for (int second = 0; second < 60; second++) {
+		tell(&test, "DELETED", "preflight-ticdc-0");
+		peer_run_for(&test.peer, 1000);
+	}
+	assert_in_range(test.creations, 2, 12);
+	stop(&test);
+}
+
 #define OF(pod, spec, selector)                                                                                             \
 	"{\"metadata\":{\"name\":\"preflight-" pod "\",\"uid\":\"o\"},\"spec\":{\"podName\":\"" pod "\"" spec               \
 	"},\"status\":{\"phase\":\"DryRun\",\"selector\":\"" selector "\",\"completionTime\":\"2100-01-01T00:00:00Z\"}}"
@@ -174,6 +193,7 @@ int main(void)
 		cmocka_unit_test(answers_from_before_it_began_are_made_again),
 		cmocka_unit_test(an_answer_about_a_pod_that_has_its_sidecar_or_has_gone_is_removed),
 		cmocka_unit_test(where_ticdc_has_not_answered_it_asks_again_soon),
+		cmocka_unit_test(requests_that_another_client_deletes_are_created_at_a_low_rate),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
