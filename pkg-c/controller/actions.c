@@ -110,5 +110,8 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	 * request even if its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
+	if (plan->action == TD_ACTION_DRAIN)
+		td_history_record_drain_sent(td_history_find(&observer->history, plan->pod->uid),
+					     td_loop_now_ms(actions->queue->context->loop));
 	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);
 }

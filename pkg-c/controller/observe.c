@@ -154,6 +154,17 @@ static uint64_t proof_key(const struct td_pod_history *history)
 	return td_hash_add(history->drain_key, (uint64_t)history->drain_since_ms) | 1;
 }
 
+/* True if TiCDC may have elected a coordinator since the capture was proven empty. A DrainRequest
+ * can show its proof late, so each election since the request began counts. The exception is the
+ * election for which the capture itself resigned: its drain could only begin after that. */
+static bool election_may_follow_proof(const struct td_ticdc_probe *probe,
+				      const struct td_pod_history *history, const char *capture)
+{
+	if (td_ticdc_probe_saw_handover(probe, capture))
+		return td_ticdc_probe_saw_election(probe, history->drain_since_ms);
+	return td_ticdc_probe_saw_election(probe, history->drain_requested.since_ms);
+}
+
 /* If the DrainRequest says Drained, checks that this is still true, and notes the result in *ret.
  * The pod must still run the same TiCDC process, TiCDC must have the same coordinator, and the
  * process's metrics must show no work. */
@@ -168,7 +179,7 @@ static void verify_proof(const struct td_observer *observer, struct td_pod_histo
 		ret->process_changed = true;
 	if (is_done) {
 		ret->coordinator_changed =
-			td_ticdc_probe_saw_election(observer->probe, history->drain_since_ms);
+			election_may_follow_proof(observer->probe, history, ret->capture);
 		td_ticdc_probe_load(observer->probe, proof_key(history), clock->now_ms, ret);
 	}
 	td_streak_update(&history->drain_unconfirmed, is_done && ret->load != TD_LOAD_EMPTY,

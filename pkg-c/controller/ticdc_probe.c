@@ -20,6 +20,9 @@
 #define PROGRESS_PERIOD_MS 5000
 /* The period of the surveys while a change is expected within seconds. */
 #define EXPECTANT_PERIOD_MS 1000
+/* A coordinator counts as the direct successor of another only if the surveys that show them are at
+ * most this far apart. A longer gap could hide a whole drain and a second election. */
+#define HANDOVER_MS 5000
 /* The checkpoints count as unknown once the changefeeds could not be listed for this long. */
 #define UNLISTED_MS 30000
 
@@ -61,6 +64,7 @@ struct survey {
 	/* TiCDC's list of captures. NULL: that request has failed. */
 	struct td_capture *captures;
 	size_t capture_count;
+	int64_t captures_sent_ms;
 	char captures_error[TD_TEXT_MAX];
 	/* True if TiCDC has responded that it has no coordinator. After any other error this is
 	 * false. */
@@ -74,6 +78,10 @@ struct election {
 	char winner[TD_ID_MAX];
 	/* When the first survey that showed the winner ended. */
 	int64_t seen_ms;
+	/* When the last survey that showed the winner began. */
+	int64_t confirmed_ms;
+	/* The capture ID of the coordinator right before the winner, or "" if that is uncertain. */
+	char predecessor[TD_ID_MAX];
 	/* True if TiCDC has been without a coordinator since. The same capture may win again, and
 	 * has then forgotten all drains, too. */
 	bool is_open;
@@ -190,13 +198,17 @@ static bool is_list_out_of_reach(const struct survey *survey)
 static void follow_election(struct election *election, const struct survey *survey, int64_t now_ms)
 {
 	const char *coordinator = find_coordinator(survey);
+	bool is_handover = now_ms - election->confirmed_ms <= HANDOVER_MS;
 
 	if (!coordinator) {
 		election->is_open = election->is_open || survey->has_no_leader;
 		return;
 	}
+	election->confirmed_ms = survey->sent_ms;
 	if (!election->is_open && strcmp(coordinator, election->winner) == 0)
 		return;
+	(void)td_strlcpy_utf8(election->predecessor, sizeof(election->predecessor),
+			      is_handover ? election->winner : "");
 	(void)td_strlcpy_utf8(election->winner, sizeof(election->winner), coordinator);
 	election->seen_ms = now_ms;
 	election->is_open = false;
@@ -325,14 +337,17 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	struct survey *survey = &probe->running;
 
 	probe->captures_call = NULL;
+	free(survey->captures);
+	survey->captures = NULL;
+	survey->capture_count = 0;
 	survey->has_no_leader = td_ticdc_is_no_leader(err);
 	if (err->code == TD_OK) {
 		survey->captures = memcpy(td_alloc(count * sizeof(*captures)), captures,
 					  count * sizeof(*captures));
 		survey->capture_count = count;
-	} else {
-		(void)td_strlcpy_utf8(survey->captures_error, TD_TEXT_MAX, err->text);
 	}
+	(void)td_strlcpy_utf8(survey->captures_error, TD_TEXT_MAX,
+			      survey->captures ? "" : err->text);
 	count_response(probe);
 }
 
@@ -399,6 +414,37 @@ static const struct td_pod_snapshot *choose_lister(const struct td_ticdc_probe *
 	return gateway;
 }
 
+/* Adds a request for TiCDC's captures to the running survey. gateway may be NULL. */
+static void list_captures(struct td_ticdc_probe *probe, const struct td_pod_snapshot *gateway,
+			  const struct td_clock *clock)
+{
+	struct endpoint endpoint;
+
+	probe->running.captures_sent_ms = clock->now_ms;
+	if (!gateway || !find_endpoint(probe, gateway, &endpoint))
+		return;
+	probe->captures_call = td_ticdc_get_captures(probe->queue->context->ticdc, &endpoint.peer,
+						     on_captures, probe);
+	probe->pending_calls++;
+}
+
+/* A silent process makes a survey last until its timeout. The list of captures from the survey's
+ * start would then be too old for an eviction, so it is requested again meanwhile. An unanswered
+ * request is given up, because it may hang on a former coordinator. */
+static void keep_captures_fresh(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
+				struct td_clock *clock)
+{
+	size_t other_calls = probe->pending_calls - (probe->captures_call != NULL);
+	int64_t due_ms = probe->running.captures_sent_ms + EXPECTANT_PERIOD_MS;
+
+	if (!other_calls || !td_clock_reached_or_wake(clock, due_ms))
+		return;
+	probe->captures_call = td_ticdc_cancel(probe->captures_call);
+	probe->pending_calls = other_calls;
+	list_captures(probe, choose_gateway(scope), clock);
+	clock->wake_ms = td_min_ms(clock->wake_ms, clock->now_ms + EXPECTANT_PERIOD_MS);
+}
+
 static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
 			 const struct td_clock *clock)
 {
@@ -428,11 +474,7 @@ static void start_survey(struct td_ticdc_probe *probe, const struct td_probe_sco
 	}
 	for (size_t i = 0; i < probe->outsider_count; i++)
 		(void)add_member(probe, &(struct td_ticdc_endpoint){.name = probe->outsiders[i]});
-	if (gateway && find_endpoint(probe, gateway, &endpoint)) {
-		probe->captures_call =
-			td_ticdc_get_captures(ticdc, &endpoint.peer, on_captures, probe);
-		probe->pending_calls++;
-	}
+	list_captures(probe, gateway, clock);
 	if (gateway && scope->lists_changefeeds &&
 	    find_endpoint(probe, choose_lister(probe, snapshot, gateway), &endpoint)) {
 		probe->changefeeds_call =
@@ -532,10 +574,13 @@ void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scop
 			enum td_pace pace, struct td_clock *clock)
 {
 	run_load_read(probe, scope, pace, clock);
-	if (!scope->subject || probe->running.members)
+	if (!scope->subject)
 		return;
-	if (td_clock_reached_or_wake(clock, survey_due_ms(probe, scope, pace)))
+	if (!probe->running.members &&
+	    td_clock_reached_or_wake(clock, survey_due_ms(probe, scope, pace)))
 		start_survey(probe, scope, clock);
+	if (probe->running.members && scope->proof_key && pace == TD_PACE_ACTING)
+		keep_captures_fresh(probe, scope, clock);
 }
 
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid)
@@ -597,6 +642,11 @@ const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_pr
 bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms)
 {
 	return probe->election.winner[0] && probe->election.seen_ms >= since_ms;
+}
+
+bool td_ticdc_probe_saw_handover(const struct td_ticdc_probe *probe, const char *capture)
+{
+	return capture[0] && strcmp(probe->election.predecessor, capture) == 0;
 }
 
 struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue)

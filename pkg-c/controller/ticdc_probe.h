@@ -76,6 +76,8 @@ const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_pr
 /* True if a survey that ended at since_ms or later has found a new coordinator. The first
  * coordinator that the controller sees counts as new. */
 bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms);
+/* True if TiCDC's coordinator is known to have taken over directly from this capture. */
+bool td_ticdc_probe_saw_handover(const struct td_ticdc_probe *probe, const char *capture);
 
 /* Starts the requests to TiCDC that are due: for the status of all processes, and for the work that
  * a drained process holds. */

@@ -1,4 +1,4 @@
-/* When the controller gives up on the list of changefeeds. This file takes the place of TiCDC's client. */
+/* What the controller concludes from TiCDC's lists of changefeeds and captures. This file takes the place of TiCDC's client. */
 #include "base_test.h"
 #include "controller_caches.h"
 
@@ -7,12 +7,23 @@
 #define POD(name, ip) "{'metadata': {'name': '" name "', 'uid': '" name "'}, 'status': {'podIP': '" ip "'}}"
 #define SUBJECT_IP "127.0.0.2"
 
-/* The last request for the changefeeds. The other requests get no response. */
+/* The last request of each kind. Only a test responds to it. */
 static struct {
 	bool is_to_subject;
 	td_ticdc_changefeeds_fn done;
 	void *userdata;
 } list;
+static struct {
+	td_ticdc_captures_fn done;
+	void *userdata;
+} captures_list;
+static struct {
+	td_ticdc_response_fn done;
+	void *userdata;
+} status;
+
+static const struct td_config config = {
+	.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata)
@@ -27,14 +38,18 @@ struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					  td_ticdc_response_fn done, void *userdata)
 {
-	(void)client, (void)endpoint, (void)done, (void)userdata;
+	(void)client, (void)endpoint;
+	status.done = done;
+	status.userdata = userdata;
 	return NULL;
 }
 
 struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					    td_ticdc_captures_fn done, void *userdata)
 {
-	(void)client, (void)endpoint, (void)done, (void)userdata;
+	(void)client, (void)endpoint;
+	captures_list.done = done;
+	captures_list.userdata = userdata;
 	return NULL;
 }
 
@@ -53,8 +68,6 @@ static void reconcile(struct td_clock *clock, void *userdata)
 /* True if the checkpoints are still known after a minute of these responses to the list. */
 static bool knows_checkpoints(const struct td_error *of_subject, const struct td_error *of_peer, const char *peers_cluster)
 {
-	static const struct td_config config = {
-		.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
 	struct caches caches = {.pod_items = POD("a", SUBJECT_IP) "," POD("b", "127.0.0.3")};
 	struct td_pod_info own = {0}, other = {0};
 	const struct td_pod_snapshot pods[] = {{.name = "a", .uid = "a", .ready = true, .origin = &own.origin},
@@ -110,12 +123,55 @@ static void ticdc_that_refuses_the_list_is_out_of_reach(void **state)
 	assert_false(knows_checkpoints(&refused, &refused, ""));
 }
 
+/* True if "new" counts as the direct successor of "old", when two surveys show them gap_ms apart. */
+static bool sees_handover(int64_t gap_ms)
+{
+	static const struct td_capture coordinators[] = {{.id = "old", .is_coordinator = true},
+							 {.id = "new", .is_coordinator = true}};
+	struct caches caches = {.pod_items = POD("a", SUBJECT_IP)};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true};
+	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = &pod};
+	struct td_ticdc_probe *probe;
+	struct td_queue queue;
+	bool is_handover;
+
+	caches_start(&caches);
+	caches.context.config = &config;
+	td_queue_init(&queue, &caches.context, reconcile, NULL);
+	probe = td_ticdc_probe_new(&queue);
+	for (size_t i = 0; i < COUNT(coordinators); i++) {
+		struct td_clock clock = td_loop_clock(caches.peer.loop);
+		struct td_response response = {0};
+
+		memcpy(response.status.id, coordinators[i].id, sizeof(response.status.id));
+		td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
+		status.done(&response, &success, status.userdata);
+		captures_list.done(&coordinators[i], 1, &success, captures_list.userdata);
+		peer_run_for(&caches.peer, gap_ms);
+	}
+	assert_false(td_ticdc_probe_saw_handover(probe, "new"));
+	is_handover = td_ticdc_probe_saw_handover(probe, "old");
+	td_ticdc_probe_free(probe);
+	td_queue_done(&queue);
+	caches_stop(&caches);
+	return is_handover;
+}
+
+static void a_long_gap_between_surveys_may_hide_another_election(void **state)
+{
+	(void)state;
+	assert_true(sees_handover(2000));
+	assert_false(sees_handover(10000));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(another_pod_of_the_same_cluster_is_asked_after_a_failure),
 		cmocka_unit_test(ticdc_without_a_coordinator_is_not_out_of_reach),
 		cmocka_unit_test(ticdc_that_refuses_the_list_is_out_of_reach),
+		cmocka_unit_test(a_long_gap_between_surveys_may_hide_another_election),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

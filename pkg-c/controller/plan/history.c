@@ -210,6 +210,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		history->drain_key = key;
 		history->drain_since_ms = clock->now_ms;
 		history->drain_restarts = restarts;
+		td_streak_update(&history->drain_requested, ret->phase != TD_DRAIN_NONE,
+				 clock->now_ms);
 	}
 	if (ret->phase == TD_DRAIN_DONE)
 		ret->process_changed = restarts != history->drain_restarts || !ret->capture[0];
@@ -290,6 +292,11 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 		return;
 	}
 	(void)td_strlcpy_utf8(history->action_error, sizeof(history->action_error), err->text);
+}
+
+void td_history_record_drain_sent(struct td_pod_history *history, int64_t now_ms)
+{
+	td_streak_update(&history->drain_requested, true, now_ms);
 }
 
 void td_history_record_action(struct td_pod_history *history, enum td_action action,

@@ -46,6 +46,9 @@ struct td_pod_history {
 	 * phase and capture ID, and is 0 at first. drain_since_ms is when the hash last changed. */
 	uint64_t drain_key;
 	int64_t drain_since_ms;
+	/* Runs from when the controller asked for the pod's DrainRequest, or else first saw it,
+	 * until that request is gone. */
+	struct td_streak drain_requested;
 	/* The restart count of TiCDC's container when the DrainRequest entered its current
 	 * phase. */
 	int64_t drain_restarts;
@@ -113,6 +116,8 @@ void td_history_follow_preview(struct td_pod_history *history,
 			       const struct td_drainrequest *request, int64_t now_ms,
 			       struct td_pod_snapshot *ret);
 
+/* Call it when the request that creates the pod's DrainRequest is sent. */
+void td_history_record_drain_sent(struct td_pod_history *history, int64_t now_ms);
 void td_history_record_action(struct td_pod_history *history, enum td_action action,
 			      const struct td_error *err, int64_t now_ms);
 

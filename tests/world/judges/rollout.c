@@ -174,6 +174,14 @@ bool is_injection_hidden(void)
 	return quota_hides_admission() || has_fault(FAULT_PODS_REFUSED) || has_fault(FAULT_OTHER_WEBHOOK_FAILS);
 }
 
+/* True if no response may tell the controller which capture is the coordinator. */
+static bool is_coordinator_hidden(void)
+{
+	bool is_silent = cluster_has_coordinator() && is_ticdc_silent(world.capture_pods[world.ticdc.coordinator]);
+
+	return is_silent || is_cut_from_ticdc();
+}
+
 static void note_if(bool is_true, int64_t *last_ms)
 {
 	if (is_true)
@@ -187,6 +195,7 @@ void note_truth(void)
 	judge.sidecar_may_have_been_refused |= has_fault(FAULT_SIDECAR_REFUSED);
 	judge.sidecar_may_have_been_lost |=
 		has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_STRIPPED);
+	note_if(is_coordinator_hidden(), &judge.coordinator_hidden_ms);
 	note_if(!is_pod_missing(), &judge.no_pod_missing_ms);
 	note_if(!has_fault(FAULT_WEBHOOK_AWAY) || is_injection_hidden(), &judge.injected_ms);
 	FOR_EACH_CONTROLLER (controller)

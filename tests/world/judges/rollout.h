@@ -74,7 +74,7 @@ struct judge {
 	size_t bystander_references; /* the fewest, at any request of the quiet period */
 
 	/* The last time at which each of these was true. */
-	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms;
+	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms, coordinator_hidden_ms;
 
 	/* For the current spec. */
 	struct replica_record replicas[OWNERS_MAX][ORDINALS_MAX];

@@ -90,11 +90,17 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 
 /* ---- rule 1 ---- */
 
+/* The oldest time whose facts about TiCDC an eviction may rest on. */
+static int64_t oldest_fact_ms(const struct api_request *request)
+{
+	return request->sent_ms - (is_undisturbed() ? FRESH_LOAD_MS : FRESH_MS);
+}
+
 static void judge_eviction_with_work(const struct pod *pod, const struct api_request *request)
 {
 	const struct pod_record *record = record_of(pod);
 
-	if (record->empty_ms >= request->sent_ms - (is_undisturbed() ? FRESH_LOAD_MS : FRESH_MS)) {
+	if (record->empty_ms >= oldest_fact_ms(request)) {
 		sim_count("judge: a pod got tables between the last check and its eviction");
 	} else if (is_fresh(record->last_hope_ms, request)) {
 		sim_count("judge: a pod was evicted because TiCDC had no coordinator");
@@ -109,9 +115,10 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 static void judge_proof(const struct pod *pod, const struct api_request *request)
 {
 	bool has_new_coordinator = cluster_has_coordinator() && world.ticdc.coordinator != truth_of(pod)->drained_by;
+	bool was_hidden = judge.coordinator_hidden_ms >= world.elected_ms && is_fresh(judge.coordinator_hidden_ms, request);
+	bool can_know = world.elected_ms < oldest_fact_ms(request) && !was_hidden;
 
-	if (is_taken_out(pod) && has_new_coordinator && world.elected_ms < request->sent_ms - FRESH_LOAD_MS &&
-	    is_undisturbed())
+	if (is_taken_out(pod) && has_new_coordinator && can_know)
 		sim_fail("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
 }
 
