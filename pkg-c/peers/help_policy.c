@@ -41,7 +41,7 @@ const char *td_help_cause_name(enum td_help_cause cause)
 
 bool td_help_is_available(const struct td_pod *pod)
 {
-	return pod->ready && !pod->deletion_deadline_wall_ms && pod->sidecar != TD_SIDECAR_DOWN;
+	return pod->ready && !pod->deletion_deadline_wall_ms && pod->sidecar == TD_SIDECAR_RUNS;
 }
 
 /* True if draining this pod from another pod is possible and still useful. */

@@ -53,7 +53,8 @@ int64_t td_help_patience_ms(enum td_help_cause cause);
 
 const char *td_help_cause_name(enum td_help_cause cause);
 
-/* True if `pod` is healthy enough to take over the drain of another pod. */
+/* True if `pod` runs a sidecar or the controller, and is healthy enough to take over the drain of
+ * another pod. A helper's successor has the same name, but may have no sidecar. */
 bool td_help_is_available(const struct td_pod *pod);
 
 #endif

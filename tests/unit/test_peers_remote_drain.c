@@ -100,6 +100,8 @@ static void help_begins_for_a_cause_and_after_its_time(void **state)
 		{"has a helper", SELF SIDECAR_DOWN "," POD(2, "", RUNS, RUNS, READY), REPORT(1, HELPED_BY("ticdc-2")), -1},
 		{"its helper is not Ready", SELF SIDECAR_DOWN "," POD(2, "", RUNS, RUNS, NOT_READY),
 		 REPORT(1, HELPED_BY("ticdc-2")), 0},
+		{"its helper's successor has no sidecar", SELF SIDECAR_DOWN "," POD_WITHOUT_SIDECAR(2, "", ""),
+		 REPORT(1, HELPED_BY("ticdc-2")), 0},
 		{"its helper is gone", SELF SIDECAR_DOWN, REPORT(1, HELPED_BY("controller")), 0},
 		{"this daemon was its helper", SELF SIDECAR_DOWN, REPORT(1, HELPED_BY("ticdc-0")), 0},
 		{"this pod is not Ready", POD(0, "", RUNS, RUNS, NOT_READY) "," SIDECAR_DOWN, "", -1},
