@@ -13,7 +13,7 @@
 struct example {
 	const char *claim;
 	int64_t pods_listed_ms;
-	bool pod_is_gone, a_pod_terminates, is_left_out;
+	bool pod_is_gone, a_pod_terminates, is_left_out, control_is_admitted;
 	bool blames_sidecar;
 };
 
@@ -49,7 +49,10 @@ static bool blames_sidecar(const struct example *example)
 	prechecks.checks[TD_CHECK_PODS].answer = (struct payload){.kept = example->pod_is_gone ? NULL : pod,
 								  .has_terminating_pod = example->a_pod_terminates};
 	exceed_quota(&prechecks.checks[TD_CHECK_ADMISSION], EXCEEDED("1010m"));
-	exceed_quota(&prechecks.checks[TD_CHECK_CONTROL], EXCEEDED("1"));
+	if (example->control_is_admitted)
+		prechecks.checks[TD_CHECK_CONTROL].answer.kept = pod;
+	else
+		exceed_quota(&prechecks.checks[TD_CHECK_CONTROL], EXCEEDED("1"));
 	answer(&prechecks, TD_CHECK_PODS, example->pods_listed_ms);
 	/* A refusal of the sidecar counts when a second trial confirms it. */
 	for (int64_t now_ms = TRIAL_MS; now_ms <= TRIAL_MS + 2000; now_ms += 2000) {
@@ -71,6 +74,10 @@ static void an_uncertain_prediction_never_turns_injection_off(void **state)
 		{"only a stale watch shows the old pod", TRIAL_MS, .pod_is_gone = true, .blames_sidecar = false},
 		{"a terminating pod is about to free its share", TRIAL_MS, .a_pod_terminates = true,
 		 .blames_sidecar = false},
+		{"there is room for a pod without the sidecar", TRIAL_MS, .pod_is_gone = true, .control_is_admitted = true,
+		 .blames_sidecar = true},
+		{"a terminating pod may have made that room", TRIAL_MS, .pod_is_gone = true, .a_pod_terminates = true,
+		 .control_is_admitted = true, .blames_sidecar = false},
 		{"injection stays off for the successor of a deleted pod", TRIAL_MS, .a_pod_terminates = true,
 		 .is_left_out = true, .blames_sidecar = true},
 	};

@@ -91,13 +91,15 @@ static void suggest_resources(struct td_condition *condition, const struct td_er
 
 static bool is_control_admitted(const struct td_pod_trial *trial)
 {
+	/* While a quota's usage may change, it can refuse the sidecar and then admit the control
+	 * only because another pod has gone between the two. */
+	if (trial->usage_is_uncertain && td_quota_is_exceeded(trial->err->text))
+		return false;
 	if (trial->control_response)
 		return true;
 	/* Quotas are checked last, so a control that only a quota refuses has passed any other rule
 	 * that refused the sidecar. If a quota has refused both pods, only arithmetic tells them
 	 * apart. */
-	if (trial->usage_is_uncertain && td_quota_is_exceeded(trial->err->text))
-		return false;
 	return trial->control_err &&
 	       td_quota_fits_after_delete(trial->control_err->text, trial->old_pod);
 }
