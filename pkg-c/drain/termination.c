@@ -152,3 +152,10 @@ void td_termination_update(struct td_termination *termination, const struct td_k
 	track_lone_hook(termination, &observed);
 	apply_timeout_policy(termination, config);
 }
+
+void td_termination_observe_restart(struct td_termination *termination, int64_t ticdc_hook_ms,
+				    int64_t sidecar_hook_ms)
+{
+	if (termination->is_assumed && !waits(ticdc_hook_ms) && !waits(sidecar_hook_ms))
+		*termination = (struct td_termination){.grace_ms = termination->grace_ms};
+}

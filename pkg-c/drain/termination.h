@@ -53,4 +53,10 @@ void td_termination_update(struct td_termination *termination, const struct td_k
 			   int64_t ticdc_hook_ms, int64_t sidecar_hook_ms,
 			   const struct td_config *config, int64_t now_ms);
 
+/* Call it before td_termination_update() when TiCDC's process has been replaced. An assumed
+ * termination then ends unless a hook waits: only TiCDC's container has restarted, and the new
+ * process must not be drained. */
+void td_termination_observe_restart(struct td_termination *termination, int64_t ticdc_hook_ms,
+				    int64_t sidecar_hook_ms);
+
 #endif

@@ -10,6 +10,7 @@
 #include "sidecar/prestop_policy.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define RESTARTS "this container restarts while the pod keeps running, so no work is moved"
 /* If the pod is still not terminating this long after TiCDC's preStop hook has arrived, probably
@@ -129,6 +130,14 @@ static int64_t release_hooks_and_report(struct td_local_drain *drain,
 	return td_min_ms(ticdc.wake_ms, sidecar.wake_ms);
 }
 
+/* True if the core has given up the TiCDC process that it knew at the last reconcile. */
+static bool has_process_changed(const struct td_local_drain *drain)
+{
+	const char *known = drain->options.process->capture;
+
+	return known[0] && strcmp(known, td_target_core(drain->target)->status.id) != 0;
+}
+
 static void reconcile(void *userdata)
 {
 	struct td_local_drain *drain = userdata;
@@ -150,6 +159,9 @@ static void reconcile(void *userdata)
 	if (pod)
 		*options->network =
 			td_pod_of(pod)->on_host_network ? TD_NETWORK_HOST : TD_NETWORK_POD;
+	if (has_process_changed(drain))
+		td_termination_observe_restart(options->termination, ticdc_hook_ms,
+					       sidecar_hook_ms);
 	td_termination_update(options->termination, pod, ticdc_hook_ms, sidecar_hook_ms,
 			      context->config, input.now_ms);
 	if (*options->family == TD_FAMILY_MANAGED)

@@ -183,6 +183,28 @@ static void an_end_that_was_assumed_goes_on_when_it_is_seen(void **state)
 	assert_int_equal(ending.deadline_ms, TD_HOOK_ALONE_MS + 600000);
 }
 
+static void a_restart_without_a_hook_ends_only_an_assumed_termination(void **state)
+{
+	static const struct {
+		bool is_assumed;
+		int64_t ticdc_hook_ms, sidecar_hook_ms;
+		bool goes_on;
+	} cases[] = {
+		{true, NEVER, NEVER, false},
+		{true, 0, NEVER, true},
+		{true, NEVER, 0, true},
+		{false, NEVER, NEVER, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_termination termination = {.is_terminating = true, .is_assumed = cases[i].is_assumed};
+
+		td_termination_observe_restart(&termination, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms);
+		assert_int_equal(termination.is_terminating, cases[i].goes_on);
+	}
+}
+
 static void the_deadline_only_comes_nearer(void **state)
 {
 	static const struct {
@@ -266,6 +288,7 @@ int main(void)
 		cmocka_unit_test(a_pod_that_is_not_seen_any_more_keeps_its_grace),
 		cmocka_unit_test(a_hook_alone_is_an_end_while_the_pod_cannot_be_seen),
 		cmocka_unit_test(an_end_that_was_assumed_goes_on_when_it_is_seen),
+		cmocka_unit_test(a_restart_without_a_hook_ends_only_an_assumed_termination),
 		cmocka_unit_test(the_deadline_only_comes_nearer),
 		cmocka_unit_test(a_hook_that_comes_late_has_time_for_a_proof),
 		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
