@@ -215,7 +215,8 @@ static void describe_undrained(const struct td_core *core, const char *pod, int6
 			ret,
 			"%s %s: its TiCDC does not respond. See TiCDC's log%s. The last error: %s",
 			pod, verdict,
-			core->status.id[0] ? "" : ", and check the values ticdc.port and ticdc.tls",
+			core->status.id[0] ? ""
+					   : ", and check the Helm values ticdc.port and ticdc.tls",
 			core->last_error);
 	else if (core->state == TD_STATE_DIED)
 		set_message(ret,
@@ -269,7 +270,7 @@ static void describe_failed_dry_run(const struct td_core *core, const char *pod,
 			    core->last_error[0] ? ". The last error: " : "", core->last_error);
 	else
 		set_message(ret,
-			    "the dry run for %s failed: its TiCDC does not respond. Check the "
+			    "the dry run for %s failed: its TiCDC does not respond. Check the Helm "
 			    "values ticdc.port and ticdc.tls. The last error: %s",
 			    pod, core->last_error);
 }

@@ -283,7 +283,7 @@ static bool retry_if_file_missing(struct td_readiness *readiness)
 		return false;
 	retry(readiness,
 	      "the sidecar cannot read a file that it needs to connect to TiCDC. Check the Secrets "
-	      "that the values ticdc.tls and ticdc.basicAuth name. The error: %s",
+	      "named in the Helm values ticdc.tls and ticdc.basicAuth. The error: %s",
 	      err.text);
 	return true;
 }
@@ -317,7 +317,7 @@ static void on_status(const struct td_response *response, const struct td_error 
 	if (err->code != TD_OK) {
 		retry(readiness,
 		      "no TiCDC in this pod responds to the sidecar. If TiCDC is running, check "
-		      "the values ticdc.port and ticdc.tls. The error: %s",
+		      "the Helm values ticdc.port and ticdc.tls. The error: %s",
 		      err->text);
 		return;
 	}
@@ -352,7 +352,8 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		record(readiness, "Warning", "NotRegistered",
 		       "TiCDC runs in this pod, but has not joined the cluster for a minute. The "
 		       "pod becomes Ready anyway, because in an upgrade a new TiCDC may join only "
-		       "after the old pods have stopped. If this is no upgrade, see TiCDC's log");
+		       "after the old pods have stopped. If you are not upgrading TiCDC, see its "
+		       "log");
 		/* Skip the remaining checks. They ask TiCDC about its cluster, and TiCDC cannot
 		 * answer before it has joined. */
 		skip_remaining_checks(readiness);
@@ -370,13 +371,13 @@ static bool retry_if_unauthorized(struct td_readiness *readiness, const struct t
 		return false;
 	if (!config->ticdc_user[0] && !config->ticdc_user_file[0])
 		retry(readiness,
-		      "TiCDC requires a user, and this sidecar has none. Set the value "
+		      "TiCDC requires a user, and this sidecar has none. Set the Helm value "
 		      "ticdc.basicAuth.secretName, and roll out new pods. The error: %s",
 		      err->text);
 	else
 		retry(readiness,
-		      "TiCDC refuses the sidecar's user or password. Correct the Secret that the "
-		      "value ticdc.basicAuth.secretName names. The error: %s",
+		      "TiCDC refuses the sidecar's user or password. Correct the Secret named in "
+		      "the Helm value ticdc.basicAuth.secretName. The error: %s",
 		      err->text);
 	return true;
 }
@@ -412,6 +413,20 @@ static void on_moved(const struct td_response *response, const struct td_error *
 		advance(readiness);
 }
 
+/* Writes what the replication lag means for the pod. If the changefeeds could not be listed, `lag`
+ * is the error's text. */
+static void describe_lag(bool is_over, const struct td_error *err, const char *lag,
+			 char into[TD_MESSAGE_MAX])
+{
+	const char *effect =
+		is_over ? "the pod becomes Ready without waiting longer for replication to catch up"
+			: "the pod waits for replication to catch up before it becomes Ready";
+	const char *failure = err->code == TD_OK ? "" : "The changefeeds cannot be listed: ";
+
+	td_snprintf_utf8(into, TD_MESSAGE_MAX, "%s. %s%s", effect, failure, lag);
+	td_message_sanitize(into);
+}
+
 static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
 			   const struct td_error *err, void *userdata)
 {
@@ -423,13 +438,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 						td_loop_now_ms(loop), td_loop_wall_ms(loop), lag);
 
 	readiness->ticdc_call = NULL;
-	td_snprintf_utf8(
-		readiness->missing, sizeof(readiness->missing), "%s%s%s",
-		is_over ? "the pod becomes Ready without waiting longer for replication to catch "
-			  "up. "
-			: "the pod waits for replication to catch up before it becomes Ready. ",
-		err->code == TD_OK ? "" : "The changefeeds cannot be listed: ", lag);
-	td_message_sanitize(readiness->missing);
+	describe_lag(is_over, err, lag, readiness->missing);
 	if (!is_over) {
 		record_missing(readiness, "Normal", "CatchingUp");
 		td_timer_arm(readiness->timer, count > FEW_CHANGEFEEDS

@@ -62,7 +62,7 @@ static bool wants_tls(const struct td_http_response *response)
 static const char *describe_plain_response(const struct td_http_response *response)
 {
 	if (wants_tls(response))
-		return "TiCDC expects TLS on this port: set the value ticdc.tls.secretName";
+		return "TiCDC expects TLS on this port: set the Helm value ticdc.tls.secretName";
 	if (td_ticdc_response_is_unknown_route(response))
 		return "this version of TiCDC does not have this API";
 	return "the response has no error message";

@@ -222,7 +222,7 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 0;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. How much work it holds is not known");
 	core.state = TD_STATE_UNRESPONSIVE;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond. See TiCDC's log, and check the values "
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond. See TiCDC's log, and check the Helm values "
 			   "ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond any more. When it was last asked, it held 2 "
@@ -435,8 +435,8 @@ static void a_dry_run_without_an_answer_has_failed(void **state)
 		const char *reason, *message;
 	} cases[] = {
 		{TD_STATE_UNRESPONSIVE, "NoAnswer",
-		 "the dry run for ticdc-1 failed: its TiCDC does not respond. Check the values ticdc.port and ticdc.tls. "
-		 "The last error: no answer in 3 s"},
+		 "the dry run for ticdc-1 failed: its TiCDC does not respond. Check the Helm values ticdc.port and "
+		 "ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_TIMED_OUT, "TimedOut",
 		 "the dry run for ticdc-1 timed out after 60 s. Nothing was moved. The last error: no answer in 3 s"},
 		{TD_STATE_GONE, "NotRegistered",

@@ -62,7 +62,8 @@ static void a_port_that_speaks_tls_is_called_so(void **state)
 	struct peer *peer = *state;
 
 	assert_string_equal(ask(peer, STATUS, rules), "ERR");
-	assert_non_null(strstr(peer->err.text, "400: TiCDC expects TLS on this port: set the value ticdc.tls.secretName"));
+	assert_non_null(
+		strstr(peer->err.text, "400: TiCDC expects TLS on this port: set the Helm value ticdc.tls.secretName"));
 }
 
 /* Whoever starts a capture's pod anew relies on the difference. */
