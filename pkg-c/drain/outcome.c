@@ -117,7 +117,9 @@ static void describe_last_proof(const char *pod, struct td_drain_status *status)
 {
 	*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "ProvenEmpty"};
 	set_message(status,
-		    "%s was empty at its last report, and no later check has confirmed that", pod);
+		    "%s was empty at its last report, so it counts as drained. No later check has "
+		    "confirmed that",
+		    pod);
 }
 
 static void describe_capture_gone(const char *pod, const char *more, struct td_drain_status *status)
@@ -220,7 +222,7 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(status,
 		       ". A node that shuts down gives the pod only %lld s. For more time, raise "
-		       "the kubelet's shutdownGracePeriod and the value nodeShutdownSeconds",
+		       "the kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds",
 		       grace_s);
 	else
 		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");

@@ -180,7 +180,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		handle_failure(writer, err);
 	} else if (td_json_get_string_or(object, "metadata.resourceVersion", "")[0] == '\0') {
 		(void)td_error_set(&garbage, TD_ERR_PROTOCOL,
-				   "the response has no resourceVersion");
+				   "the API server's response has no resourceVersion");
 		handle_failure(writer, &garbage);
 	} else {
 		handle_success(&writer->selected, object);

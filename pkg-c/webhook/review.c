@@ -53,7 +53,8 @@ bool td_review_init(struct td_review *review, const char *body, size_t len, stru
 	(void)td_json_get_bool(root, "request.dryRun", &review->request.is_dry_run);
 	problem = validate(review);
 	if (problem) {
-		(void)td_error_set(err, TD_ERR_INVALID, "%s", problem);
+		(void)td_error_set(err, TD_ERR_INVALID,
+				   "the webhook cannot process this AdmissionReview: %s", problem);
 		td_review_done(review);
 	}
 	return !problem;

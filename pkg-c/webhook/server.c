@@ -110,7 +110,10 @@ static void log_mutation(const struct td_mutate_request *request, enum td_mutati
 		       request->name, NULL);
 	if (mutation == TD_MUTATION_LEFT_OUT)
 		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
-		       request->name, "why", "status.sidecarRefusedGeneration is set", NULL);
+		       request->name, "why",
+		       "the API server has refused a pod with this sidecar. The status of the "
+		       "SidecarTemplate says why",
+		       NULL);
 }
 
 /* Mutates the pod, responds with the patch, and frees the pending review. */
@@ -136,7 +139,9 @@ static void on_templates(json_t *list, const struct td_error *err, void *userdat
 	if (err->code != TD_OK)
 		respond_with_error(pending, 500, err->text);
 	else if (!json_is_array(pending->templates))
-		respond_with_error(pending, 500, "the list of SidecarTemplates has no items");
+		respond_with_error(
+			pending, 500,
+			"the API server sent a list of SidecarTemplates without the field items");
 	else
 		enqueue(pending);
 }

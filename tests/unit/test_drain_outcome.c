@@ -197,7 +197,7 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	assert_ends_with(&test, "were not moved. Set a longer terminationGracePeriodSeconds");
 	test.ending.grace_ms = 30000;
 	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. For more time, raise the "
-				"kubelet's shutdownGracePeriod and the value nodeShutdownSeconds");
+				"kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
 	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, which is shorter than the "
 				"grace period in its spec");
@@ -292,7 +292,8 @@ static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
 	test.core.clock.now_ms = 5000;
 	assert_ends_with(&test, "ticdc-1 is empty: it holds no changefeeds or tables, and may stop");
 	test.core.clock.now_ms = 50000;
-	assert_ends_with(&test, "ticdc-1 was empty at its last report, and no later check has confirmed that");
+	assert_ends_with(&test,
+			 "ticdc-1 was empty at its last report, so it counts as drained. No later check has confirmed that");
 }
 
 static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later(void **state)

@@ -88,9 +88,9 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		 "line 1: replication-wait-seconds: not a whole number from 0 to 300: \"60s\""},
 		{TEXT("pod-selector: \"\""), "line 1: pod-selector is required"},
 		{TEXT("ticdc-user: root"), "line 1: ticdc-user and --ticdc-password-file go together: only one is given"},
-		{TEXT("loglevel: debug"), "line 1: write log-level, not \"loglevel\""},
-		{TEXT("# x\nlogLevel: debug"), "line 2: write log-level, not \"logLevel\""},
-		{TEXT("--log-level: debug"), "line 1: write log-level, not \"--log-level\""},
+		{TEXT("loglevel: debug"), "line 1: misspelled setting: write log-level, not \"loglevel\""},
+		{TEXT("# x\nlogLevel: debug"), "line 2: misspelled setting: write log-level, not \"logLevel\""},
+		{TEXT("--log-level: debug"), "line 1: misspelled setting: write log-level, not \"--log-level\""},
 		{TEXT("level: debug"), "line 1: no such setting (ticdc-drain-sidecar --help lists them): \"level\""},
 		{TEXT("? [a]\n: b"), "line 1: no such setting (ticdc-drain-sidecar --help lists them): \"\""},
 		{TEXT("log-level: debug\ngate-port: 1"), "line 2: gate-port cannot change while a pod runs: remove it "
