@@ -240,7 +240,8 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1,
 				clock, &ret->drain);
 	verify_proof(observer, history, &process, clock, &ret->drain);
-	td_history_follow_preview(history, td_previewer_find(observer->previewer, object->name),
+	td_history_follow_preview(history, template->mode,
+				  td_previewer_find(observer->previewer, object->name),
 				  clock->now_ms, ret);
 	if (td_streak_lasts_or_wake(&history->preview_pending, PREVIEW_MS, clock))
 		observer->snapshot.preview_overdue = true;

@@ -1,4 +1,4 @@
-/* Since when a pod's DrainRequest may exist. An election after that time voids its proof. */
+/* What the controller remembers of a pod's DrainRequests. */
 #include "base_test.h"
 
 #include "controller/plan/history.h"
@@ -36,11 +36,34 @@ static void a_second_request_counts_from_its_own_beginning(void **state)
 	assert_int_equal(history.drain_requested.since_ms, 3000);
 }
 
+static enum td_preview_state preview_of(struct td_pod_history *history, enum td_rollout_mode mode,
+					const struct td_drainrequest *request)
+{
+	struct td_pod_snapshot pod = {.sidecar = TD_SIDECAR_NONE, .ready = true};
+
+	td_history_follow_preview(history, mode, request, 1000, &pod);
+	return pod.preview;
+}
+
+static void a_failed_preview_does_not_outlast_the_switch_to_remove(void **state)
+{
+	const struct td_drainrequest failed = {.is_finished = true, .is_unresponsive = true};
+	struct td_pod_history history = {0};
+
+	(void)state;
+	assert_int_equal(preview_of(&history, TD_ROLLOUT_LOOK, &failed), TD_PREVIEW_UNRESPONSIVE);
+	assert_int_equal(preview_of(&history, TD_ROLLOUT_LOOK, NULL), TD_PREVIEW_UNRESPONSIVE);
+	assert_int_equal(preview_of(&history, TD_ROLLOUT_REMOVE, &failed), TD_PREVIEW_NOT_NEEDED);
+	assert_int_equal(preview_of(&history, TD_ROLLOUT_REMOVE, NULL), TD_PREVIEW_NOT_NEEDED);
+	assert_int_equal(preview_of(&history, TD_ROLLOUT_LOOK, NULL), TD_PREVIEW_PENDING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_that_a_stale_watch_hides_counts_from_its_first_creation),
 		cmocka_unit_test(a_second_request_counts_from_its_own_beginning),
+		cmocka_unit_test(a_failed_preview_does_not_outlast_the_switch_to_remove),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

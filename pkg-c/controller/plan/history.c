@@ -251,17 +251,21 @@ bool td_history_follow_work(struct td_work_history *work, const struct td_pod_sn
 	return work->key && td_clock_reached_or_wake(clock, work->since_ms + TD_STANDSTILL_MS);
 }
 
-void td_history_follow_preview(struct td_pod_history *history,
+void td_history_follow_preview(struct td_pod_history *history, enum td_rollout_mode mode,
 			       const struct td_drainrequest *request, int64_t now_ms,
 			       struct td_pod_snapshot *ret)
 {
 	bool has_ended = request && request->is_finished;
-	bool is_needed = ret->sidecar == TD_SIDECAR_NONE && ret->ready && !ret->terminating &&
-			 !ret->opted_out;
+	bool makes_previews = mode != TD_ROLLOUT_REMOVE;
+	bool is_needed = makes_previews && ret->sidecar == TD_SIDECAR_NONE && ret->ready &&
+			 !ret->terminating && !ret->opted_out;
 
 	/* Remember whether the finished dry run found TiCDC unresponsive, so that the result can
-	 * still be reported while the next dry run is in progress. */
-	if (has_ended)
+	 * still be reported while the next dry run is in progress. If no dry run follows,
+	 * forget the result, or it would stall the rollout forever. */
+	if (!makes_previews)
+		history->preview = TD_PREVIEW_NOT_NEEDED;
+	else if (has_ended)
 		history->preview =
 			request->is_unresponsive ? TD_PREVIEW_UNRESPONSIVE : TD_PREVIEW_ENDED;
 	if (!is_needed)

@@ -112,7 +112,7 @@ bool td_history_follow_work(struct td_work_history *work, const struct td_pod_sn
 			    struct td_clock *clock);
 /* Records the result of the pod's dry-run DrainRequest, and sets ret->preview. request is NULL if
  * the pod has no such request. */
-void td_history_follow_preview(struct td_pod_history *history,
+void td_history_follow_preview(struct td_pod_history *history, enum td_rollout_mode mode,
 			       const struct td_drainrequest *request, int64_t now_ms,
 			       struct td_pod_snapshot *ret);
 
