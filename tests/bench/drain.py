@@ -83,9 +83,9 @@ def show_idle(cluster):
           flush=True)
 
 
-def drain(cluster):
+def drain(cluster, pauses=random):
     """The fuller one of TiCDC's followers: (seconds from truly empty to SIGTERM, seconds in all, requests to TiCDC)."""
-    time.sleep(random.uniform(0, 5))  # TiCDC counts its brokers every 5 s: not in step with this
+    time.sleep(pauses.uniform(0, 5))  # TiCDC counts its brokers every 5 s: not in step with this
     pod = max(followers(cluster), key=lambda pod: cluster.truth_of(pod)["maintainers"])
     stop, before, began = Stop(cluster, pod), ticdc_requests(cluster), time.monotonic()
     late_s = stop.delete().drained()
