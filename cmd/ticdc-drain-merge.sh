@@ -205,8 +205,8 @@ pod_has_any_injected_sidecar() { pod_has_sidecar && [ "$pod_made_with" ]; }
 die_without_release() {
   orphans=$(pods_where "$(rows pod)" pod_has_any_injected_sidecar)
   if ! read_pod "$(say "$orphans" | head -n 1)"; then
-    die "There is no release of ticdc-drain in this namespace (-n NAMESPACE: another one). \
-To make one:" \
+    die "There is no release of ticdc-drain in this namespace. For another namespace, \
+add -n NAMESPACE. To install a release:" \
       "$(helm_install ticdc-drain) --set sidecarTemplate.rollout=Look"
   fi
 
@@ -398,7 +398,7 @@ ok() { [ "$command" != check ] || printf 'ok     %s\n' "$*"; }
 note() { printf 'NOTE   %s\n' "$*"; }
 # wrong WHAT CURE: reports a problem and its cure, and makes the check fail.
 wrong() {
-  printf 'WRONG  %s: %s\n' "$1" "$2"
+  printf 'WRONG  %s. To fix it: %s\n' "$1" "$2"
   failed=1
 }
 # expect GOOD WRONG CURE COMMAND...: reports GOOD if COMMAND succeeds, otherwise WRONG and CURE.
@@ -412,18 +412,18 @@ check_release() {
   crd_cure=$system_cure
   [ -z "$is_before_1_30" ] ||
     crd_cure="in the unpacked chart or a checkout, $kubectl apply -f manifests/crd.yaml"
-  expect "DrainRequests are known" "DrainRequests cannot be read" "$crd_cure" \
+  expect "DrainRequests can be read" "DrainRequests cannot be read" "$crd_cure" \
     kube get drainrequests.drain.ticdc.dev
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
-    note "the API server could add the sidecar to new pods, and no StatefulSet would be changed. \
-An administrator installs the system chart, once: $system_cure"
+    note "with the system chart, the API server could add the sidecar to new pods, \
+and no StatefulSet would be changed. An administrator installs it once: $system_cure"
   fi
   check_template_exists
   if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
     wrong "the release $release is half removed" \
-      "$plugin rollout --remove, or to have it back: $(helm_install "$helm_release")"
+      "$plugin rollout --remove. Or, to restore the release: $(helm_install "$helm_release")"
   fi
 }
 
@@ -443,13 +443,14 @@ check_template_exists() {
 
 check_rights() {
   account=${account:-$release}
-  expect "the ServiceAccount $account is there" \
-    "there is no ServiceAccount $account, by which the sidecars ask the API server" \
+  expect "the ServiceAccount $account exists" \
+    "there is no ServiceAccount $account, which the sidecars need" \
     "$(how_to_reapply)" \
     kube get serviceaccount "$account"
   if ! rights=$(document auth can-i --list --no-headers \
     --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
-    note "the rights of $account are not looked at: you may not ask in its name (impersonate)"
+    note "the permissions of the ServiceAccount $account were not checked: \
+you may not impersonate it"
     return
   fi
   lacks=''
@@ -466,7 +467,8 @@ drainrequests.drain.ticdc.dev/status patch
 events create patch
 leases.coordination.k8s.io create get patch
 END
-  expect "it has all rights" "it may not${lacks%,}" "$(how_to_reapply)" [ -z "$lacks" ]
+  expect "the ServiceAccount $account has all permissions that the sidecars need" \
+    "the ServiceAccount $account may not${lacks%,}" "$(how_to_reapply)" [ -z "$lacks" ]
 }
 
 # A controller that does rollouts tries the token itself, so the Secret is read only without one.
@@ -555,13 +557,13 @@ END
     likely=$(likely_selector)
     wrong "no pod has the labels $selector" "$(how_to_set "podSelector=${likely:-LABEL=VALUE}")"
   elif [ "$foreign_pods" ] && [ -z "$example" ]; then
-    wrong "no pod has a container $container. Those of$foreign_pods are: $their_containers" \
+    wrong "no pod has a container $container. Containers of$foreign_pods: $their_containers" \
       "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
   elif [ "$foreign_pods" ]; then
-    wrong "podSelector selects$foreign_pods, too, without a container $container" \
+    wrong "podSelector also selects pods without a container $container:$foreign_pods" \
       "$(how_to_set "podSelector=$(likely_selector)")"
   elif [ "$wanted" = 1 ] || [ "$pod_count/$wanted" = 1/0 ]; then
-    wrong "the work of a single pod has nowhere to go" "$(how_to_scale_up)"
+    wrong "there is only one TiCDC pod, and its work has nowhere to go" "$(how_to_scale_up)"
   else
     ok "there are $pod_count TiCDC pods"
   fi
@@ -575,23 +577,23 @@ check_set() {
     [ "$merge" ] || return 0
     if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
       -o jsonpath='{.spec.template}' 2>/dev/null); then
-      note "whether the pod template of $set has all that the release brings is not known: \
-you may not ask (patch)"
+      note "the pod template of $set was not compared with the release: a dry run of a patch \
+has failed. You need the permission to patch the StatefulSet"
     else
-      expect "the pod template of $set has all that the release brings" \
-        "the pod template of $set lacks or changes something that the release brings \
+      expect "the pod template of $set matches the release" \
+        "the pod template of $set differs from the release's sidecar, hook or grace period \
 (its grace period is $its_grace s)" \
         "$plugin rollout $set" [ "$merged_template" = "$(pod_template_of_set)" ]
     fi
     [ -z "$policies" ] || note "$set has the sidecar in its template. \
 The API server could add it instead: $plugin rollout $set --unmerge"
     [ -z "$own_strategy" ] ||
-      wrong "a rollout was interrupted, and $set replaces no pod by itself since \
-(updateStrategy OnDelete)" "$plugin rollout $set"
+      wrong "a rollout was interrupted, and has left $set with updateStrategy OnDelete" \
+        "$plugin rollout $set"
     return
   fi
   [ -z "$manager" ] ||
-    wrong "$manager, and would undo or refuse what is merged into $set" "$manager_cure"
+    wrong "$set is managed by $manager, which would undo or refuse a merged sidecar" "$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
     *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" \
@@ -625,7 +627,7 @@ check_new_pod() {
   else
     case $answer in
       *'cannot create resource'*) note "whether a new pod would be accepted is not known: \
-you may not ask (create pods)" ;;
+the dry run needs the permission to create pods" ;;
       *)
         limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
         values='resources.requests.\1=\2,resources.limits.\1=\2'
@@ -649,18 +651,19 @@ check_pods() {
         find_ports
         cure=$(how_to_set "ticdc.port=$its_port")
         [ "$its_port" != "$asked_port" ] ||
-          cure="if it has another one: $(how_to_set ticdc.port=PORT); \
-if it wants TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
+          cure="if it uses another port: $(how_to_set ticdc.port=PORT); \
+if it requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
         expect "$pod: TiCDC answers at port $asked_port" \
-          "$pod: no TiCDC answers at port $asked_port, or you may not ask (pods/proxy)" "$cure" \
+          "$pod: no TiCDC answers at port $asked_port, or you lack the permission pods/proxy" \
+          "$cure" \
           kube get --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status"
       }
     elif [ "$sidecar" = true ]; then
       ok "$pod: its sidecar is ready"
     elif [ "$sidecar_runs" ] && [ "$options" ] && find_ports &&
       [ "$asked_port" != "$its_port" ]; then
-      wrong "$pod: its sidecar is not ready, and asks port $asked_port, \
-where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
+      wrong "$pod: its sidecar is not ready. It uses port $asked_port, \
+but TiCDC's container declares port $its_port" "$(how_to_set "ticdc.port=$its_port")"
     elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
       token=$(get "$(fields "$TOKEN_SECRET")" pod "$pod")
       wrong "$pod: the Kubernetes API refuses the token of its sidecar" \
@@ -674,9 +677,12 @@ where TiCDC names port $its_port" "$(how_to_set "ticdc.port=$its_port")"
 $all_pods
 END
   [ -z "$paused" ] ||
-    wrong "the Cluster $paused is paused: TiDB Operator makes no new pods" "$(how_to_unpause)"
-  [ "$pod_count" -ge "$wanted" ] || [ "$paused" ] ||
-    wrong "there are $pod_count of $wanted pods" "$(last_create_failure)"
+    wrong "the Cluster $paused is paused: TiDB Operator creates no pods" "$(how_to_unpause)"
+  if [ "$pod_count" -lt "$wanted" ] && [ -z "$paused" ]; then
+    why=$(last_create_failure)
+    wrong "there are $pod_count of $wanted pods" \
+      "remove what keeps a new pod from being created${why:+: $why}"
+  fi
 
   findings=$(for_each_pod "$(targeted_pods)" check_special_pod)
   [ -z "$findings" ] || say "$findings"
@@ -756,7 +762,8 @@ END
     case $(get "$(fields .kind .spec.publishNotReadyAddresses)" \
       service "${service:-$set}" --ignore-not-found) in
       'Service|true') ok "the Service $service publishes pods that are not ready yet" ;;
-      Service*) wrong "the Service $service hides a new TiCDC from the others until it is ready" \
+      Service*) wrong "the Service $service hides a new TiCDC pod from the other captures \
+until it is Ready" \
         "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
     esac
   done
@@ -764,7 +771,7 @@ END
   while IFS='|' read -r drained_pod drained_uid _ drain kind _ && [ "$drain" ]; do
     case $kind/$all_pods in
       request/*"|${drained_uid:-none}|"*)
-        wrong "$drained_pod was drained by the request $drain and still runs, empty" \
+        wrong "$drained_pod was drained by the request $drain, and gets no work until it restarts" \
           "$kubectl delete pod $drained_pod"
         ;;
     esac
@@ -793,24 +800,24 @@ old_check() {
   text_image=$new_image
   check_image
   if [ "$failed" != 0 ]; then
-    say "NEXT   fix what is WRONG, and look again: $plugin check${target:+ $target}"
+    say "NEXT   fix what is WRONG, and check again: $plugin check${target:+ $target}"
   elif [ "$old_count/$managed" = 0/yes ]; then
     say "NEXT   there is no SidecarTemplate, so new pods get no sidecar: $plugin rollout"
   elif [ "$old_count" = 0 ]; then
     say "NEXT   $(idle_step)"
   elif [ "$old_images" = "$old_count" ]; then
     say "NEXT   $old_count pods have the sidecar of another image. \
-TiCDC does not restart for a new one: $plugin upgrade${target:+ $target}"
+To update them without a restart of TiCDC: $plugin upgrade${target:+ $target}"
   elif can_drain; then
     say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
-have an older one: $plugin rollout${target:+ $target}"
+have an outdated sidecar. To drain and replace them: $plugin rollout${target:+ $target}"
     [ -z "$managed" ] ||
       say "       To preview the rollout: $(how_to_set sidecarTemplate.rollout=Look)"
   elif has_preflight; then
-    say "NEXT   the controller drains the others, and is not ready yet: \
+    say "NEXT   wait for the controller, which is needed to drain pods without a sidecar: \
 $kubectl rollout status deployment $release-preflight"
   else
-    say "NEXT   nothing can drain the first pod yet. The controller can: \
+    say "NEXT   no sidecar runs that could drain the first pod. Enable the controller, which can: \
 $(how_to_set preflight.enabled=true)"
   fi
   return "$failed"
@@ -910,16 +917,16 @@ END
     die "The SidecarTemplate of the release was deleted. To create it again: $(how_to_reapply)"
   case $by_release/$live_mode in release/Look | release/Remove)
     [ "$remove" ] ||
-      die "The release itself says that no new pod gets a sidecar ($live_mode). \
-First: $(how_to_set sidecarTemplate.rollout=NewPods)"
+      die "The release's sidecarTemplate.rollout is $live_mode, so no new pod gets a sidecar. \
+Change that first: $(how_to_set sidecarTemplate.rollout=NewPods)"
     ;;
   esac
   if [ "$remove" ]; then
     case $by_release/$live_mode in
       /*) kube delete sidecartemplate "$release" --ignore-not-found || exit 1 ;;
       */Remove) ;;
-      *) die "The release itself brings the sidecars. \
-First: $(how_to_set sidecarTemplate.enabled=false)" ;;
+      *) die "The release's Helm values still add the sidecar to new pods. \
+Change that first: $(how_to_set sidecarTemplate.enabled=false)" ;;
     esac
   # The last condition keeps an unchanged SidecarTemplate with the rollout AllPods in force.
   elif [ "$template_text" ] && [ -z "$by_release" ] &&
@@ -948,7 +955,7 @@ First: $(how_to_set sidecarTemplate.enabled=false)" ;;
   esac
   [ -z "$refused" ] || die "No pod is replaced, since a new one would be refused: $refused"
   die "No pod is replaced, since the API server adds no sidecar to new ones. \
-Is the system chart installed, and of this version? $system_cure"
+Install or upgrade the system chart: $system_cure"
 }
 
 # True if the pod that was last read differs from what a new pod would be.
@@ -1011,8 +1018,8 @@ replace_old() {
     else
       [ -z "$replaced_pod" ] || say "$replaced_pod: $outcome"
       [ "$remaining" -gt 0 ] ||
-        die "The new pods are as the old ones were: another release or a policy changes them. \
-$plugin check"
+        die "The replaced pods still do not match the release. Another release or a policy \
+may change new pods: $plugin check"
       pod=$next remaining=$((remaining - 1)) waited=0 changed=$((changed + 1))
       replace
       replaced_pod=$pod outcome='is replaced, and the new pod is Ready'
@@ -1021,7 +1028,7 @@ $plugin check"
     survey_pods
   done
   [ -z "$replaced_pod" ] || say "$replaced_pod: $outcome"
-  [ "$changed$revision" != 0 ] || say "All $target_count pods are as they should be."
+  [ "$changed$revision" != 0 ] || say "All $target_count pods are up to date."
 }
 
 # Pauses between two rounds of replace_old, explains the wait, and gives up if it is too long.
@@ -1029,7 +1036,7 @@ wait_for_pod() {
   # Both are seconds. The real wait is longer, because each round also makes three API calls.
   longest=$((600 + grace)) waited=$((waited + 3))
   [ "$waited" -lt "$longest" ] ||
-    die "This takes too long: $waits_for. The same command again goes on."
+    die "Timed out waiting for a pod ($waits_for). To continue, run the same command again."
   why=$(last_create_failure)
   [ "$why" = "$last_failure" ] || say "A new pod cannot be created: $why"
   last_failure=$why
@@ -1053,13 +1060,13 @@ replace() {
     return
   fi
   [ "$owner" ] || [ "$force" ] ||
-    die "$pod stays, since it has no owner that would create a new pod. \
-To delete it all the same: --force"
+    die "$pod is not replaced, since it has no owner that would create a new pod. \
+To delete it anyway, add --force"
   [ -z "$paused" ] ||
-    die "$pod stays, since the Cluster $paused is paused, \
-and TiDB Operator would make no new pod: $(how_to_unpause)"
+    die "$pod is not replaced, since the Cluster $paused is paused, \
+and TiDB Operator would create no new pod. To resume it: $(how_to_unpause)"
   dry_run_new_pod "$added_patch" || [ "$force" ] ||
-    die "$pod stays, since a new one would be refused: $answer"
+    die "$pod is not replaced, since a new pod would be refused: $answer"
   drain
   # Delete by UID: the pod may have been replaced meanwhile, and its successor is not drained.
   path=$api_root/api/v1/namespaces/$namespace/pods/$pod
@@ -1103,14 +1110,15 @@ END
     esac
   elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
     kube delete drainrequest "rollout-$pod"
-    say "$pod: its sidecar hears no request ($kubectl logs $pod -c ticdc-drain), \
-and drains it when it is told to stop"
+    say "$pod: its sidecar has not taken up the DrainRequest, and will drain the pod when it is \
+deleted. Its log: $kubectl logs $pod -c ticdc-drain"
     return
   elif has_preflight; then
     response="the controller did not take the request. If its tag is wrong, use the chart's: \
 $(how_to_follow_chart)"
   else
-    response="nothing could do it: $(how_to_set preflight.enabled=true)"
+    response="no sidecar took the request. To let the controller drain the pod: \
+$(how_to_set preflight.enabled=true)"
   fi
   case $response in
     Drained*) say "$pod: is empty" && return ;;
@@ -1118,7 +1126,7 @@ $(how_to_follow_chart)"
   # Withdraw the request, or the pod could be drained at an unexpected time.
   kube delete drainrequest "rollout-$pod"
   say "$pod: is NOT drained: $response"
-  [ "$force" ] || die "To replace it undrained: --force"
+  [ "$force" ] || die "To replace $pod undrained, add --force"
 }
 
 # await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
@@ -1186,15 +1194,22 @@ read_set() {
     inits containers volumes _ <<END
 $columns
 END
-  manager=${maker:+a $maker makes it}${flux:+Flux applies it ($flux)}
-  manager=$manager${argo:+Argo CD applies it}${helm:+it belongs to the Helm release $helm}
-  manager_cure="put the text into the owner's own files first, with updateStrategy OnDelete, \
-and then $plugin rollout $set. The text: \
+  manager=${maker:+its $maker}
+  manager=${manager:-${flux:+Flux ($flux)}}
+  manager=${manager:-${argo:+Argo CD}}
+  manager=${manager:-${helm:+the Helm release $helm}}
+  manager_cure="add the sidecar's YAML and updateStrategy OnDelete to its source files, \
+and then run $plugin rollout $set. To print that YAML: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'"
   [ -z "$remove$unmerge" ] ||
-    manager_cure="take the text out of the owner's own files first, \
-with updateStrategy OnDelete, and then \
+    manager_cure="remove the sidecar's YAML from its source files, \
+set updateStrategy OnDelete there, and then run \
 $plugin rollout $set${remove:+ --remove}${unmerge:+ --unmerge}"
+}
+
+die_of_manager() {
+  die "$set was not changed. It is managed by $manager, which would undo or refuse the change." \
+    "Instead, $manager_cure"
 }
 
 set_strategy() {
@@ -1207,8 +1222,8 @@ set_strategy() {
 pause_set_updates() {
   own_strategy=${own_strategy:-$(of_set '<text>.spec.updateStrategy')}
   kube annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" || exit 1
-  trap 'say "Not done. Until the same command has gone on, $set replaces no pod by itself" \
-    "(updateStrategy OnDelete)." >&2' EXIT
+  trap 'say "Not done: $set is left with updateStrategy OnDelete, and replaces no pod by itself." \
+    "To finish, run the same command again." >&2' EXIT
   set_strategy '{"type":"OnDelete"}'
 }
 
@@ -1264,7 +1279,7 @@ roll_merged() {
   if [ "$manager" ]; then
     # With the text and OnDelete in the owner's files, only the pods are left to do.
     [ "$new_template/$(of_set .spec.updateStrategy.type)" = "$(pod_template_of_set)/OnDelete" ] ||
-      die "$set stays as it is, since $manager, and would undo or refuse the change: $manager_cure"
+      die_of_manager
   else
     pause_set_updates
     [ "$remove$unmerge" ] || keep_grace_period_of_probes
@@ -1275,9 +1290,9 @@ roll_merged() {
   [ -z "$remove" ] || say "$set keeps its grace period of $its_grace s."
 }
 replace_old_of_set() {
-  within 60 is_observed || die "The StatefulSet controller does not look at $set."
+  within 60 is_observed || die "The StatefulSet controller has not seen the change of $set."
   revision=$(of_set .status.updateRevision) && [ "$revision" ] ||
-    die "$set does not say which revision is new."
+    die "The StatefulSet $set has no status.updateRevision, so its old pods cannot be found."
   replace_old
   revision=''
 }
@@ -1290,16 +1305,17 @@ is_observed() {
 # The first steps of each command that changes pods.
 begin_change() {
   read_state
-  trap 'say "Interrupted: the same command again goes on." >&2; exit 130' INT TERM
+  trap 'say "Interrupted. To continue, run the same command again." >&2; exit 130' INT TERM
   [ "$remove" ] || [ "$template_text$merge" ] ||
-    die "The release $release has no text any more: $(helm_install "$helm_release")"
+    die "The ConfigMap of the release $release is gone. To install the release again: \
+$(helm_install "$helm_release")"
   for_each_pod "$(pods_where "$(targeted_pods)" pod_is_left_alone)" report_opt_out
 }
 # True if the pod's opt-out annotation applies. It does not apply to a merged sidecar.
 pod_is_left_alone() { pod_opts_out && { ! pod_has_sidecar || [ "$pod_made_with" ]; }; }
 # Exits if a check has failed, unless --force is given.
 require_no_failure() {
-  [ "$failed" = 0 ] || [ "$force" ] || die "Fix that first, or go on with --force"
+  [ "$failed" = 0 ] || [ "$force" ] || die "Fix what is WRONG, or add --force to continue anyway"
 }
 
 old_rollout() {
@@ -1316,9 +1332,11 @@ old_rollout() {
     require_no_failure
     if ! can_drain && [ -z "$force" ] && [ "$example" ]; then
       has_preflight ||
-        die "No sidecar runs that could drain the pods: $(how_to_set preflight.enabled=true)"
-      say "Waiting for the controller, which drains the others"
-      within 60 can_drain || die "It is not ready: $kubectl logs deployment/$release-preflight"
+        die "No sidecar runs that could drain the pods. Enable the controller, which can: \
+$(how_to_set preflight.enabled=true)"
+      say "Waiting for the controller, which drains the pods that have no sidecar"
+      within 60 can_drain ||
+        die "The controller is not Ready: $kubectl logs deployment/$release-preflight"
     fi
   fi
   sets_to_merge=$merged
@@ -1326,7 +1344,7 @@ old_rollout() {
   if [ "$policies" ]; then
     set_policy
   elif [ "$unmerge" ]; then
-    die "The API server adds no sidecars here: $system_cure"
+    die "--unmerge needs the system chart, which adds the sidecar to new pods: $system_cure"
   elif [ -z "$remove" ]; then
     sets_to_merge=$sets
   fi
@@ -1346,8 +1364,8 @@ SidecarTemplates. So the sidecar is merged into the StatefulSet$sets_to_merge."
 require_whole_removal() {
   while each_pod; do
     ! has_sidecar || [ "$target_value" = "$target_name" ] || has_word "$owner" "$merged" ||
-      die "$pod would lose its sidecar, too, since the release $release is for both. \
-To take out all: $plugin rollout --remove"
+      die "Nothing was changed: $pod would lose the sidecar, too, because a removal applies to \
+all pods of the release $release. To remove it from all of them: $plugin rollout --remove"
   done <<END
 $all_pods
 END
@@ -1359,7 +1377,7 @@ verify_removal() {
   others=''
   while each_pod; do
     ! has_sidecar || [ "$target_value" != "$target_name" ] || opts_out ||
-      die "$pod still has its sidecar, and it is not known from where: $plugin check"
+      die "$pod still has its sidecar, and what adds it is not known. To find out: $plugin check"
     ! has_sidecar || others="$others $pod"
   done <<END
 $lines
@@ -1391,10 +1409,10 @@ $kubectl describe deployment $release-preflight"
     new_fields=$(query_document "$BUT_FOR_IMAGE" "$template_text")
     other_changes=$(
       lines_not_in "$live_fields" "$new_fields" | sed 's/^/new: /'
-      lines_not_in "$new_fields" "$live_fields" | sed 's/^/no more: /'
+      lines_not_in "$new_fields" "$live_fields" | sed 's/^/old: /'
     )
     [ -z "$other_changes" ] ||
-      printf '%s\n' "Only a rollout, which replaces the pods, will bring this: $plugin rollout" \
+      printf '%s\n' "The changes below need new pods. To drain and replace them: $plugin rollout" \
         "$other_changes"
   fi
   for set in $merged; do upgrade_set; done
@@ -1420,11 +1438,10 @@ lines_not_in() {
 # with the new revision, so that the StatefulSet replaces none of them.
 upgrade_set() {
   read_set
-  [ -z "$manager" ] ||
-    die "$set stays as it is, since $manager, and would undo or refuse the change: $manager_cure"
+  [ -z "$manager" ] || die_of_manager
   [ "$own_strategy" ] ||
     [ "$(of_set .status.currentRevision)" = "$(of_set .status.updateRevision)" ] ||
-    die "$set is being rolled out. Wait for that first."
+    die "A rolling update of $set is in progress. When it is done, run the same command again."
   pause_set_updates
   kube patch statefulset "$set" -p "spec: {template: {spec: {$(with_image)}}}" || exit 1
   replace_old_of_set
@@ -1440,7 +1457,7 @@ with_image() {
 # Gives the sidecar of $pod the new image, waits for its restart, and marks the pod as new.
 update_sidecar() {
   within "$grace" has_no_active_drain ||
-    die "$pod is being drained by a DrainRequest. The same command again goes on."
+    die "$pod is being drained by a DrainRequest. When that is done, run the same command again."
   started=$sidecar_runs before=$its_image
   [ "$before" = "$image" ] || kube patch pod "$pod" -p "$(
     without_image_hash
@@ -1456,7 +1473,7 @@ update_sidecar() {
   fi
   within 120 has_restarted ||
     die "$pod: its new sidecar does not start${sidecar_waits:+ ($sidecar_waits)}. \
-TiCDC runs. $plugin explain $pod"
+TiCDC still runs. For details: $plugin explain $pod"
   renewed="$renewed $uid"
   # Mark the pod only now that it equals a new pod.
   marks=''

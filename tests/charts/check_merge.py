@@ -27,7 +27,7 @@ class Check(Plugin):
         """Also where SidecarTemplates are known, before Kubernetes 1.36."""
         self.install()
         self.api.policies = self.api.webhook = True
-        self.assertIn("the pod template of ticdc has all that the release brings", self.run_plugin("check", way=1).stdout)
+        self.assertIn("the pod template of ticdc matches the release", self.run_plugin("check", way=1).stdout)
         self.api.objects["statefulsets"].clear()  # as with TiDB Operator v2
         self.assertNotIn("the API server can add the sidecar", self.run_plugin("check", way=1).stdout)
 
@@ -190,7 +190,7 @@ class Called(Plugin):
         self.assertIn("upgrade --install ticdc-drain-system", self.run_plugin("check").stdout)
         self.api.before_1_30, self.api.forbidden = True, {"drainrequests"}
         said = self.run_plugin("check").stdout
-        self.assertRegex(said, "WRONG  DrainRequests cannot be read: .* apply -f manifests/crd.yaml\n")
+        self.assertRegex(said, "WRONG  DrainRequests cannot be read. To fix it: .* apply -f manifests/crd.yaml\n")
         self.assertNotIn("system", said)
 
     def test_two_releases(self):
@@ -238,7 +238,7 @@ class Called(Plugin):
         for mark, whose in (({"labels": {"kustomize.toolkit.fluxcd.io/name": "apps"}}, "Flux"),
                             ({"annotations": {"argocd.argoproj.io/tracking-id": "a:apps/StatefulSet:b/ticdc"}}, "Argo CD"),
                             ({"annotations": {"meta.helm.sh/release-name": "cdc"}}, "Helm release cdc"),
-                            ({"ownerReferences": [{"kind": "TidbCluster", "name": "basic"}]}, "a TidbCluster")):
+                            ({"ownerReferences": [{"kind": "TidbCluster", "name": "basic"}]}, "its TidbCluster")):
             with self.subTest(whose):
                 before = dict(self.set["metadata"])
                 self.set["metadata"].update(mark)
@@ -281,7 +281,7 @@ class Operators(Plugin):
     def test_one_more_pod(self):
         """The operator would take back what is changed below its object."""
         self.install(1, 1)
-        self.assertRegex(self.run_plugin("check", way=1).stdout, "nowhere to go: kubectl .* patch ticdcgroup cdc .*replicas")
+        self.assertRegex(self.run_plugin("check", way=1).stdout, "nowhere to go.*: kubectl .* patch ticdcgroup cdc .*replicas")
 
 
 class Owners(Plugin):
@@ -349,7 +349,7 @@ class Rollout(Plugin):
         self.api.made.clear()
         self.roll()
         self.assertEqual(self.api.made, [name])
-        self.assertIn("All 2 pods are as they should be", self.roll())
+        self.assertIn("All 2 pods are up to date", self.roll())
 
     def test_a_pod_without_an_owner_stays(self):
         """Nothing would create it again."""
@@ -359,7 +359,7 @@ class Rollout(Plugin):
         self.untouched()
         self.roll("--force")
         self.api.made.clear()
-        self.assertIn("ticdc-1 stays, since it has no owner", self.roll("--remove", code=1))
+        self.assertIn("ticdc-1 is not replaced, since it has no owner", self.roll("--remove", code=1))
         self.assertEqual(self.api.made, [])
 
     def test_pods_that_get_no_sidecar(self):
@@ -388,7 +388,7 @@ class Rollout(Plugin):
     def test_a_name_that_is_nobodys(self):
         """Neither a typing error nor a part of the pods takes the sidecars from all of them."""
         self.install()
-        self.assertIn("belongs to nosuch, but to: ticdc", self.roll("nosuch", code=1))
+        self.assertIn("belongs to nosuch. The pods' owners are: ticdc", self.roll("nosuch", code=1))
         self.untouched()
         self.roll()
         for wrong in (["nosuch"], ["ticdc-1"], ["ticdc", "other"]):
@@ -396,7 +396,7 @@ class Rollout(Plugin):
         other = json.loads(json.dumps(self.api.objects["pods"][0]))
         other["metadata"].update(name="other-0", uid="other-0", ownerReferences=[{"kind": "StatefulSet", "name": "other"}])
         self.api.objects["pods"].append(other)
-        self.assertIn("other-0 would lose its sidecar, too", self.roll("statefulset/ticdc", "--remove", code=1))
+        self.assertIn("other-0 would lose the sidecar, too", self.roll("statefulset/ticdc", "--remove", code=1))
         self.assertEqual((self.sidecars(), len(self.api.objects["sidecartemplates"])), ([True] * 3, 1))
 
     def test_upgrade_takes_nothing_out(self):
@@ -469,7 +469,7 @@ class Rollout(Plugin):
         self.api.objects["secrets"].clear()
         said = self.run_plugin("check", way=1).stdout
         self.assertRegex(said, "WRONG  the release cdc-ticdc-drain selects the same pods")
-        self.assertRegex(said, "WRONG  the Secret ticdc-drain-token lacks the sidecars' token: helm upgrade")
+        self.assertRegex(said, "WRONG  the Secret ticdc-drain-token lacks the sidecars' token. To fix it: helm upgrade")
 
     def untouched(self):
         self.assertEqual([self.api.made, self.api.objects["sidecartemplates"], self.api.objects["drainrequests"]], [[], [], []])

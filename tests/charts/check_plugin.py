@@ -301,7 +301,7 @@ class Rollout(Lines):
         self.assertRegex(lines[1], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables\)$")
         self.assertIn("--force", done.stderr)
         self.stuck["uid-of-ticdc-1"] = "Paused"
-        self.assertRegex(self.run_plugin("rollout").stderr, r"^Fix that\. The rollout goes on without this command\. [^:]*$")  # --force would not help
+        self.assertRegex(self.run_plugin("rollout").stderr, r"^The rollout makes no progress: .* run the same command again\.$")  # --force would not help
 
     def test_force_drains_first(self):
         """A refusal comes before any drain, so the pods still have all their work."""
@@ -359,7 +359,7 @@ class Rollout(Lines):
         self.install()
         self.api.controller = lambda: [item["spec"].pop("rollout", None) for item in self.api.objects["sidecartemplates"]]
         self.assertRegex(self.run_plugin("rollout", way=1).stderr,
-                         r'too old: helm upgrade --install ticdc-drain-system "oci://\S+" -n ticdc-drain --kubeconfig \S+ --create')
+                         r'too old.*: helm upgrade --install ticdc-drain-system "oci://\S+" -n ticdc-drain --kubeconfig \S+ --create')
 
     def test_one_odd_look_ends_nothing(self):
         """Ctrl-C reaches the programs that a look is made of before it reaches the plugin: that is neither the end of the rollout, nor of its template."""
@@ -392,7 +392,7 @@ class Rollout(Lines):
             os.killpg(running.pid, signal.SIGINT)
             said = running.communicate()[1]
         self.assertEqual(running.returncode, 130, said)
-        self.assertIn("goes on without this command. The same command again", said)
+        self.assertIn("continues in the cluster. To watch it, run the same command again", said)
         self.assertEqual(self.api.objects["sidecartemplates"][0]["spec"]["rollout"], "AllPods")
 
 
@@ -427,7 +427,7 @@ class Check(Managed):
                   ("Stalled", "True", "no pod has the labels a=b"), ("SidecarsAuthorized", "False", "no token: kubectl delete secret s"))
         done = self.run_plugin("check", way=1)
         self.assertEqual(done.returncode, 1, done)
-        self.assertRegex(done.stdout, r"^WRONG  no pod has the labels a=b: helm upgrade ticdc-drain .* --set 'podSelector=app=cdc\\,team=x'\n"
+        self.assertRegex(done.stdout, r"^WRONG  no pod has the labels a=b. To fix it: helm upgrade ticdc-drain .* --set 'podSelector=app=cdc\\,team=x'\n"
                                       rf"WRONG  no token: kubectl -n {NAMESPACE} .* delete secret s\nNEXT   fix what is WRONG.* check\n$")
 
     def test_a_rollout_that_has_stopped_is_wrong(self):
@@ -438,7 +438,7 @@ class Check(Managed):
         done = self.run_plugin("check")
         self.assertEqual(done.returncode, 1, done)
         self.assertRegex(done.stdout, rf"^WRONG  ticdc-1 could not be drained: kubectl -n {NAMESPACE} --kubeconfig \S+ delete drain d\n")
-        self.tell(("PodAdmitted", "False", "no: never"), ("PodsFound", "False", "no: never"), ("Stalled", "True", "ticdc-1 stays as it is: no: never"))
+        self.tell(("PodAdmitted", "False", "no: never"), ("PodsFound", "False", "no: never"), ("Stalled", "True", "the rollout is blocked at ticdc-1: no: never"))
         self.assertEqual(self.run_plugin("check", way=1).stdout.count("WRONG  "), 1)
 
     def test_silence_is_no_success(self):
@@ -447,9 +447,9 @@ class Check(Managed):
         self.api.controller = lambda: None
         self.bring_template(rollout="AllPods")
         done = self.run_plugin("check")
-        self.assertEqual((done.returncode, "has not looked at the SidecarTemplate: is its image" in done.stdout), (1, True), done)
+        self.assertEqual((done.returncode, "has not reconciled the SidecarTemplate: its image may" in done.stdout), (1, True), done)
         self.api.add("events", "e", reason="RolloutNotPossible", message="it lacks a right", involvedObject={"name": "ticdc-drain-preflight-x"})
-        self.assertIn("has not looked at the SidecarTemplate: it lacks a right", self.run_plugin("check", way=1).stdout)
+        self.assertIn("has not reconciled the SidecarTemplate: it lacks a right", self.run_plugin("check", way=1).stdout)
 
     def test_the_release_has_another_text(self):
         """After `helm upgrade`, where the plugin made the SidecarTemplate: that is the next step, and no fault."""
@@ -522,7 +522,7 @@ class Check(Managed):
         self.install()
         self.assertRegex(self.run_plugin("status").stdout, "^POD ")
         self.add_pod("ticdc-2", annotations={"drain.ticdc.dev/made-with": self.text["spec"]["madeWith"]})
-        self.assertRegex(self.both_ways("status"), "^There is no SidecarTemplate, so new pods get no sidecar: .* check\nPOD ")
+        self.assertRegex(self.both_ways("status"), "^There is no SidecarTemplate, so new pods get no sidecar. For the fix: .* check\nPOD ")
         self.api.forbidden = {"sidecartemplates"}
         self.assertRegex(self.run_plugin("status", way=1).stdout, "^POD ")
 
@@ -541,7 +541,7 @@ class Check(Managed):
         self.tell(reason="Looking", rollout="Look")
         self.assertEqual(self.run_plugin("check").returncode, 0)
         self.add_pod("ticdc-2", annotations={"drain.ticdc.dev/made-with": self.text["spec"]["madeWith"]})
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the mode is Look, so new pods get no sidecar.*: ticdc-2. .* rollout\n")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the rollout mode is Look, so new pods get no sidecar.*: ticdc-2. .* rollout\n")
         self.api.objects["sidecartemplates"][0]["status"]["conditions"] = [{"type": "NewPodsProtected", "status": "False", "message": "lost"}]
         self.assertRegex(self.run_plugin("check").stdout, "^WRONG  lost\nNEXT")
 
@@ -549,7 +549,7 @@ class Check(Managed):
         self.install()
         self.tell(("PodsFound", "False", "no pod has the labels a=b"))
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b: helm upgrade .* --set podSelector=")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b. To fix it: helm upgrade .* --set podSelector=")
 
     def test_a_rollout_under_way_is_not_nothing(self):
         self.install()
@@ -585,8 +585,8 @@ class Check(Managed):
         self.api.add("drainrequests", "report", spec={"podName": "ticdc-2", "podUID": "uid-of-ticdc-2"}, status=status)
         self.assertRegex(self.run_plugin("check").stdout, "^NOTE   ticdc-2 is terminating .*24/40.* explain ticdc-2\nNEXT   wait for")
         status["tables"] = "0/40"
-        self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  ticdc-2 is terminating, and nothing has moved since .* explain ticdc-2\n")
-        self.assertRegex(self.run_plugin("explain", "ticdc-2").stdout, "Nothing has moved since the drain began at .*\nTiCDC's log: .* logs ticdc-2 -c ticdc\n")
+        self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  ticdc-2 is terminating, and no work has moved since .* explain ticdc-2\n")
+        self.assertRegex(self.run_plugin("explain", "ticdc-2").stdout, "No work has moved since the drain began at .*\nTiCDC's log: .* logs ticdc-2 -c ticdc\n")
 
     def test_needs_a_controller_that_is_ready_and_stays(self):
         self.install()
@@ -594,7 +594,7 @@ class Check(Managed):
         lose_node(self.own_pod)
         self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the controller has lost its node node-2")
         self.own_pod["metadata"]["deletionTimestamp"] = "2030-01-01T00:10:00Z"
-        self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  the controller is not there")
+        self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  the controller has no pod")
         self.add_pod("ticdc-drain-preflight-starts", sidecar=False, ready=False, labels={})
         self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the controller is not Ready")
         self.add_pod("ticdc-drain-preflight-runs", sidecar=False, labels={})
@@ -629,7 +629,7 @@ class Check(Managed):
         self.add_pod("backup", sidecar=False, ready=False)["spec"]["restartPolicy"] = "Never"
         self.assertRegex(self.run_plugin("check").stdout, "^NOTE   ticdc-2 opts out .*\nNEXT   there is nothing to do")
         self.assertRegex(self.run_plugin("status", way=1).stdout, r"ticdc-1 .*\nticdc-2 +True +opted-out .*\n$")
-        self.assertIn("it is meant to end", self.run_plugin("explain", "backup").stdout)
+        self.assertIn("its restartPolicy is ", self.run_plugin("explain", "backup").stdout)
 
     def test_no_pod_is_replaced_without_a_token(self):
         """With sidecarTemplate.enabled alone the plugin replaces the pods, and the preflight pod has tried the token."""
@@ -710,7 +710,7 @@ class Explain(Managed):
 
     def test_the_way_out_names_the_right_container(self):
         self.install()
-        for waits, words in ((None, "To let it go now, undrained: kubectl .* delete pod ticdc-1 --grace-period=5\n.*"), ("CrashLoopBackOff", "does not run.*")):
+        for waits, words in ((None, "To let the pod stop now, undrained: kubectl .* delete pod ticdc-1 --grace-period=5\n.*"), ("CrashLoopBackOff", "does not run.*")):
             self.pod(waits=waits, container="ticdc-drain", ready=True, deletionTimestamp="2030-01-01T00:10:00Z")
             self.drain("WaitingForSlot", conditions=[{"type": "Helped", "status": "True"}])
             said = self.explain()
@@ -733,13 +733,13 @@ class Explain(Managed):
         self.drain("MovingTables", phase="Draining", tables="0/40", startTime=ago(1))
         said = self.explain()
         self.assertRegex(said, "(?s)began less than a minute ago.* Wait.*--grace-period=5")
-        self.assertNotIn("Nothing has moved", said)
+        self.assertNotIn("No work has moved", said)
 
     def test_the_hook_waits_for_a_dead_sidecar(self):
         """The kubelet may not update the containers' states of a terminating pod. Then only the helper's report shows it."""
         self.install()
         self.use_real_clock()
-        hook = "the hook waits for up to a minute.* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$"
+        hook = "preStop hook waits for up to a minute.* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$"
         self.pod(ready=True, deletionTimestamp=ago(-400), deletionGracePeriodSeconds=600)
         report = self.drain("ProvenEmpty", phase="Drained", completionTime=ago(35), conditions=[{"type": "Helped", "status": "True"}])
         self.assertRegex(self.explain(), hook)
@@ -789,7 +789,7 @@ class Explain(Managed):
             self.drain("ProvenEmpty", phase="Drained", completionTime=ago(drained))
             said = self.explain()
             self.assertEqual(bool(re.search("(?s)SIGTERM does not reach TiCDC.*start TiCDC with exec", said)), is_over, said)
-            self.assertNotRegex(said, "undrained|end the hook")
+            self.assertNotRegex(said, "undrained|preStop hook")
             self.assertEqual("or another container ignores it: log-shipper." in said, is_over, said)
         self.event("TiCDCStillRunning", "TiCDC's port refuses connections. The pod's other containers are: log-shipper.")
         said = self.explain()
@@ -804,7 +804,7 @@ class Explain(Managed):
         self.pod(ready=True, deletionTimestamp="2030-01-01T00:10:00Z")
         self.drain("Identifying")
         self.event("NotReady", "TiCDC refuses the sidecar's user or password: 401")
-        self.assertRegex(self.explain(), "refuses the sidecar's user or password: 401\n(.|\n)*Fix the Secret of ticdc.basicAuth.secretName")
+        self.assertRegex(self.explain(), "refuses the sidecar's user or password: 401\n(.|\n)*Fix the Secret named in ticdc.basicAuth.secretName")
 
     def test_why_it_is_not_ready(self):
         self.install()
@@ -842,10 +842,10 @@ class Explain(Managed):
         self.assertRegex(said[0], rf"^AllPods: Draining, 0 of 3 pods\. ticdc-2 is Draining: kubectl -n {NAMESPACE} --kubeconfig \S+ get drains$")
         self.assertEqual([line.split()[:3] for line in said[2:5]], [["ticdc-0", "True", "none"], ["ticdc-1", "True", "none"], ["ticdc-2", "Terminating", "true"]])
         self.assertEqual(said[3].split()[3:], ["native", "Drained,", "ProvenEmpty,", "40/40", "tables,", "2030-01-01T00:00:00Z"])
-        self.assertRegex(said[5], "^ticdc-0 was drained by the request by-hand, and still runs, empty: kubectl .* delete pod ticdc-0$")
+        self.assertRegex(said[5], "^ticdc-0 was drained by the request by-hand, and gets no work .*: kubectl .* delete pod ticdc-0$")
         for reason in "NotRegistered", "CaptureGone":  # such a pod's TiCDC can have taken work since
             by_hand["status"]["reason"] = reason
-            self.assertNotIn("empty", self.both_ways("status"))
+            self.assertNotIn("gets no work", self.both_ways("status"))
 
 
 class Called(Managed):
@@ -858,7 +858,7 @@ class Called(Managed):
         shutil.copy(self.path("config"), folder)
         self.api.add("drainrequests", "by-hand", spec={"podName": "ticdc-0"}, status={
             "phase": "Drained", "reason": "ProvenEmpty", "podName": "ticdc-0", "podUID": "uid-of-ticdc-0"})
-        command = re.search("empty: (kubectl .*)", self.run_plugin("status", way=1, config=os.path.join(folder, "config")).stdout)[1]
+        command = re.search("restart it: (kubectl .*)", self.run_plugin("status", way=1, config=os.path.join(folder, "config")).stdout)[1]
         subprocess.run(["sh", "-c", command + " --wait=false"], env={"PATH": f"{self.path('busybox sh')}:/usr/bin:/bin", "HOME": self.folder.name}, check=False)
         self.assertEqual(self.api.made, ["ticdc-0"], command)
 
@@ -887,7 +887,7 @@ class Called(Managed):
         os.mkdir(self.path("store"))
         os.symlink(self.path("store/kubectl-ticdc_drain"), self.path("kubectl-ticdc_drain"))
         shutil.copy(PLUGIN, self.path("store"))
-        for words in "copy ticdc-drain-merge.sh", "NEXT":
+        for words in "ticdc-drain-merge.sh is missing", "NEXT":
             done = subprocess.run([self.path("kubectl-ticdc_drain"), "check", "-n", NAMESPACE, "--kubeconfig", self.path("config")], capture_output=True,
                                   text=True, check=False, env={"PATH": f"{self.path('dash')}:/usr/bin:/bin", "HOME": self.folder.name})
             self.assertIn(words, done.stdout + done.stderr)

@@ -80,12 +80,12 @@ class Witness(Managed):
     def test_a_status_of_an_earlier_spec(self):
         self.install_complete()
         self.template["metadata"]["generation"] = 2
-        self.assert_doubted("has not looked at the SidecarTemplate")
+        self.assert_doubted("has not reconciled the SidecarTemplate")
 
     def test_a_rollout_that_the_template_has_not_taken(self):
         self.install_complete()
         self.template["spec"]["rollout"] = "NewPods"
-        self.assertRegex(self.run_plugin("check").stdout, "NOTE   the release says AllPods, but .* says NewPods: kube")
+        self.assertRegex(self.run_plugin("check").stdout, "NOTE   .*AllPods in the release, but NewPods .*: kube")
 
     def test_only_an_older_version_counts_as_a_kept_image(self):
         self.install_complete()
