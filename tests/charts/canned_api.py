@@ -17,8 +17,8 @@ RESOURCES = {
     "poddisruptionbudgets": ("policy/v1", "PodDisruptionBudget", ["pdb"]), "leases": ("coordination.k8s.io/v1", "Lease", []),
     "drainrequests": ("drain.ticdc.dev/v1alpha1", "DrainRequest", ["drain", "drains"]), "nodes": ("v1", "Node", []),
     "clusterroles": ("rbac.authorization.k8s.io/v1", "ClusterRole", []), "roles": ("rbac.authorization.k8s.io/v1", "Role", []),
-    "rolebindings": ("rbac.authorization.k8s.io/v1", "RoleBinding", [])}
-CLUSTER_SCOPED = ("nodes", "clusterroles")
+    "rolebindings": ("rbac.authorization.k8s.io/v1", "RoleBinding", []), "namespaces": ("v1", "Namespace", [])}
+CLUSTER_SCOPED = ("nodes", "clusterroles", "namespaces")
 GROUPS = sorted({version for version, _, _ in RESOURCES.values() if "/" in version})
 _PATH = re.compile(r"/(?:api|apis)/(?P<version>v1|[^/]+/v[^/]+)(?:/namespaces/[^/]+)?/(?P<plural>[^/]+)(?:/(?P<name>[^/]+))?(?:/proxy/(?P<proxy>.*)|/(?P<log>log))?")
 

@@ -142,6 +142,15 @@ class Notes(Plugin):
         self.assertEqual(done.returncode, 0, done)
         return done.stdout
 
+    def test_a_missing_system_chart_is_named(self):
+        """The namespace has no ConfigMap kube-root-ca.crt yet, as with --create-namespace."""
+        self.api.policies = False
+        self.api.add("namespaces", "kube-system")
+        self.assertIn("The system chart is missing", self.notes("fullnameOverride=new"))
+        done = run("helm", "install", "new", CHART, "-n", NAMESPACE, "--dry-run=server", "--kubeconfig",
+                   self.path("config"), *values("sidecarTemplate.rollout=AllPods"), env={"HOME": self.folder.name})
+        self.assertIn("install the system chart", done.stderr)
+
     def test_a_kept_image(self):
         cure = "--set image.tag=,image.digest=\n"
         self.assertRegex(self.notes("image.tag=0.4.0"), f"WARNING: .* the image at ticdc-drain:0.4.0(?s:.*){cure}")
