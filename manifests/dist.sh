@@ -74,4 +74,4 @@ missing=
 rm -r "$out/chart" "$out/plugin" "$out/files" "$out/files.tar" "$out/ticdc-drain-$version"
 (cd "$out" && sha256 -- * >SHA256SUMS)
 ls "$out"
-[ -z "$missing" ] || fail "the image is missing, for the reason above. All else is there, and in SHA256SUMS."
+[ -z "$missing" ] || fail "the image is missing, for the reason above. All other files were built, and are listed in SHA256SUMS."

@@ -32,7 +32,7 @@ build_each_platform() {
   entries=
   for architecture in $architectures; do
     $docker build $flags "$@" --platform "linux/$architecture" --iidfile "$work/id" . ||
-      fail "the build for linux/$architecture failed, for the reason above. PLATFORMS can leave a platform out."
+      fail "the build for linux/$architecture failed, for the reason above. To skip a platform, set PLATFORMS."
     case $builder in
     buildah*) $docker push --quiet "$(cat "$work/id")" "oci-archive:$work/$architecture.tar" ;;
     *) $docker save --quiet --format oci-archive --output "$work/$architecture.tar" "$(cat "$work/id")" ;;

@@ -26,7 +26,7 @@ imagePullSecrets: []
 # The API server asks the webhook about pods with the label app.kubernetes.io/component=ticdc, and about pods with a container that is named ticdc, has an
 # image named ticdc, or runs `cdc server`. Each entry here adds the pods that have all of its labels, for example [{app: cdc}].
 pods: []
-# true: entries that the cluster's webhook already has stay, so that an upgrade for one team takes nothing from another. false: only `pods` counts.
+# true: an upgrade keeps the entries that the installed webhook has, so that one team's change does not remove another's. false: only `pods` counts.
 keepPods: true
 
 # The webhook is idle most of the time. The CPU request is its share of a busy node, where it must still respond within 3 s. If a policy requires a CPU

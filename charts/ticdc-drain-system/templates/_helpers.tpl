@@ -85,7 +85,7 @@ true
 {{- define "ticdc-drain-system.image" -}}
 {{- $image := .Values.image -}}
 {{- if kindIs "string" $image -}}
-{{- fail (printf "image: %q is a text. In this chart, set image.repository and image.tag" $image) -}}
+{{- fail (printf "image: %q is a string, but a map is expected. In this chart, set image.repository and image.tag" $image) -}}
 {{- end -}}
 {{- $tag := $image.tag | default .Chart.AppVersion -}}
 {{- if $image.digest }}

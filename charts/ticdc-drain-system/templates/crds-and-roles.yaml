@@ -6,7 +6,7 @@
 {{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $crd -}}
 {{- if and $.Release.IsInstall $crd (not $owner) (not $.Values.takeOver) -}}
 {{- fail (print "this cluster has an older installation of ticdc-drain. Nothing was changed. "
-  "If it has the release ticdc-drain-webhook, run the command in docs/system-chart.md, section Takeover. Otherwise repeat this command with "
+  "If it has the release ticdc-drain-webhook, run the command in docs/older-ways.md, section Takeover. Otherwise repeat this command with "
   "--set takeOver=true --take-ownership --server-side=false (Helm 3: without --server-side)") -}}
 {{- end -}}
 {{- end -}}

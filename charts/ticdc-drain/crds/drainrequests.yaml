@@ -34,8 +34,8 @@ spec:
         - {name: Pod, type: string, jsonPath: .status.podName}
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Reason, type: string, jsonPath: .status.reason}
-        - {name: Changefeeds, type: string, jsonPath: .status.changefeeds, description: "moved/all; in a dry run, all"}
-        - {name: Tables, type: string, jsonPath: .status.tables, description: "moved/all; in a dry run, all"}
+        - {name: Changefeeds, type: string, jsonPath: .status.changefeeds, description: "changefeeds moved/total; in a dry run, the total"}
+        - {name: Tables, type: string, jsonPath: .status.tables, description: "tables moved/total; in a dry run, the total"}
         - {name: TiCDC, type: string, jsonPath: .status.family, description: the kind of TiCDC}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         # A string: of a date kubectl prints how long ago it was, and "<invalid>" for one to come.
@@ -103,9 +103,9 @@ spec:
                 podUID: {type: string, description: The uid of the pod that this request applies to.}
                 selector: {type: string, description: The label selector of the TiCDC pods whose sidecars manage this object.}
                 captureID: {type: string}
-                family: {type: string, description: "What this TiCDC can do: native, classic, managed or undrainable."}
-                changefeeds: {type: string, description: "moved/all; in a dry run, all"}
-                tables: {type: string, description: "moved/all; in a dry run, all"}
+                family: {type: string, description: "The kind of TiCDC, which decides how it is drained: native, classic, managed or undrainable."}
+                changefeeds: {type: string, description: "How many changefeeds have left the pod, as moved/total. In a dry run, the total."}
+                tables: {type: string, description: "How many tables have left the pod, as moved/total. In a dry run, the total."}
                 startTime: {type: string, format: date-time}
                 deadline: {type: string, format: date-time}
                 completionTime: {type: string, format: date-time}

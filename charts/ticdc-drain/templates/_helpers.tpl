@@ -135,7 +135,7 @@ annotations:
 {{- $name := "[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?" -}}
 {{- range splitList "," (include "ticdc-drain.podSelector" .) -}}
 {{- if not (regexMatch (printf "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?%s=(%s)?$" $name $name) .) -}}
-{{- fail (printf "podSelector: %q is no label: write LABEL=VALUE,LABEL=VALUE" .) -}}
+{{- fail (printf "podSelector: %q is not a valid label. Write LABEL=VALUE,LABEL=VALUE" .) -}}
 {{- end -}}
 {{- end -}}
 {{- if and (contains ":" (base .Values.image.repository)) (not .Values.image.digest) -}}
@@ -149,16 +149,16 @@ annotations:
 {{- fail (printf "ticdc.tls.caSecretName is %s, but ticdc.tls.secretName is missing: set it to the Secret with tls.crt and tls.key" .Values.ticdc.tls.caSecretName) -}}
 {{- end -}}
 {{- if and .Values.drainApi.enabled (not .Values.server.tlsSecretName) -}}
-{{- fail "drainApi.enabled: server.tlsSecretName is missing: bearer tokens would cross the network in the clear" -}}
+{{- fail "drainApi.enabled: server.tlsSecretName is missing, so bearer tokens would be sent unencrypted. Set it to a Secret with tls.crt and tls.key" -}}
 {{- end -}}
 {{- if and .Values.podMonitor.enabled .Values.server.tlsSecretName (not .Values.podMonitor.serverName) -}}
-{{- fail "podMonitor.serverName is missing: with server.tlsSecretName it must be a name of that certificate" -}}
+{{- fail "podMonitor.serverName is missing: set it to a DNS name in the certificate of server.tlsSecretName" -}}
 {{- end -}}
 {{- if and (ne .Values.fragment.for "statefulset") (ne .Values.ticdc.containerName "ticdc") -}}
-{{- fail (printf "ticdc.containerName: %s calls it ticdc, not %q" .Values.fragment.for .Values.ticdc.containerName) -}}
+{{- fail (printf "ticdc.containerName: with fragment.for=%s, TiCDC's container is always named ticdc, not %q. Remove this value" .Values.fragment.for .Values.ticdc.containerName) -}}
 {{- end -}}
 {{- if and (eq .Values.sidecar.style "native") (semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version) -}}
-{{- fail (printf "sidecar.style: native needs Kubernetes 1.29; in %s such pods never start" .Capabilities.KubeVersion.Version) -}}
+{{- fail (printf "sidecar.style: native needs Kubernetes 1.29; in %s such pods never start. Set sidecar.style=plain" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- end }}
 

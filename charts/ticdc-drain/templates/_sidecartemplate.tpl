@@ -67,7 +67,7 @@ spec:
 {{- $isForMerging := and .Values.serviceAccount.projectedToken (eq (toString .Values.preflight.enabled) "false") -}}
 {{- if include "ticdc-drain.bringsTemplate" . -}}
 {{- if eq (toString $choice) "false" -}}
-{{- fail "serviceAccount.tokenSecret: the sidecars of a SidecarTemplate need that Secret. Leave out this value or sidecarTemplate (docs/older-ways.md)" -}}
+{{- fail "serviceAccount.tokenSecret is false, but the sidecars of a SidecarTemplate need that Secret. Remove this value, or the values under sidecarTemplate (docs/older-ways.md)" -}}
 {{- end -}}
 yes
 {{- else if kindIs "bool" $choice -}}

@@ -23,7 +23,7 @@ fullnameOverride: [nameOverride]
 Helm's option --namespace: [namespace, namespaceOverride]
 ` -}}
 {{- if kindIs "string" .Values.image -}}
-{{- fail (printf "image: %q is a text. In this chart, set image.repository and image.tag" .Values.image) -}}
+{{- fail (printf "image: %q is a string, but a map is expected. In this chart, set image.repository and image.tag" .Values.image) -}}
 {{- end -}}
 {{- range $ours, $names := $table -}}
 {{- range $name := $names -}}

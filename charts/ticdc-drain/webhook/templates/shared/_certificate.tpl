@@ -8,7 +8,7 @@
 {{- $pods := dig "status" dict (lookup "apps/v1" "Deployment" .Release.Namespace .name) -}}
 {{- if and $current (ne (int $pods.replicas) (int $pods.updatedReplicas)) -}}
 {{- $first := printf "kubectl rollout status -n %s deployment/%s" .Release.Namespace .name -}}
-{{- fail (print "certificate.renewal: the last one is not over: pods that still serve would no longer be trusted. First: " $first) -}}
+{{- fail (print "certificate.renewal: the webhook's pods are still being replaced, and the API server would no longer trust the old pods. Wait for that first: " $first) -}}
 {{- end -}}
 {{- $host := printf "%s.%s.svc" .name .Release.Namespace -}}
 {{- $made := genSelfSignedCert $host nil (list $host) 36500 -}}
