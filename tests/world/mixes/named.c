@@ -220,6 +220,35 @@ static const struct life lives[] = {
 			      {INCIDENT_TICDC_KILLED, 2, AT(80)}},
 	},
 	{
+		.name = "a sidecar whose read of the metrics is lost repeats its helper's proof",
+		.shows = "report: the pod's own sidecar repeated a proof",
+		.traits = {.has_merged_sidecars = true, .grace_s = 75},
+		.replicas = 3,
+		.incidents = {{INCIDENT_API_REFUSED, 2, AT(39), .span_ms = SECONDS(18)},
+			      {INCIDENT_DELETION, 2, AT(40)},
+			      {INCIDENT_METRICS_LOST, 2, AT(41), .span_ms = SECONDS(20)}},
+	},
+	{
+		.name = "a sidecar that has never seen its pod does not drain a restarted TiCDC",
+		.shows = "a restart of TiCDC's container",
+		.traits = {.arch = CLASSIC},
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_API_REFUSED, 0, AT(200), .span_ms = SECONDS(80)},
+			      {INCIDENT_SIDECAR_KILLED, 0, AT(201)},
+			      {INCIDENT_TICDC_RESTART, 0, AT(220)}},
+	},
+	{
+		.name = "the helper of a request closes the dry run that another helper has left for it",
+		.shows = "takeover: a helper closed a duplicate",
+		.traits = {.has_merged_sidecars = true, .first_pods[2].lacks_sidecar = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_CRASH_LOOP, 0, AT(40), .span_ms = SECONDS(25)},
+			      {INCIDENT_METRICS_LOST, 1, AT(41), .span_ms = SECONDS(5)},
+			      {INCIDENT_DRY_RUN, 2, AT(42), .span_ms = SECONDS(90)},
+			      {INCIDENT_REQUEST, 2, AT(95), .span_ms = SECONDS(90)}},
+	},
+	{
 		.name = "a released pod is refilled after its sidecar and its kubelet were lost",
 		.shows = "report: closed without a witness",
 		.traits = {.has_merged_sidecars = true},
@@ -270,7 +299,8 @@ static void set_up(const struct life *life)
 	world.traits = life->traits;
 	world.traits.slowest_move_ms = SECONDS(2);
 	world.traits.latency_ms = 20;
-	world.traits.grace_s = 600;
+	if (!world.traits.grace_s)
+		world.traits.grace_s = 600;
 	world.owners[world.owner_count++] = (struct owner){
 		.kind = life->owner, .name = "ticdc", .replicas = life->replicas, .is_ordered = life->is_ordered};
 	if (life->traits.has_merged_sidecars)
