@@ -15,7 +15,7 @@ tests:
         exp_alerts: &undrained
           - exp_labels: {namespace: db, reason: TimedOut, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#what-a-drainrequest-says
+              runbook: docs/operations.md#ticdcstoppedundrained
               summary: A TiCDC pod of namespace=db reason=TimedOut has stopped undrained
               description: >-
                 Its tables stood still until TiCDC started them elsewhere. Which pod it was, and what was left:
@@ -36,7 +36,7 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-pod-is-terminating-and-does-not-go
+              runbook: docs/operations.md#ticdcdraintakeslong
               summary: namespace=db pod=ticdc-0 has been draining for more than 5 minutes
               description: >-
                 It stops undrained when its grace period is over. What it waits for, and what to do: kubectl get drains -n db -o wide
@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-drained-pod-gets-no-work
+              runbook: docs/operations.md#ticdcdrainedpodstillruns
               summary: "namespace=db pod=ticdc-0 was drained and still runs: TiCDC gives it no work"
               description: "It works again when it has restarted: kubectl delete pod -n db ticdc-0"
 
@@ -70,7 +70,7 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-pod-is-not-ready
+              runbook: docs/operations.md#ticdcdrainnotready
               summary: "namespace=db pod=ticdc-0 could not be drained now: its sidecar has not been ready for 10 minutes"
               description: "The pod's event NotReady says what is missing: kubectl describe pod -n db ticdc-0"
 
@@ -92,12 +92,12 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, pod: ticdc-1, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-pod-is-not-ready
+              runbook: docs/operations.md#ticdcwithoutsidecar
               summary: "namespace=db pod=ticdc-1 would stop undrained: TiCDC runs in it, and its sidecar does not"
               description: "Why, and what helps: kubectl ticdc-drain check -n db"
           - exp_labels: {namespace: db, pod: ticdc-3, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-pod-is-not-ready
+              runbook: docs/operations.md#ticdcwithoutsidecar
               summary: "namespace=db pod=ticdc-3 would stop undrained: TiCDC runs in it, and its sidecar does not"
               description: "Why, and what helps: kubectl ticdc-drain check -n db"
 
@@ -116,7 +116,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: eu, namespace: db, pod: ticdc-1, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-pod-is-not-ready
+              runbook: docs/operations.md#ticdcwithoutsidecar
               summary: "cluster=eu namespace=db pod=ticdc-1 would stop undrained: TiCDC runs in it, and its sidecar does not"
               description: "Why, and what helps: kubectl ticdc-drain check -n db"
 
@@ -132,7 +132,7 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#a-pod-is-not-ready
+              runbook: docs/operations.md#ticdcdraincannotreachkubernetes
               summary: The sidecar of namespace=db pod=ticdc-0 cannot reach the Kubernetes API, or may not read it
               description: >-
                 Requests to drain are not seen, and a pod that stops leaves no report. The error is in its log:
@@ -150,8 +150,8 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#settings
-              summary: The sidecar of namespace=db pod=ticdc-0 does not take its new settings, and keeps those from before
+              runbook: docs/operations.md#ticdcdrainwrongsettings
+              summary: The sidecar of namespace=db pod=ticdc-0 has refused its new settings, and keeps the previous ones
               description: "The event WrongSettings says what is wrong: kubectl describe pod -n db ticdc-0"
 
   - name: new pods would get no sidecar in minutes 2 to 4, while two controllers overlap
@@ -167,7 +167,7 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#the-rollout
+              runbook: docs/operations.md#ticdcdrainprotectionlost
               summary: A new TiCDC pod of namespace=db would get no sidecar, and later stop undrained
               description: "The cause, and its cure: kubectl ticdc-drain check -n db"
       - alertname: TicdcDrainProtectionLost
@@ -175,7 +175,7 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: db, severity: warning}
             exp_annotations:
-              runbook: docs/operations.md#the-rollout
+              runbook: docs/operations.md#ticdcdrainprotectionlost
               summary: A new TiCDC pod of namespace=db would get no sidecar, and later stop undrained
               description: "The cause, and its cure: kubectl ticdc-drain check -n db"
       - {alertname: TicdcDrainProtectionLost, eval_time: 5m}

@@ -3,6 +3,7 @@ import glob
 import hashlib
 import json
 import os
+import pathlib
 import re
 import subprocess
 import tarfile
@@ -11,6 +12,7 @@ import unittest
 
 import release_tools
 import rendering
+from check_docs import broken_links
 from rendering import ROOT, must, parse, read
 
 
@@ -24,9 +26,10 @@ def text_of(path):
         return file.read()
 
 
-def anchors(text):
-    """Of the headings, as GitHub makes them."""
-    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in re.findall("^#+ (.*)", text, re.M)}
+def users_pages(root):
+    """The pages in docs/, without those that name the folders of the source code."""
+    for_developers = "ARCHITECTURE.md", "benchmarks.md", "help.md", "tested.md", "ticdc.md"
+    return [page for page in root.glob("docs/**/*.md") if page.name not in for_developers]
 
 
 def paths(text, folder):
@@ -58,10 +61,7 @@ class Dist(unittest.TestCase):
     def check_page(self, page, folder):
         """folder: where its commands are typed. Gives the number of paths in them."""
         text = text_of(page)
-        for link, anchor in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", text):
-            target = os.path.join(os.path.dirname(page), link) if link else page
-            self.assertTrue(os.path.exists(target), (page, link))
-            self.assertTrue(not anchor or anchor in anchors(text_of(target)), (page, link, anchor))
+        self.assertEqual(broken_links(pathlib.Path(page)), [])
         named = paths(text, folder)
         for path in named:
             made = path.startswith("build/") or path == "install.yaml"  # by the commands
@@ -72,16 +72,15 @@ class Dist(unittest.TestCase):
 
     def test_docs_work_in_a_checkout_and_unpacked(self):
         for root in ROOT, self.source:
-            pages = glob.glob(os.path.join(root, "*.md")) + glob.glob(os.path.join(root, "docs", "*.md"))
+            pages = glob.glob(os.path.join(root, "*.md")) + glob.glob(os.path.join(root, "docs", "**", "*.md"), recursive=True)
             self.assertGreater(len(pages), 8)
             self.assertGreater(sum(self.check_page(page, root) for page in pages), 30)
-        packed = glob.glob(os.path.join(self.chart, "docs", "*.md")) + [os.path.join(self.chart, page) for page in ("SECURITY.md", "CHANGELOG.md")]
-        packed.remove(os.path.join(self.chart, "docs", "ARCHITECTURE.md"))  # it names the folders of the source code
+        packed = users_pages(pathlib.Path(self.chart)) + [os.path.join(self.chart, page) for page in ("SECURITY.md", "CHANGELOG.md")]
         self.assertGreater(sum(self.check_page(page, self.chart) for page in packed), 10)
-        for page in glob.glob(os.path.join(ROOT, "docs", "*.md")):
-            self.assertEqual(text_of(page), text_of(os.path.join(self.chart, "docs", os.path.basename(page))))
+        for page in glob.glob("docs/**/*.md", root_dir=ROOT, recursive=True):
+            self.assertEqual(read(page), text_of(os.path.join(self.chart, page)))
         for chart in os.path.join(ROOT, "charts", "ticdc-drain"), self.chart:
-            self.assertGreater(self.check_page(os.path.join(chart, "README.md"), chart), 0)
+            self.check_page(os.path.join(chart, "README.md"), chart)
 
     def test_what_docs_of_0_2_0_name(self):
         """People still follow them: the files to download, and the commands in the chart's folder."""

@@ -1,4 +1,4 @@
-"""The alerts, the dashboard and the table in docs/operations.md against what a sidecar prints at /metrics; and promtool's own checks."""
+"""The alerts, the dashboard and the table in docs/reference/metrics.md against what a sidecar prints at /metrics; and promtool's own checks."""
 import json
 import os
 import re
@@ -70,16 +70,10 @@ class Monitoring(unittest.TestCase):
         controller = metrics("--preflight")
         printed = set(re.findall(r"^# TYPE (\S+)", self.metrics + controller, re.M))
         self.assertEqual(printed, names(read(*ALERTS) + read(*DASHBOARD)))
-        self.assertEqual(printed, names(read("docs", "operations.md")))
+        self.assertEqual(printed, names(read("docs", "reference", "metrics.md")))
         for text in (self.metrics, controller):
             done = run("promtool", "check", "metrics", text=text)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
-
-    def test_alerts_lead_to_a_page(self):
-        headings = [re.sub("[^a-z -]", "", title.lower()).replace(" ", "-") for title in re.findall("^## (.*)", read("docs", "operations.md"), re.M)]
-        links = re.findall(r"runbook: docs/operations.md#(\S+)", read(*ALERTS))
-        self.assertEqual(len(links), read(*ALERTS).count("- alert:"))
-        self.assertLessEqual(set(links), set(headings))
 
     def test_alerts_know_the_words(self):
         """A label's value that nobody writes would leave an alert silent, or never let it be."""

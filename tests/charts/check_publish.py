@@ -10,7 +10,7 @@ import unittest
 
 import release_tools
 import rendering
-from check_dist import paths
+from check_dist import paths, users_pages
 from rendering import ROOT, must, parse, read
 
 REGISTRY = "registry.example:5000/team"
@@ -58,7 +58,7 @@ class Publish(unittest.TestCase):
 
     def check_paths_of_commands(self, chart):
         """The manual and the plugin name only files that the published chart has."""
-        pages = [page for page in chart.glob("docs/*.md") if page.name not in ("ARCHITECTURE.md", "releasing.md")]
+        pages = users_pages(chart)
         named = set()
         for page in pages:
             named.update(paths(page.read_text().replace('"$CHART"/', "./"), chart))

@@ -7,6 +7,7 @@ import registry
 from machine import HERE
 
 ROOT = HERE.parent.parent
+VERSION = re.search(r"(?m)^version: (.*)", (ROOT / "charts/ticdc-drain/Chart.yaml").read_text())[1]
 _BLOCK = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 
@@ -22,12 +23,12 @@ def blocks(page="install.md"):
     return {heading: commands for heading, commands in found.items() if commands}
 
 
-def run(commands, namespace, timeout=600):
+def run(commands, namespace, timeout=600, **variables):
     """What they print. The registry is one that this checkout is published to; the block that names another is left out."""
     if commands.startswith("NS="):
         return ""
     address = registry.published()
-    where = {"NS": namespace, "REGISTRY": address, "CHART": f"oci://{address}/charts/ticdc-drain"}
+    where = {"NS": namespace, "REGISTRY": address, "CHART": f"oci://{address}/charts/ticdc-drain", "VERSION": VERSION, **variables}
     done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=ROOT, env={**registry.ENVIRONMENT, **where}, capture_output=True, text=True,
                           timeout=timeout, check=False)
     if done.returncode:

@@ -1,8 +1,9 @@
-"""docs/install.md, command by command: a TiCDC that has never heard of ticdc-drain gets it, is drained, and loses it again."""
+"""docs/install.md and the tasks, command by command: a TiCDC that has never heard of ticdc-drain gets it, is drained, and loses it again."""
 
 import json
 
 import guide
+from scenarios_requests import wait_phase
 from world import World, wait_for
 
 
@@ -10,27 +11,32 @@ def scenario_install_guide(name):
     """No pod stops undrained, from the first look to the removal."""
     with World(name, install_with=None, start=False) as world:
         world.deploy_bare()
-        steps = guide.blocks()
-        upgrade, = steps.pop("Upgrade")
-        del steps["Go back"]  # scenario_upgrade_and_go_back runs it
-        remove, uninstall = steps.pop("Removal")
+        steps, tasks = guide.blocks(), guide.blocks("tasks.md")
         works = steps.pop("See that it works")
+        plugin, = steps.pop("The plugin")
         said = ""
         for commands in sum(steps.values(), []):
             if commands.startswith("kubectl get sidecartemplates"):  # a reader is slower than the preflight pod
                 wait_for("all are looked at", lambda: [d.get("status", {}).get("phase") for d in world.items("drainrequests")].count("DryRun") == 3, 60)
                 wait_for("nothing is in the way", lambda: world.get("sidecartemplates", "ticdc-drain").get("status", {}).get("reason") == "Looking", 60)
+                said += guide.run(plugin, name)
             said += guide.run(commands, name)
         assert said.count("DryRun") >= 3 and " native " in said and " Looking " in said and "WRONG" not in said, said
         world.wait_settled()
-        pods, dry_run, deleted = (guide.run(commands, name) for commands in works)
+        pods, deleted = (guide.run(commands, name) for commands in works)
         assert pods.count("2/2") == 3, pods
-        assert "DryRun" in dry_run and " native " in dry_run, dry_run
         assert max(map(len, deleted.splitlines())) <= 100 and "ProvenEmpty" in deleted, deleted
         world.wait_settled()
-        guide.run(upgrade, name)
-        guide.run(remove, name)
-        guide.run(uninstall, name)
+
+        dry_run = guide.run(tasks["Drain by hand"][0], name)
+        assert "DryRun" in dry_run and " native " in dry_run, dry_run
+        guide.run(guide.all_blocks("README.md")[1], name)
+        wait_phase(world, "maintenance", "Drained")
+        world.kubectl("delete", "pod", "ticdc-1")
+        world.wait_settled()
+
+        for commands in tasks["Upgrade"] + tasks["Remove"]:
+            guide.run(commands, name)
         pod = json.dumps(world.pod("ticdc-1")["spec"])
         assert "ticdc-drain" not in pod, pod
         left = world.kubectl("get", "configmap,serviceaccount,role,rolebinding,deployment", "-o", "name").split()

@@ -50,13 +50,12 @@ def wait_for_image(world, image):
 
 
 def install_repeat_upgrade_drain(world):
-    version = re.search(r"(?m)^version: (.*)", (ROOT / "charts/ticdc-drain/Chart.yaml").read_text())[1]
     address, pushed_image = registry.publish("readme")
     world.deploy_bare()
     expect_release_asks_for_system_chart(address, world.namespace)
 
     run_readme(address, world.namespace)
-    wait_for_image(world, f"{address}/ticdc-drain:{version}")
+    wait_for_image(world, f"{address}/ticdc-drain:{guide.VERSION}")
     assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
 

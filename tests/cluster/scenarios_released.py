@@ -76,7 +76,7 @@ def wait_for_template(world):
 
 
 def old_ways(name):
-    """What brought the sidecars in at the time, and the upgrade of docs/install.md for that."""
+    """What brought the sidecars in at the time, and the upgrade of docs/older-ways.md for that."""
     with_plugin = OldWorld(name + "-plugin")
     old_plugin(with_plugin, "rollout", "ticdc")
     yield with_plugin, lambda: (with_plugin.upgrade(), plugin(with_plugin, "upgrade"))

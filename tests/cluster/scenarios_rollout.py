@@ -280,9 +280,9 @@ def scenario_rollout_out_of_broken_sidecars(name):
 
 
 def look_and_roll_out(world, operator, before):
-    """The commands of docs/operators.md, first with Look. They set no other value."""
-    steps, began = guide.blocks("operators.md"), time.time()
-    guide.run(steps["The rollout"][0].splitlines()[0].replace("=AllPods", "=Look"), world.namespace)
+    """The commands of docs/install.md, first with Look. They set no other value."""
+    steps, began = guide.blocks(), time.time()
+    guide.run(steps["Look first"][0].splitlines()[0], world.namespace)
     if operator == "Operator v2":
         world.wait_reason("Paused", f"kubectl -n {world.namespace} patch clusters.core.pingcap.com basic")
         world.kubectl("patch", "cluster.core.pingcap.com", "basic", "--type=merge", "-p", '{"spec":{"paused":false}}')

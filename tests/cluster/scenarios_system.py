@@ -1,4 +1,4 @@
-"""The system chart, by the commands of docs/system-chart.md: takeover, change to the policies, and removal."""
+"""The system chart, by the commands of the manual: takeover, change to the policies, and removal."""
 
 import functools
 import json
@@ -30,9 +30,9 @@ def package():
     return next(FOLDER.glob(f"{SYSTEM}-*.tgz"))
 
 
-def run_documented(words):
-    """Runs the only block of commands in docs/system-chart.md that has these words."""
-    commands, = [block for block in guide.all_blocks("docs/system-chart.md") if words in block]
+def run_documented(words, page="docs/system-chart.md"):
+    """Runs the only block of commands in the page that has these words."""
+    commands, = [block for block in guide.all_blocks(page) if words in block]
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, env={**ENVIRONMENT, "SYSTEM": str(package())},
                           capture_output=True, text=True, timeout=400, check=False)
     assert done.returncode == 0, commands + done.stdout + done.stderr
@@ -185,7 +185,7 @@ def scenario_takeover(name):
 
         with EveryPodGetsASidecar(world, "takeover"):
             expect_usual_command_refused()
-            run_documented("--take-ownership")
+            run_documented("--take-ownership", "docs/older-ways.md")
             wait_until_gone("ticdc-drain-webhook")
         expect_objects_of_the_chart()
         assert user_objects(world) == objects
@@ -196,7 +196,8 @@ def scenario_takeover(name):
                 change_to_webhook_and_back()
             else:
                 expect_crd_changed_last()
-                run_documented("--take-ownership")  # a repetition must keep the old release's values
+                # A repetition must keep the old release's values.
+                run_documented("--take-ownership", "docs/older-ways.md")
                 expect_old_values_and_add_pods()
 
         helm("upgrade", "ticdc-drain", CHART, "-n", name, "--reset-then-reuse-values", "--set=image.tag=latest")

@@ -1,4 +1,4 @@
-"""From the last release to this checkout and back, by the commands of docs/install.md."""
+"""From the last release to this checkout and back, by the commands of the manual."""
 
 import re
 import subprocess
@@ -10,7 +10,7 @@ from scenarios_requests import apply, wait_phase
 from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete, expect_drained
 from schedule import OWN_CLUSTER, runs
-from world import ROOT, SYSTEM, SYSTEM_NAMESPACE, wait_for
+from world import SYSTEM, SYSTEM_NAMESPACE, wait_for
 
 LAST_TREE = CACHE / "last"
 
@@ -44,11 +44,11 @@ def stored_request(world):
     return request["spec"], request["status"]
 
 
-def change_version(world, heading, tag):
+def change_version(world, page, heading, tag, **variables):
     """Runs the commands below a heading. Each sidecar gets the image, and TiCDC and the stored objects stay."""
     running, request = ticdc(world.pods()), stored_request(world)
-    for commands in guide.blocks()[heading]:
-        guide.run(commands, world.namespace)
+    for commands in guide.blocks(page)[heading]:
+        guide.run(commands, world.namespace, **variables)
     assert world.status()["reason"] == "Complete", world.template()
     assert world.sidecars() == [tag] * world.count
     world.wait_settled()
@@ -62,7 +62,7 @@ def delete_a_pod(world, trigger):
     world.wait_settled()
 
 
-@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=140)
+@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=220)
 def scenario_upgrade_and_go_back(name):
     """With unchanged values no TiCDC restarts in either direction, and pods are drained afterwards."""
     with Rollout(name, rollout=None, deploy=False, pods=2) as world:
@@ -72,8 +72,10 @@ def scenario_upgrade_and_go_back(name):
         apply(world, "before", podName="ticdc-1", dryRun=True)
         wait_phase(world, "before", "DryRun")
 
-        change_version(world, "Upgrade", version_of(ROOT))
+        change_version(world, "tasks.md", "Upgrade", guide.VERSION)
+        change_version(world, "operations.md", "Undo an upgrade", "last", REVISION="1")
+        change_version(world, "tasks.md", "Upgrade", guide.VERSION)
         delete_a_pod(world, "after the upgrade")
-        change_version(world, "Go back", "last")
+        change_version(world, "tasks.md", "Go back", "last")
         delete_a_pod(world, "after the way back")
         return world.finish()

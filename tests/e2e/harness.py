@@ -81,7 +81,7 @@ def free_port():
 
 
 def hook(port):
-    """TiCDC's preStop hook, as docs/install.md has it."""
+    """TiCDC's preStop hook, as the chart writes it."""
     return ["curl", "-qsSf", "--noproxy", "localhost", "--connect-timeout", "3", "--speed-limit", "1", "--speed-time", "15", "--retry", "60",
             "--retry-delay", "1", "--retry-all-errors", f"http://localhost:{port}/stop"]
 

@@ -1,4 +1,4 @@
-/* manifests/crd.yaml, docs/operations.md and the code say the same: what is written fits the schema, fills it and is explained, and schema
+/* manifests/crd.yaml, docs/reference/states.md and the code say the same: what is written fits the schema, fills it and is explained, and schema
  * and code refuse the same specs. */
 #include "api/drainrequest.h"
 #include "controller/objects/sidecartemplate.h"
@@ -166,7 +166,7 @@ static void a_rollout_fits_and_fills_the_schemas(void **state)
 static void people_find_every_phase_and_reason(void **state)
 {
 	static char guide[131072];
-	FILE *file = fopen("docs/operations.md", "r");
+	FILE *file = fopen("docs/reference/states.md", "r");
 
 	(void)state;
 	assert_non_null(file);
@@ -181,7 +181,7 @@ static void people_find_every_phase_and_reason(void **state)
 		(void)snprintf(reason, sizeof(reason), "`%s`", summary.reason);
 		(void)snprintf(phase, sizeof(phase), "| %s |", td_phase_name(summary.phase));
 		if (!strstr(guide, reason) || !strstr(guide, phase))
-			fail_msg("docs/operations.md does not explain %s%s", phase, reason);
+			fail_msg("docs/reference/states.md does not explain %s%s", phase, reason);
 	}
 }
 

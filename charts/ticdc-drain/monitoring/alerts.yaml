@@ -9,7 +9,7 @@ groups:
         expr: time() - max without (container, endpoint, instance, job, phase, pod) (ticdc_drain_last_stop_timestamp_seconds{phase="Undrained", reason!="NoOtherCapture"}) < 3600
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#what-a-drainrequest-says
+          runbook: docs/operations.md#ticdcstoppedundrained
           summary: "A TiCDC pod of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}has stopped undrained"
           description: >-
             Its tables stood still until TiCDC started them elsewhere. Which pod it was, and what was left:
@@ -20,7 +20,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#a-pod-is-terminating-and-does-not-go
+          runbook: docs/operations.md#ticdcdraintakeslong
           summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}has been draining for more than 5 minutes"
           description: >-
             It stops undrained when its grace period is over. What it waits for, and what to do:
@@ -31,7 +31,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#a-drained-pod-gets-no-work
+          runbook: docs/operations.md#ticdcdrainedpodstillruns
           summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}was drained and still runs: TiCDC gives it no work"
           description: "It works again when it has restarted: kubectl delete pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
@@ -40,7 +40,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#a-pod-is-not-ready
+          runbook: docs/operations.md#ticdcdrainnotready
           summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}could not be drained now: its sidecar has not been ready for 10 minutes"
           description: "The pod's event NotReady says what is missing: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
@@ -49,8 +49,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#settings
-          summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}does not take its new settings, and keeps those from before"
+          runbook: docs/operations.md#ticdcdrainwrongsettings
+          summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}has refused its new settings, and keeps the previous ones"
           description: "The event WrongSettings says what is wrong: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
       # The controller's gauge. The label pod is left out, because two controllers overlap during an upgrade.
@@ -58,7 +58,7 @@ groups:
         expr: max without (container, endpoint, instance, job, pod) (ticdc_drain_protection_lost) == 1
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#the-rollout
+          runbook: docs/operations.md#ticdcdrainprotectionlost
           summary: "A new TiCDC pod of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}would get no sidecar, and later stop undrained"
           description: "The cause, and its cure: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
@@ -81,7 +81,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#a-pod-is-not-ready
+          runbook: docs/operations.md#ticdcwithoutsidecar
           summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}would stop undrained: TiCDC runs in it, and its sidecar does not"
           description: "Why, and what helps: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
@@ -91,7 +91,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#a-pod-is-not-ready
+          runbook: docs/operations.md#ticdcdraincannotreachkubernetes
           summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}cannot reach the Kubernetes API, or may not read it"
           description: >-
             Requests to drain are not seen, and a pod that stops leaves no report. The error is in its log:

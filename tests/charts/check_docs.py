@@ -1,0 +1,129 @@
+"""The manual against the product: its links, the pages that messages name, and the tables of the reference."""
+import json
+import pathlib
+import re
+import unittest
+
+from rendering import ROOT, parse, read
+
+TREE = pathlib.Path(ROOT)
+# Messages, alerts, notes and values of released versions name these. They must stay.
+RELEASED_LINKS = [
+    "SECURITY.md", "CHANGELOG.md", "docs/ARCHITECTURE.md", "docs/gitops.md", "docs/install.md", "docs/merge.md",
+    "docs/older-ways.md", "docs/operators.md", "docs/releasing.md", "docs/system-chart.md#takeover", "docs/ticdc.md",
+    "docs/operations.md#a-drained-pod-gets-no-work", "docs/operations.md#a-pod-is-not-ready",
+    "docs/operations.md#a-pod-is-terminating-and-does-not-go", "docs/operations.md#settings",
+    "docs/operations.md#the-rollout", "docs/operations.md#what-a-drainrequest-says", "docs/operations.md#what-it-says",
+]
+PAGE_IN_TEXT = re.compile(r"\b(docs/[\w/-]+\.md|[A-Z]{4,}\.md)(?:#([\w-]+)|, section \\?\"?([\w ]+))?")
+# The keys of these values are Kubernetes's, so the reference lists only the value itself.
+OPAQUE_VALUES = ("resources", "securityContext")
+
+
+def anchor_of(heading):
+    """As GitHub makes it."""
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+
+
+def anchors(text):
+    prose = re.sub(r"(?ms)^```.*?^```", "", text)
+    headings = re.findall(r"(?m)^#+ (.*)", prose)
+    return {anchor_of(heading) for heading in headings} | set(re.findall(r'<a id="([^"]+)">', prose))
+
+
+def exists(path, anchor):
+    return path.exists() and (not anchor or anchor in anchors(path.read_text()))
+
+
+def broken_links(page):
+    links = re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", page.read_text())
+    return [(str(page), path, anchor) for path, anchor in links
+            if not exists(page.parent / path if path else page, anchor)]
+
+
+def pages(root):
+    return [*root.glob("*.md"), *root.glob("docs/**/*.md"), *root.glob("charts/*/*.md")]
+
+
+def section(page, heading):
+    return read("docs", page).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+
+
+def table(text):
+    """{name: second cell}, for each name in the first cell of a row."""
+    rows = [line.split("|")[1:3] for line in text.splitlines() if line.startswith("| `")]
+    return {name: second.strip() for first, second in rows for name in re.findall(r"`([^`]+)`", first)}
+
+
+def defaults(values, prefix=""):
+    """{dotted name: default}."""
+    found = {}
+    for key, value in values.items():
+        if isinstance(value, dict) and value and key not in OPAQUE_VALUES:
+            found.update(defaults(value, f"{prefix}{key}."))
+        else:
+            found[prefix + key] = value
+    return found
+
+
+class Links(unittest.TestCase):
+    def test_links_between_pages(self):
+        self.assertGreater(len(pages(TREE)), 20)
+        self.assertEqual([link for page in pages(TREE) for link in broken_links(page)], [])
+
+    def test_pages_that_the_product_names(self):
+        """In messages, comments, alerts and Helm's notes."""
+        files = [path for folder in ("cmd", "pkg-c", "charts", "manifests", ".github")
+                 for path in (TREE / folder).rglob("*") if path.is_file()]
+        named = set()
+        for path in files:
+            text = re.sub(r'"\s*\n\s*"', "", path.read_text())  # joins the parts of a C string
+            named.update((page, anchor or anchor_of(heading.strip()))
+                         for page, anchor, heading in PAGE_IN_TEXT.findall(text))
+        self.assertLessEqual({"takeover", "ticdcdrainnotready"}, {anchor for _, anchor in named})
+        self.assertEqual([(page, anchor) for page, anchor in named if not exists(TREE / page, anchor)], [])
+
+    def test_pages_that_released_versions_name(self):
+        links = [link.partition("#") for link in RELEASED_LINKS]
+        self.assertEqual([(page, anchor) for page, _, anchor in links if not exists(TREE / page, anchor)], [])
+
+    def test_each_alert_links_to_its_own_heading(self):
+        rules = parse(read("charts", "ticdc-drain", "monitoring", "alerts.yaml"))[0]["groups"][0]["rules"]
+        runbooks = {rule["alert"]: rule["annotations"]["runbook"] for rule in rules if "alert" in rule}
+        headings = re.findall(r"(?m)^### (.*)", section("operations.md", "Alerts"))
+        self.assertEqual(runbooks, {name: f"docs/operations.md#{anchor_of(name)}" for name in headings})
+
+    def test_commands_refuse_an_empty_namespace(self):
+        self.assertEqual([str(page) for page in pages(TREE) if re.search(r"\$NS\b", page.read_text())], [])
+
+
+class Reference(unittest.TestCase):
+    maxDiff = None
+
+    def test_values(self):
+        for heading, chart in ("The release", "ticdc-drain"), ("The system chart", "ticdc-drain-system"):
+            actual = defaults(parse(read("charts", chart, "values.yaml"))[0])
+            listed = table(section("reference/values.md", heading))
+            self.assertEqual(set(listed), set(actual))
+            stated = {name: json.loads(cell.strip("`")) for name, cell in listed.items() if cell}
+            self.assertEqual(stated, {name: actual[name] for name in stated})
+
+    def test_fields(self):
+        for path in "manifests/crd.yaml", "charts/ticdc-drain/cluster/crd.yaml":
+            crd = parse(read(path))[0]["spec"]
+            schema = crd["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
+            actual = {f"{part}.{name}": field["type"]
+                      for part in ("spec", "status") for name, field in schema[part]["properties"].items()}
+            self.assertEqual(table(section("reference/fields.md", crd["names"]["kind"])), actual)
+
+    def test_states_of_a_rollout(self):
+        source = read("pkg-c", "controller", "plan", "plan_text.c")
+        actual = set(re.findall(r'\{"(\w+)",\s+TD_HEALTH_', source)) | {"NoStatus"}  # the CRD's default
+        states = section("reference/states.md", "A rollout").partition("### Conditions")[0]
+        self.assertEqual(set(table(states)), actual)
+
+    def test_warning_events(self):
+        source = "".join(path.read_text() for path in (TREE / "pkg-c").rglob("*.c"))
+        actual = set(re.findall(r'"Warning",\s+"(\w+)"', source))
+        self.assertIn("NotReady", actual)
+        self.assertLessEqual(actual, set(table(read("docs", "reference", "events.md"))))
