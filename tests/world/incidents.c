@@ -191,6 +191,12 @@ static void shorten_grace(struct pod *pod, const struct incident *incident)
 		pod_delete_within(pod, sim_chance(200) ? 0 : 5 + incident->span_ms / SECOND / 2);
 }
 
+static void delete_by_force(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	pod_delete_within(pod, 0);
+}
+
 static void lose_node(struct pod *pod, const struct incident *incident)
 {
 	(void)incident;
@@ -224,6 +230,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_TICDC_KILLED] = {"TiCDC is killed", 4, .begin = kill_ticdc},
 	[INCIDENT_NEW_COORDINATOR] = {"TiCDC's coordinator changes", 2, .begin = change_coordinator},
 	[INCIDENT_GRACE_SHORTENED] = {"a grace period is shortened", 3, .begin = shorten_grace},
+	[INCIDENT_FORCED_DELETION] = {"a forced deletion", 0, .begin = delete_by_force},
 	[INCIDENT_NODE_LOST] = {"a node is lost", 1, .begin = lose_node},
 	[INCIDENT_API_RESTART] = {"the API server restarts", 3, .begin = restart_api_server},
 	[INCIDENT_CRASH_LOOP] = {"a sidecar is in a crash loop", 6, begin_crash_loop, TROUBLE_CRASH_LOOP},

@@ -109,8 +109,10 @@ static void judge_report(const struct pod *pod)
 	const json_t *status = report ? td_json_get_path(report->object, "status") : NULL;
 	const char *message = td_json_get_string_or(status, "message", "");
 	bool says_drained = td_json_string_equals(status, "phase", "Drained");
+	/* A removed pod's IP may be another pod's, so helpers stop reading it. Without a kubelet it runs on. */
+	int64_t unread_ms = pod->is_removed ? later(ending->at_ms - pod->removed_ms, 0) : 0;
 	/* Work cannot be known if it arrived after the last read, or while TiCDC did not respond. */
-	bool held_known_work = ending->held_work && ending->known_ms > READ_MS;
+	bool held_known_work = ending->held_work && ending->known_ms - unread_ms > READ_MS;
 
 	if (!status) {
 		if (ending->witness)
@@ -128,6 +130,8 @@ static void judge_report(const struct pod *pod)
 		sim_count("report: about an earlier process, for lack of an observer");
 		return;
 	}
+	if (says_drained && ending->known_ms > READ_MS && ending->held_work && !held_known_work)
+		sim_count("report: Drained, of a pod that was refilled after its removal");
 	if (says_drained && held_known_work && ending->witness && ending->was_readable)
 		sim_fail("%s stopped with work, and its report says Drained: %s", pod->name, message);
 	/* Only the sidecar that has released a pod watches it until it stops. */

@@ -97,10 +97,23 @@ void judge_giving_up(const struct pod *pod, const char *line)
 			sim_fail("%s stops with work, and has not waited for %s, which is starting", pod->name, peer->name);
 }
 
+/* True if a drained capture runs on, and so keeps TiCDC's only drain slot from a pod that this pod helps. Only
+ * an election frees the slot, also if the same coordinator wins it. */
+static bool must_free_slot(const struct pod *helper)
+{
+	if (truth_of(helper)->wanted_ms != NEVER)
+		return false;
+	FOR_EACH_POD (pod)
+		if (is_draining(pod) && world.ticdc.captures[pod->capture].liveness == TD_STOPPING &&
+		    is_serving(&pod->ticdc) && pod->deleted_ms == NEVER)
+			return true;
+	return false;
+}
+
 void judge_own_resignation(const struct pod *pod)
 {
 	bool has_heard_peer = has_responding_peer(pod) || is_recent(truth_of(pod)->peer_ms, UNHEARD_MS);
 
-	if (pod->capture == world.ticdc.coordinator && !has_heard_peer)
+	if (pod->capture == world.ticdc.coordinator && !has_heard_peer && !must_free_slot(pod))
 		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);
 }

@@ -23,7 +23,7 @@ struct life {
 	bool is_ordered;
 	enum mode mode;		      /* unless the sidecars are merged */
 	struct fault_plan faults[4];  /* ended by one without a duration */
-	struct incident incidents[5]; /* ended by INCIDENT_NONE */
+	struct incident incidents[6]; /* ended by INCIDENT_NONE */
 };
 
 static const struct life lives[] = {
@@ -247,6 +247,17 @@ static const struct life lives[] = {
 			      {INCIDENT_METRICS_LOST, 1, AT(41), .span_ms = SECONDS(5)},
 			      {INCIDENT_DRY_RUN, 2, AT(42), .span_ms = SECONDS(90)},
 			      {INCIDENT_REQUEST, 2, AT(95), .span_ms = SECONDS(90)}},
+	},
+	{
+		.name = "a pod without a kubelet is refilled after its forced deletion",
+		.shows = "report: Drained, of a pod that was refilled after its removal",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_KUBELET_LOST, 0, AT(39), .span_ms = SECONDS(80)},
+			      {INCIDENT_SIDECAR_KILLED, 0, AT(40)},
+			      {INCIDENT_DELETION, 0, AT(41)},
+			      {INCIDENT_FORCED_DELETION, 0, AT(70)},
+			      {INCIDENT_NEW_COORDINATOR, 1, AT(75)}},
 	},
 	{
 		.name = "a released pod is refilled after its sidecar and its kubelet were lost",
