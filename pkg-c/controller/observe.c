@@ -239,6 +239,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 	read_request(observer->context->drains, object, &ret->drain);
 	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1,
 				clock, &ret->drain);
+	ret->process_is_outdated = process.asked_ms < history->drain_since_ms;
 	verify_proof(observer, history, &process, clock, &ret->drain);
 	td_history_follow_preview(history, template->mode,
 				  td_previewer_find(observer->previewer, object->name),

@@ -144,6 +144,12 @@ static void recover_target(struct td_ledger *ledger, const struct td_snapshot *s
 		td_ledger_commit(ledger, snapshot, newest, TD_ACTION_NONE);
 }
 
+/* True if the capture is not being drained. A response from before the drain does not show that. */
+static bool accepts_work(const struct td_pod_snapshot *pod)
+{
+	return pod->process == TD_PROCESS_ALIVE && !pod->process_is_outdated;
+}
+
 static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 			  bool all_are_there, struct td_clock *clock)
 {
@@ -162,7 +168,7 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 		target->drain_wall_ms = clock->wall_ms;
 	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.
 	 * Clear drain_asked, so that a user's later drain is not mistaken for the controller's. */
-	if (pod && pod->process == TD_PROCESS_ALIVE && !pod->drain.is_open)
+	if (pod && accepts_work(pod) && !pod->drain.is_open)
 		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
 		ledger->futile = 0;

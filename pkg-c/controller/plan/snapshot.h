@@ -109,6 +109,8 @@ struct td_pod_snapshot {
 	/* Why the pod does not become Ready, or does not stop. "": no cause is known. */
 	const char *stuck_reason;
 	enum td_process_state process;
+	/* True if TiCDC was asked for `process` before the pod's DrainRequest last changed. */
+	bool process_is_outdated;
 	/* True if Kubernetes says that no TiCDC runs in the pod. */
 	bool ticdc_down;
 	/* True if the pod's capture was in TiCDC's last list of captures. */
