@@ -125,9 +125,10 @@ static void report_abandoned_drain(struct td_controller *controller, bool templa
 
 	if (pod && !controller->abandoned_drain_is_reported) {
 		td_snprintf_utf8(message, sizeof(message),
-				 "the SidecarTemplate was deleted during the drain of %s, which "
-				 "gets no work until it restarts. Wait until kubectl get drains "
-				 "shows it as Drained, then restart it: kubectl delete pod %s",
+				 "the rollout has stopped, because its SidecarTemplate was "
+				 "deleted. It was draining %s, which gets no work until it "
+				 "restarts. To follow that drain: kubectl get drains. When it "
+				 "shows Drained, restart the pod: kubectl delete pod %s",
 				 pod->name, pod->name);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
 				 message);

@@ -328,9 +328,9 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 		struct expected unchanged;
 	} cases[] = {
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
-		 IS(FALSE, "NewUser", "from the image's user to user 1000680000. OpenShift",
+		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. OpenShift",
 		    "securityContext.seccompProfile=null")},
-		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's user")},
+		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(2), USER(1)), IS(UNSET, NULL, "")},
 		{RUNS_AS("", USER(1), ""), NULL, IS(UNSET, NULL, "")},

@@ -95,7 +95,7 @@ static const struct row {
 	/* A later cluster does not fit. The release stays with the working one, even while that is down. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in a: its pods use TLS, and the release does not.",
+	 .says = "cannot work in the cluster \"a\": its pods use TLS, and the release does not.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
 	{{{V1("a"), SECRET("a-tls"), "s"}, {V1("b"), PLAIN, ""}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
@@ -104,12 +104,12 @@ static const struct row {
 	 .has_tls = true,
 	 .is_new_pods = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in a: the release uses TLS, and its pods do not.",
+	 .says = "cannot work in the cluster \"a\": the release uses TLS, and its pods do not.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=,ticdc.tls.caSecretName=")},
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
 	 .has_tls = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in a: its TiCDC rejects the release's requests.",
+	 .says = "cannot work in the cluster \"a\": its TiCDC rejects the release's requests.",
 	 .wanted = UPGRADE(SELECT("b"))
 		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
 	{{{V1("a"), PLAIN, "u"}},
@@ -122,7 +122,7 @@ static const struct row {
 	/* No command can select pods without a cluster's label, or name a certificate that is in no Secret. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {"'app':'cdc'", PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in a:",
+	 .says = "cannot work in the cluster \"a\":",
 	 .wanted = "only if they use TLS"},
 	{{{V1("a"), ",'csi':{}", "u"}}, .result = TD_VALUES_MISSING_FOR_SOME, .wanted = "only if they use TLS"},
 

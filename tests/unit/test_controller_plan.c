@@ -408,7 +408,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"an image changes in place", ALL, "old-image | -", "", "NewImage", IMAGE, "ticdc-0"},
 		{"also with an older spec", NEW, "old old-image | -", "", "NewImage", IMAGE, ""},
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
-		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "another client"},
+		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "from outside"},
 		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "cannot be updated: a policy"},
 		{"a blocked drain stalls, and opens nothing", ALL, "bare | bare draining", "blocked", "Draining!", WAIT, "default/orders"},
 		{"also while it is tried again", ALL, "bare | bare marked failed retry-due", "blocked", "Draining!", DELETE, "--grace-period=5"},

@@ -27,6 +27,7 @@ static void only_a_bad_result_outlasts_a_check_that_keeps_failing(void **state)
 	(void)state;
 	assert_false(td_protection_assess(&input, &good));
 	snapshot.checks.error_lasts = true;
+	snapshot.checks.error = "503";
 	assert_true(td_protection_assess(&input, &good));
 	assert_int_equal(good.status, TD_STATUS_UNKNOWN);
 	assert_false(td_protection_assess(&input, &bad));

@@ -65,8 +65,9 @@ static void on_template(json_t *template, const struct td_error *err, void *user
 
 	(void)td_json_get_int(template, "metadata.generation", &generation);
 	if (template && generation != check->prechecks->template.generation)
-		(void)td_error_set(&result, TD_ERR_PROTOCOL,
-				   "the controller's watch of the SidecarTemplate lags behind");
+		(void)td_error_set(
+			&result, TD_ERR_PROTOCOL,
+			"the API server has not sent the latest SidecarTemplate to the controller");
 	td_check_on_response(template, &result, check);
 }
 

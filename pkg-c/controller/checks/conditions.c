@@ -31,7 +31,10 @@ void td_condition_from_error(struct td_condition *ret, const struct td_error *er
 			     "mutatingwebhookconfigurations,validatingwebhookconfigurations");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_REQUEST_FAILS,
-				 "the request to the API server keeps failing: %s", err->text);
+				 "the request to the API server for this check keeps failing: %s.",
+				 err->text);
+		td_cure(ret, "The controller keeps trying. If this lasts, check the API server's "
+			     "health");
 	}
 }
 
@@ -68,7 +71,9 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 		td_condition_set(
 			ret, TD_STATUS_UNKNOWN, "NotKnown",
 			"the expected number of pods is not known: no StatefulSet, Deployment or "
-			"TiCDCGroup was found, or the controller may not list them");
+			"TiCDCGroup was found, or the controller lacks the permission to list "
+			"them. This does not block the rollout, so make sure that something "
+			"recreates a deleted TiCDC pod");
 	else
 		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
 				 "the pods' owner recreates each deleted pod%s",
@@ -155,7 +160,8 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 				 err->text);
 	} else if (json_is_true(td_json_get_path(service, "spec.publishNotReadyAddresses"))) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Published",
-				 "the Service publishes pods that are not Ready yet");
+				 "the Service is set up correctly: the other captures can find a "
+				 "new TiCDC pod before it is Ready");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
 				 "the Service %s hides a new TiCDC pod from the other captures "
@@ -344,10 +350,10 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 	} else if (input->wanted == 1 && input->has_one_capture) {
 		describe_only_one_pod(ret, input);
 	} else if (input->has_one_capture) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoOtherCapture",
-			"TiCDC has no other capture that takes work. A drained pod takes none "
-			"until it restarts. To find drained pods: kubectl get drains");
+		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
+				 "only one TiCDC pod takes work, so no other capture could take it "
+				 "over in a drain. A drained pod takes no work until it restarts, "
+				 "so delete each drained pod. To find them: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong

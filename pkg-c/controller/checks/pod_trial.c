@@ -67,10 +67,11 @@ static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial
 		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
-				 "a quota has room for a new pod only when the old pod is gone. "
-				 "The rollout can continue, but a dry run cannot show whether a "
-				 "new pod gets the sidecar");
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "QuotaFull",
+			"the controller cannot test in advance whether a new pod gets the sidecar, "
+			"because a quota has room for a new pod only when the old pod is gone. The "
+			"rollout can continue, and no action is needed");
 	}
 	json_decref(pod);
 }
@@ -155,8 +156,9 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 				 "the webhook skips the namespace kube-system, so a new pod gets "
 				 "no sidecar.");
-		td_cure(ret, "Run TiCDC in another namespace. From Kubernetes 1.36 on, the system "
-			     "chart's admission=policies serves every namespace");
+		td_cure(ret, "Run TiCDC in another namespace. Or, on Kubernetes 1.36 or later, set "
+			     "the Helm value admission=policies in the system chart "
+			     "ticdc-drain-system, which then needs no webhook");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 				 "the webhook runs in this namespace, %s, and skips its own "
@@ -169,9 +171,9 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 
 static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	static const char add_to_pods[] =
-		"Add one of these labels to the value pods of the system chart ticdc-drain-system. "
-		"For example, for app=cdc: --set 'pods[0].app=cdc' (docs/system-chart.md)";
+	static const char add_to_pods[] = "To cover them, add a label of theirs to the Helm value "
+					  "\"pods\" of the system chart ticdc-drain-system, in the "
+					  "form --set 'pods[0].KEY=VALUE' (docs/system-chart.md)";
 	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
 	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
 
@@ -192,8 +194,9 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 				 "the API server adds no sidecar to a new pod: the webhook is not "
 				 "installed or does not answer.");
 		td_cure(ret,
-			"Install the system chart ticdc-drain-system. If its webhook's pods are "
-			"Ready, check the webhook's certificate. To see its pods: kubectl get pods "
+			"Install the system chart ticdc-drain-system if it is missing. If it is "
+			"installed, check that its webhook's pods are Ready, and then the "
+			"webhook's certificate. To see whether those pods exist: kubectl get pods "
 			"-A -l app.kubernetes.io/name=" TD_WEBHOOK_NAME);
 	} else {
 		td_condition_set(
@@ -228,13 +231,18 @@ static bool has_other_tls(const struct td_pod_trial *trial)
 	return ticdc && td_pod_tls_differs(trial->request, ticdc, trial->sidecar);
 }
 
-static void describe_other_tls(struct td_condition *ret)
+static void describe_other_tls(struct td_condition *ret, const struct td_pod_trial *trial)
 {
+	const json_t *ticdc = td_pod_find_container(trial->request, trial->template->container);
+
 	td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
 			 "a new pod gets no sidecar, because the pod and the release differ in "
 			 "whether they use TLS.");
-	td_cure(ret, "Set ticdc.tls.secretName if TiCDC mounts a certificate at " TD_TLS_MOUNT_PATH
-		     ", and clear it otherwise");
+	if (td_find_tls_mount(ticdc))
+		td_cure(ret, "Only TiCDC does: set the Helm value ticdc.tls.secretName to the "
+			     "Secret that TiCDC mounts at " TD_TLS_MOUNT_PATH);
+	else
+		td_cure(ret, "Only the release does: clear the Helm value ticdc.tls.secretName");
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }
 
@@ -250,9 +258,11 @@ static bool replaces_hook(const struct td_pod_trial *trial)
 static void describe_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
-			 replaces_hook(trial) ? ". In it, the sidecar's preStop hook replaces "
-						"the hook that TiCDC's container has now"
-					      : "");
+			 replaces_hook(trial)
+				 ? ". In it, the sidecar's preStop hook replaces the hook that "
+				   "TiCDC's container has now. No action is needed, unless the old "
+				   "hook does more than drain TiCDC"
+				 : "");
 }
 
 /* Computes PodAdmitted after the dry run has returned a pod with an injected sidecar. */
@@ -268,9 +278,9 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod
 	if (!mode) {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "TooOld",
-			"the admission policies or the webhook are of an older version, and "
-			"do not know spec.rollout. Install or upgrade the system chart "
-			"ticdc-drain-system (docs/system-chart.md)");
+			"the cluster-wide part of ticdc-drain, which adds the sidecar to new pods, "
+			"is too old for this release. Upgrade the system chart ticdc-drain-system, "
+			"or install it if it is missing (docs/system-chart.md)");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(trial)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
@@ -309,7 +319,7 @@ void td_condition_pod_admitted(struct td_condition *ret, const struct td_pod_tri
 	else if (declines_sidecar(trial->request))
 		describe_opted_out(ret, trial);
 	else if (has_other_tls(trial))
-		describe_other_tls(ret);
+		describe_other_tls(ret, trial);
 	else
 		describe_no_sidecar(ret, trial);
 }
@@ -362,7 +372,7 @@ static void format_user(const struct td_pod_trial *trial, const json_t *pod,
 	    td_json_get_int(pod, "spec.securityContext.runAsUser", &id))
 		td_snprintf_utf8(into, USER_TEXT_MAX, "user %lld", (long long)id);
 	else
-		td_snprintf_utf8(into, USER_TEXT_MAX, "the image's user");
+		td_snprintf_utf8(into, USER_TEXT_MAX, "the image's default");
 }
 
 /* True if OpenShift has admitted the pod under its SecurityContextConstraints "anyuid". */
@@ -399,9 +409,9 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
 				 change);
 	if (leaves_anyuid) {
-		td_cure(condition, "OpenShift no longer admits the pod under the SCC anyuid, which "
-				   "forbids the sidecar's seccomp profile. To keep the user, set "
-				   "the value " NO_SECCOMP);
+		td_cure(condition, "OpenShift gives the new pod another SCC, because anyuid "
+				   "forbids the sidecar's seccomp profile. To prevent the change, "
+				   "set the Helm value " NO_SECCOMP);
 		td_cure_values(condition, NO_SECCOMP);
 	}
 }
@@ -422,8 +432,9 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 				 old_image, new_image);
 	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
-				 "replacing %s also applies a pending change of its owner's pod "
-				 "template. TiCDC's image in that template is %s",
+				 "replacing %s also applies a pending change of its StatefulSet's "
+				 "pod template. This does not block the rollout, so review that "
+				 "template first. TiCDC's image in that template is %s",
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
@@ -451,6 +462,7 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_po
 			ret, TD_STATUS_FALSE, "Shortened",
 			"a policy or a webhook cuts the grace period of a new pod from %lld s to "
 			"%lld s, and a drain that takes longer is cut short. Exempt TiCDC's pods "
-			"from it, or lower the value terminationGracePeriodSeconds",
-			wanted_s, (long long)granted_s);
+			"from that rule. Or, to accept the limit, set the Helm value "
+			"terminationGracePeriodSeconds to %lld",
+			wanted_s, (long long)granted_s, (long long)granted_s);
 }

@@ -53,27 +53,36 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 		[TD_ROLLOUT_REMOVE] = "rollout --remove",
 	};
 
-	append(message, "the release has changed since this SidecarTemplate was created. ");
-	append(message, "To update the SidecarTemplate: kubectl ticdc-drain %s",
+	append(message, "the rollout waits, because the release has changed since this "
+			"SidecarTemplate was created, and Helm does not manage this object. ");
+	append(message, "To copy the change into it, and roll it out: kubectl ticdc-drain %s",
 	       commands[facts->snapshot->mode]);
 }
 
 /* ---- messages about the prechecks ---- */
+
+static bool is_drained(const struct td_pod_snapshot *pod)
+{
+	return pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed;
+}
+
+static void append_idle_pod(const struct td_pod_snapshot *pod, char *message)
+{
+	append(message, "%s is %s and gets no work, but cannot be replaced", pod->name,
+	       is_drained(pod) ? "drained" : "being drained");
+}
 
 /* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
  * If pod is NULL, the sentence is about new pods. */
 static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
-		append(message, "the check of a new pod has failed: %s", cause);
-	else if (pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed)
-		append(message, "%s is drained and gets no work, but cannot be replaced: %s",
-		       pod->name, cause);
-	else if (td_replacement_started(pod))
-		append(message, "%s is being drained and gets no work, but cannot be replaced: %s",
-		       pod->name, cause);
+		append(message, "the check of a new pod has failed");
+	else if (is_drained(pod) || td_replacement_started(pod))
+		append_idle_pod(pod, message);
 	else
-		append(message, "the rollout is blocked at %s: %s", pod->name, cause);
+		append(message, "the rollout is blocked at %s", pod->name);
+	append(message, ": %s", cause);
 }
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
@@ -82,7 +91,9 @@ static void describe_missing_capture_list(const struct td_snapshot *snapshot, ch
 			"returned its list of captures");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, " (%s)", snapshot->ticdc.captures_error);
-	append(message, ". If they are separate TiCDC clusters, narrow podSelector to one of them");
+	append(message, ". The rollout waits for that list, which shows whether the pods are one "
+			"TiCDC cluster. If they are, check that TiCDC runs and responds. If not, "
+			"narrow podSelector to one cluster");
 }
 
 static void describe_checking(const struct facts *facts, char *message)
@@ -101,13 +112,15 @@ static void describe_checking(const struct facts *facts, char *message)
 		append(message, "the controller is checking the TiCDC pods, and whether a new pod "
 				"would be admitted");
 	if (snapshot->checks.error[0])
-		append(message, ". It retries a check that has no result yet: %s",
+		append(message,
+		       ". A test request to the API server has failed, and is retried "
+		       "automatically (%s)",
 		       snapshot->checks.error);
 }
 
 /* Appends the message for a failed precheck. A drained pod sits idle until it restarts, so the
- * message may suggest deleting it to restore capacity. That advice comes first, because kubectl
- * truncates long messages. */
+ * message may suggest deleting it to restore capacity. That advice precedes the cause, because
+ * kubectl truncates long messages. */
 static void describe_failed_check(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
@@ -117,15 +130,22 @@ static void describe_failed_check(const struct facts *facts, char *message)
 	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
 	bool is_started = pod && td_replacement_started(pod);
 
-	if (is_started && would_be_recreated)
-		append(message, "to let %s take work again: kubectl delete pod %s. ", pod->name,
-		       pod->name);
 	if (is_started && td_only_restart_helps(snapshot, pod))
 		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
+	if (is_started && would_be_recreated) {
+		append_idle_pod(pod, message);
+		append(message,
+		       ". To let it take work again, restart it now: kubectl delete pod %s. ",
+		       pod->name);
+		append(message, "To unblock the rollout, also fix the cause: %s",
+		       plan->check->message);
+		return;
+	}
 	append_refusal(pod, plan->check->message, message);
 	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
 		append(message,
-		       ". This pod is broken. To replace it undrained: kubectl delete pod %s",
+		       ". Or, since the pod is not Ready anyway, bypass the budget and replace it "
+		       "undrained: kubectl delete pod %s",
 		       pod->name);
 }
 
@@ -165,7 +185,8 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 			"kubectl get events --field-selector type=Warning");
 	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
 		append(message,
-		       ". A StatefulSet may wait until %s is Ready. To replace that pod, too: "
+		       ". One possible cause: %s is not Ready, and a StatefulSet may wait for it. "
+		       "If that pod does not recover, replace it: "
 		       "kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
@@ -196,23 +217,25 @@ static void describe_futile(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
 	const struct td_pod_snapshot *pod = facts->pod;
+	bool has_given_up = snapshot->futile_replacements >= TD_REPLACEMENTS_MAX;
 
-	append(message, "%s is new, but ", pod->is_target ? pod->name : "a replaced pod");
-	append(message, "does not match the SidecarTemplate, although a dry run does. ");
-	append(message, "Check whether the webhook was down, or whether a policy or another "
-			"release changes new pods. ");
-	if (pod->is_target)
-		append(message, "To see the pod: kubectl get pod %s -o yaml. ", pod->name);
-	if (snapshot->futile_replacements < TD_REPLACEMENTS_MAX) {
-		append(message, "The rollout replaces it again after %s",
+	append(message, "%s is new, but its sidecar still does not match the SidecarTemplate. ",
+	       pod->is_target ? pod->name : "a replaced pod");
+	if (has_given_up)
+		append(message, "It was replaced %d times, and the rollout has given up. ",
+		       TD_REPLACEMENTS_MAX);
+	else
+		append(message, "The rollout replaces it again after %s. ",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
-		return;
-	}
-	append(message, "It was replaced %d times, and the rollout has given up. ",
-	       TD_REPLACEMENTS_MAX);
-	append(message,
-	       "When the cause is fixed, set sidecarTemplate.rollout to Look, then back to %s",
-	       td_rollout_mode_name(snapshot->mode));
+	append(message, "Check whether the webhook was down, or whether a policy or another "
+			"release changes new pods");
+	if (has_given_up)
+		append(message,
+		       ". To retry after the fix, set sidecarTemplate.rollout to Look, then back "
+		       "to %s",
+		       td_rollout_mode_name(snapshot->mode));
+	if (pod->is_target)
+		append(message, ". To see the pod: kubectl get pod %s -o yaml", pod->name);
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)
@@ -245,8 +268,7 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
-	append(message,
-	       "A changefeed's checkpoint is from before the drain began: check the sinks. ");
+	append(message, "Check the sink of each changefeed that stands still. ");
 	append(message, "To replace the pod undrained: kubectl delete pod %s --grace-period=5",
 	       facts->pod->name);
 }
@@ -299,8 +321,9 @@ static void describe_look(const struct facts *facts, char *message)
 	int64_t pods = td_count_pods(snapshot);
 
 	append(message,
-	       "nothing is changed, because sidecarTemplate.rollout is Look. AllPods would bring "
-	       "the sidecar into %lld of %lld pods, one at a time",
+	       "nothing is changed, because the Helm value sidecarTemplate.rollout is Look. To go "
+	       "ahead, set that value to AllPods, which brings the sidecar into %lld of %lld pods, "
+	       "one at a time",
 	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
 	append_opted_out(snapshot, message);
 	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
@@ -315,7 +338,8 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 {
 	append(message, "%s still has the sidecar: ", facts->pod->name);
 	if (facts->pod->is_merged)
-		append(message, "it is in the pod template of the pod's owner. Remove it there "
+		append(message, "its StatefulSet, or other owner, lists the sidecar in its pod "
+				"template. Remove the sidecar from that template "
 				"(docs/older-ways.md)");
 	else
 		append(message, "sidecarTemplate.rolloutOnly limits the rollout to other pods. "
@@ -339,7 +363,10 @@ static void describe_only_new_pods(const struct facts *facts, char *message)
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
 		if (pod->image_refusal[0]) {
-			append(message, ". The sidecar's image in %s cannot be updated: %s",
+			append(message,
+			       ". Note: %s runs an outdated sidecar image, which cannot be "
+			       "updated: %s. Allow the controller to change that image, or let "
+			       "AllPods replace the pod",
 			       pod->name, pod->image_refusal);
 			return;
 		}
@@ -380,10 +407,11 @@ static const struct {
 					    .describe = describe_outdated_template},
 	[TD_SITUATION_CONFLICT] =
 		{"Conflict", TD_HEALTH_STALLED,
-		 .text = "the SidecarTemplate $other selects the same pods. Each release needs a "
-			 "podSelector that selects only its own TiCDC cluster. If you need only "
-			 "one of the two, set sidecarTemplate.rollout to AllPods in that release, "
-			 "and to Remove in the other"},
+		 .text = "the SidecarTemplate $other selects the same pods. If the two releases "
+			 "are for different TiCDC clusters, narrow each podSelector to its own "
+			 "cluster. Otherwise set sidecarTemplate.rollout to Remove in the release "
+			 "that you drop, and to AllPods in the release that you keep, which then "
+			 "takes over the pods"},
 	[TD_SITUATION_NO_PODS_YET] =
 		{"NoPods", TD_HEALTH_READY,
 		 .text = "no pod has the labels $selector (podSelector), and the namespace has no "
@@ -396,7 +424,8 @@ static const struct {
 			 "those pods"},
 	[TD_SITUATION_WRONG_OWNER] =
 		{"NoPods", TD_HEALTH_STALLED,
-		 .text = "no pod belongs to $only. Clear sidecarTemplate.rolloutOnly, or set it to "
+		 .text = "no pod belongs to $only, the owner named in the Helm value "
+			 "sidecarTemplate.rolloutOnly. Clear that value, or set it to "
 			 "the name of the pods' StatefulSet, Deployment, TidbCluster or "
 			 "TiCDCGroup"},
 	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
@@ -407,7 +436,8 @@ static const struct {
 				   .describe = describe_checking},
 	[TD_SITUATION_CHECK_UNANSWERED] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "no pod is replaced, because a check keeps failing: $error"},
+		 .text = "no pod is replaced, because a check keeps failing: $error. The "
+			 "controller keeps trying. If this lasts, check the API server's health"},
 	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED,
 				       .describe = describe_failed_check},
 	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED,
@@ -416,8 +446,10 @@ static const struct {
 					    .describe = describe_failed_check},
 	[TD_SITUATION_PREVIEW_OVERDUE] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "the rollout waits for the dry-run DrainRequest of $pod, which does not "
-			 "finish. For details: kubectl get drains -o wide"},
+		 .text = "the rollout waits for the controller's test drain of $pod (a dry run, "
+			 "which moves no work), and that test does not finish. To see why, read "
+			 "the DrainRequest whose name begins with preflight: kubectl get drains -o "
+			 "wide"},
 	[TD_SITUATION_POD_TERMINATING] =
 		{"WaitingForPod", TD_HEALTH_PROGRESSING,
 		 .text = "the rollout waits for $pod, which is terminating"},
@@ -465,15 +497,17 @@ static const struct {
 			 "$drain. To replace the pod undrained: kubectl delete pod $pod"},
 	[TD_SITUATION_DRAIN_RETRY] =
 		{"Draining", TD_HEALTH_PROGRESSING,
-		 .text = "the last drain of $pod has failed. The controller is trying again"},
+		 .text = "the last drain of $pod has failed. The controller is trying again, so no "
+			 "action is needed yet. To follow it: kubectl get drains -o wide"},
 	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
 					    .describe = describe_unconfirmed_drain},
 	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING,
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "$pod is replaced before it is empty: no other capture is left, and TiCDC "
-			 "has no coordinator until this pod restarts"},
+		 .text = "TiCDC has no coordinator: no other capture is left, and $pod cannot be "
+			 "elected until it restarts. So the controller replaces it now, before it "
+			 "is empty. No action is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},
@@ -481,9 +515,10 @@ static const struct {
 				      .describe = describe_kept_sidecar},
 	[TD_SITUATION_IMAGE_CHANGED] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "another client has changed the sidecar's image in $pod, and the "
-			 "controller cannot restore it: $refusal. Stop that client from changing "
-			 "it, then replace the pod: kubectl delete pod $pod"},
+		 .text = "the sidecar's image in $pod was changed from outside ticdc-drain, and "
+			 "the controller cannot restore it: $refusal. Find the client that changes "
+			 "it (see the pod's managedFields) and stop it, then replace the pod: "
+			 "kubectl delete pod $pod"},
 	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
 					.describe = describe_only_new_pods},
 	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, .describe = describe_complete},

@@ -263,7 +263,8 @@ static void explain_shut_out(const struct td_missing_values_input *input,
 		if (!is_shut_out(&groups[i]))
 			continue;
 		(void)td_buf_append_format(
-			text, " The sidecar cannot work in %s: %s.", groups[i].origin->cluster,
+			text, " The sidecar cannot work in the cluster \"%s\": %s.",
+			groups[i].origin->cluster,
 			groups[i].tls_differs ? difference
 					      : "its TiCDC rejects the release's requests");
 		return;
@@ -282,8 +283,9 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 						   groups[i].origin->cluster);
 		(void)td_buf_append_format(
 			text,
-			"). Keep this release for %s. Each other cluster needs a release of its "
-			"own, with a different name in the value cluster.",
+			"). Each needs a release of its own. Keep this release for %s, and narrow "
+			"its podSelector. Then install a copy for each other cluster, with a "
+			"unique name in the Helm value \"cluster\".",
 			own->origin->cluster);
 		explain_shut_out(input, groups + 1, count - 1, text);
 	}
@@ -359,9 +361,9 @@ static void describe_without_command(const struct td_missing_values_input *input
 	td_buf_init(&cause, sizeof(ret->message) - 1);
 	explain_shut_out(input, groups, count, &cause);
 	td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
-			 "the release's TLS values do not fit all selected pods.%s Each TiCDC "
-			 "cluster needs a release whose podSelector selects only its pods, and "
-			 "whose ticdc.tls.secretName is set only if they use TLS",
+			 "the release's TLS values do not fit all selected pods.%s Give each TiCDC "
+			 "cluster its own release: narrow podSelector to its pods, and set "
+			 "ticdc.tls.secretName only if they use TLS",
 			 td_buf_str(&cause));
 	ret->cause = TD_CAUSE_VALUES_MISSING;
 	td_buf_done(&cause);

@@ -68,7 +68,9 @@ static bool withdraw_good_result(const struct td_snapshot *snapshot, struct td_c
 		return false;
 	td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 			 "whether a new pod would get the sidecar is not known, because a check "
-			 "keeps failing");
+			 "keeps failing: %s. The controller keeps trying. If this lasts, check the "
+			 "API server's health",
+			 snapshot->checks.error);
 	return true;
 }
 

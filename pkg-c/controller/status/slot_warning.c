@@ -34,9 +34,10 @@ static void warn(struct td_event_recorder *events, const struct td_kube_object *
 
 	td_snprintf_utf8(message, sizeof(message),
 			 "%s has no sidecar, and stops while the rollout drains %s. TiCDC drains "
-			 "one pod at a time, so this pod may stop with its work, even if it has a "
-			 "preStop hook of its own. Stop no other pod until the rollout is complete",
-			 pod->name, drained->name);
+			 "one pod at a time, so %s may stop undrained, even if it has a preStop "
+			 "hook of its own. Check afterwards that the changefeeds replicate. Stop "
+			 "no other pod until the rollout is complete",
+			 pod->name, drained->name, pod->name);
 	td_events_warn_once(events, &subject, "DrainSlotTaken", message);
 }
 

@@ -62,10 +62,16 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 				 "says how to fix it): %s",
 				 denial->text);
 	else if (writes_fail(witness, UNWRITTEN_MS))
-		td_snprintf_utf8(into, size, "the SidecarTemplate's status cannot be written: %s",
-				 witness->writes.last.text);
+		td_snprintf_utf8(
+			into, size,
+			"the SidecarTemplate's status cannot be written: %s. The controller keeps "
+			"trying. If this lasts, check the API server's health",
+			witness->writes.last.text);
 	else if (!witness->has_listed)
-		td_snprintf_utf8(into, size, "the controller has not read its namespace yet");
+		td_snprintf_utf8(
+			into, size,
+			"the controller is starting, and still waits for the API server to list "
+			"the objects in its namespace. If this lasts, check the controller's log");
 	else if (witness->owes_status && !is_unsupported(&witness->writes))
 		td_snprintf_utf8(into, size, "the SidecarTemplate's status is not written yet");
 	else
