@@ -30,7 +30,8 @@ int wait_at_gate(const char *port)
 	if (code != CURLE_OK)
 		(void)fprintf(stderr,
 			      "ticdc-drain-sidecar: the preStop hook gives up waiting for the "
-			      "sidecar at %s: %s\n",
+			      "sidecar at %s (%s), so this container stops now. To see whether the "
+			      "pod was drained: kubectl get drains\n",
 			      url, curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;

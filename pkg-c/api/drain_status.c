@@ -51,6 +51,18 @@ bool td_phase_is_progressing(enum td_phase phase)
 #define set_message(status, ...)                                                                   \
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
 
+#define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
+
+/* Ends a message about failed requests with where to look for the cause, and with the raw error. A
+ * TiCDC that has never told its capture ID may not be at the configured address. */
+static void append_last_error(const struct td_core *core, struct td_drain_status *ret)
+{
+	set_message(ret, "%s. See TiCDC's log%s. The last error: %s", ret->message,
+		    core->status.id[0] ? " for the cause"
+				       : ", and check the Helm values ticdc.port and ticdc.tls",
+		    core->last_error);
+}
+
 /* Formats an amount of work, as in "2 changefeeds and 40 tables". For TiCDC's classic architecture
  * only tables are named. The tasks that replicate schema changes (counts->triggers) are named only
  * if no other work is left. */
@@ -102,10 +114,9 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 	const struct td_peers *peers = &core->peers;
 
 	if (ret->wants_help || td_core_failing_for(core, TD_REQUEST_DRAIN, TRANSIENT_MS)) {
-		set_message(ret,
-			    "TiCDC does not accept the drain of %s. The sidecar keeps trying. The "
-			    "last error: %s",
-			    pod, core->last_error);
+		set_message(ret, "TiCDC does not accept the drain of %s. The sidecar keeps trying",
+			    pod);
+		append_last_error(core, ret);
 	} else if (peers->slot_pod[0] && peers->slot_pod_stays) {
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
@@ -180,6 +191,32 @@ static const char *undrained_verdict(const struct td_core *core)
 	return core->desired.pod_terminating ? "stops UNDRAINED" : "was NOT drained";
 }
 
+static const char *undrained_effect(const struct td_core *core)
+{
+	return core->desired.pod_terminating
+		       ? TD_UNDRAINED_EFFECT
+		       : "The pod keeps running. To try again, create a new DrainRequest";
+}
+
+static void describe_unresponsive(const struct td_core *core, const char *pod,
+				  struct td_drain_status *ret)
+{
+	const char *verdict = undrained_verdict(core);
+	char work[96];
+
+	if (td_core_looks_empty(core))
+		set_message(ret,
+			    "%s looked empty, but counts as undrained: its TiCDC stopped "
+			    "responding before that was confirmed",
+			    pod);
+	else if (holds_work(core))
+		set_message(ret, "%s %s: its TiCDC does not respond any more. %s", pod, verdict,
+			    format_last_read(core, work));
+	else
+		set_message(ret, "%s %s: its TiCDC does not respond", pod, verdict);
+	append_last_error(core, ret);
+}
+
 static void describe_out_of_time(const struct td_core *core, const char *pod, const char *verdict,
 				 long long seconds, struct td_drain_status *ret)
 {
@@ -200,56 +237,51 @@ static void describe_undrained(const struct td_core *core, const char *pod, int6
 		is_refused(core) || td_core_failing_for(core, TD_REQUEST_MOVE, TRANSIENT_MS);
 	char work[96];
 
-	if (core->state == TD_STATE_UNRESPONSIVE && td_core_looks_empty(core))
-		set_message(ret,
-			    "%s looked empty, but counts as undrained: its TiCDC stopped "
-			    "responding before that was confirmed. The last error: %s",
-			    pod, core->last_error);
-	else if (core->state == TD_STATE_UNRESPONSIVE && holds_work(core))
-		set_message(ret,
-			    "%s %s: its TiCDC does not respond any more. %s. See TiCDC's log. The "
-			    "last error: %s",
-			    pod, verdict, format_last_read(core, work), core->last_error);
-	else if (core->state == TD_STATE_UNRESPONSIVE)
-		set_message(
-			ret,
-			"%s %s: its TiCDC does not respond. See TiCDC's log%s. The last error: %s",
-			pod, verdict,
-			core->status.id[0] ? ""
-					   : ", and check the Helm values ticdc.port and ticdc.tls",
-			core->last_error);
-	else if (core->state == TD_STATE_DIED)
+	if (core->state == TD_STATE_UNRESPONSIVE) {
+		describe_unresponsive(core, pod, ret);
+	} else if (core->state == TD_STATE_DIED) {
 		set_message(ret,
 			    "%s %s: its TiCDC has ended in the middle of the drain. %s. See "
 			    "TiCDC's log for the cause",
 			    pod, verdict, format_last_read(core, work));
-	else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core))
+	} else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core)) {
 		set_message(ret,
 			    "%s looked empty, but counts as undrained: the drain timed out after "
-			    "%lld s, before that was confirmed",
-			    pod, seconds);
-	else if (core->state == TD_STATE_TIMED_OUT && is_refusal)
+			    "%lld s, before that was confirmed. %s",
+			    pod, seconds, undrained_effect(core));
+	} else if (core->state == TD_STATE_TIMED_OUT && is_refusal) {
 		set_message(ret,
 			    "%s %s: the drain timed out after %lld s, while requests to TiCDC "
-			    "failed. %s. The last error: %s",
-			    pod, verdict, seconds, format_unmoved(core, work), core->last_error);
-	else if (core->state == TD_STATE_TIMED_OUT)
+			    "failed. %s. %s",
+			    pod, verdict, seconds, format_unmoved(core, work),
+			    undrained_effect(core));
+		append_last_error(core, ret);
+	} else if (core->state == TD_STATE_TIMED_OUT) {
 		describe_out_of_time(core, pod, verdict, seconds, ret);
-	else if (td_core_looks_empty(core))
-		set_message(ret, "%s looked empty, but counts as undrained: %s", pod,
-			    core->family == TD_FAMILY_UNDRAINABLE
-				    ? "this version of TiCDC cannot confirm that. Upgrade TiCDC"
-				    : "TiCDC could not confirm that");
-	else if (is_refusal)
-		set_message(ret, "%s %s: TiCDC refuses to move its work. %s. The last error: %s",
-			    pod, verdict, format_unmoved(core, work), core->last_error);
-	else if (core->family == TD_FAMILY_UNDRAINABLE)
+	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
 		set_message(ret,
-			    "%s %s: this version of TiCDC cannot be drained. %s. Upgrade TiCDC",
-			    pod, verdict, format_unmoved(core, work));
-	else
-		set_message(ret, "%s %s: TiCDC cannot move the remaining work. %s", pod, verdict,
+			    "%s looked empty, but counts as undrained: this version of TiCDC "
+			    "cannot confirm that. " UPGRADE_TICDC,
+			    pod);
+	} else if (td_core_looks_empty(core)) {
+		set_message(ret,
+			    "%s looked empty, but counts as undrained: TiCDC could not confirm "
+			    "that. %s",
+			    pod, undrained_effect(core));
+	} else if (is_refusal) {
+		set_message(ret, "%s %s: TiCDC refuses to move its work. %s", pod, verdict,
 			    format_unmoved(core, work));
+		append_last_error(core, ret);
+	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
+		set_message(ret,
+			    "%s %s: this version of TiCDC cannot be drained. %s. " UPGRADE_TICDC,
+			    pod, verdict, format_unmoved(core, work));
+	} else {
+		set_message(ret,
+			    "%s %s: TiCDC cannot move the remaining work. %s. See TiCDC's log for "
+			    "the cause",
+			    pod, verdict, format_unmoved(core, work));
+	}
 }
 
 /* Writes the status of a dry run that got no result. Its phase is Failed. (The phase Undrained is
@@ -265,22 +297,20 @@ static void describe_failed_dry_run(const struct td_core *core, const char *pod,
 			    "that its TiCDC runs and has joined its cluster",
 			    pod);
 	else if (core->state == TD_STATE_TIMED_OUT)
-		set_message(ret, "the dry run for %s timed out after %lld s. Nothing was moved%s%s",
-			    pod, (long long)(now_ms - core->desired.since_ms) / 1000,
-			    core->last_error[0] ? ". The last error: " : "", core->last_error);
+		set_message(ret, "the dry run for %s timed out after %lld s. Nothing was moved",
+			    pod, (long long)(now_ms - core->desired.since_ms) / 1000);
 	else
-		set_message(ret,
-			    "the dry run for %s failed: its TiCDC does not respond. Check the Helm "
-			    "values ticdc.port and ticdc.tls. The last error: %s",
-			    pod, core->last_error);
+		set_message(ret, "the dry run for %s failed: its TiCDC does not respond", pod);
+	if (core->state != TD_STATE_GONE && core->last_error[0])
+		append_last_error(core, ret);
 }
 
 /* Appends the names of the changefeeds that cannot be moved, as many as fit into the first half of
  * the message buffer. The second half is reserved for advice. */
 static void append_changefeeds(const char *const *changefeeds, struct td_drain_status *ret)
 {
-	static const char heading[] = ". The tables of these changefeeds cannot move, because "
-				      "TiCDC runs no maintainer for them: ";
+	static const char heading[] = ". These changefeeds are not running, so their tables cannot "
+				      "move (check them with cdc cli changefeed query): ";
 	size_t used = strlen(ret->message);
 
 	for (size_t i = 0; changefeeds[i] && used < TD_MESSAGE_MAX / 2; i++) {
@@ -302,8 +332,8 @@ static void append_returned_tables(const struct td_core *core, struct td_drain_s
 
 	if (returned)
 		set_message(ret,
-			    "%s. TiCDC has put at least %u table%s back on the pod, and the "
-			    "sidecar moves each table at most twice",
+			    "%s. The sidecar tried to move the tables one by one, but TiCDC has "
+			    "put at least %u table%s back on the pod",
 			    ret->message, returned, returned == 1 ? "" : "s");
 }
 
@@ -327,18 +357,22 @@ static void describe_no_other_capture(const struct td_core *core, const char *po
 static void describe_identifying(const struct td_core *core, const char *pod,
 				 struct td_drain_status *ret)
 {
-	if (core->no_destination_ms != INT64_MAX)
+	bool is_wanted = core->desired.requested || core->desired.pod_terminating;
+
+	if (core->no_destination_ms != INT64_MAX) {
 		describe_no_destination(core, pod, ret);
-	else if (ret->wants_help)
+	} else if (ret->wants_help) {
 		set_message(ret,
 			    "the drain of %s cannot begin, because requests to its TiCDC fail. The "
-			    "sidecar keeps trying. The last error: %s",
-			    pod, core->last_error);
-	else if (core->state == TD_STATE_IDLE)
-		set_message(ret, "no drain of %s is in progress", pod);
-	else
+			    "sidecar keeps trying",
+			    pod);
+		append_last_error(core, ret);
+	} else if (core->state == TD_STATE_IDLE && !is_wanted) {
+		set_message(ret, "no drain of %s is requested or in progress", pod);
+	} else {
 		set_message(ret, "preparing the %s %s: reading the state of its TiCDC",
 			    core->desired.dry_run ? "dry run for" : "drain of", pod);
+	}
 }
 
 static void describe_moving(const struct td_core *core, const char *pod,
@@ -362,11 +396,17 @@ static void describe_drained(const struct td_core *core, const char *pod,
 {
 	/* Claim "is empty" only while the DrainRequest exists. Once it is deleted, the sidecar
 	 * stops verifying that, and the pod may hold work. */
-	const char *progress = core->desired.requested ? "is empty" : "has begun to drain";
+	const char *progress = core->desired.requested
+				       ? "is empty"
+				       : "was told to drain, and is no longer checked, because its "
+					 "DrainRequest is gone";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
-		set_message(ret, "%s is empty, because all changefeeds were paused", pod);
+		set_message(ret,
+			    "%s is empty, because all changefeeds were paused. The drain did not "
+			    "pause them, and the pod may stop",
+			    pod);
 	else if (!core->desired.pod_terminating)
 		set_message(ret,
 			    "%s %s. A drained pod must restart before TiCDC makes full use of it "
@@ -390,8 +430,8 @@ static void describe_dry_run(const struct td_core *core, const char *pod,
 		set_message(ret, "%s holds no work: a drain would move nothing", pod);
 	else if (core->family == TD_FAMILY_UNDRAINABLE)
 		set_message(ret,
-			    "this version of TiCDC cannot be drained: %s would be left in %s. "
-			    "Upgrade TiCDC",
+			    "this version of TiCDC cannot be drained: %s would be left in "
+			    "%s. " UPGRADE_TICDC,
 			    work, pod);
 	else if (!core->peers.available)
 		set_message(ret,
@@ -448,8 +488,8 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		break;
 	case TD_STATE_MOVING_OWNERSHIP:
 		set_message(ret,
-			    "%s is TiCDC's coordinator. Its drain begins when another capture has "
-			    "taken over that role",
+			    "%s is TiCDC's coordinator, so the sidecar first hands that role to "
+			    "another capture. Then the drain begins. No action is needed",
 			    pod);
 		break;
 	case TD_STATE_ASKING:
@@ -503,19 +543,19 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		set_message(ret,
 			    "%s stopped without a last report from its sidecar, and no other "
-			    "sidecar could check its TiCDC. It may have stopped undrained",
+			    "sidecar could check its TiCDC. It may have stopped "
+			    "undrained. " TD_UNDRAINED_EFFECT,
 			    pod);
 	else if (td_core_looks_empty(core))
 		set_message(ret,
-			    "%s has stopped, and its own sidecar did not report the result. It "
-			    "looked empty to another pod's sidecar, but counts as undrained: there "
-			    "was no time to confirm that",
+			    "%s looked empty, but counts as undrained: it stopped before that was "
+			    "confirmed, and its sidecar did not report the "
+			    "result. " TD_UNDRAINED_EFFECT,
 			    pod);
 	else
 		set_message(ret,
-			    "%s has stopped before another pod's sidecar could finish its drain, "
-			    "so it is "
-			    "probably UNDRAINED. %s",
+			    "%s has stopped before its drain was finished, so it is probably "
+			    "UNDRAINED. %s. " TD_UNDRAINED_EFFECT,
 			    pod, format_last_read(core, work));
 }
 
@@ -528,7 +568,8 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
 		    "%s stops UNDRAINED: it was drained and allowed to stop, but kept running, and "
-		    "TiCDC gave it work again. %s",
+		    "TiCDC gave it work again. %s. Check that the kubelet of its node runs, and "
+		    "that TiCDC ends on SIGTERM",
 		    pod, format_last_read(core, work));
 }
 

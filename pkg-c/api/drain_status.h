@@ -9,6 +9,10 @@
 /* The size of a message in bytes. It fits into an Event. */
 #define TD_MESSAGE_MAX 1000
 
+/* What it means for the user that a pod has stopped undrained. */
+#define TD_UNDRAINED_EFFECT                                                                        \
+	"Other pods resume any work that was left, so check the changefeeds' lag"
+
 enum td_phase {
 	TD_PHASE_PENDING,
 	TD_PHASE_DRAINING,

@@ -5,11 +5,13 @@
 
 #include "api/drainrequest.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/watchdog.h"
 #include "daemon/drain_api.h"
 #include "peers/request_gc.h"
 #include "peers/still_running.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -64,11 +66,18 @@ static void on_cache_changed(void *userdata)
 
 static void on_cache_failed(const struct td_error *err, void *userdata)
 {
+	static const char failed[] =
+		"a request to the Kubernetes API failed, and is retried. Act only if this repeats: "
+		"docs/operations.md has the steps under TicdcDrainCannotReachKubernetes";
+	static const char too_large[] =
+		"a request to the Kubernetes API exceeds a fixed limit of ticdc-drain, and is "
+		"retried. If it is about pods, check that the Helm value podSelector selects only "
+		"the TiCDC pods";
 	struct td_daemon *daemon = userdata;
 
 	daemon->kube_failures++;
 	td_log(TD_LOG_WARN, "kube_failed", "code", td_error_name(err->code), "error", err->text,
-	       NULL);
+	       "message", err->code == TD_ERR_TOO_LARGE ? too_large : failed, NULL);
 }
 
 static void on_signal(int signo, void *userdata)
@@ -177,7 +186,13 @@ static bool start_server(struct td_daemon *daemon, struct td_error *err)
 	struct td_http_server *server = td_http_server_new(daemon->args.loop, &options, err);
 
 	if (!server) {
-		td_error_wrap(err, "/readyz and /metrics are not served");
+		bool may_be_tls = config->tls_cert[0] && err->sys_errno != EADDRINUSE;
+
+		td_snprintf_utf8(
+			err->text, sizeof(err->text), "/readyz and /metrics are not served: %s. %s",
+			err->text,
+			may_be_tls ? "Check the Secret named in the Helm value server.tlsSecretName"
+				   : "Choose another port with the Helm value ports.metrics");
 		return false;
 	}
 	daemon->endpoints.get_state = get_endpoints_state;

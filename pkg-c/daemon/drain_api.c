@@ -198,12 +198,17 @@ static struct request *accept_request(struct td_http_exchange *exchange,
 		return NULL;
 	}
 	id = td_http_parameter(exchange, &len);
-	request = is_capture_id(id, len) ? td_alloc(sizeof(*request)) : NULL;
-	if (!request || !td_strlcpy_utf8(request->token, sizeof(request->token),
-					 authorization + strlen(BEARER))) {
-		reply_error(
-			exchange, 400, "CDC:ErrAPIInvalidParam",
-			"the capture ID in the URL is not valid, or the bearer token is too long");
+	if (!is_capture_id(id, len)) {
+		reply_error(exchange, 400, "CDC:ErrAPIInvalidParam",
+			    "the capture ID in the URL is not valid. TiCDC's /api/v2/captures has "
+			    "the current IDs");
+		return NULL;
+	}
+	request = td_alloc(sizeof(*request));
+	if (!td_strlcpy_utf8(request->token, sizeof(request->token),
+			     authorization + strlen(BEARER))) {
+		reply_error(exchange, 400, "CDC:ErrAPIInvalidParam",
+			    "the bearer token is longer than the limit of 16 KiB");
 		free(request);
 		return NULL;
 	}

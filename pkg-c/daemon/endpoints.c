@@ -237,7 +237,9 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",
 			      td_buf_str(&out), out.len);
 	else
-		reply_text(exchange, 500, "the metrics are larger than the limit of 64 KiB\n");
+		reply_text(exchange, 500,
+			   "ticdc-drain's metrics are larger than its fixed limit of 64 KiB. "
+			   "Drains are not affected. Please report this as a bug\n");
 	td_buf_done(&out);
 }
 

@@ -15,8 +15,8 @@ bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MA
 	if (err->http_status == 401)
 		td_snprintf_utf8(into, TD_TEXT_MAX,
 				 "pods cannot be listed: the Kubernetes API does not accept the "
-				 "sidecar's token. Delete the token's Secret, and apply the "
-				 "release again to get a new token. The error: %s",
+				 "sidecar's token. To get a new token, follow \"Renew the "
+				 "sidecars' token\" in docs/tasks.md. The error: %s",
 				 err->text);
 	else if (err->http_status == 403)
 		td_snprintf_utf8(into, TD_TEXT_MAX,
@@ -26,7 +26,8 @@ bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MA
 	else if (err->http_status)
 		td_snprintf_utf8(
 			into, TD_TEXT_MAX,
-			"pods cannot be listed: the Kubernetes API responds with an error: %s",
+			"pods cannot be listed: the Kubernetes API responds with an error. The "
+			"request is retried. If this lasts, check the API server. The error: %s",
 			err->text);
 	else
 		td_snprintf_utf8(into, TD_TEXT_MAX,

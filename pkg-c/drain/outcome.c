@@ -117,17 +117,19 @@ static void describe_last_proof(const char *pod, struct td_drain_status *status)
 {
 	*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "ProvenEmpty"};
 	set_message(status,
-		    "%s was empty at its last report, so it counts as drained. No later check has "
-		    "confirmed that",
+		    "%s was empty at its last report, so it counts as drained, although no later "
+		    "check was possible. No action is needed",
 		    pod);
 }
 
-static void describe_capture_gone(const char *pod, const char *more, struct td_drain_status *status)
+static void describe_capture_gone(const char *pod, struct td_drain_status *status)
 {
 	*status = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "CaptureGone", .is_fault = true};
-	set_message(status, "%s stops UNDRAINED: its TiCDC capture ended before it was drained%s",
-		    pod, more);
+	set_message(status,
+		    "%s stops UNDRAINED: its TiCDC capture ended before it was "
+		    "drained. " TD_UNDRAINED_EFFECT,
+		    pod);
 }
 
 /* Reports that TiCDC is not running. The message omits the usual advice about ports and
@@ -156,7 +158,7 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	} else if (has_old_proof(input)) {
 		describe_last_proof(input->pod_name, status);
 	} else if (has_vanished(input)) {
-		describe_capture_gone(input->pod_name, "", status);
+		describe_capture_gone(input->pod_name, status);
 	} else if (input->is_gone) {
 		td_drain_status_for_deleted_pod(core, input->pod_name, status);
 	} else if (core->state == TD_STATE_UNRESPONSIVE && !is_terminating(input) &&
@@ -179,7 +181,8 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 		status->phase = TD_PHASE_DRAINED;
 		status->reason = "ProvenEmpty";
 		set_message(status, "%s was empty, and is checked again. %s%s", input->pod_name,
-			    is_waiting ? "Current step: " : "No action is needed",
+			    is_waiting ? "The check repeats the steps of a drain. Current step: "
+				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
 		describe_last_proof(input->pod_name, status);
@@ -202,8 +205,7 @@ static void keep_replaced_process(const struct td_outcome_input *input, struct t
 	memcpy(outcome->core.status.id, input->previous->process, sizeof(outcome->core.status.id));
 	outcome->core.initial_known = false;
 	if (outcome->status.phase == TD_PHASE_DRAINED)
-		describe_capture_gone(input->pod_name, ". No work is left in the pod now",
-				      &outcome->status);
+		describe_capture_gone(input->pod_name, &outcome->status);
 }
 
 /* ---- advice in the status message ---- */

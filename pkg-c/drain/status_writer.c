@@ -167,7 +167,10 @@ static void handle_failure(struct td_status_writer *writer, const struct td_erro
 	selected->must_pause = true;
 	if (selected->failures++ == 0)
 		td_log(TD_LOG_WARN, "report_not_written", "request", selected->name, "error",
-		       err->text, NULL);
+		       err->text, "message",
+		       "the status of this DrainRequest could not be written, so it may be out of "
+		       "date. The drain goes on. If this repeats, check the API server",
+		       NULL);
 }
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)

@@ -142,9 +142,9 @@ static void plan_for_report_without_pod(const struct td_request_gc *gc,
 		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "SidecarLost", ret);
 		set_message(ret,
 			    "%.150s stopped without a last report from its sidecar. It may have "
-			    "stopped undrained. Possible causes: the sidecar was killed (out of "
-			    "memory, or a forced deletion), its node was lost, or the Kubernetes "
-			    "API did not accept the report",
+			    "stopped undrained, so check the changefeeds' lag. To find the cause, "
+			    "look for a lost node, a forced deletion, a lack of memory or an API "
+			    "outage: kubectl get events",
 			    drain->pod);
 	}
 }
@@ -192,7 +192,7 @@ static void plan_for_request_without_pod(const struct td_request_gc *gc,
 		set_message(ret, "the pod was gone before the dry run had a result");
 	} else {
 		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "PodGone", ret);
-		set_message(ret, "the pod was gone before it was drained");
+		set_message(ret, "the pod was gone before it was drained. " TD_UNDRAINED_EFFECT);
 	}
 }
 

@@ -111,7 +111,8 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 	else if (others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC could not be reached, so it is not known which container "
-				 "ignores SIGTERM: TiCDC's, or %s",
+				 "ignores SIGTERM: TiCDC's, or %s. The pod's status shows which "
+				 "container still runs: make it end on SIGTERM",
 				 others);
 	else
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,

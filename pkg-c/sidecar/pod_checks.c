@@ -103,11 +103,12 @@ bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 			if (!json_is_string(argument) ||
 			    !names_another_pod(json_string_value(argument), namespace_, name))
 				continue;
-			(void)snprintf(into, TD_TEXT_MAX,
-				       "this pod's preStop hook names another pod (%.80s), as "
-				       "after a restore, so the sidecar ignores the hook. Drain "
-				       "the pod with a DrainRequest, then kubectl delete pod %.80s",
-				       json_string_value(argument) + 5, pod_argument(pod));
+			(void)snprintf(
+				into, TD_TEXT_MAX,
+				"this pod's preStop hook names another pod (%.50s), so it cannot "
+				"drain this pod. Drain the pod with a DrainRequest (\"Drain a pod "
+				"by hand\" in docs/operations.md), then kubectl delete pod %.80s",
+				json_string_value(argument) + 5, pod_argument(pod));
 			return true;
 		}
 	}

@@ -114,8 +114,9 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 	static const char taken[] = "another pod's sidecar has this port on the host network. Give "
 				    "each release its own port with the chart's value ports.hook\n";
 	static const char unknown[] =
-		"this preStop hook names another pod, so it may have reached the wrong sidecar. "
-		"The sidecar can check that only when the Kubernetes API responds. Try again\n";
+		"the sidecar waits for the Kubernetes API, to check that this preStop hook is from "
+		"its own pod: the hook names another pod. The hook retries by itself. If this "
+		"lasts, check the API server\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 

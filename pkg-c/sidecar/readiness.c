@@ -221,7 +221,8 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	else if (!td_pod_has_hook(object, "spec.containers", readiness->hook))
 		retry(readiness,
 		      "no container has a preStop hook that waits at http://localhost%s, so TiCDC "
-		      "would stop undrained. Add the hook to the pod template, then delete this "
+		      "would stop undrained. Add the hook to TiCDC's container in the pod "
+		      "template, as in ticdc-drain's manifests/statefulset.yaml, then delete this "
 		      "pod",
 		      readiness->hook);
 	else if (td_check_hook_pod_name(object, text))
@@ -394,8 +395,9 @@ static void on_family(const struct td_response *response, const struct td_error 
 		return;
 	if (err->code != TD_OK && is_within_timeout(readiness))
 		retry(readiness,
-		      "TiCDC does not say whether it can be drained. The sidecar keeps asking for "
-		      "up to a minute. The last error: %s",
+		      "TiCDC does not respond properly to the test whether it can be drained. The "
+		      "sidecar retries for up to a minute, and then skips this test. No action is "
+		      "needed yet. The last error: %s",
 		      err->text);
 	else
 		advance(readiness);
@@ -415,15 +417,37 @@ static void on_moved(const struct td_response *response, const struct td_error *
 
 /* Writes what the replication lag means for the pod. If the changefeeds could not be listed, `lag`
  * is the error's text. */
-static void describe_lag(bool is_over, const struct td_error *err, const char *lag,
-			 char into[TD_MESSAGE_MAX])
+static void describe_lag(struct td_readiness *readiness, bool is_over, const struct td_error *err,
+			 const char *lag)
 {
-	const char *effect =
-		is_over ? "the pod becomes Ready without waiting longer for replication to catch up"
-			: "the pod waits for replication to catch up before it becomes Ready";
-	const char *failure = err->code == TD_OK ? "" : "The changefeeds cannot be listed: ";
+	long long wait_s = readiness->context->config->replication_wait_seconds;
+	bool is_late = td_loop_now_ms(readiness->context->loop) >= readiness->lag.until_ms;
+	char *into = readiness->missing;
 
-	td_snprintf_utf8(into, TD_MESSAGE_MAX, "%s. %s%s", effect, failure, lag);
+	if (is_over && err->code != TD_OK)
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "the pod becomes Ready although the sidecar cannot read the "
+				 "changefeeds' lag. Check the lag yourself before you stop another "
+				 "TiCDC pod. The error: %s",
+				 lag);
+	else if (err->code != TD_OK)
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "the sidecar cannot read the changefeeds' lag. It retries for up "
+				 "to %lld s, and then the pod becomes Ready anyway. If this lasts, "
+				 "see TiCDC's log. The error: %s",
+				 wait_s, lag);
+	else if (is_over)
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "the pod becomes Ready although replication has not caught up, "
+				 "because %s. %s. If the lag stays, check that changefeed's sink",
+				 is_late ? "replicationWaitSeconds is over"
+					 : "the lag has stopped shrinking",
+				 lag);
+	else
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "the pod waits up to %lld s for replication to catch up before it "
+				 "becomes Ready. %s",
+				 wait_s, lag);
 	td_message_sanitize(into);
 }
 
@@ -438,7 +462,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 						td_loop_now_ms(loop), td_loop_wall_ms(loop), lag);
 
 	readiness->ticdc_call = NULL;
-	describe_lag(is_over, err, lag, readiness->missing);
+	describe_lag(readiness, is_over, err, lag);
 	if (!is_over) {
 		record_missing(readiness, "Normal", "CatchingUp");
 		td_timer_arm(readiness->timer, count > FEW_CHANGEFEEDS

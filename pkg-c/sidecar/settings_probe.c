@@ -116,7 +116,9 @@ static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 	struct td_error wrapped = *err;
 
 	if (err->code == TD_OK && json_array_size(td_json_get_path(object, "items")) == 0)
-		(void)td_error_set(&wrapped, TD_ERR_INVALID, "it does not select this pod");
+		(void)td_error_set(&wrapped, TD_ERR_INVALID,
+				   "it does not select this pod. Set the Helm value podSelector to "
+				   "labels that all TiCDC pods have");
 	if (wrapped.code == TD_OK) {
 		probe_ticdc(probe);
 		return;

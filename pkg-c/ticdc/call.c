@@ -105,8 +105,9 @@ static void on_response(const struct td_http_response *response, const struct td
 	if (err.code == TD_OK) {
 		if (call->route.fallbacks.host[0])
 			call->client->name_index = call->route.name_index;
-		(void)snprintf(call->error_prefix + used, sizeof(call->error_prefix) - used, ": %d",
-			       response->status);
+		if (response->status != 200)
+			(void)snprintf(call->error_prefix + used, sizeof(call->error_prefix) - used,
+				       ": %d", response->status);
 		call->step(call, response, &err);
 	}
 	err.http_status = response->status;
@@ -115,7 +116,9 @@ static void on_response(const struct td_http_response *response, const struct td
 		 * finished. */
 		return;
 	if (err.code != TD_OK)
-		td_error_wrap(&err, "%s", call->error_prefix);
+		td_error_wrap(&err, "%s%s",
+			      err.code == TD_ERR_PROTOCOL ? "unexpected response to " : "",
+			      call->error_prefix);
 	LIST_REMOVE(call, link);
 	call->deliver(call, &err);
 	free_call(call);

@@ -65,7 +65,7 @@ static const char *describe_plain_response(const struct td_http_response *respon
 		return "TiCDC expects TLS on this port: set the Helm value ticdc.tls.secretName";
 	if (td_ticdc_response_is_unknown_route(response))
 		return "this version of TiCDC does not have this API";
-	return "the response has no error message";
+	return "TiCDC gave no reason";
 }
 
 /* Reads the error message from the body whatever the content type is: TiCDC sends some errors as

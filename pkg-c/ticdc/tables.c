@@ -181,7 +181,7 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 			     "the response does not describe this changefeed");
 	} else if (maintainer_len == 0) {
 		op->no_maintainer = true;
-		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed has no maintainer");
+		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed is not running on any capture");
 	} else {
 		op->has_redo = level_len && strcmp(level, "none") != 0;
 		request_list(op);

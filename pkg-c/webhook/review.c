@@ -119,8 +119,8 @@ static json_t *encode_patch(const json_t *pod)
 static const char *warning_for(const struct td_review *review, enum td_mutation mutation)
 {
 	if (mutation == TD_MUTATION_LEFT_OUT)
-		return "ticdc-drain: this pod is made without a sidecar. The status of the "
-		       "SidecarTemplate says why";
+		return "ticdc-drain: this pod is made without a sidecar, so it may stop undrained. "
+		       "To see why: kubectl describe sidecartemplates";
 	if (mutation == TD_MUTATION_INJECTED && review->request.is_dry_run)
 		return "ticdc-drain: the webhook adds the sidecar";
 	return NULL;

@@ -96,7 +96,10 @@ static void enqueue(struct pending_review *pending)
 /* Responds with an HTTP error, and frees the pending review. */
 static void respond_with_error(struct pending_review *pending, int status, const char *message)
 {
-	td_log(TD_LOG_WARN, "review_failed", "error", message, NULL);
+	td_log(TD_LOG_WARN, "review_failed", "error", message, "message",
+	       "the webhook failed on a new pod, so that pod is created without a sidecar. The "
+	       "controller reports such a TiCDC pod with the event NoSidecar: replace that pod",
+	       NULL);
 	td_http_reply(pending->exchange, status, "text/plain", message, strlen(message));
 	pending_free(pending);
 }
@@ -111,8 +114,8 @@ static void log_mutation(const struct td_mutate_request *request, enum td_mutati
 	if (mutation == TD_MUTATION_LEFT_OUT)
 		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
 		       request->name, "why",
-		       "the API server has refused a pod with this sidecar. The status of the "
-		       "SidecarTemplate says why",
+		       "this pod is created without a sidecar, because the API server has refused "
+		       "a pod with it. To see why: kubectl describe sidecartemplates",
 		       NULL);
 }
 

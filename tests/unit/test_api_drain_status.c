@@ -135,9 +135,8 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
 			   "capture at a time, so that pod must restart first");
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
-	assert_says(
-		&core,
-		"TiCDC does not accept the drain of ticdc-1. The sidecar keeps trying. The last error: no answer in 3 s");
+	assert_says(&core, "TiCDC does not accept the drain of ticdc-1. The sidecar keeps trying. See TiCDC's log, and "
+			   "check the Helm values ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 
 	core = core_in(TD_STATE_IDENTIFYING);
 	assert_says(&core, "preparing the drain of ticdc-1: reading the state of its TiCDC");
@@ -226,22 +225,21 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 			   "ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond any more. When it was last asked, it held 2 "
-			   "changefeeds and 3 tables. See TiCDC's log. The last error: no answer in 3 s");
+			   "changefeeds and 3 tables. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. "
+			   "The last error: no answer in 3 s");
 	core.state = TD_STATE_UNDRAINABLE;
-	assert_says(
-		&core,
-		"ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work. 2 changefeeds and 3 tables were not moved");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work. 2 changefeeds and 3 tables were "
+			   "not moved. See TiCDC's log for the cause");
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 tables "
-			   "were not moved. Upgrade TiCDC");
+			   "were not moved. Upgrade TiCDC to a version that can be drained, such as v8.5.8");
 	core.desired.pod_terminating = false;
 	core.state = TD_STATE_TIMED_OUT;
 	assert_says(&core,
 		    "ticdc-1 was NOT drained: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_work_counts){0};
-	assert_says(
-		&core,
-		"ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was confirmed");
+	assert_says(&core, "ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was "
+			   "confirmed. The pod keeps running. To try again, create a new DrainRequest");
 }
 
 /* "0 tables were not moved" reads like a mistake, and hides that this is only how it looked. */
@@ -253,14 +251,16 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		const char *message;
 	} cases[] = {
 		{TD_STATE_TIMED_OUT, TD_FAMILY_NATIVE,
-		 "ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was confirmed"},
+		 "ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was "
+		 "confirmed. " TD_UNDRAINED_EFFECT},
 		{TD_STATE_UNRESPONSIVE, TD_FAMILY_NATIVE,
 		 "ticdc-1 looked empty, but counts as undrained: its TiCDC stopped responding before that was confirmed. "
-		 "The last error: no answer in 3 s"},
+		 "See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_UNDRAINABLE, TD_FAMILY_NATIVE,
-		 "ticdc-1 looked empty, but counts as undrained: TiCDC could not confirm that"},
+		 "ticdc-1 looked empty, but counts as undrained: TiCDC could not confirm that. " TD_UNDRAINED_EFFECT},
 		{TD_STATE_UNDRAINABLE, TD_FAMILY_UNDRAINABLE,
-		 "ticdc-1 looked empty, but counts as undrained: this version of TiCDC cannot confirm that. Upgrade TiCDC"},
+		 "ticdc-1 looked empty, but counts as undrained: this version of TiCDC cannot confirm that. Upgrade TiCDC "
+		 "to a version that can be drained, such as v8.5.8"},
 		{TD_STATE_DIED, TD_FAMILY_NATIVE,
 		 "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. It looked empty, but that was "
 		 "not confirmed. See TiCDC's log for the cause"},
@@ -291,15 +291,14 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	core.counts = (struct td_work_counts){0};
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(td_phase_name(summary.phase), "Undrained");
-	assert_string_equal(summary.message,
-			    "ticdc-1 has stopped, and its own sidecar did not report the result. It looked empty to another "
-			    "pod's sidecar, but counts as undrained: there was no time to confirm that");
+	assert_string_equal(summary.message, "ticdc-1 looked empty, but counts as undrained: it stopped before that was "
+					     "confirmed, and its sidecar did not report the result. " TD_UNDRAINED_EFFECT);
 	core.counts.dispatchers = 3;
 	summary = words_for(&core, POD);
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(summary.message,
-			    "ticdc-1 has stopped before another pod's sidecar could finish its drain, so it is probably "
-			    "UNDRAINED. When it was last asked, it held 0 changefeeds and 3 tables");
+			    "ticdc-1 has stopped before its drain was finished, so it is probably UNDRAINED. When it was "
+			    "last asked, it held 0 changefeeds and 3 tables. " TD_UNDRAINED_EFFECT);
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */
@@ -333,9 +332,10 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 		core.polls[kinds[i]].failing_ms = 40000;
 		core.polls[kinds[i]].failed_ms = 80000;
 		(void)strcpy(core.last_error, "401 the credentials are wrong");
-		assert_says(&core,
-			    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s, while requests to TiCDC failed. 0 "
-			    "changefeeds and 3 tables were not moved. The last error: 401 the credentials are wrong");
+		assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s, while requests to TiCDC "
+				   "failed. 0 changefeeds and 3 tables were not moved. " TD_UNDRAINED_EFFECT
+				   ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The last error: "
+				   "401 the credentials are wrong");
 	}
 }
 
@@ -358,7 +358,8 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 		(void)strcpy(core.last_error, "401 the credentials are wrong");
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
 		assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables "
-				   "were not moved. The last error: 401 the credentials are wrong");
+				   "were not moved. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. "
+				   "The last error: 401 the credentials are wrong");
 	}
 }
 
@@ -424,7 +425,7 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "this version of TiCDC cannot be drained: 0 changefeeds and 3 tables would be left in ticdc-1. "
-			   "Upgrade TiCDC");
+			   "Upgrade TiCDC to a version that can be drained, such as v8.5.8");
 }
 
 /* Nobody has asked for a drain, so it is neither done nor left undone. */
@@ -435,10 +436,11 @@ static void a_dry_run_without_an_answer_has_failed(void **state)
 		const char *reason, *message;
 	} cases[] = {
 		{TD_STATE_UNRESPONSIVE, "NoAnswer",
-		 "the dry run for ticdc-1 failed: its TiCDC does not respond. Check the Helm values ticdc.port and "
-		 "ticdc.tls. The last error: no answer in 3 s"},
+		 "the dry run for ticdc-1 failed: its TiCDC does not respond. See TiCDC's log, and check the Helm values "
+		 "ticdc.port and ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_TIMED_OUT, "TimedOut",
-		 "the dry run for ticdc-1 timed out after 60 s. Nothing was moved. The last error: no answer in 3 s"},
+		 "the dry run for ticdc-1 timed out after 60 s. Nothing was moved. See TiCDC's log, and check the Helm "
+		 "values ticdc.port and ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_GONE, "NotRegistered",
 		 "the dry run for ticdc-1 failed: TiCDC has no capture in this pod. Check that its TiCDC runs and has "
 		 "joined its cluster"},
@@ -470,7 +472,7 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	assert_null(strstr(summary.message, "orders")); /* they can be moved */
 	core.unmovable_ms = 0;
 	td_drain_status_compute(&core, POD, two, 0, &summary);
-	assert_non_null(strstr(summary.message, "because TiCDC runs no maintainer for them: orders, bills"));
+	assert_non_null(strstr(summary.message, "cannot move (check them with cdc cli changefeed query): orders, bills"));
 
 	for (size_t i = 0; i < COUNT(names); i++) {
 		(void)snprintf(names[i], sizeof(names[i]), "changefeed-of-team-%zu-end", i + 10);
@@ -487,7 +489,7 @@ static void a_hand_off_says_what_came_back(void **state)
 
 	(void)state;
 	core.hand_off.returned = 12;
-	assert_non_null(strstr(words_for(&core, POD).message, ". TiCDC has put at least 12 tables back"));
+	assert_non_null(strstr(words_for(&core, POD).message, "but TiCDC has put at least 12 tables back"));
 }
 
 static void lost_or_stopping_peers_are_named_as_the_cause(void **state)

@@ -13,6 +13,7 @@
 #define REFILLED                                                                                                            \
 	"Undrained ticdc-0 stops UNDRAINED: it was drained and allowed to stop, but kept running, and TiCDC gave it work "  \
 	"again. When it was last asked, it held 0 changefeeds and "
+#define ADVICE ". Check that the kubelet of its node runs, and that TiCDC ends on SIGTERM"
 
 struct test {
 	struct cluster cluster; /* first, because requests find the test by it */
@@ -139,7 +140,7 @@ static void the_report_of_a_released_pod_follows_its_work_and_stays_closed(void 
 	(void)state;
 	start_released(&test);
 	test.tables = 3;
-	assert_string_equal(run(&test, 5000), REFILLED "3 tables, over; mark Undrained; ");
+	assert_string_equal(run(&test, 5000), REFILLED "3 tables" ADVICE ", over; mark Undrained; ");
 	assert_string_equal(report_field(&test, "status.reason"), "Refilled");
 	assert_string_equal(td_json_get_string(json_array_get(test.cluster.events, 2), "type"), "Warning");
 	test.tables = 0;
@@ -157,7 +158,7 @@ static void work_that_returns_after_the_deadline_is_reported(void **state)
 	start_released(&test);
 	assert_string_equal(run(&test, 100000), "");
 	test.tables = 1;
-	assert_string_equal(run(&test, 5000), REFILLED "1 table, over; mark Undrained; ");
+	assert_string_equal(run(&test, 5000), REFILLED "1 table" ADVICE ", over; mark Undrained; ");
 	stop(&test);
 }
 
@@ -174,7 +175,7 @@ static void work_that_returns_before_the_report_is_written_is_reported(void **st
 	test.tables = 1;
 	(void)run(&test, 5000);
 	test.cluster.api_status = 0;
-	assert_string_equal(run(&test, 15000), REFILLED "1 table, over; mark Undrained; ");
+	assert_string_equal(run(&test, 15000), REFILLED "1 table" ADVICE ", over; mark Undrained; ");
 	stop(&test);
 }
 
@@ -186,7 +187,7 @@ static void a_restarted_sidecar_corrects_its_closed_report_only_for_work(void **
 	start(&test, REPORT(0, CLOSED));
 	assert_string_equal(run(&test, 20000), "");
 	test.tables = 1;
-	assert_string_equal(run(&test, 5000), REFILLED "1 table, over; mark Undrained; ");
+	assert_string_equal(run(&test, 5000), REFILLED "1 table" ADVICE ", over; mark Undrained; ");
 	stop(&test);
 }
 

@@ -292,8 +292,8 @@ static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
 	test.core.clock.now_ms = 5000;
 	assert_ends_with(&test, "ticdc-1 is empty: it holds no changefeeds or tables, and may stop");
 	test.core.clock.now_ms = 50000;
-	assert_ends_with(&test,
-			 "ticdc-1 was empty at its last report, so it counts as drained. No later check has confirmed that");
+	assert_ends_with(&test, "ticdc-1 was empty at its last report, so it counts as drained, although no later check was "
+				"possible. No action is needed");
 }
 
 static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later(void **state)

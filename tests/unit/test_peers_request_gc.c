@@ -147,8 +147,8 @@ static void report_of_a_lost_pod_is_closed(void **state)
 {
 	static const char answer[] =
 		"close r2 SidecarLost ticdc-1 stopped without a last report from its sidecar. It may have stopped "
-		"undrained. Possible causes: the sidecar was killed (out of memory, or a forced deletion), its node was "
-		"lost, or the Kubernetes API did not accept the report; ";
+		"undrained, so check the changefeeds' lag. To find the cause, look for a lost node, a forced deletion, a "
+		"lack of memory or an API outage: kubectl -n ns get events; ";
 	struct test test = {.status = 503};
 
 	(void)state;
@@ -196,15 +196,17 @@ static void what_is_about_another_clusters_pod_is_left_to_it(void **state)
 		{DRAIN("r", "\"podName\":\"new-0\"", ""),
 		 "close r NotFound spec.podName \"new-0\": no TiCDC pod has this name. Check the name and the namespace, "
 		 "and create a new DrainRequest; "},
-		{DRAIN("r", "\"podName\":\"new-0\"", TAKEN), "close r PodGone the pod was gone before it was drained; "},
-		{DRAIN("r", "\"captureID\":\"c\"", TAKEN), "close r PodGone the pod was gone before it was drained; "},
+		{DRAIN("r", "\"podName\":\"new-0\"", TAKEN),
+		 "close r PodGone the pod was gone before it was drained. " TD_UNDRAINED_EFFECT "; "},
+		{DRAIN("r", "\"captureID\":\"c\"", TAKEN),
+		 "close r PodGone the pod was gone before it was drained. " TD_UNDRAINED_EFFECT "; "},
 		{DRAIN("r", "\"podName\":\"new-0\",\"dryRun\":true", TAKEN),
 		 "close r PodGone the pod was gone before the dry run had a result; "},
 		{DRAIN("r", REPORTED, ""), "delete r; "},
 		{DRAIN("r", REPORTED, "\"phase\":\"Draining\""),
-		 "close r SidecarLost new-0 stopped without a last report from its sidecar. It may have stopped undrained. "
-		 "Possible causes: the sidecar was killed (out of memory, or a forced deletion), its node was lost, or the "
-		 "Kubernetes API did not accept the report; "},
+		 "close r SidecarLost new-0 stopped without a last report from its sidecar. It may have stopped undrained, "
+		 "so check the changefeeds' lag. To find the cause, look for a lost node, a forced deletion, a lack of "
+		 "memory or an API outage: kubectl -n ns get events; "},
 	};
 
 	(void)state;
@@ -238,7 +240,7 @@ static void successor_is_no_witness_for_a_pod(void **state)
 
 	(void)state;
 	start(&test, "ticdc-0", DRAIN("r", "\"podName\":\"new-0\"", TAKEN));
-	assert_done(&test, 5000, "close r PodGone the pod was gone before it was drained; ");
+	assert_done(&test, 5000, "close r PodGone the pod was gone before it was drained. " TD_UNDRAINED_EFFECT "; ");
 	stop(&test);
 }
 
@@ -324,8 +326,8 @@ static void one_that_cannot_be_closed_keeps_the_others_from_nothing(void **state
 #define LOST(name) DRAIN(name, "\"podName\":\"ticdc-1\",\"podUID\":\"former\"", "\"phase\":\"Draining\"")
 #define CLOSED(name)                                                                                                        \
 	"close " name " SidecarLost ticdc-1 stopped without a last report from its sidecar. It may have stopped "           \
-	"undrained. Possible causes: the sidecar was killed (out of memory, or a forced deletion), its node "               \
-	"was lost, or the Kubernetes API did not accept the report; "
+	"undrained, so check the changefeeds' lag. To find the cause, look for a lost node, a forced deletion, a lack of "  \
+	"memory or an API outage: kubectl -n ns get events; "
 	struct test test = {.status = 403};
 
 	(void)state;

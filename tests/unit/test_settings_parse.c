@@ -93,9 +93,10 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		{TEXT("--log-level: debug"), "line 1: misspelled setting: write log-level, not \"--log-level\""},
 		{TEXT("level: debug"), "line 1: no such setting (ticdc-drain-sidecar --help lists them): \"level\""},
 		{TEXT("? [a]\n: b"), "line 1: no such setting (ticdc-drain-sidecar --help lists them): \"\""},
-		{TEXT("log-level: debug\ngate-port: 1"), "line 2: gate-port cannot change while a pod runs: remove it "
-							 "here, change the chart's value, and run kubectl "
-							 "ticdc-drain rollout"},
+		{TEXT("log-level: debug\ngate-port: 1"),
+		 "line 2: gate-port cannot change while a pod runs: remove it "
+		 "here, set its Helm value (docs/reference/values.md lists them), and run kubectl "
+		 "ticdc-drain rollout"},
 		{TEXT("log-level: debug\non-timeout: Hold\nlog-level: info"),
 		 "line 3: log-level is already in line 1: keep one of them"},
 		{TEXT("log-level:\n  is: debug"),
