@@ -48,7 +48,8 @@ choose_names() {
   case ${names:=nested} in
   nested) image_repository=$registry/ticdc-drain chart_parent=$registry/charts ;;
   flat) image_repository=$registry/ticdc-drain-sidecar chart_parent=$registry ;;
-  *) fail "NAMES: \"$names\" is not supported. Use nested, or flat for a registry that allows only ACCOUNT/NAME." ;;
+  *) fail "NAMES: \"$names\" is not supported. NAMES sets where the charts are pushed:" \
+    "use NAMES=nested for REGISTRY/charts/CHART, or NAMES=flat for REGISTRY/CHART." ;;
   esac
 }
 
@@ -75,7 +76,8 @@ package_chart() { # NAME
   chart=$out/$1
   rm -rf "$chart/crds"
   edit "$chart/values.yaml" "s|^  repository: ticdc-drain\$|  repository: \"$image_repository\"|"
-  grep -qF "\"$image_repository\"" "$chart/values.yaml" || fail "charts/$1/values.yaml lacks the line \"  repository: ticdc-drain\""
+  grep -qF "\"$image_repository\"" "$chart/values.yaml" ||
+    fail "charts/$1/values.yaml lacks the line \"  repository: ticdc-drain\". Restore that line: make publish fills in the registry."
   for field in version appVersion; do
     value=$(sed -n "s/^$field: *//p" "$chart/Chart.yaml" | tr -d '"')
     [ "$value" = "$version" ] || fail "charts/$1/Chart.yaml: $field is $value. Set it to $version, the image's tag."
@@ -152,4 +154,4 @@ done
 mv "$out/pushed" "$out/digests" # only a whole release can be signed
 echo "Published version $version:"
 cat "$out/digests"
-[ "$names" != flat ] || echo "The charts are in oci://$registry. Leave /charts out of the commands in this checkout's manual."
+[ "$names" != flat ] || echo "The charts are in oci://$registry. Where the docs say oci://\$REGISTRY/charts/NAME, use oci://$registry/NAME."

@@ -50,7 +50,7 @@ spec:
 {{- $known := .Capabilities.APIVersions.Has "drain.ticdc.dev/v1alpha1/SidecarTemplate" -}}
 {{- if and $known (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) -}}
 {{- if (.Values.sidecarTemplate).rollout -}}
-{{- fail (printf "sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Leave the value out, run `kubectl delete crd sidecartemplates.drain.ticdc.dev`, and follow docs/older-ways.md" .Capabilities.KubeVersion.Version) -}}
+{{- fail (printf "sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Leave the value out, and add the sidecar as docs/older-ways.md describes. That way does not work while the CRD of SidecarTemplates exists. To delete the CRD, and with it all SidecarTemplates of the cluster: kubectl delete crd sidecartemplates.drain.ticdc.dev" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- else if or $known (include "ticdc-drain.bringsTemplate" .) -}}
 {{ include "ticdc-drain.fullname" . }}.ticdc-drain-rollout
@@ -67,7 +67,7 @@ spec:
 {{- $isForMerging := and .Values.serviceAccount.projectedToken (eq (toString .Values.preflight.enabled) "false") -}}
 {{- if include "ticdc-drain.bringsTemplate" . -}}
 {{- if eq (toString $choice) "false" -}}
-{{- fail "serviceAccount.tokenSecret is false, but the sidecars of a SidecarTemplate need that Secret. Remove this value, or the values under sidecarTemplate (docs/older-ways.md)" -}}
+{{- fail "serviceAccount.tokenSecret is false, so the chart would create no Secret with an API token, but the sidecars need that Secret. Set serviceAccount.tokenSecret=true. To do without it, see docs/older-ways.md" -}}
 {{- end -}}
 yes
 {{- else if kindIs "bool" $choice -}}
