@@ -215,8 +215,8 @@ add -n NAMESPACE. To install a release:" \
   helm_release=$(get "$(fields "$HELM_RELEASE")" serviceaccount "$release" 2>/dev/null)
   problem="the release $release was uninstalled, so new pods get no sidecar, \
 but these still have theirs: $(names_of "$orphans")"
-  cure="install it again with its former values, and with Remove to take the sidecars out, \
-or NewPods to keep them:"
+  cure="install it again with this command, and add its former values (-f FILE). \
+The command removes the sidecars. To keep them, write rollout=NewPods instead:"
   cure="$cure $(helm_install "${helm_release:-$release}") --set sidecarTemplate.rollout=Remove"
   [ "$command" = check ] || die "There is no release: $problem. To fix that, $cure"
   wrong "$problem" "$cure"
@@ -417,8 +417,8 @@ check_release() {
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
-    note "with the system chart, the API server could add the sidecar to new pods, \
-and no StatefulSet would be changed. An administrator installs it once: $system_cure"
+    note "optional: with the system chart (ticdc-drain-system), new pods get the sidecar \
+without a change to their StatefulSet. An administrator installs it once: $system_cure"
   fi
   check_template_exists
   if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
@@ -433,7 +433,8 @@ check_template_exists() {
   if [ "$template_source" ]; then
     wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
   elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
-    cure="if an upgrade has dropped the release's values, helm rollback $helm_release$helm_options"
+    cure="if the last Helm upgrade lacked --reset-then-reuse-values, undo it: \
+helm rollback $helm_release$helm_options"
     [ -z "$release_owner" ] ||
       cure="if the values of $release_owner have lost sidecarTemplate.rollout, set it again"
     wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none" \
@@ -484,8 +485,8 @@ check_token() {
   case $(query 'go-template=<text>{{if .data.token}}has a token{{end}}<end>' \
     get secret "$token" 2>&1) in
     *'has a token'*) ok "the sidecars have a token" ;;
-    *Forbidden*) note "whether the Secret $token has the sidecars' token is not known: \
-you may not read it" ;;
+    *Forbidden*) note "the sidecars' token was not checked: \
+you lack the permission to read the Secret $token" ;;
     *) wrong "the Secret $token lacks the sidecars' token" \
       "$(how_to_set serviceAccount.tokenSecret=true)" ;;
   esac
@@ -539,8 +540,8 @@ check_selection() {
       if is_old; then
         old_count=$((old_count + 1))
         [ "$owner" ] ||
-          wrong "$pod has no owner, such as a StatefulSet, that would create a new pod" \
-            "replace it yourself"
+          wrong "$pod has no owner, such as a StatefulSet, so a rollout cannot replace it" \
+            "drain the pod with a DrainRequest, then delete it and create it again"
         if has_sidecar && { [ "$its_image" != "$new_image" ] || has_current_text; }; then
           old_images=$((old_images + 1))
         fi
@@ -577,30 +578,32 @@ check_set() {
     [ "$merge" ] || return 0
     if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
       -o jsonpath='{.spec.template}' 2>/dev/null); then
-      note "the pod template of $set was not compared with the release: a dry run of a patch \
-has failed. You need the permission to patch the StatefulSet"
+      note "the pod template of the StatefulSet $set was not compared with the release. That takes \
+a dry run of a patch, which has failed. To compare it, you need the right to patch StatefulSets"
     else
       expect "the pod template of $set matches the release" \
         "the pod template of $set differs from the release's sidecar, hook or grace period \
 (its grace period is $its_grace s)" \
         "$plugin rollout $set" [ "$merged_template" = "$(pod_template_of_set)" ]
     fi
-    [ -z "$policies" ] || note "$set has the sidecar in its template. \
-The API server could add it instead: $plugin rollout $set --unmerge"
+    [ -z "$policies" ] || note "the sidecar is written into the StatefulSet $set, which works. \
+Optional, to have it added to each new pod instead (the pods are drained and replaced): \
+$plugin rollout $set --unmerge"
     [ -z "$own_strategy" ] ||
       wrong "a rollout was interrupted, and has left $set with updateStrategy OnDelete" \
         "$plugin rollout $set"
     return
   fi
   [ -z "$manager" ] ||
-    wrong "$set is managed by $manager, which would undo or refuse a merged sidecar" "$manager_cure"
+    wrong "the StatefulSet $set is managed by $manager, which would undo or refuse a direct edit" \
+      "$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
     *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" \
-      "$kubectl edit statefulset $set" ;;
+      "remove that hook, if you can do without it: $kubectl edit statefulset $set" ;;
   esac
-  expect "the pods will run as $account" \
-    "the pods run as $its_account, and would lose the rights of that account" \
+  expect "the pods will run as the ServiceAccount $account" \
+    "the pods run as the ServiceAccount $its_account, and would lose its rights" \
     "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
     has_word "${its_account:-default}" "default $account"
   expect "the grace period will be $grace s" \
@@ -626,7 +629,7 @@ check_new_pod() {
     ok "a new pod would be accepted"
   else
     case $answer in
-      *'cannot create resource'*) note "whether a new pod would be accepted is not known: \
+      *'cannot create resource'*) note "cannot tell whether a new pod would be accepted: \
 the dry run needs the permission to create pods" ;;
       *)
         limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
@@ -634,7 +637,7 @@ the dry run needs the permission to create pods" ;;
         minimum=$(say "$answer" | sed -n "s/$limit_range/$values/p")
         [ -z "$minimum" ] || minimum=$(how_to_set "$minimum")
         wrong "a new pod would be refused: $answer" \
-          "${minimum:-change that rule, or what the pods ask for}"
+          "${minimum:-change the quota or policy that this error names, or make the pods meet it}"
         ;;
     esac
   fi
@@ -651,12 +654,17 @@ check_pods() {
         find_ports
         cure=$(how_to_set "ticdc.port=$its_port")
         [ "$its_port" != "$asked_port" ] ||
-          cure="if it uses another port: $(how_to_set ticdc.port=PORT); \
+          cure="if TiCDC uses another port: $(how_to_set ticdc.port=PORT); \
 if it requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
-        expect "$pod: TiCDC answers at port $asked_port" \
-          "$pod: no TiCDC answers at port $asked_port, or you lack the permission pods/proxy" \
-          "$cure" \
-          kube get --raw "$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status"
+        path=$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status
+        if response=$(kube get --raw "$path" 2>&1); then
+          ok "$pod: TiCDC answers at port $asked_port"
+        elif contains "$response" '"pods/proxy"'; then
+          wrong "$pod: cannot check whether TiCDC answers: you lack a permission" \
+            "run this command as a user who may get pods/proxy"
+        else
+          wrong "$pod: no TiCDC answers at port $asked_port" "$cure"
+        fi
       }
     elif [ "$sidecar" = true ]; then
       ok "$pod: its sidecar is ready"
@@ -680,8 +688,9 @@ END
     wrong "the Cluster $paused is paused: TiDB Operator creates no pods" "$(how_to_unpause)"
   if [ "$pod_count" -lt "$wanted" ] && [ -z "$paused" ]; then
     why=$(last_create_failure)
-    wrong "there are $pod_count of $wanted pods" \
-      "remove what keeps a new pod from being created${why:+: $why}"
+    cure=${why:+"remove the cause of this error, and Kubernetes retries: $why"}
+    wrong "there are $pod_count of $wanted pods, so a TiCDC pod is missing" \
+      "${cure:-"find out why it is not created: $kubectl get events"}"
   fi
 
   findings=$(for_each_pod "$(targeted_pods)" check_special_pod)
@@ -719,7 +728,8 @@ check_in_force() {
 no webhook is needed" ;;
     # A quota on the number of pods hides what a new pod would get.
     *'exceeded quota'*) ;;
-    *) wrong "a new pod would get no sidecar" "$system_cure" ;;
+    *) wrong "a new pod would get no sidecar: the chart ticdc-drain-system, which adds it, \
+is missing or does not work" "$system_cure" ;;
   esac
 }
 
@@ -730,8 +740,9 @@ check_preflight() {
     -l "app.kubernetes.io/component=preflight,app.kubernetes.io/instance=$helm_release") || exit 1
   while each_pod; do
     [ "$deadline" ] || [ -z "$sidecar_waits" ] ||
-      wrong "the controller does not run ($sidecar_waits), and neither would a sidecar" \
-        "$kubectl describe pod $pod"
+      wrong "the controller does not run ($sidecar_waits). The sidecars have the same image \
+and options, so they would fail, too" \
+        "find the cause in the pod's events: $kubectl describe pod $pod"
   done <<END
 $lines
 END
@@ -780,8 +791,9 @@ $lines
 END
   read_row "$(events reason=FailedValidation | tail -n 1)" time cluster _ why
   [ -z "$cluster" ] ||
-    wrong "TiDB Operator does not update $cluster. Its event of $time: $(with_options "$why")" \
-      "$kubectl edit tidbcluster $cluster"
+    wrong "TiDB Operator does not update the TidbCluster $cluster. \
+Its event of $time: $(with_options "$why")" \
+      "correct the field that the event names: $kubectl edit tidbcluster $cluster"
 }
 
 old_check() {
@@ -947,7 +959,8 @@ Change that first: $(how_to_set sidecarTemplate.enabled=false)" ;;
     sleep "$pause"
   done
   [ -z "$remove" ] ||
-    die "No pod is replaced, since the API server still adds sidecars to new ones."
+    die "No pod is replaced, since the API server still adds sidecars to new ones. \
+Wait a minute, and run the same command again. If that does not help: $plugin check"
   # Take back only what this run has applied.
   case $applied/$live_text/$before in
     1//*) kube delete sidecartemplate "$release" ;;
@@ -1043,7 +1056,8 @@ wait_for_pod() {
   if [ "$((waited % 9))" != 0 ]; then
     :
   elif [ "$waits_for" = missing ]; then
-    say "There are $pod_count of $wanted pods, and nothing has created the missing one yet."
+    say "There are $pod_count of $wanted pods. Waiting for Kubernetes to create the missing pod. \
+If this lasts, see why: $kubectl get events"
   else
     (command=explain target=$waits_for target_name=$waits_for release_option=$release &&
       run_explain)
@@ -1110,18 +1124,18 @@ END
     esac
   elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
     kube delete drainrequest "rollout-$pod"
-    say "$pod: its sidecar has not taken up the DrainRequest, and will drain the pod when it is \
-deleted. Its log: $kubectl logs $pod -c ticdc-drain"
+    say "$pod: its sidecar has not answered the DrainRequest. Deleting the pod anyway, because \
+its preStop hook also starts a drain. The sidecar's log: $kubectl logs $pod -c ticdc-drain"
     return
   elif has_preflight; then
-    response="the controller did not take the request. If its tag is wrong, use the chart's: \
-$(how_to_follow_chart)"
+    response="the controller did not take the request. \
+If the Helm value image.tag pins an old image, reset it: $(how_to_follow_chart)"
   else
     response="no sidecar took the request. To let the controller drain the pod: \
 $(how_to_set preflight.enabled=true)"
   fi
   case $response in
-    Drained*) say "$pod: is empty" && return ;;
+    Drained*) say "$pod: is empty of TiCDC work: the drain is complete" && return ;;
   esac
   # Withdraw the request, or the pod could be drained at an unexpected time.
   kube delete drainrequest "rollout-$pod"
@@ -1198,12 +1212,12 @@ END
   manager=${manager:-${flux:+Flux ($flux)}}
   manager=${manager:-${argo:+Argo CD}}
   manager=${manager:-${helm:+the Helm release $helm}}
-  manager_cure="add the sidecar's YAML and updateStrategy OnDelete to its source files, \
-and then run $plugin rollout $set. To print that YAML: \
+  manager_cure="add the sidecar's YAML and updateStrategy OnDelete to the StatefulSet's source \
+(such as Git or a chart), and then run $plugin rollout $set. To print that YAML: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'"
   [ -z "$remove$unmerge" ] ||
-    manager_cure="remove the sidecar's YAML from its source files, \
-set updateStrategy OnDelete there, and then run \
+    manager_cure="remove the sidecar's YAML from the StatefulSet's source \
+(such as Git or a chart), set updateStrategy OnDelete there, and then run \
 $plugin rollout $set${remove:+ --remove}${unmerge:+ --unmerge}"
 }
 
@@ -1287,12 +1301,15 @@ roll_merged() {
   fi
   replace_old_of_set
   [ "$manager" ] || restore_strategy
-  [ -z "$remove" ] || say "$set keeps its grace period of $its_grace s."
+  [ -z "$remove" ] || say "The StatefulSet $set keeps its grace period of $its_grace s, \
+because its former value is not known. You can lower terminationGracePeriodSeconds yourself."
 }
 replace_old_of_set() {
-  within 60 is_observed || die "The StatefulSet controller has not seen the change of $set."
+  within 60 is_observed || die "Timed out: Kubernetes has not processed the change of the \
+StatefulSet $set yet. Wait, and run the same command again."
   revision=$(of_set .status.updateRevision) && [ "$revision" ] ||
-    die "The StatefulSet $set has no status.updateRevision, so its old pods cannot be found."
+    die "Cannot tell which pods are outdated: the StatefulSet $set has no status.updateRevision \
+yet. Wait, and run the same command again."
   replace_old
   revision=''
 }
@@ -1349,8 +1366,8 @@ $(how_to_set preflight.enabled=true)"
     sets_to_merge=$sets
   fi
   [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $sets_to_merge)" ] ||
-    say "This cluster does not add sidecars to new pods, or you may not read \
-SidecarTemplates. So the sidecar is merged into the StatefulSet$sets_to_merge."
+    say "Adding the sidecar directly to the StatefulSet$sets_to_merge, because the chart \
+ticdc-drain-system is not in use, or you lack the permission to read SidecarTemplates."
   for set in $sets_to_merge; do
     [ "$remove$unmerge" ] || added_patch=$(addition)
     roll_merged
@@ -1383,7 +1400,7 @@ verify_removal() {
 $lines
 END
   [ -z "$others" ] || {
-    say "No pod of $target_name has a sidecar now. Others have:$others"
+    say "No pod of $target_name has a sidecar now. These other pods keep theirs:$others"
     return
   }
   say_removed

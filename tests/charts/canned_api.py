@@ -256,6 +256,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.server.controller()
         if match["log"]:
             return 200, self.server.logs.get(match["name"], "")
+        if match["proxy"] and "pods/proxy" in self.server.forbidden:
+            refusal = f'pods "{match["name"]}" is forbidden: User "x" cannot get resource "pods/proxy"'
+            return 403, {"reason": "Forbidden", "message": refusal}
         if match["proxy"]:
             return (200, {"version": "v8.5.7"}) if match["name"] in self.server.answers else (503, {"reason": "ServiceUnavailable", "message": "refused"})
         if match["name"]:

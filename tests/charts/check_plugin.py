@@ -298,7 +298,7 @@ class Rollout(Lines):
         self.assertGreater(len(lines), 3, done)
         with open(self.path("looks"), encoding="utf-8") as looks:
             self.assertEqual(len(lines), len(looks.readlines()), "a look that says nothing")
-        self.assertRegex(lines[1], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables\)$")
+        self.assertRegex(lines[1], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables moved\)$")
         self.assertIn("--force", done.stderr)
         self.stuck["uid-of-ticdc-1"] = "Paused"
         self.assertRegex(self.run_plugin("rollout").stderr, r"^The rollout makes no progress: .* run the same command again\.$")  # --force would not help
@@ -489,6 +489,10 @@ class Check(Managed):
         self.api.answers.clear()
         done = self.run_plugin("check", way=1)
         self.assertEqual((done.returncode, "no TiCDC answers at port 8300" in done.stdout), (1, True), done)
+        self.api.forbidden = {"pods/proxy"}
+        done = self.run_plugin("check", way=1)
+        self.assertRegex(done.stdout, "WRONG  ticdc-0: cannot check whether TiCDC answers: .* may get pods/proxy")
+        self.assertNotIn("no TiCDC answers", done.stdout)
 
     def test_the_template_was_deleted(self):
         """All pods have their sidecars, and the next one gets none."""
@@ -822,7 +826,7 @@ class Explain(Managed):
         self.api.objects["pods"].clear()
         self.drain("TimedOut", phase="Undrained")
         self.api.add("events", "e", reason="FailedCreate", message="quota", involvedObject={"name": "ticdc"}, lastTimestamp="2030-01-01T00:00:00Z")
-        self.assertRegex(self.explain(), "does not exist now. ticdc cannot create it: quota(.|\n)*Undrained, TimedOut: a message")
+        self.assertRegex(self.explain(), "does not exist now. Its owner ticdc cannot create it: quota(.|\n)*Undrained, TimedOut: a message")
         self.add_pod("ticdc-1", uid="another")
         self.assertRegex(self.explain(), "(?m)^The last report about a pod of this name: ticdc-1-uid: Undrained, TimedOut")
         self.assertNotIn("TimedOut", self.explain("ticdc-10"))
@@ -841,7 +845,7 @@ class Explain(Managed):
         said = self.both_ways("status").splitlines()
         self.assertRegex(said[0], rf"^AllPods: Draining, 0 of 3 pods\. ticdc-2 is Draining: kubectl -n {NAMESPACE} --kubeconfig \S+ get drains$")
         self.assertEqual([line.split()[:3] for line in said[2:5]], [["ticdc-0", "True", "none"], ["ticdc-1", "True", "none"], ["ticdc-2", "Terminating", "true"]])
-        self.assertEqual(said[3].split()[3:], ["native", "Drained,", "ProvenEmpty,", "40/40", "tables,", "2030-01-01T00:00:00Z"])
+        self.assertEqual(said[3].split()[3:], ["native", "Drained,", "ProvenEmpty,", "40/40", "tables", "moved,", "2030-01-01T00:00:00Z"])
         self.assertRegex(said[5], "^ticdc-0 was drained by the request by-hand, and gets no work .*: kubectl .* delete pod ticdc-0$")
         for reason in "NotRegistered", "CaptureGone":  # such a pod's TiCDC can have taken work since
             by_hand["status"]["reason"] = reason

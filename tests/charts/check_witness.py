@@ -40,7 +40,7 @@ class Witness(Managed):
         check, status = self.run_plugin("check", way=1), self.run_plugin("status")
         self.assertEqual((check.returncode, "ok  " in check.stdout), (1, False), check)
         self.assertRegex(check.stdout, f"^WRONG  .*{cure}")
-        self.assertRegex(status.stdout, f"^AllPods: OLD STATUS: Complete.*\nNo current status: .*{cure}")
+        self.assertRegex(status.stdout, f"^OLD STATUS .* AllPods rollout was Complete.*\nNo current status: .*{cure}")
 
     def test_a_controller_that_is_not_ready(self):
         self.install_complete()
