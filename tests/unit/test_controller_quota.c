@@ -241,6 +241,21 @@ static void the_new_pod_may_be_in_other_scopes_than_its_template_shows(void **st
 	json_decref(new);
 }
 
+static void a_pod_that_is_stuck_terminating_has_no_share_to_free(void **state)
+{
+	json_t *running = json_pack("{s:{}}", "metadata");
+	json_t *terminating = json_pack("{s:{s:s, s:i}}", "metadata", "deletionTimestamp", "1970-01-01T00:01:00Z",
+					"deletionGracePeriodSeconds", 30);
+
+	(void)state;
+	assert_false(td_quota_is_about_to_free(running, 0));
+	assert_true(td_quota_is_about_to_free(terminating, 30000));
+	assert_true(td_quota_is_about_to_free(terminating, 90000));
+	assert_false(td_quota_is_about_to_free(terminating, 91000));
+	json_decref(running);
+	json_decref(terminating);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -251,6 +266,7 @@ int main(void)
 		cmocka_unit_test(other_refusals_and_broken_ones_do_not_fit),
 		cmocka_unit_test(a_text_that_was_cut_does_not_fit),
 		cmocka_unit_test(nothing_becomes_free_if_no_pod_is_deleted),
+		cmocka_unit_test(a_pod_that_is_stuck_terminating_has_no_share_to_free),
 		cmocka_unit_test(a_quota_counts_the_pods_in_its_scopes),
 		cmocka_unit_test(the_new_pod_may_be_in_other_scopes_than_its_template_shows),
 	};

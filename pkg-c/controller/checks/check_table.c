@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/json.h"
+#include "controller/checks/quota.h"
 #include "controller/objects/templates.h"
 
 #include <string.h>
@@ -87,10 +88,11 @@ static void on_pod(json_t *pod, void *userdata)
 {
 	struct check *check = userdata;
 	const char *uid = td_json_get_string_or(pod, "metadata.uid", "");
+	int64_t wall_ms = td_loop_wall_ms(check->prechecks->queue->context->loop);
 
 	check->incoming.versions +=
 		version_key(uid, td_json_get_string_or(pod, "metadata.resourceVersion", ""));
-	if (td_json_get_string(pod, "metadata.deletionTimestamp"))
+	if (td_quota_is_about_to_free(pod, wall_ms))
 		check->incoming.has_terminating_pod = true;
 	if (strcmp(uid, check->prechecks->pod_uid) == 0)
 		replace_json(&check->incoming.kept, pod);

@@ -98,7 +98,7 @@ struct payload {
 	int64_t stray_pods;
 	/* True if a pod of ticdc-drain's webhook is among the listed pods. */
 	bool has_webhook;
-	/* True if a pod in the LIST of the selected pods is terminating. */
+	/* True if a pod in the LIST of the selected pods is terminating, and still uses quota. */
 	bool has_terminating_pod;
 };
 

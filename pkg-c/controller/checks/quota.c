@@ -3,6 +3,7 @@
  * pkg/quota/v1/evaluator/core/pods.go for usage and scopes. */
 #include "controller/checks/quota.h"
 
+#include "base/date.h"
 #include "base/error.h"
 #include "base/json.h"
 
@@ -306,4 +307,17 @@ const char *td_quota_exceeded_resource(const json_t *quota, const json_t *old_po
 			return resource;
 	}
 	return NULL;
+}
+
+bool td_quota_is_about_to_free(const json_t *pod, int64_t wall_ms)
+{
+	const char *timestamp = td_json_get_string(pod, "metadata.deletionTimestamp");
+	const json_t *grace = td_json_get_path(pod, "metadata.deletionGracePeriodSeconds");
+	int64_t deletion_ms;
+
+	if (!timestamp)
+		return false;
+	if (!td_time_parse(timestamp, &deletion_ms) || !json_is_integer(grace))
+		return true;
+	return (wall_ms - deletion_ms) / 1000 <= json_integer_value(grace);
 }

@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /* True if error_text is the API server's "exceeded quota" error. */
 bool td_quota_is_exceeded(const char *error_text);
@@ -14,6 +15,10 @@ bool td_quota_is_exceeded(const char *error_text);
 /* True if error_text is the API server's "exceeded quota" error, and deleting old_pod would free
  * enough of that quota for the new pod. False if the text is malformed or truncated. */
 bool td_quota_fits_after_delete(const char *error_text, const json_t *old_pod);
+
+/* True if the pod is terminating, and quotas still count it. They stop counting a pod that is
+ * stuck, as on a lost node, one grace period after its deletionTimestamp. */
+bool td_quota_is_about_to_free(const json_t *pod, int64_t wall_ms);
 
 /* Returns the name of a resource whose quota the new pod would exceed even after the old pod is
  * deleted, or NULL if the pod fits. This function is needed because the API server's error names
