@@ -337,10 +337,13 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	struct survey *survey = &probe->running;
 
 	probe->captures_call = NULL;
-	free(survey->captures);
-	survey->captures = NULL;
-	survey->capture_count = 0;
-	survey->has_no_leader = td_ticdc_is_no_leader(err);
+	/* A repeated request that fails says nothing, so the survey keeps what it knows. */
+	if (err->code == TD_OK || td_ticdc_is_no_leader(err)) {
+		free(survey->captures);
+		survey->captures = NULL;
+		survey->capture_count = 0;
+		survey->has_no_leader = err->code != TD_OK;
+	}
 	if (err->code == TD_OK) {
 		survey->captures = memcpy(td_alloc(count * sizeof(*captures)), captures,
 					  count * sizeof(*captures));
@@ -435,7 +438,10 @@ static void keep_captures_fresh(struct td_ticdc_probe *probe, const struct td_pr
 				struct td_clock *clock)
 {
 	size_t other_calls = probe->pending_calls - (probe->captures_call != NULL);
-	int64_t due_ms = probe->running.captures_sent_ms + EXPECTANT_PERIOD_MS;
+	/* The first list gets more time: without it, a slow TiCDC would leave the survey with none.
+	 */
+	int64_t period_ms = probe->running.captures ? EXPECTANT_PERIOD_MS : SURVEY_TIMEOUT_MS / 2;
+	int64_t due_ms = probe->running.captures_sent_ms + period_ms;
 
 	if (!other_calls || !td_clock_reached_or_wake(clock, due_ms))
 		return;

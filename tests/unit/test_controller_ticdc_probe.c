@@ -53,6 +53,13 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, cons
 	return NULL;
 }
 
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+					const char *capture, td_ticdc_load_fn done, void *userdata)
+{
+	(void)client, (void)endpoint, (void)capture, (void)done, (void)userdata;
+	return NULL;
+}
+
 const struct td_capture *td_capture_find(const struct td_capture *captures, size_t count, const char *id)
 {
 	(void)captures, (void)count, (void)id;
@@ -165,6 +172,61 @@ static void a_long_gap_between_surveys_may_hide_another_election(void **state)
 	assert_false(sees_handover(10000));
 }
 
+/* True if a survey finds the coordinator, which only TiCDC's list names, while the pod's TiCDC is silent. The first list
+ * takes first_ms. If the list is requested again, that request fails. */
+static bool finds_coordinator_beside_silence(int64_t first_ms)
+{
+	static const struct td_capture coordinator = {.id = "elsewhere", .is_coordinator = true};
+	struct caches caches = {.pod_items = POD("a", SUBJECT_IP)};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true};
+	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = &pod, .proof_key = 1};
+	struct td_ticdc_probe *probe;
+	struct td_queue queue;
+	struct td_clock clock;
+	td_ticdc_captures_fn first_done;
+	bool is_found;
+
+	caches_start(&caches);
+	caches.context.config = &config;
+	td_queue_init(&queue, &caches.context, reconcile, NULL);
+	probe = td_ticdc_probe_new(&queue);
+	clock = td_loop_clock(caches.peer.loop);
+	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
+	first_done = captures_list.done;
+	captures_list.done = NULL;
+
+	peer_run_for(&caches.peer, first_ms);
+	clock = td_loop_clock(caches.peer.loop);
+	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
+	if (!captures_list.done) /* else the probe has given the first request up */
+		first_done(&coordinator, 1, &success, captures_list.userdata);
+
+	peer_run_for(&caches.peer, 1000);
+	clock = td_loop_clock(caches.peer.loop);
+	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
+	captures_list.done(NULL, 0, &closed, captures_list.userdata);
+
+	peer_run_for(&caches.peer, 4000);
+	is_found = td_ticdc_probe_saw_election(probe, 0);
+	td_ticdc_probe_free(probe);
+	td_queue_done(&queue);
+	caches_stop(&caches);
+	return is_found;
+}
+
+static void a_repeated_list_that_fails_hides_no_election(void **state)
+{
+	(void)state;
+	assert_true(finds_coordinator_beside_silence(100));
+}
+
+static void a_slow_list_hides_no_election(void **state)
+{
+	(void)state;
+	assert_true(finds_coordinator_beside_silence(1500));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +234,8 @@ int main(void)
 		cmocka_unit_test(ticdc_without_a_coordinator_is_not_out_of_reach),
 		cmocka_unit_test(ticdc_that_refuses_the_list_is_out_of_reach),
 		cmocka_unit_test(a_long_gap_between_surveys_may_hide_another_election),
+		cmocka_unit_test(a_repeated_list_that_fails_hides_no_election),
+		cmocka_unit_test(a_slow_list_hides_no_election),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
