@@ -122,8 +122,11 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		set_message(ret,
 			    "the drain of %s waits for %s, which was drained and still runs. TiCDC "
-			    "drains one capture at a time, so that pod must restart first",
-			    pod, peers->slot_pod);
+			    "drains one capture at a time, so %s",
+			    pod, peers->slot_pod,
+			    core->desired.pod_terminating
+				    ? "the sidecar will make TiCDC end that drain"
+				    : "that pod must restart first");
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		set_message(ret,

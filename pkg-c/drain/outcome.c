@@ -236,7 +236,7 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (input->slot_pod_is_safe_to_delete)
-		append(status, ": kubectl delete pod %s (it is empty)",
+		append(status, ". To restart that pod: kubectl delete pod %s (it is empty)",
 		       td_message_argument(input->core->peers.slot_pod, "POD"));
 }
 
@@ -319,7 +319,8 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	if (has_previous_proof(input)) {
 		keep_drained(input, &ret->status);
 		/* Any work that this daemon has read is older than that proof. */
-		ret->core.counts = (struct td_work_counts){0};
+		if (ret->status.phase == TD_PHASE_DRAINED)
+			ret->core.counts = (struct td_work_counts){0};
 	}
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);

@@ -159,6 +159,20 @@ static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
 
+static void a_request_that_fails_after_a_helpers_proof_keeps_its_counts(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	test.core.desired.pod_terminating = false;
+	read_tables(&test, 13, 13);
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
+	test.input.helper_proof_ms = 85000;
+	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
+	assert_int_equal(test.outcome.core.counts.dispatchers, 13);
+}
+
 static void a_capture_that_vanished_with_work_is_not_called_drained(void **state)
 {
 	struct test test;
@@ -251,11 +265,13 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	start(&test, TD_STATE_ASKING);
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
 	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs. TiCDC drains one capture at a time, "
-				"so that pod must restart first");
+				"so the sidecar will make TiCDC end that drain");
+	test.core.desired.pod_terminating = false;
+	assert_ends_with(&test, "TiCDC drains one capture at a time, so that pod must restart first");
 	test.input.slot_pod_is_safe_to_delete = true;
-	assert_ends_with(&test, "restart first: kubectl delete pod ticdc-0 (it is empty)");
+	assert_ends_with(&test, "To restart that pod: kubectl delete pod ticdc-0 (it is empty)");
 	(void)strcpy(test.core.peers.slot_pod, "a; reboot");
-	assert_ends_with(&test, "restart first: kubectl delete pod POD (it is empty)");
+	assert_ends_with(&test, "To restart that pod: kubectl delete pod POD (it is empty)");
 }
 
 static void a_lost_node_is_named_with_the_taint(void **state)
@@ -320,6 +336,7 @@ int main(void)
 		cmocka_unit_test(an_earlier_proof_stands_until_something_newer_is_read),
 		cmocka_unit_test(work_that_was_read_before_a_helpers_proof_is_gone),
 		cmocka_unit_test(a_second_proof_that_runs_out_of_time_leaves_the_first),
+		cmocka_unit_test(a_request_that_fails_after_a_helpers_proof_keeps_its_counts),
 		cmocka_unit_test(a_capture_that_vanished_with_work_is_not_called_drained),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
 		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),
