@@ -496,6 +496,9 @@ bool td_core_successor_is_overdue(const struct td_core *core);
  * capture. */
 int64_t td_core_standstill_ms(const struct td_core *core);
 
+/* True if the process has responded during this drain, and its port now refuses connections. */
+bool td_core_has_stopped_listening(const struct td_core *core);
+
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);
 

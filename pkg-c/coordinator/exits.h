@@ -9,9 +9,6 @@
 /* True if the pod is terminating, or a DrainRequest asks to drain it. */
 bool td_core_wants_drain(const struct td_core *core);
 
-/* True if the process has responded during this drain, and its port now refuses connections. */
-bool td_core_has_stopped_listening(const struct td_core *core);
-
 /* Returns true if the drain continues. Otherwise ends the drain by changing core->state, for
  * example because the deadline has passed, and returns false. */
 bool td_exits_check(struct td_core *core);

@@ -8,9 +8,12 @@
 
 #include <string.h>
 
-/* A drained capture is polled every 3 s to verify that it stays empty. If the last successful poll
- * is older than this when the pod stops, the status says only that the pod "was empty at its last
- * report". */
+/* A drained capture is polled every 3 s to verify that it stays empty. If it may have run for
+ * longer than this after the last successful poll, the status says only that the pod "was empty at
+ * its last report". */
+#define UNWATCHED_MS 6000
+/* The status says the same if the pod stops this long after that poll, even if TiCDC has closed its
+ * port meanwhile. */
 #define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
@@ -74,15 +77,21 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if a drained pod has stopped, and the last check that it was empty is older than
- * OLD_PROOF_MS. It may have received work between that check and its stop. */
+/* True if a drained pod has stopped, and was not checked until its end. It may have received work
+ * after the last check. */
 static bool has_old_proof(const struct td_outcome_input *input)
 {
 	const struct td_core *core = input->core;
+	const struct td_poll *counts = &core->polls[TD_REQUEST_COUNTS];
+	int64_t ended_ms = core->clock.now_ms;
 
 	if (!input->is_gone || core->state != TD_STATE_DRAINED)
 		return false;
-	return core->clock.now_ms - core->polls[TD_REQUEST_COUNTS].fresh_ms > OLD_PROOF_MS;
+	/* TiCDC closes its port a few seconds before the pod stops. */
+	if (td_core_has_stopped_listening(core))
+		ended_ms = td_min_ms(ended_ms, counts->failing_ms);
+	return ended_ms - counts->fresh_ms > UNWATCHED_MS ||
+	       core->clock.now_ms - counts->fresh_ms > OLD_PROOF_MS;
 }
 
 bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms)

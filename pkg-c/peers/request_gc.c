@@ -402,6 +402,9 @@ static void reconcile(void *userdata)
 		if (action.due_wall_ms < next_ms)
 			next_ms = action.due_wall_ms;
 	}
+	/* Nothing is due. A later cleanup under the same name must wait for its own turn. */
+	if (next_ms > wall_ms)
+		gc->waiting_for[0] = '\0';
 	/* Schedule the next pass over the DrainRequests. If this pass has fetched a pod from the
 	 * API server, pause first. Otherwise the same pod could be fetched in a tight loop. */
 	if (next_ms <= wall_ms)

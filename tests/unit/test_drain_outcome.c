@@ -312,6 +312,26 @@ static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
 				"possible. No action is needed");
 }
 
+static void a_proof_is_current_only_if_ticdc_closed_its_port_soon_after_it(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_DRAINED);
+	read_tables(&test, 0, 0);
+	test.input.is_gone = true;
+	test.core.desired.since_ms = 0;
+	test.core.clock.now_ms = 15000;
+	assert_non_null(strstr(summary(&test)->message, "at its last report"));
+	test.core.refused_ms = 14000;
+	test.core.polls[TD_REQUEST_COUNTS].failing_ms = 13000;
+	assert_non_null(strstr(summary(&test)->message, "at its last report"));
+	test.core.polls[TD_REQUEST_COUNTS].failing_ms = 3000;
+	assert_non_null(strstr(summary(&test)->message, "is empty"));
+	test.core.clock.now_ms = 50000;
+	assert_non_null(strstr(summary(&test)->message, "at its last report"));
+}
+
 static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later(void **state)
 {
 	struct test test;
@@ -346,6 +366,7 @@ int main(void)
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
 		cmocka_unit_test(ticdcs_error_brings_no_control_characters),
 		cmocka_unit_test(an_old_proof_of_a_pod_that_is_gone_is_called_old),
+		cmocka_unit_test(a_proof_is_current_only_if_ticdc_closed_its_port_soon_after_it),
 		cmocka_unit_test(drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later),
 	};
 

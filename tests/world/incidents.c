@@ -245,6 +245,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_KUBELET_LOST] = {"only a kubelet is lost", 2, .begin = lose_kubelet},
 	[INCIDENT_TICDC_HUNG] = {"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
 	[INCIDENT_TICDC_LOSSY] = {"requests to TiCDC are lost or late", 2, begin_trouble, TROUBLE_TICDC_LOSSY},
+	[INCIDENT_TICDC_SILENT] = {"all requests to TiCDC are lost", 0, begin_trouble, TROUBLE_TICDC_SILENT},
 	[INCIDENT_METRICS_LOST] = {"reads of TiCDC's metrics are lost", 0, begin_trouble, TROUBLE_METRICS_LOST},
 };
 
