@@ -99,6 +99,7 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	const struct td_kube_request request =
 		build_request(actions->queue->context, template, plan);
 	struct td_observer *observer = actions->observer;
+	struct td_pod_history *history = td_history_find(&observer->history, plan->pod->uid);
 	bool is_repeat =
 		actions->action == plan->action && strcmp(actions->pod_uid, plan->pod->uid) == 0;
 
@@ -110,8 +111,10 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	 * request even if its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
+	if (plan->action == TD_ACTION_DRAIN || plan->action == TD_ACTION_DELETE_REQUEST)
+		history->drain_asked = true;
 	if (plan->action == TD_ACTION_DRAIN)
-		td_history_record_drain_sent(td_history_find(&observer->history, plan->pod->uid),
+		td_history_record_drain_sent(history,
 					     td_loop_now_ms(actions->queue->context->loop));
 	td_queue_send(actions->queue, &actions->call, &request, on_response, actions);
 }

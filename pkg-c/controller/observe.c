@@ -240,6 +240,7 @@ static void observe_pod(struct td_observer *observer, const struct td_kube_objec
 	td_history_follow_drain(history, template->grace_s * 1000, ticdc ? ticdc->restarts : -1,
 				clock, &ret->drain);
 	ret->process_is_outdated = process.asked_ms < history->drain_since_ms;
+	td_history_follow_own_drain(history, ret);
 	verify_proof(observer, history, &process, clock, &ret->drain);
 	td_history_follow_preview(history, template->mode,
 				  td_previewer_find(observer->previewer, object->name),
@@ -271,6 +272,7 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 			int64_t now_ms)
 {
 	const struct td_sidecartemplate *status = &stored->template;
+	struct td_pod_history *history = td_history_find(&observer->history, status->pod_uid);
 	const struct td_kube_object *request;
 	struct td_ledger_record record = {
 		.pods = status->pods,
@@ -289,10 +291,11 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 	if (request || stored->names_target) {
 		record.target_name = status->pod;
 		record.target_uid = status->pod_uid;
-		record.target_drain_asked = request || stored->is_draining;
 		record.target_drain_wall_ms =
 			request ? td_drainrequest_of(request)->created_wall_ms : 0;
 	}
+	if (history && (request || (stored->names_target && stored->is_draining)))
+		history->drain_asked = true;
 	td_ledger_open(&observer->ledger, &record, now_ms);
 }
 
@@ -304,8 +307,10 @@ static void adopt_foreign_drain(struct td_observer *observer)
 	const struct td_pod_snapshot *pod = td_plan_subject(snapshot);
 	bool is_being_replaced = pod && !pod->terminating && td_replacement_started(pod);
 
-	if (is_being_replaced && !snapshot->replaced_pod[0])
-		td_ledger_commit(&observer->ledger, snapshot, pod, TD_ACTION_DRAIN);
+	if (!is_being_replaced || snapshot->replaced_pod[0])
+		return;
+	td_ledger_commit(&observer->ledger, snapshot, pod, TD_ACTION_DRAIN);
+	td_history_find(&observer->history, pod->uid)->drain_asked = true;
 }
 
 /* ---- the SidecarTemplates ---- */

@@ -36,6 +36,19 @@ static void a_second_request_counts_from_its_own_beginning(void **state)
 	assert_int_equal(history.drain_requested.since_ms, 3000);
 }
 
+static void a_response_from_before_the_drain_does_not_end_it(void **state)
+{
+	struct td_pod_history history = {.drain_asked = true};
+	struct td_pod_snapshot pod = {.process = TD_PROCESS_ALIVE, .process_is_outdated = true};
+
+	(void)state;
+	td_history_follow_own_drain(&history, &pod);
+	assert_true(pod.drain_asked);
+	pod.process_is_outdated = false;
+	td_history_follow_own_drain(&history, &pod);
+	assert_false(pod.drain_asked);
+}
+
 static enum td_preview_state preview_of(struct td_pod_history *history, enum td_rollout_mode mode,
 					const struct td_drainrequest *request)
 {
@@ -63,6 +76,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_that_a_stale_watch_hides_counts_from_its_first_creation),
 		cmocka_unit_test(a_second_request_counts_from_its_own_beginning),
+		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),
 		cmocka_unit_test(a_failed_preview_does_not_outlast_the_switch_to_remove),
 	};
 

@@ -53,7 +53,7 @@ static void replacements_that_do_not_match_are_counted_until_one_does(void **sta
 	test.pods[1] = pod("b", "b2", 3, TD_DRIFT_SPEC);
 	see(&test, 1000, 2, 2);
 	assert_int_equal(test.snapshot.futile_replacements, 1);
-	assert_true(test.pods[1].is_target && !test.pods[1].drain_asked && !test.snapshot.futile_backoff_over);
+	assert_true(test.pods[1].is_target && !test.snapshot.futile_backoff_over);
 	see(&test, 30000, 2, 2);
 	assert_true(test.snapshot.futile_backoff_over);
 
@@ -171,22 +171,6 @@ static void without_an_owner_only_a_pod_that_others_removed_is_given_up(void **s
 	assert_true(test.snapshot.missing_overdue);
 }
 
-static void a_response_from_before_the_drain_does_not_end_it(void **state)
-{
-	struct test test;
-
-	(void)state;
-	start(&test, 2);
-	td_ledger_commit(&test.ledger, &test.snapshot, &test.pods[1], TD_ACTION_DELETE_REQUEST);
-	test.pods[1].process = TD_PROCESS_ALIVE;
-	test.pods[1].process_is_outdated = true;
-	see(&test, 1000, 2, 2);
-	assert_true(test.pods[1].drain_asked);
-	test.pods[1].process_is_outdated = false;
-	see(&test, 1000, 2, 2);
-	assert_false(test.pods[1].drain_asked);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -197,7 +181,6 @@ int main(void)
 		cmocka_unit_test(the_start_of_a_rollout_outlasts_its_replacements_and_the_controller),
 		cmocka_unit_test(a_pod_that_is_scaled_in_is_not_awaited_for_ever),
 		cmocka_unit_test(without_an_owner_only_a_pod_that_others_removed_is_given_up),
-		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

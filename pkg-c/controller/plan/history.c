@@ -231,6 +231,21 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	}
 }
 
+/* True if the capture is not being drained. A response from before the drain does not show that. */
+static bool accepts_work(const struct td_pod_snapshot *pod)
+{
+	return pod->process == TD_PROCESS_ALIVE && !pod->process_is_outdated;
+}
+
+void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_snapshot *pod)
+{
+	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.
+	 * Clear drain_asked, so that a user's later drain is not mistaken for the controller's. */
+	if (accepts_work(pod) && !pod->drain.is_open)
+		history->drain_asked = false;
+	pod->drain_asked = history->drain_asked;
+}
+
 bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,
 			    struct td_clock *clock)
 {

@@ -49,6 +49,9 @@ struct td_pod_history {
 	/* Runs from when the controller asked for the pod's DrainRequest, or else first saw it,
 	 * until that request is gone. */
 	struct td_streak drain_requested;
+	/* True if the controller has requested this pod's drain. TiCDC keeps the capture drained
+	 * when the DrainRequest is deleted, so this outlasts the request. */
+	bool drain_asked;
 	/* The restart count of TiCDC's container when the DrainRequest entered its current
 	 * phase. */
 	int64_t drain_restarts;
@@ -106,6 +109,8 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
  * container. */
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
+/* Sets pod->drain_asked, unless TiCDC shows that the controller's drain is over. */
+void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_snapshot *pod);
 /* Records the work that the pod's DrainRequest shows as left. Returns true if that has been the
  * same for TD_STANDSTILL_MS. */
 bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,

@@ -40,11 +40,9 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 		ledger->most_pods = record->pods;
 	if (old.uid[0] && !old.has_left) {
 		set_target(ledger, old.name, old.uid);
-		ledger->target.drain_asked = old.drain_asked;
 		return;
 	}
 	set_target(ledger, record->target_name, record->target_uid);
-	ledger->target.drain_asked = record->target_drain_asked;
 	ledger->target.drain_wall_ms = record->target_drain_wall_ms;
 	ledger->target.after_wall_ms = record->target_drain_wall_ms - 1;
 	ledger->target.evicted = record->target_uid[0] != '\0';
@@ -96,8 +94,6 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 	target->after_wall_ms = find_newest(snapshot)->created_wall_ms;
 	if (pod->drain.phase != TD_DRAIN_NONE)
 		target->drain_wall_ms = pod->drain.created_wall_ms;
-	if (action == TD_ACTION_DRAIN || action == TD_ACTION_DELETE_REQUEST)
-		target->drain_asked = true;
 	if (action == TD_ACTION_EVICT)
 		target->evicted = true;
 }
@@ -144,12 +140,6 @@ static void recover_target(struct td_ledger *ledger, const struct td_snapshot *s
 		td_ledger_commit(ledger, snapshot, newest, TD_ACTION_NONE);
 }
 
-/* True if the capture is not being drained. A response from before the drain does not show that. */
-static bool accepts_work(const struct td_pod_snapshot *pod)
-{
-	return pod->process == TD_PROCESS_ALIVE && !pod->process_is_outdated;
-}
-
 static void follow_target(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 			  bool all_are_there, struct td_clock *clock)
 {
@@ -166,10 +156,6 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 	 * check for stuck changefeeds needs one, so use the current time. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
-	/* The controller's drain is over if the capture accepts work and has no open DrainRequest.
-	 * Clear drain_asked, so that a user's later drain is not mistaken for the controller's. */
-	if (pod && accepts_work(pod) && !pod->drain.is_open)
-		target->drain_asked = false;
 	if (pod && pod->drift == TD_DRIFT_NONE)
 		ledger->futile = 0;
 	if (pod)
@@ -221,10 +207,8 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	if (ledger->target.uid[0])
 		follow_target(ledger, snapshot,
 			      replicas_are_current && staying >= snapshot->expected, clock);
-	for (size_t i = 0; i < snapshot->count; i++) {
+	for (size_t i = 0; i < snapshot->count; i++)
 		pods[i].is_target = strcmp(pods[i].uid, ledger->target.uid) == 0;
-		pods[i].drain_asked = pods[i].is_target && ledger->target.drain_asked;
-	}
 
 	td_streak_update(&ledger->missing, (int64_t)snapshot->count < snapshot->expected,
 			 clock->now_ms);

@@ -28,8 +28,7 @@ struct td_ledger_target {
 	 * values, so both write the same result. */
 	int64_t replaced_before;
 	unsigned futile_before;
-	/* Whether the controller has requested this pod's drain, and its eviction. */
-	bool drain_asked;
+	/* True if the controller has requested this pod's eviction. */
 	bool evicted;
 	/* True if the pod is terminating or gone. */
 	bool has_left;
@@ -66,7 +65,6 @@ struct td_ledger_record {
 	/* The name and uid of the pod that was being replaced, or "". */
 	const char *target_name;
 	const char *target_uid;
-	bool target_drain_asked;
 	int64_t target_drain_wall_ms;
 	int64_t drain_wall_ms;
 };

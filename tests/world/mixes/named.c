@@ -211,6 +211,16 @@ static const struct life lives[] = {
 		.incidents = {{INCIDENT_STALE_REQUESTS_EVERYWHERE, 0, AT(24), .span_ms = SECONDS(40)}},
 	},
 	{
+		.name = "the rollout finishes both drains if an election has voided the first proof",
+		.shows = "judge: a request of the rollout passed to the next pod",
+		.traits = {.silent_start_ms = SECONDS(12)},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_FOCUS, FOR(1), AT_ONCE}},
+		.incidents = {{INCIDENT_STALE_REQUESTS_EVERYWHERE, 0, AT(24), .span_ms = SECONDS(46)},
+			      {INCIDENT_NEW_COORDINATOR, 0, AT(69)}},
+	},
+	{
 		.name = "a helper reports a pod that outlives its TiCDC",
 		.shows = "report: Drained, by a helper",
 		.traits = {.has_merged_sidecars = true},
