@@ -234,15 +234,18 @@ bool td_drainrequest_has_same_status(const struct td_drainrequest *a,
 
 /* ---- finding a pod's DrainRequests ---- */
 
-static bool is_open_request_for(const struct td_drainrequest *drain, const char *pod,
+static bool is_open_request_for(const struct td_kube_object *object, const char *pod,
 				const char *pod_uid, const char *capture)
 {
+	const struct td_drainrequest *drain = td_drainrequest_of(object);
+
 	if (drain->is_finished || drain->invalid[0] || drain->report_of[0])
 		return false;
 	if (drain->taken_by[0])
 		return strcmp(drain->taken_by, pod_uid) == 0;
 	if (drain->pod[0])
-		return strcmp(drain->pod, pod) == 0;
+		return strcmp(drain->pod, pod) == 0 &&
+		       !td_drainrequest_is_for_namesake(object, pod_uid);
 	return capture[0] && strcmp(drain->capture, capture) == 0;
 }
 
@@ -265,7 +268,7 @@ const struct td_kube_object *td_drainrequest_active_for_pod(const struct td_info
 
 	*ret_other = NULL;
 	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
-		if (!is_open_request_for(td_drainrequest_of(object), pod, pod_uid, capture))
+		if (!is_open_request_for(object, pod, pod_uid, capture))
 			continue;
 		if (chosen &&
 		    !comes_before(td_drainrequest_of(object), td_drainrequest_of(chosen))) {
@@ -293,10 +296,20 @@ bool td_drainrequest_is_of_rollout(const struct td_kube_object *object)
 
 	if (!drain->has_rollout_reason || strlen(uid) != 8)
 		return false;
-	/* The uid is not compared with the pod's. A request selects its pod by name, so it may
-	 * drain a recreated pod with another uid. The controller must finish that drain, too. */
+	/* The uid is not compared with the pod's. A sidecar of 0.4.0 takes up a request that was
+	 * meant for an earlier pod of its name. The controller must finish that drain, too. */
 	td_drainrequest_rollout_name(drain->pod, uid, name);
 	return strcmp(object->name, name) == 0;
+}
+
+bool td_drainrequest_is_for_namesake(const struct td_kube_object *object, const char *pod_uid)
+{
+	char name[TD_NAME_MAX];
+
+	if (!td_drainrequest_is_of_rollout(object))
+		return false;
+	td_drainrequest_rollout_name(td_drainrequest_of(object)->pod, pod_uid, name);
+	return strcmp(object->name, name) != 0;
 }
 
 void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX])

@@ -111,6 +111,10 @@ void td_drainrequest_rollout_name(const char *pod, const char *pod_uid, char int
  * form of name, and its spec.reason. */
 bool td_drainrequest_is_of_rollout(const struct td_kube_object *object);
 
+/* True if the controller has created the DrainRequest for another pod that has the same name as the
+ * pod with this uid. The rollout's checks were about that other pod, so this pod is not drained. */
+bool td_drainrequest_is_for_namesake(const struct td_kube_object *object, const char *pod_uid);
+
 /* Each terminating pod gets a DrainRequest that shows its drain (its "report"). The first function
  * computes that object's name. The second returns the object from the cache, or NULL. */
 void td_drainrequest_report_name(const char *pod, const char *pod_uid, char into[TD_NAME_MAX]);

@@ -181,6 +181,16 @@ static bool is_ticdc_pod(const struct td_request_gc *gc, const char *name)
 	return pod && !td_pod_of(pod)->is_meant_to_end;
 }
 
+/* True if the request is the rollout's, and the cache shows another pod under its pod's name. */
+static bool has_lost_pod_to_namesake(const struct td_request_gc *gc,
+				     const struct td_kube_object *request)
+{
+	const struct td_kube_object *pod =
+		td_pod_find(gc->context->pods, td_drainrequest_of(request)->pod, NULL);
+
+	return pod && td_drainrequest_is_for_namesake(request, pod->uid);
+}
+
 static void plan_for_request_without_pod(const struct td_request_gc *gc,
 					 const struct td_drainrequest *drain, struct action *ret)
 {
@@ -220,10 +230,13 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 
 /* Chooses the cleanup for a DrainRequest that a user or the controller has created. A finished
  * request is deleted after its TTL. An unfinished request is closed if its spec is invalid, or if
- * its pod is gone or never existed. */
-static void plan_for_request(const struct td_request_gc *gc, const struct td_drainrequest *drain,
+ * its pod is gone or never existed. A request of the rollout is deleted if its pod was replaced
+ * before the drain began. */
+static void plan_for_request(const struct td_request_gc *gc, const struct td_kube_object *request,
 			     struct action *ret)
 {
+	const struct td_drainrequest *drain = td_drainrequest_of(request);
+
 	if (drain->is_finished) {
 		if (drain->ttl_s >= 0)
 			plan_deletion(drain->finished_wall_ms + drain->ttl_s * 1000, ret);
@@ -234,6 +247,9 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 	} else if (drain->taken_by[0]) {
 		if (is_of_this_cluster(gc, drain) && !pod_runs(gc, drain->taken_by))
 			plan_for_request_without_pod(gc, drain, ret);
+	} else if (has_lost_pod_to_namesake(gc, request)) {
+		plan_deletion(first_status_due_ms(gc, drain), ret);
+		ret->must_read_pod = true;
 	} else if (!drain->has_status && !is_ticdc_pod(gc, drain->pod)) {
 		plan_for_unserved_request(gc, drain, ret);
 	}
@@ -243,15 +259,19 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_dra
 
 /* True if the DrainRequest must be kept, because it may still apply to an existing pod. `object` is
  * the pod that the API server has returned for the name in the DrainRequest. */
-static bool must_keep_for_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain,
+static bool must_keep_for_pod(const struct td_request_gc *gc, const struct td_kube_object *request,
 			      const json_t *object)
 {
+	const struct td_drainrequest *drain = td_drainrequest_of(request);
 	const char *uid = drain->report_of[0] ? drain->report_of : drain->taken_by;
 	int64_t wall_ms = td_loop_wall_ms(gc->context->loop);
 
 	if (uid[0])
 		return td_json_string_equals(object, "metadata.uid", uid) &&
 		       !td_pod_is_terminal(object);
+	if (has_lost_pod_to_namesake(gc, request))
+		return !td_drainrequest_is_for_namesake(
+			request, td_json_get_string_or(object, "metadata.uid", ""));
 	/* No sidecar has accepted the DrainRequest yet. The pod may belong to a second TiCDC
 	 * cluster in the namespace, so leave the request to that cluster: indefinitely if the pod
 	 * has a sidecar, otherwise for OTHER_CLUSTER_MS. */
@@ -263,8 +283,7 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_request_gc *gc = userdata;
 	const struct td_kube_object *drain = td_informer_get(gc->context->drains, gc->pod_read_for);
-	bool is_obsolete =
-		object && drain && !must_keep_for_pod(gc, td_drainrequest_of(drain), object);
+	bool is_obsolete = object && drain && !must_keep_for_pod(gc, drain, object);
 
 	gc->call = NULL;
 	if (err->http_status == 404 || is_obsolete)
@@ -389,7 +408,7 @@ static void reconcile(void *userdata)
 		if (drain->report_of[0])
 			plan_for_report(gc, drain, &action);
 		else
-			plan_for_request(gc, drain, &action);
+			plan_for_request(gc, object, &action);
 		if (action.due_wall_ms <= wall_ms && strcmp(object->name, gc->last_tried) > 0) {
 			if (!rank_delay_elapsed_or_requeue(gc, object->name, drain))
 				return;

@@ -102,7 +102,8 @@ def tests_of(mutation):
         return drain_tests()
     if mutation.scenario:
         return [scenario_of(mutation)]
-    return controller_tests() if mutation.file.startswith("pkg-c/controller/") else core_tests(mutation.file)
+    is_of_rollout = mutation.file.startswith(("pkg-c/controller/", "pkg-c/api/"))
+    return controller_tests() if is_of_rollout else core_tests(mutation.file)
 
 
 def first_failure(tree, mutation):

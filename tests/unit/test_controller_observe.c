@@ -10,6 +10,7 @@
 #define REQUEST(name, more) REQUEST_IN("Draining", name, more)
 /* The spec.reason that the controllers of all releases write. */
 #define REASON ", 'reason': 'the pod is to be replaced'"
+#define TAKEN_UP(name) REQUEST_IN("Draining', 'podUID': '12345678-0000", name, REASON)
 
 static void only_name_and_reason_together_make_a_request_the_controllers(void **state)
 {
@@ -18,8 +19,9 @@ static void only_name_and_reason_together_make_a_request_the_controllers(void **
 		bool is_own;
 	} cases[] = {
 		{REQUEST("rollout-ticdc-0-12345678", REASON), true},
-		/* It was created for an earlier pod of this name. */
-		{REQUEST("rollout-ticdc-0-abcdef01", REASON), true},
+		/* These were created for an earlier pod of this name. */
+		{REQUEST("rollout-ticdc-0-abcdef01", REASON), false},
+		{TAKEN_UP("rollout-ticdc-0-abcdef01"), true},
 		{REQUEST("rollout-ticdc-0-12345678", ""), false},
 		{REQUEST("rollout-ticdc-0-12345678", ", 'reason': 'new disks'"), false},
 		{REQUEST("rollout-ticdc-0", ", 'reason': 'kubectl ticdc-drain rollout'"), false},

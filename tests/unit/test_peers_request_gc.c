@@ -244,6 +244,20 @@ static void successor_is_no_witness_for_a_pod(void **state)
 	stop(&test);
 }
 
+static void rollouts_request_is_deleted_once_the_api_server_shows_its_pod_replaced(void **state)
+{
+	/* The cache lags: the API server has the pod that the request is meant for. */
+	struct test test = {.theirs = "{\"metadata\":{\"name\":\"ticdc-1\",\"uid\":\"12345678-0\"}}"};
+
+	(void)state;
+	start(&test, "ticdc-0",
+	      DRAIN("rollout-ticdc-1-12345678", "\"podName\":\"ticdc-1\",\"reason\":\"the pod is to be replaced\"", ""));
+	assert_done(&test, 95000, "");
+	test.theirs = POD("ticdc-1", "ticdc-drain");
+	assert_done(&test, 10000, "delete rollout-ticdc-1-12345678; ");
+	stop(&test);
+}
+
 /* Its cluster's preflight pod may be about to answer for it; or it is no TiCDC at all. */
 static void pod_without_a_sidecar_has_a_minute(void **state)
 {
@@ -386,6 +400,7 @@ int main(void)
 		cmocka_unit_test(what_is_about_another_clusters_pod_is_left_to_it),
 		cmocka_unit_test(what_is_left_alone_keeps_nothing_else_waiting),
 		cmocka_unit_test(successor_is_no_witness_for_a_pod),
+		cmocka_unit_test(rollouts_request_is_deleted_once_the_api_server_shows_its_pod_replaced),
 		cmocka_unit_test(pod_without_a_sidecar_has_a_minute),
 		cmocka_unit_test(what_cannot_be_a_pods_name_is_not_found),
 		cmocka_unit_test(capture_has_time_to_be_found),

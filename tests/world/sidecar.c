@@ -96,8 +96,24 @@ void sidecar_hang(struct pod *pod, int64_t span_ms)
 	sidecar_freeze(pod, span_ms);
 }
 
+/* Writes the first status, as a sidecar of 0.4.0 does for any request that has its pod's name. */
+static void inherit_requests(const struct pod *pod)
+{
+	const json_t *request;
+
+	for (size_t i = 0; (request = api_at("drainrequests", i)); i++) {
+		bool is_unserved = !node_at(request, "status") && !node_at(request, "spec.podUID");
+
+		if (is_unserved && is_equal(text_at(request, "spec.podName"), pod->name))
+			(void)api_patch("drainrequests", text_at(request, "metadata.name"),
+					json_pack("{s:{s:s, s:s}}", "status", "phase", "Pending", "podUID", pod->uid));
+	}
+}
+
 void sidecar_start(struct pod *pod)
 {
+	if (world.traits.inherits_requests)
+		inherit_requests(pod);
 	pod->kept = td_alloc(sizeof(*pod->kept));
 	pod->trouble_until_ms[TROUBLE_SIDECAR_HUNG] = 0;
 	start_daemon(pod);

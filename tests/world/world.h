@@ -90,6 +90,7 @@ struct traits {
 	bool has_scoped_quota;
 	bool has_own_hooks;	   /* a pod without a sidecar drains itself for up to 30 s */
 	bool has_silent_writers;   /* a helper leaves the rollout's request Drained when TiCDC restarts */
+	bool inherits_requests;	   /* as in 0.4.0, a new pod takes up the rollout's request for its predecessor */
 	bool has_old_crd;	   /* it prunes new fields of the status */
 	bool has_job;		   /* with TiCDC's labels and container name */
 	bool has_stuck_changefeed; /* from the beginning, which is no reason to wait */

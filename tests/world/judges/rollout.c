@@ -263,12 +263,19 @@ static void note_served_request(const struct record *request)
 	if (!pod || !request->is_from_controller || request->is_report ||
 	    json_is_true(node_at(request->object, "spec.dryRun")))
 		return;
+	if (!is_meant_for(request->object, pod) && !world.traits.inherits_requests)
+		sim_fail("rule 6: %s takes up the rollout's request for an earlier pod", pod->name);
 	if (is_about_last_process(pod, node_at(request->object, "status"))) {
 		if (!record_of(pod)->is_requested)
 			sim_count("judge: a request of the rollout passed to the next pod");
 		record_of(pod)->is_requested = true;
 		record_of(pod)->requested_capture = pod->capture;
 	}
+}
+
+static bool is_unserved_drain(const json_t *request)
+{
+	return !is_report(request) && !node_at(request, "spec.dryRun") && !node_at(request, "status");
 }
 
 void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause)
@@ -283,6 +290,8 @@ void judge_changed(const char *plural, const json_t *before, const json_t *after
 		note_new_request(after, cause);
 	else if (is_equal(plural, "drainrequests") && after)
 		note_served_request(record_of_object(after));
+	else if (is_equal(plural, "drainrequests") && cause && is_unserved_drain(before))
+		sim_count("judge: a request of the rollout was deleted unserved");
 }
 
 /* ---- rule 7 ---- */

@@ -94,14 +94,25 @@ struct record *record_of_object(const json_t *object)
 	return record;
 }
 
-/* The pod that a DrainRequest is about: by its uid, or else the newest pod of that name. */
+bool is_meant_for(const json_t *request, const struct pod *pod)
+{
+	const char *name = text_at(request, "metadata.name");
+
+	if (!is_equal(text_at(request, "spec.podName"), pod->name))
+		return false;
+	if (!is_equal(text_at(request, "spec.reason"), "the pod is to be replaced"))
+		return true;
+	return strncmp(strrchr(name, '-') + 1, pod->uid, 8) == 0;
+}
+
+/* The pod that a DrainRequest is about: by its uid, or else the newest pod that it may be meant for. */
 static struct pod *find_subject(const json_t *object)
 {
 	const char *uid = td_json_get_string_or(object, is_report(object) ? "spec.podUID" : "status.podUID", "");
 	struct pod *found = NULL;
 
 	FOR_EACH_POD (pod)
-		if (uid[0] ? strcmp(pod->uid, uid) == 0 : td_json_string_equals(object, "spec.podName", pod->name))
+		if (uid[0] ? strcmp(pod->uid, uid) == 0 : is_meant_for(object, pod))
 			found = pod;
 	return found;
 }
@@ -112,7 +123,7 @@ static void note_wanted(const struct pod *pod)
 		truth_of(pod)->wanted_ms = sim_now_ms();
 }
 
-/* A request that no pod has taken up passes on to the next pod of its name. */
+/* A user's request that no pod has taken up passes on to the next pod of its name. */
 static void resolve(struct record *record)
 {
 	const json_t *object = record->object;

@@ -77,6 +77,8 @@ bool has_responding_peer(const struct pod *pod);	     /* true if that could beco
 bool has_ended(const struct pod *pod);			     /* true if it is removed or in its last phase */
 bool has_been_sound(const struct pod *pod, int64_t span_ms); /* true if neither impaired nor stale */
 
+/* True if the request names the pod. A request of the rollout also has the pod's uid in its name. */
+bool is_meant_for(const json_t *request, const struct pod *pod);
 struct record *record_update(const json_t *before, const json_t *after); /* as in api_hooks.changed */
 struct record *record_of_object(const json_t *object);
 struct record *record_at(int index);		 /* NULL past the last */

@@ -203,8 +203,17 @@ static const struct life lives[] = {
 		.incidents = {{INCIDENT_SUSPENSION, 0, AT(40)}},
 	},
 	{
+		.name = "a request of the rollout that no sidecar took up does not drain the next pod",
+		.shows = "judge: a request of the rollout was deleted unserved",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_FOCUS, FOR(1), AT_ONCE},
+			   {FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_OTHER, FOR(1), .delay_ms = SECONDS(3)}},
+	},
+	{
 		.name = "the rollout finishes both drains if a request has passed to the next pod",
 		.shows = "judge: a request of the rollout passed to the next pod",
+		.traits = {.inherits_requests = true},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.faults = {{FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_FOCUS, FOR(1), AT_ONCE}},
@@ -213,7 +222,7 @@ static const struct life lives[] = {
 	{
 		.name = "the rollout finishes both drains if an election has voided the first proof",
 		.shows = "judge: a request of the rollout passed to the next pod",
-		.traits = {.silent_start_ms = SECONDS(12)},
+		.traits = {.inherits_requests = true, .silent_start_ms = SECONDS(12)},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.faults = {{FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_FOCUS, FOR(1), AT_ONCE}},
