@@ -214,6 +214,22 @@ static void a_group_is_guessed_to_have_a_label_only_where_none_is_known_to(void 
 	assert_int_equal(summarize("added=later", "", "", groups).replicas, 5);
 }
 
+static void a_workload_that_opts_out_is_the_last_choice(void **state)
+{
+	static const char statefulsets[] =
+		"{'metadata': {'name': 'a'}, 'spec': {'template': {'metadata': {'labels': {" TICDC "}, "
+		"'annotations': {'" TD_INJECT "': 'false'}}, 'spec': {'containers': [{'name': 'ticdc'}]}}}}";
+	const struct td_workload_filter filter = {"app=ticdc", "ticdc"};
+	struct td_workload_cache cache = load(&filter, statefulsets, WORKLOAD("b", "2", TICDC, ""), "");
+	struct td_workloads workloads;
+
+	(void)state;
+	td_workloads_summarize(&workloads, &cache, &filter);
+	assert_int_equal(workloads.replicas, 3);
+	assert_string_equal(td_json_get_string(workloads.first, "metadata.name"), "b");
+	td_workload_cache_done(&cache);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -224,6 +240,7 @@ int main(void)
 		cmocka_unit_test(the_cluster_is_known_while_the_pods_are_missing),
 		cmocka_unit_test(a_replacement_is_made_from_the_owners_current_template),
 		cmocka_unit_test(a_group_is_guessed_to_have_a_label_only_where_none_is_known_to),
+		cmocka_unit_test(a_workload_that_opts_out_is_the_last_choice),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

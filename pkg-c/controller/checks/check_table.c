@@ -240,10 +240,13 @@ static bool try_eviction(struct check *check)
 static bool try_admission(struct check *check)
 {
 	struct td_prechecks *prechecks = check->prechecks;
+	/* The copy of a pod that opts out would not show that a missing pod is refused for its
+	 * sidecar. */
+	bool hides_refusal = prechecks->pod_is_missing && td_pod_opts_out(prechecks->pod);
+	const json_t *pod = hides_refusal ? NULL : prechecks->pod;
 
 	json_decref(prechecks->sent_pod);
-	prechecks->sent_pod =
-		td_replacement_pod_new(prechecks->pod, &prechecks->cache, &prechecks->filter);
+	prechecks->sent_pod = td_replacement_pod_new(pod, &prechecks->cache, &prechecks->filter);
 	return dry_run_pod(check, json_incref(prechecks->sent_pod));
 }
 

@@ -184,6 +184,13 @@ json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const
 
 /* ---- summing up the workloads' replica counts and settings ---- */
 
+static bool opts_out(const json_t *workload, enum td_workload_kind kind)
+{
+	const char *template = kind == TD_WORKLOAD_GROUPS ? GROUP_OVERLAY : "spec.template";
+
+	return td_pod_opts_out(td_json_get_path(workload, template));
+}
+
 static void add_workload(struct td_workloads *summary, const json_t *workload,
 			 enum td_workload_kind kind)
 {
@@ -201,7 +208,7 @@ static void add_workload(struct td_workloads *summary, const json_t *workload,
 		summary->min_ready_s = min_ready_s;
 	if (kind == TD_WORKLOAD_GROUPS)
 		summary->needs_operator = true;
-	if (!summary->first) {
+	if (!summary->first || opts_out(summary->first, summary->first_kind)) {
 		summary->first = workload;
 		summary->first_kind = kind;
 	}

@@ -61,7 +61,7 @@ struct td_workloads {
 	 * Operator runs. */
 	bool needs_operator;
 	/* The first workload whose replica count is not 0, borrowed from the cache, or NULL if
-	 * there is none. */
+	 * there is none. A workload whose pods opt out of the sidecar is the last choice. */
 	const json_t *first;
 	enum td_workload_kind first_kind;
 };
