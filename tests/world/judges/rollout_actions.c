@@ -6,6 +6,7 @@
 /* 2 s and a tick. On a bad network the read itself takes time, and FRESH_MS applies. */
 #define FRESH_LOAD_MS (SECONDS(2) + SLOW_TICK_MS)
 #define RESUME_MS SECONDS(70)
+#define BY_DURATION_MS SECONDS(15)
 #define HEADLESS_MS SECONDS(60)
 /* The rest of a survey that has become outdated, and the next survey, if both time out. */
 #define TWO_SURVEYS_MS SECONDS(8)
@@ -73,6 +74,7 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 	if (!is_taken_out(target))
 		record->requested_capture = target->capture;
 	record->is_requested = true;
+	record->requested_ms = sim_now_ms();
 	if (is_repeated)
 		return;
 	judge_new_replacement(target, "is drained", request);
@@ -111,6 +113,15 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 	}
 }
 
+/* True if the pod has been empty for BY_DURATION_MS in a drain that began after the election. That
+ * proof needs no coordinator's word, which a sidecar does not ask for while it yields the drain slot. */
+static bool is_proven_by_duration(const struct pod *pod)
+{
+	int64_t requested_ms = record_of(pod)->requested_ms;
+
+	return requested_ms > world.elected_ms && !is_recent(later(requested_ms, truth_of(pod)->work_ms), BY_DURATION_MS);
+}
+
 /* A new coordinator knows of no drain, and may be about to refill the pod. */
 static void judge_proof(const struct pod *pod, const struct api_request *request)
 {
@@ -118,7 +129,11 @@ static void judge_proof(const struct pod *pod, const struct api_request *request
 	bool was_hidden = judge.coordinator_hidden_ms >= world.elected_ms && is_fresh(judge.coordinator_hidden_ms, request);
 	bool can_know = world.elected_ms < oldest_fact_ms(request) && !was_hidden;
 
-	if (is_taken_out(pod) && has_new_coordinator && can_know)
+	if (!is_taken_out(pod) || !has_new_coordinator || !can_know)
+		return;
+	if (is_proven_by_duration(pod))
+		sim_count("judge: a pod was evicted after a proof by duration");
+	else
 		sim_fail("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
 }
 

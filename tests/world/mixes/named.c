@@ -21,6 +21,7 @@ struct life {
 	int replicas;
 	enum owner_kind owner;
 	bool is_ordered;
+	bool has_opted_out_owner;     /* a second owner, of one pod */
 	enum mode mode;		      /* unless the sidecars are merged */
 	struct fault_plan faults[4];  /* ended by one without a duration */
 	struct incident incidents[6]; /* ended by INCIDENT_NONE */
@@ -50,6 +51,16 @@ static const struct life lives[] = {
 		.mode = MODE_ALL_PODS,
 		.faults = {{FAULT_STALE_WATCH, MOMENT_EVICTED, FOR(100), AT_ONCE},
 			   {FAULT_POD_DELETED, MOMENT_EVICTED, AIM_OTHER, FOR(1), .delay_ms = SECONDS(15)}},
+	},
+	{
+		.name = "a refused sidecar is left out also if only a pod that opts out is left",
+		.shows = "judge: the refusal mark was set",
+		.replicas = 2,
+		.has_opted_out_owner = true,
+		.mode = MODE_NEW_PODS,
+		.faults = {{FAULT_PODS_REFUSED, FOR(20), .delay_ms = SECONDS(40)},
+			   {FAULT_SIDECAR_REFUSED, FOR(240), .delay_ms = SECONDS(55)}},
+		.incidents = {{INCIDENT_DELETION, 0, AT(41)}, {INCIDENT_DELETION, 1, AT(41)}},
 	},
 	{
 		.name = "a rollout stops when its new pods cannot replicate",
@@ -83,6 +94,16 @@ static const struct life lives[] = {
 		.faults = {{FAULT_MOVES_STUCK, MOMENT_DRAIN_ASKED, FOR(20), AT_ONCE}},
 		.incidents = {{INCIDENT_API_SILENT, 2, AT(40), .span_ms = SECONDS(30)},
 			      {INCIDENT_NEW_COORDINATOR, 0, AT(70)}},
+	},
+	{
+		.name = "after an election a pod is proven empty while a terminating pod has the drain slot",
+		.shows = "judge: a pod was evicted after a proof by duration",
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
+		.replicas = 4,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_BUDGET_BLOCKS, MOMENT_DRAIN_BEGUN, FOR(30), AT_ONCE},
+			   {FAULT_MOVES_STUCK, MOMENT_DRAINED, FOR(80), AT_ONCE}},
+		.incidents = {{INCIDENT_DELETION_WITH_COORDINATOR, 0, AT(45)}},
 	},
 	{
 		.name = "a silent TiCDC does not hide an election",
@@ -353,6 +374,9 @@ static void set_up(const struct life *life)
 		world.traits.grace_s = 600;
 	world.owners[world.owner_count++] = (struct owner){
 		.kind = life->owner, .name = "ticdc", .replicas = life->replicas, .is_ordered = life->is_ordered};
+	if (life->has_opted_out_owner)
+		world.owners[world.owner_count++] =
+			(struct owner){.kind = life->owner, .name = "another", .replicas = 1, .opts_out = true};
 	if (life->traits.has_merged_sidecars)
 		world.traits.first_version = (struct version){FIRST_VERSION, FIRST_VERSION};
 	else
