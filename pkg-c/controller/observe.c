@@ -162,7 +162,7 @@ static bool election_may_follow_proof(const struct td_ticdc_probe *probe,
 {
 	if (td_ticdc_probe_saw_handover(probe, capture))
 		return td_ticdc_probe_saw_election(probe, history->drain_since_ms);
-	return td_ticdc_probe_saw_election(probe, history->drain_requested.since_ms);
+	return td_ticdc_probe_saw_election(probe, history->request_lifetime.since_ms);
 }
 
 /* If the DrainRequest says Drained, checks that this is still true, and notes the result in *ret.

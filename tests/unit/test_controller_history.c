@@ -21,7 +21,7 @@ static void a_request_that_a_stale_watch_hides_counts_from_its_first_creation(vo
 	see(&history, TD_DRAIN_NONE, 3000);
 	td_history_record_drain_sent(&history, 4000);
 	see(&history, TD_DRAIN_DONE, 60000);
-	assert_int_equal(history.drain_requested.since_ms, 2000);
+	assert_int_equal(history.request_lifetime.since_ms, 2000);
 }
 
 static void a_second_request_counts_from_its_own_beginning(void **state)
@@ -33,7 +33,7 @@ static void a_second_request_counts_from_its_own_beginning(void **state)
 	see(&history, TD_DRAIN_NONE, 2000);
 	see(&history, TD_DRAIN_RUNNING, 3000);
 	see(&history, TD_DRAIN_DONE, 4000);
-	assert_int_equal(history.drain_requested.since_ms, 3000);
+	assert_int_equal(history.request_lifetime.since_ms, 3000);
 }
 
 static void a_response_from_before_the_drain_does_not_end_it(void **state)

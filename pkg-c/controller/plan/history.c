@@ -210,7 +210,7 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		history->drain_key = key;
 		history->drain_since_ms = clock->now_ms;
 		history->drain_restarts = restarts;
-		td_streak_update(&history->drain_requested, ret->phase != TD_DRAIN_NONE,
+		td_streak_update(&history->request_lifetime, ret->phase != TD_DRAIN_NONE,
 				 clock->now_ms);
 	}
 	if (ret->phase == TD_DRAIN_DONE)
@@ -315,7 +315,7 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 
 void td_history_record_drain_sent(struct td_pod_history *history, int64_t now_ms)
 {
-	td_streak_update(&history->drain_requested, true, now_ms);
+	td_streak_update(&history->request_lifetime, true, now_ms);
 }
 
 void td_history_record_action(struct td_pod_history *history, enum td_action action,

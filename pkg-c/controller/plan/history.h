@@ -48,7 +48,7 @@ struct td_pod_history {
 	int64_t drain_since_ms;
 	/* Runs from when the controller asked for the pod's DrainRequest, or else first saw it,
 	 * until that request is gone. */
-	struct td_streak drain_requested;
+	struct td_streak request_lifetime;
 	/* True if the controller has requested this pod's drain. TiCDC keeps the capture drained
 	 * when the DrainRequest is deleted, so this outlasts the request. */
 	bool drain_asked;
