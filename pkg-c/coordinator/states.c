@@ -207,7 +207,6 @@ static void free_the_slot(struct td_core *core)
 static void diagnose_wait(struct td_core *core)
 {
 	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
-	td_poll_every(core, TD_REQUEST_COUNTS, CAPTURES_POLL_MS);
 	if (td_proof_by_duration(core))
 		td_core_become(core, TD_STATE_PROVING);
 	else if (td_core_is_fresh(core, TD_REQUEST_CAPTURES) && check_destination(core))
@@ -256,10 +255,10 @@ static void asking(struct td_core *core)
 
 	td_poll_every(core, TD_REQUEST_STATUS,
 		      td_core_waits_for_slot(core) ? STATUS_POLL_MS : POLL_SLOW_MS);
-	/* Keep reading the capture's metrics: until its drain begins, it can receive work from
-	 * other terminating pods. */
-	if (core->peers.has_terminating)
-		td_poll_every(core, TD_REQUEST_COUNTS, RETRY_MS);
+	/* Keep reading the capture's metrics: until its drain begins, it can receive work, above
+	 * all from other terminating pods. */
+	td_poll_every(core, TD_REQUEST_COUNTS,
+		      core->peers.has_terminating ? RETRY_MS : STATUS_POLL_MS);
 	if (is_marked(core) || has_begun(core)) {
 		/* The drain has begun. Earlier reads that showed the capture empty no longer count,
 		 * because it may have received work since. */

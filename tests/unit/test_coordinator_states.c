@@ -677,6 +677,25 @@ static void ticdcs_slot_is_asked_for_often_when_it_gets_free(void **state)
 	assert_in_range(s.asked[TD_REQUEST_DRAIN], asked + 9, asked + 11);
 }
 
+/* TiCDC places the work of a pod that has stopped undrained, and holds its slot until it is delisted. */
+static void a_queued_capture_notices_work_from_a_pod_that_has_gone(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.left = 1;
+	s.goal.peers_terminating = 1;
+	script_want(&s);
+	s.goal.peers_terminating = 0;
+	script_delete(&s);
+	script_pass(&s, 1000);
+	s.counts.dispatchers = 20;
+	script_pass(&s, 5000);
+	assert_int_equal(s.core.state, TD_STATE_ASKING);
+	assert_int_equal(s.core.counts.dispatchers, 20);
+}
+
 static void a_capture_that_holds_nothing_does_not_queue_for_ever(void **state)
 {
 	struct script s;
@@ -1677,6 +1696,7 @@ int main(void)
 		cmocka_unit_test(a_drain_has_begun_when_the_answer_says_so),
 		cmocka_unit_test(a_small_drain_is_not_taken_for_one_that_waits),
 		cmocka_unit_test(ticdcs_slot_is_asked_for_often_when_it_gets_free),
+		cmocka_unit_test(a_queued_capture_notices_work_from_a_pod_that_has_gone),
 		cmocka_unit_test(a_capture_that_holds_nothing_does_not_queue_for_ever),
 		cmocka_unit_test(an_old_build_among_them_is_told_by_a_zero_that_changes_nothing),
 		cmocka_unit_test(an_empty_capture_is_proven_while_ticdc_says_0),
