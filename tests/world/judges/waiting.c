@@ -51,6 +51,22 @@ static bool has_seen_full_stop(const struct pod *pod)
 	return has_been_sound(pod, span_ms);
 }
 
+/* True if a Deployment's pod has a random name that ends like a StatefulSet's. The sidecars then cannot
+ * tell when a successor is due, and drain as usual. */
+static bool has_misleading_name(void)
+{
+	FOR_EACH_POD (pod) {
+		const char *suffix;
+
+		if (!pod->owner || pod->owner->kind != OWNER_DEPLOYMENT || !pod_is_terminating(pod))
+			continue;
+		suffix = strrchr(pod->name, '-') + 1;
+		if (strspn(suffix, "0123456789") == strlen(suffix))
+			return true;
+	}
+	return false;
+}
+
 void judge_full_stop(void)
 {
 	bool is_due = false;
@@ -64,7 +80,11 @@ void judge_full_stop(void)
 	FOR_EACH_REPLICA (pod) {
 		bool waits = pod->ticdc.state == CONTAINER_IN_HOOK && truth_of(pod)->released_ms < pod->deleted_ms;
 
-		if (waits && !is_recent(successor_due_ms, GIVING_UP_MS) && has_seen_full_stop(pod))
+		if (!waits || is_recent(successor_due_ms, GIVING_UP_MS) || !has_seen_full_stop(pod))
+			continue;
+		if (has_misleading_name())
+			sim_count("judge: a full stop was in doubt, for a name that ends with digits");
+		else
 			sim_fail("%s still drains, although all pods stop and no successor comes", pod->name);
 	}
 }

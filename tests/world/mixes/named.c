@@ -217,6 +217,15 @@ static const struct life lives[] = {
 		.incidents = {{INCIDENT_SUSPENSION, 0, AT(40)}},
 	},
 	{
+		.name = "pods that stop for good drain as usual if a random name looks like an ordinal",
+		.shows = "judge: a full stop was in doubt, for a name that ends with digits",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.owner = OWNER_DEPLOYMENT,
+		.faults = {{FAULT_MOVES_STUCK, FOR(120), .delay_ms = SECONDS(39)}},
+		.incidents = {{INCIDENT_SUSPENSION, 0, AT(40)}, {INCIDENT_FORCED_DELETION, 0, AT(45)}},
+	},
+	{
 		.name = "the last pod does not resign for a peer that has gone",
 		.shows = "report: Undrained, by the pod's own sidecar",
 		.traits = {.has_merged_sidecars = true},
