@@ -21,6 +21,7 @@ echo "The seeds begin at $first."
 for simulation in simulate simulate-controller simulate-reports; do
   step "$simulation" FIRST="$first" SEEDS="$seeds"
 done
+step cover
 step mutate
 step mutate-rows
 step sweep

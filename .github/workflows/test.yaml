@@ -25,7 +25,6 @@ jobs:
           - e2e SCENARIO=--rest
           - exhaustive
           - fuzz
-          - cover
           - demo
           - plugin
     runs-on: ubuntu-24.04
