@@ -166,7 +166,13 @@ static void identifying(struct td_core *core)
 static void request_resignation(struct td_core *core, int64_t pause_ms)
 {
 	int64_t max_ms = pause_ms * RESIGN_BACKOFF_FACTOR_MAX;
+	bool coordinator_is_unknown = td_core_is_failing(core, TD_REQUEST_STATUS) &&
+				      td_core_is_failing(core, TD_REQUEST_CAPTURES);
 
+	/* TiCDC forwards the request to its current coordinator. If the local capture has died,
+	 * that would depose its successor. */
+	if (coordinator_is_unknown)
+		return;
 	/* If the local capture resigned for a peer that does not respond, TiCDC would have no
 	 * coordinator until that peer's lease ends. */
 	if (is_coordinator(core) && !td_peer_loss_has_live_peer(core))

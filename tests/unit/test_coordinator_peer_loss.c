@@ -179,6 +179,28 @@ static void a_coordinator_resigns_only_for_a_peer_that_responds(void **state)
 	}
 }
 
+/* A resignation is forwarded to the current coordinator, which may be the successor of a dead capture. */
+static void no_resignation_is_requested_while_the_coordinator_is_unknown(void **state)
+{
+	struct script s;
+	unsigned resignations;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.status.is_coordinator = true;
+	(void)strcpy(s.others.coordinator, "mine");
+	script_delete(&s);
+	script_until(&s, TD_STATE_MOVING_OWNERSHIP, 1000);
+	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = s.silent[TD_REQUEST_CAPTURES] = true;
+	script_pass(&s, 6000);
+	resignations = s.asked[TD_REQUEST_RESIGN];
+	script_pass(&s, 20000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], resignations);
+	s.silent[TD_REQUEST_CAPTURES] = false;
+	script_pass(&s, 12000);
+	assert_true(s.asked[TD_REQUEST_RESIGN] > resignations);
+}
+
 /* TiCDC lists a stopped capture for seconds. It counts as available once its address is silent. */
 static void an_earlier_probe_does_not_vouch_for_a_capture_that_appears(void **state)
 {
@@ -366,6 +388,7 @@ int main(void)
 		cmocka_unit_test(a_coordinator_that_responds_is_a_live_peer),
 		cmocka_unit_test(peers_that_are_only_listed_are_lost),
 		cmocka_unit_test(a_coordinator_resigns_only_for_a_peer_that_responds),
+		cmocka_unit_test(no_resignation_is_requested_while_the_coordinator_is_unknown),
 		cmocka_unit_test(an_earlier_probe_does_not_vouch_for_a_capture_that_appears),
 		cmocka_unit_test(a_capture_that_replicates_waits_for_a_pod_that_is_starting),
 		cmocka_unit_test(a_draining_capture_waits_for_a_starting_pod_only_within_the_bound),
