@@ -77,15 +77,15 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if a drained pod has stopped, and was not checked until its end. It may have received work
- * after the last check. */
-static bool has_old_proof(const struct td_outcome_input *input)
+/* True if the pod has stopped, and was not checked until its end. It may have received work after
+ * the last check. */
+static bool has_ended_unwatched(const struct td_outcome_input *input)
 {
 	const struct td_core *core = input->core;
 	const struct td_poll *counts = &core->polls[TD_REQUEST_COUNTS];
 	int64_t ended_ms = core->clock.now_ms;
 
-	if (!input->is_gone || core->state != TD_STATE_DRAINED)
+	if (!input->is_gone)
 		return false;
 	/* TiCDC closes its port a few seconds before the pod stops. */
 	if (td_core_has_stopped_listening(core))
@@ -164,7 +164,7 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 
 	if (input->is_refilled && status->phase != TD_PHASE_DRAINED) {
 		td_drain_status_for_refilled_pod(core, input->pod_name, status);
-	} else if (has_old_proof(input)) {
+	} else if (core->state == TD_STATE_DRAINED && has_ended_unwatched(input)) {
 		describe_last_proof(input->pod_name, status);
 	} else if (has_vanished(input)) {
 		describe_capture_gone(input->pod_name, status);
@@ -195,7 +195,7 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
 		describe_last_proof(input->pod_name, status);
-		if (!input->is_gone && td_core_looks_empty(input->core))
+		if (td_core_looks_empty(input->core) && !has_ended_unwatched(input))
 			set_message(
 				status,
 				"%s was drained earlier, and still looked empty at the last check",

@@ -159,6 +159,22 @@ static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
 
+static void a_pod_that_was_read_until_its_end_was_checked(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_NOWHERE_TO_GO);
+	read_tables(&test, 0, 0);
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
+	test.input.is_gone = true;
+	test.core.clock.now_ms = 90000;
+	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 87000;
+	assert_non_null(strstr(summary(&test)->message, "still looked empty at the last check"));
+	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 80000;
+	assert_non_null(strstr(summary(&test)->message, "no later check was possible"));
+}
+
 static void a_request_that_fails_after_a_helpers_proof_keeps_its_counts(void **state)
 {
 	struct test test;
@@ -356,6 +372,7 @@ int main(void)
 		cmocka_unit_test(an_earlier_proof_stands_until_something_newer_is_read),
 		cmocka_unit_test(work_that_was_read_before_a_helpers_proof_is_gone),
 		cmocka_unit_test(a_second_proof_that_runs_out_of_time_leaves_the_first),
+		cmocka_unit_test(a_pod_that_was_read_until_its_end_was_checked),
 		cmocka_unit_test(a_request_that_fails_after_a_helpers_proof_keeps_its_counts),
 		cmocka_unit_test(a_capture_that_vanished_with_work_is_not_called_drained),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
