@@ -205,6 +205,7 @@ static bool try_token(struct check *check)
 	if (!check->prechecks->token_file[0])
 		return false;
 	request.token = token = td_file_read_trimmed(check->prechecks->token_file, &err);
+	check->prechecks->tried_token = td_hash_string(token ? token : "");
 	if (token && token[0]) {
 		(void)ask(check, &request, NULL);
 	} else {
@@ -213,6 +214,16 @@ static bool try_token(struct check *check)
 	}
 	td_secret_free(token);
 	return true;
+}
+
+bool td_checks_token_has_changed(const struct td_prechecks *prechecks)
+{
+	struct td_error err;
+	char *token = td_file_read_trimmed(prechecks->token_file, &err);
+	bool has_changed = td_hash_string(token ? token : "") != prechecks->tried_token;
+
+	td_secret_free(token);
+	return has_changed;
 }
 
 static bool get_service(struct check *check)

@@ -87,6 +87,10 @@ static int64_t check_due_ms(struct td_prechecks *prechecks, enum td_check id, en
 	if (id == TD_CHECK_ADMISSION && prechecks->admission_is_unconfirmed &&
 	    !check->result.errors.is_running)
 		early_ms = check->result.time.observed_ms + CONFIRMATION_PERIOD_MS;
+	/* The status advises deleting a refused token, and must not do so for its replacement. */
+	if (id == TD_CHECK_TOKEN && check->result.refusals.is_running &&
+	    td_checks_token_has_changed(prechecks))
+		early_ms = TD_NEVER_MS;
 	return early_ms < due_ms ? early_ms : due_ms;
 }
 

@@ -84,6 +84,9 @@ extern const struct td_check_type td_check_types[TD_CHECK_COUNT];
  * `kinds` such kinds. While the rollout is idle, they share one LIST in 80 s. */
 struct td_check_timing td_owner_list_timing(int kinds);
 
+/* True if the sidecars' token differs from the token that was tried last. It reads the file. */
+bool td_checks_token_has_changed(const struct td_prechecks *prechecks);
+
 /* The parts of an API server's response that a check stores. */
 struct payload {
 	/* The response's JSON. Large LISTs are not stored whole. From a LIST of pods only the pod
@@ -127,6 +130,8 @@ struct td_prechecks {
 	struct td_queue *queue;
 	const struct td_informer *templates;
 	const char *token_file;
+	/* The hash of the token that was tried last. */
+	uint64_t tried_token;
 	struct check checks[TD_CHECK_COUNT];
 	int64_t action_ms;
 

@@ -1,0 +1,100 @@
+/* Which checks an idle controller sends before their time. */
+#include "base_test.h"
+#include "controller_caches.h"
+
+#include "controller/checks/prechecks_internal.h"
+
+#include <unistd.h>
+
+/* How often an idle controller reconciles. */
+#define IDLE_MS 80000
+
+struct test {
+	struct caches caches; /* first, because the peer's `test` points here */
+	struct td_queue queue;
+	struct td_prechecks *prechecks;
+	bool accepts_token;
+	unsigned requests;
+};
+
+static void on_request(struct peer *peer, const struct peer_request *request)
+{
+	struct test *test = peer->test;
+
+	if (!strstr(request->uri, "/drainrequests?limit=1")) {
+		caches_on_request(peer, request);
+		return;
+	}
+	test->requests++;
+	if (test->accepts_token)
+		peer_reply(request, 200, "{}");
+	else
+		peer_refuse(request, 401, "Unauthorized", "Unauthorized");
+}
+
+/* Runs the check of the token alone. */
+static void reconcile(struct td_clock *clock, void *userdata)
+{
+	struct test *test = userdata;
+
+	for (struct check *check = test->prechecks->checks; check < test->prechecks->checks + TD_CHECK_COUNT; check++)
+		if (check->type != &td_check_types[TD_CHECK_TOKEN])
+			check->result = (struct td_check_result){.kind = TD_RESULT_SKIPPED, .key = td_check_key(check)};
+	test->queue.success_ms = clock->now_ms;
+	td_checks_evaluate(test->prechecks, clock->now_ms);
+	td_prechecks_run(test->prechecks, TD_PACE_IDLE, false, clock);
+}
+
+static const char *token_reason_after_reconcile(struct test *test)
+{
+	td_queue_add(&test->queue);
+	peer_run_for(&test->caches.peer, IDLE_MS);
+	return td_prechecks_conditions(test->prechecks)[TD_CONDITION_SIDECARS_AUTHORIZED].reason;
+}
+
+static void write_token(const char *path, const char *token)
+{
+	FILE *file = fopen(path, "w");
+
+	assert_non_null(file);
+	assert_true(fputs(token, file) >= 0);
+	assert_int_equal(fclose(file), 0);
+}
+
+static void a_refused_token_is_tried_again_when_it_has_been_renewed(void **state)
+{
+	char path[] = "/tmp/td-token-XXXXXX";
+	struct test test = {.caches.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}}"};
+	unsigned requests;
+
+	(void)state;
+	assert_int_equal(close(mkstemp(path)), 0);
+	write_token(path, "old");
+	caches_start(&test.caches);
+	test.caches.peer.handler = on_request;
+	td_queue_init(&test.queue, &test.caches.context, reconcile, &test);
+	test.prechecks = td_prechecks_new(&test.queue, NULL, path);
+	test.prechecks->filter.selector = "app=ticdc";
+
+	assert_string_equal(token_reason_after_reconcile(&test), "NotValid");
+	requests = test.requests;
+	assert_string_equal(token_reason_after_reconcile(&test), "NotValid");
+	assert_int_equal(test.requests, requests);
+	write_token(path, "new");
+	test.accepts_token = true;
+	assert_string_equal(token_reason_after_reconcile(&test), "Authorized");
+
+	td_prechecks_free(test.prechecks);
+	td_queue_done(&test.queue);
+	caches_stop(&test.caches);
+	assert_int_equal(unlink(path), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_refused_token_is_tried_again_when_it_has_been_renewed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
