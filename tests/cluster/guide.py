@@ -7,8 +7,14 @@ import registry
 from machine import HERE
 
 ROOT = HERE.parent.parent
-VERSION = re.search(r"(?m)^version: (.*)", (ROOT / "charts/ticdc-drain/Chart.yaml").read_text())[1]
 _BLOCK = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+
+
+def version_of(tree):
+    return re.search(r"(?m)^version: (.*)", (tree / "charts/ticdc-drain/Chart.yaml").read_text())[1]
+
+
+VERSION = version_of(ROOT)
 
 
 def all_blocks(path):

@@ -1,6 +1,5 @@
 """From the last release to this checkout and back, by the commands of the manual."""
 
-import re
 import subprocess
 
 import guide
@@ -15,10 +14,6 @@ from world import SYSTEM, SYSTEM_NAMESPACE, wait_for
 LAST_TREE = CACHE / "last"
 
 
-def version_of(tree):
-    return re.search(r"(?m)^version: (.*)", (tree / "charts/ticdc-drain/Chart.yaml").read_text())[1]
-
-
 def helm(*args):
     done = subprocess.run(["helm", *args], env=registry.ENVIRONMENT, capture_output=True, text=True, timeout=330,
                           check=False)
@@ -28,7 +23,7 @@ def helm(*args):
 
 def install_last_release(world):
     """Pushes the last release's charts beside today's, and installs them. The nodes have its image, tagged `last`."""
-    charts, version = f"oci://{registry.published()}/charts", version_of(LAST_TREE)
+    charts, version = f"oci://{registry.published()}/charts", guide.version_of(LAST_TREE)
     for chart in (SYSTEM, "ticdc-drain"):
         helm("package", f"{LAST_TREE}/charts/{chart}", "--app-version=last", f"--destination={FOLDER}")
         helm("push", f"{FOLDER}/{chart}-{version}.tgz", charts)

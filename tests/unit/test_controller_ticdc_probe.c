@@ -72,6 +72,22 @@ static void reconcile(struct td_clock *clock, void *userdata)
 	(void)userdata;
 }
 
+/* `caches` has its pods already. */
+static struct td_ticdc_probe *start_probe(struct caches *caches, struct td_queue *queue)
+{
+	caches_start(caches);
+	caches->context.config = &config;
+	td_queue_init(queue, &caches->context, reconcile, NULL);
+	return td_ticdc_probe_new(queue);
+}
+
+static void stop_probe(struct td_ticdc_probe *probe, struct caches *caches, struct td_queue *queue)
+{
+	td_ticdc_probe_free(probe);
+	td_queue_done(queue);
+	caches_stop(caches);
+}
+
 /* True if the checkpoints are still known after a minute of these responses to the list. */
 static bool knows_checkpoints(const struct td_error *of_subject, const struct td_error *of_peer, const char *peers_cluster)
 {
@@ -86,10 +102,7 @@ static bool knows_checkpoints(const struct td_error *of_subject, const struct td
 	bool is_known;
 
 	(void)snprintf(other.origin.cluster, sizeof(other.origin.cluster), "%s", peers_cluster);
-	caches_start(&caches);
-	caches.context.config = &config;
-	td_queue_init(&queue, &caches.context, reconcile, NULL);
-	probe = td_ticdc_probe_new(&queue);
+	probe = start_probe(&caches, &queue);
 	for (int i = 0; i < 6; i++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
 
@@ -100,9 +113,7 @@ static bool knows_checkpoints(const struct td_error *of_subject, const struct td
 		peer_run_for(&caches.peer, 10000);
 	}
 	is_known = td_ticdc_probe_checkpoints(probe) != NULL;
-	td_ticdc_probe_free(probe);
-	td_queue_done(&queue);
-	caches_stop(&caches);
+	stop_probe(probe, &caches, &queue);
 	return is_known;
 }
 
@@ -143,10 +154,7 @@ static bool sees_handover(int64_t gap_ms)
 	struct td_queue queue;
 	bool is_handover;
 
-	caches_start(&caches);
-	caches.context.config = &config;
-	td_queue_init(&queue, &caches.context, reconcile, NULL);
-	probe = td_ticdc_probe_new(&queue);
+	probe = start_probe(&caches, &queue);
 	for (size_t i = 0; i < COUNT(coordinators); i++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
 		struct td_response response = {0};
@@ -159,9 +167,7 @@ static bool sees_handover(int64_t gap_ms)
 	}
 	assert_false(td_ticdc_probe_saw_handover(probe, "new"));
 	is_handover = td_ticdc_probe_saw_handover(probe, "old");
-	td_ticdc_probe_free(probe);
-	td_queue_done(&queue);
-	caches_stop(&caches);
+	stop_probe(probe, &caches, &queue);
 	return is_handover;
 }
 
@@ -187,10 +193,7 @@ static bool finds_coordinator_beside_silence(int64_t first_ms)
 	td_ticdc_captures_fn first_done;
 	bool is_found;
 
-	caches_start(&caches);
-	caches.context.config = &config;
-	td_queue_init(&queue, &caches.context, reconcile, NULL);
-	probe = td_ticdc_probe_new(&queue);
+	probe = start_probe(&caches, &queue);
 	clock = td_loop_clock(caches.peer.loop);
 	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
 	first_done = captures_list.done;
@@ -209,9 +212,7 @@ static bool finds_coordinator_beside_silence(int64_t first_ms)
 
 	peer_run_for(&caches.peer, 4000);
 	is_found = td_ticdc_probe_saw_election(probe, 0);
-	td_ticdc_probe_free(probe);
-	td_queue_done(&queue);
-	caches_stop(&caches);
+	stop_probe(probe, &caches, &queue);
 	return is_found;
 }
 
