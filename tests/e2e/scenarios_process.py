@@ -1,6 +1,7 @@
 """Situations (tests/mutate/rows) of one pod: its TiCDC process does not answer, its sidecar dies, somebody bothers it."""
 
 import contextlib
+import json
 import os
 import resource
 import signal
@@ -187,12 +188,20 @@ def kubelet_goes_away(stop):
     stop.cluster.kube_sim("POST", f"{container}/kubelet-restart", {"awaySeconds": 25})
 
 
+def assert_proven_anew(stop):
+    """The gate opened on a new proof. The phase does not show that, because it stays Drained after the first proof."""
+    log = stop.cluster.log_of(stop.pod).partition('"event":"gate_opened"')[0]
+    states = [json.loads(line)["state"] for line in log.splitlines() if '"event":"drain"' in line]
+    assert states[-1] == "Empty", states
+
+
 def scenario_kubelet_is_away_until_after_the_deadline():
     """When it comes back it asks anew, and waits anew."""
     with cluster_of("N1", grace=20) as cluster:
         stop = Stop(cluster).delete()
         kubelet_goes_away(stop)
         stop.drained(60)
+        assert_proven_anew(stop)
 
 
 def scenario_kubelet_is_away_and_work_comes_back():
@@ -203,7 +212,8 @@ def scenario_kubelet_is_away_and_work_comes_back():
         stop.delete()
         kubelet_goes_away(stop)
         cluster.sim("DELETE", "/sim/fault")
-        wait_for("it is empty", lambda: not holds(stop.truth()), 20)
-        cluster.fault("flow_back", capture=stop.address, ms=8000)
+        cluster.wait_phase(stop.report, "Drained", timeout=20)
+        cluster.fault("flow_back", capture=stop.address, ms=0)
         wait_for("work is back", lambda: any(e["event"] == "move_done" and e["destination"] == stop.id for e in cluster.judge()["timeline"]), 20)
         stop.drained(60)
+        assert_proven_anew(stop)

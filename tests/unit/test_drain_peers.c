@@ -53,11 +53,49 @@ static void a_starting_pod_is_not_taken_for_its_drained_predecessor(void **state
 	assert_false(drained_pod_stays(SILENT, 5000));
 }
 
+#define POD_AT(n, metadata)                                                                                                 \
+	"{'metadata':{" metadata "'name':'ticdc-" #n "','uid':'u-" #n "'},'spec':{" BOTH_CONTAINERS "},"                    \
+	"'status':{'podIP':'127.0.1." #n "'}}"
+#define STOPS_AT(time) "'deletionTimestamp':'2026-01-01T" time ":00Z','deletionGracePeriodSeconds':600,"
+
+/* If all pods are terminating and none took work, none could be drained. */
+static void a_terminating_peer_takes_work_unless_it_stops_before_the_local_pod(void **state)
+{
+	static const struct {
+		const char *pods;
+		bool stops_first;
+	} cases[] = {
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, STOPS_AT("10:09")), true},
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, STOPS_AT("10:11")), false},
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, STOPS_AT("10:10")), false}, /* the names decide */
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, ""), false},
+	};
+	const struct td_probed_capture peer = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
+					       .reachability = TD_PROBED_ALIVE};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_node node;
+		struct td_nodes nodes = {.at = &node};
+		struct cluster cluster;
+		struct td_peers peers;
+
+		cluster_start(&cluster, cases[i].pods, "", on_changed, NULL);
+		(void)cluster_run(&cluster, 100);
+		assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, &nodes, &peers));
+		assert_int_equal(peers.has_earlier_deadline, cases[i].stops_first);
+		assert_int_equal(peers.available, !cases[i].stops_first);
+		assert_int_equal(node.liveness, cases[i].stops_first ? TD_STOPPING : TD_ALIVE);
+		cluster_stop(&cluster);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_drained_pod_that_runs_on_keeps_the_slot_also_if_it_hangs),
 		cmocka_unit_test(a_starting_pod_is_not_taken_for_its_drained_predecessor),
+		cmocka_unit_test(a_terminating_peer_takes_work_unless_it_stops_before_the_local_pod),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
