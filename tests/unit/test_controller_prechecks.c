@@ -1,6 +1,7 @@
 /* Which checks an idle controller sends before their time. */
 #include "base_test.h"
 #include "controller_caches.h"
+#include "text_file.h"
 
 #include "controller/checks/prechecks_internal.h"
 
@@ -52,15 +53,6 @@ static const char *token_reason_after_reconcile(struct test *test)
 	return td_prechecks_conditions(test->prechecks)[TD_CONDITION_SIDECARS_AUTHORIZED].reason;
 }
 
-static void write_token(const char *path, const char *token)
-{
-	FILE *file = fopen(path, "w");
-
-	assert_non_null(file);
-	assert_true(fputs(token, file) >= 0);
-	assert_int_equal(fclose(file), 0);
-}
-
 static void a_refused_token_is_tried_again_when_it_has_been_renewed(void **state)
 {
 	char path[] = "/tmp/td-token-XXXXXX";
@@ -69,7 +61,7 @@ static void a_refused_token_is_tried_again_when_it_has_been_renewed(void **state
 
 	(void)state;
 	assert_int_equal(close(mkstemp(path)), 0);
-	write_token(path, "old");
+	write_file(path, "old");
 	caches_start(&test.caches);
 	test.caches.peer.handler = on_request;
 	td_queue_init(&test.queue, &test.caches.context, reconcile, &test);
@@ -80,7 +72,7 @@ static void a_refused_token_is_tried_again_when_it_has_been_renewed(void **state
 	requests = test.requests;
 	assert_string_equal(token_reason_after_reconcile(&test), "NotValid");
 	assert_int_equal(test.requests, requests);
-	write_token(path, "new");
+	write_file(path, "new");
 	test.accepts_token = true;
 	assert_string_equal(token_reason_after_reconcile(&test), "Authorized");
 

@@ -1,5 +1,6 @@
 /* URLs, headers, bodies, the words of errors, and the token. */
 #include "kube_peer.h"
+#include "text_file.h"
 
 #include "base/json.h"
 #include "kube/status.h"
@@ -120,15 +121,6 @@ static void expect_headers(struct peer *peer, const struct peer_request *request
 	peer_reply(request, 201, "{}");
 }
 
-static void write_token(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "w");
-
-	assert_non_null(file);
-	assert_int_equal(fputs(text, file) < 0, 0);
-	assert_int_equal(fclose(file), 0);
-}
-
 static void client_sends_verbs_headers_and_bodies(void **state)
 {
 	static const struct {
@@ -150,7 +142,7 @@ static void client_sends_verbs_headers_and_bodies(void **state)
 	(void)state;
 	assert_true(fd >= 0);
 	(void)close(fd);
-	write_token(path, "secret");
+	write_file(path, "secret");
 	peer_start(&peer, expect_headers, NULL);
 	peer.config.token_file = path;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -430,13 +422,13 @@ static void token_may_be_long_but_not_endless(void **state)
 	assert_non_null(text);
 	memset(text, 'x', 16384 + 1);
 	text[16384 + 1] = '\0';
-	write_token(path, text);
+	write_file(path, text);
 	peer_start(&peer, answer_object, NULL);
 	peer.config.token_file = path;
 	call(&peer, &request, &result);
 	assert_int_equal(result.err.code, TD_ERR_TOO_LARGE);
 	text[16384] = '\0';
-	write_token(path, text);
+	write_file(path, text);
 	call(&peer, &request, &result);
 	assert_int_equal(result.err.code, TD_OK);
 	json_decref(result.object);
@@ -452,7 +444,7 @@ static void answer_by_token(struct peer *peer, const struct peer_request *reques
 		peer_reply(request, 200, "{}");
 		return;
 	}
-	write_token(peer->config.token_file, "new");
+	write_file(peer->config.token_file, "new");
 	peer_refuse(request, 401, "Unauthorized", "Unauthorized");
 }
 
@@ -467,7 +459,7 @@ static void client_uses_the_new_token_after_a_401(void **state)
 	(void)state;
 	assert_true(fd >= 0);
 	(void)close(fd);
-	write_token(path, "old");
+	write_file(path, "old");
 	peer_start(&peer, answer_by_token, NULL);
 	peer.config.token_file = path;
 	call(&peer, &request, &result);
@@ -501,7 +493,7 @@ static void client_speaks_for_somebody_else_with_his_token_alone(void **state)
 	(void)state;
 	assert_true(fd >= 0);
 	(void)close(fd);
-	write_token(path, "ours");
+	write_file(path, "ours");
 	peer_start(&peer, answer_the_caller, NULL);
 	peer.config.token_file = path;
 	for (int i = 0; i < 2; i++) {

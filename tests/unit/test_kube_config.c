@@ -1,5 +1,6 @@
 /* What the kubelet gives a pod, whole and not. */
 #include "kube/config.h"
+#include "text_file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,15 +21,6 @@ static const char *path_of(const char *name)
 
 	(void)snprintf(path, sizeof(path), "%s/%s", folder, name);
 	return path;
-}
-
-static void write_file(const char *name, const char *text)
-{
-	FILE *file = fopen(path_of(name), "w");
-
-	assert_non_null(file);
-	assert_true(fputs(text, file) >= 0);
-	assert_int_equal(fclose(file), 0);
 }
 
 static int make_folder(void **state)
@@ -105,7 +97,7 @@ static void account_is_found_when_all_its_files_are_there(void **state)
 	assert_int_equal(td_kube_config_check_service_account(&config, &err), TD_ERR_SYSTEM);
 	assert_non_null(strstr(err.text, path_of("namespace")));
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-		write_file(steps[i].name, steps[i].text);
+		write_file(path_of(steps[i].name), steps[i].text);
 		assert_int_equal(td_kube_config_check_service_account(&config, &err) == TD_OK, steps[i].is_found);
 		assert_true(steps[i].is_found || strstr(err.text, folder));
 	}

@@ -4,6 +4,7 @@
 #include "net/http_server.h"
 #include "net_certificates.h"
 #include "net_client.h"
+#include "text_file.h"
 
 #include <curl/curl.h>
 #include <dlfcn.h>
@@ -65,15 +66,6 @@ static void copy_file(const char *from, const char *to)
 	assert_int_equal(fwrite(bytes, 1, len, file), len);
 	fclose(file);
 	assert_return_code(rename(temporary, to), errno);
-}
-
-static void write_text(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "w");
-
-	assert_non_null(file);
-	fputs(text, file);
-	fclose(file);
 }
 
 static void install(struct secure *secure, const struct identity *identity)
@@ -221,7 +213,7 @@ static void unusable_new_certificate_leaves_the_old_one_in_service(void **state)
 
 	(void)state;
 	secure_init(&secure);
-	write_text(secure.files.certificate_file, "-----BEGIN CERTIFICATE-----\nhalf");
+	write_file(secure.files.certificate_file, "-----BEGIN CERTIFICATE-----\nhalf");
 	assert_int_equal(ask(&secure, secure.url, all.authority.certificate_file)->status, 200);
 	copy_file(all.foreign.certificate_file, secure.files.certificate_file); /* new certificate, old key: no pair yet */
 	assert_int_equal(ask(&secure, secure.url, all.authority.certificate_file)->status, 200);

@@ -1,5 +1,6 @@
 /* What all calls have in common: how they are sent, when they give up, and that each ends exactly once or, cancelled, not at all. */
 #include "ticdc_peer.h"
+#include "text_file.h"
 
 #include <errno.h>
 
@@ -241,15 +242,6 @@ static void the_client_may_be_freed_by_whoever_hears(void **state)
 }
 
 /* ---- credentials ---- */
-
-static void write_file(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "w");
-
-	assert_non_null(file);
-	assert_true(fputs(text, file) >= 0);
-	assert_int_equal(fclose(file), 0);
-}
 
 static void credentials_go_with_changes_and_are_read_each_time(void **state)
 {
