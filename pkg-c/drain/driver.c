@@ -123,6 +123,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	struct td_driver *driver = userdata;
 	struct td_response response = response_of(TD_REQUEST_COUNTS, err);
 
+	response.refused = err->sys_errno == ECONNREFUSED;
 	if (!response.error) {
 		response.status = load->status;
 		response.counts = load->counts;

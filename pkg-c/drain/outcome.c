@@ -325,8 +325,12 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,
 				&ret->status);
 	correct_verdict(input, &ret->status);
+	ret->repeats_proof = false;
 	if (has_previous_proof(input)) {
+		enum td_phase own_phase = ret->status.phase;
+
 		keep_drained(input, &ret->status);
+		ret->repeats_proof = ret->status.phase != own_phase;
 		/* Any work that this daemon has read is older than that proof. */
 		if (ret->status.phase == TD_PHASE_DRAINED)
 			ret->core.counts = (struct td_work_counts){0};

@@ -40,6 +40,8 @@ struct td_outcome {
 	 * earlier. */
 	struct td_core core;
 	struct td_drain_status status;
+	/* True if the phase is Drained only because the DrainRequest already says so. */
+	bool repeats_proof;
 };
 
 /* True if the last read of the capture shows work, and is not older than since_ms. */

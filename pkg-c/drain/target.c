@@ -577,12 +577,22 @@ static bool may_follow_report(const struct td_target *target)
 	       td_status_writer_flush_state(target->report) != TD_FLUSH_PENDING;
 }
 
+/* True if the status to write repeats a Drained that the DrainRequest no longer shows. That status
+ * was computed from a stale copy, as after a freeze of the sidecar. */
+static bool repeats_withdrawn_proof(const struct td_target *target)
+{
+	const struct td_drainrequest *previous = previous_status(target);
+
+	return target->shown.repeats_proof && previous && !previous->is_drained;
+}
+
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
 {
 	bool is_refilled = target->refilled_capture[0];
+	bool stays_final = finality == TD_FINAL && target->finality == TD_FINAL;
 	enum td_write decision;
 
-	if (finality != TD_FINAL || target->finality != TD_FINAL || is_refilled)
+	if (!stays_final || is_refilled || repeats_withdrawn_proof(target))
 		target->shown = target->outcome;
 	/* A refilled pod and its sidecar may stop at any moment, so the report stays closed. */
 	target->finality = is_refilled ? TD_FINAL : finality;

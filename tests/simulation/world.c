@@ -351,7 +351,8 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		*answer = (struct td_response){.kind = TD_REQUEST_CAPTURES, .peers = {.registered = true}};
 	}
 	answer->no_leader = answer->error && strstr(answer->error, "no leader");
-	answer->refused = answer->kind == TD_REQUEST_STATUS && pod->capture == NOBODY && !hangs;
+	if (answer->kind == TD_REQUEST_STATUS || answer->kind == TD_REQUEST_COUNTS)
+		answer->refused = pod->capture == NOBODY && !hangs;
 	if (answer->error)
 		return;
 	switch (answer->kind) {

@@ -5,6 +5,7 @@
 
 #include "drain/target.h"
 
+#define ADDRESS_MAX 32
 #define OPEN_DRAINED "'phase':'Drained','captureID':'old','podUID':'u-0'"
 #define METRICS                                                                                                             \
 	"ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"                                                  \
@@ -23,7 +24,9 @@ struct test {
 	enum td_finality finality;
 	int tables;
 	const char *capture;
-	char coordinator_address[32]; /* a second port of the same server */
+	/* Further ports of the API server. */
+	char ticdc_address[ADDRESS_MAX], coordinator_address[ADDRESS_MAX];
+	struct evhttp_bound_socket *ticdc_port;
 };
 
 static json_t *listed(const char *capture, bool is_owner, const char *address)
@@ -48,6 +51,8 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	struct test *test = peer->test;
 	char metrics[400];
 
+	/* A connection that stayed open would outlive its port. */
+	peer_set_header(request, "Connection", "close");
 	if (strstr(request->uri, "/namespaces/")) {
 		cluster_on_request(peer, request);
 	} else if (strcmp(request->uri, "/metrics") == 0) {
@@ -71,7 +76,7 @@ static void reconcile(void *userdata)
 	td_target_sync_status(test->target, test->finality);
 }
 
-static void start_coordinator(struct test *test)
+static struct evhttp_bound_socket *open_port(struct test *test, char ret_address[ADDRESS_MAX])
 {
 	struct evhttp_bound_socket *socket = evhttp_bind_socket_with_handle(test->cluster.peer.evhttp, "127.0.0.1", 0);
 	struct sockaddr_in address;
@@ -79,8 +84,8 @@ static void start_coordinator(struct test *test)
 
 	assert_non_null(socket);
 	assert_int_equal(getsockname(evhttp_bound_socket_get_fd(socket), (struct sockaddr *)&address, &size), 0);
-	(void)snprintf(test->coordinator_address, sizeof(test->coordinator_address), "127.0.0.1:%d",
-		       ntohs(address.sin_port));
+	(void)snprintf(ret_address, ADDRESS_MAX, "127.0.0.1:%d", ntohs(address.sin_port));
+	return socket;
 }
 
 /* The capture "old" is empty, unless the caller has set other values. */
@@ -90,7 +95,11 @@ static void start(struct test *test, const char *drains)
 
 	cluster_start(&test->cluster, "", drains, reconcile, test);
 	test->cluster.peer.handler = on_request;
-	start_coordinator(test);
+	(void)open_port(test, test->coordinator_address);
+	test->ticdc_port = open_port(test, test->ticdc_address);
+	test->cluster.config.ticdc_address = test->ticdc_address;
+	test->cluster.context.process.name = test->ticdc_address;
+	test->cluster.context.process.connect_to = test->ticdc_address;
 	test->capture = test->capture ? test->capture : "old";
 	now_ms = td_loop_now_ms(test->cluster.peer.loop);
 	test->termination.since_ms = now_ms;
@@ -247,6 +256,42 @@ static void a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_proces
 	stop(&test);
 }
 
+/* A helper has seen new work while the sidecar was frozen, and the sidecar's watch is behind. */
+static void a_proof_from_a_stale_report_is_not_repeated_after_a_conflict(void **state)
+{
+	struct test test = {.termination.is_terminating = true};
+
+	(void)state;
+	start(&test, REPORT(0, OPEN_DRAINED));
+	evhttp_del_accept_socket(test.cluster.peer.evhttp, test.ticdc_port);
+	(void)run(&test, 200000);
+	cluster_put(&test.cluster, test.cluster.drains, REPORT(0, DRAINING ",'captureID':'old','tables':'8/18'"));
+	test.finality = TD_FINAL;
+	(void)run(&test, 10000);
+	assert_string_equal(report_field(&test, "status.phase"), "Undrained");
+	stop(&test);
+}
+
+/* A drained capture's status is polled less often than its metrics, so the metrics usually meet the
+ * closed port first. */
+static void a_drained_pod_that_closes_its_port_was_checked_until_its_end(void **state)
+{
+	const struct td_pod pod = {0};
+
+	(void)state;
+	for (int64_t open_ms = 10000; open_ms < 20000; open_ms += 1000) {
+		struct test test = {.termination.is_terminating = true};
+
+		start(&test, "");
+		(void)run(&test, open_ms);
+		evhttp_del_accept_socket(test.cluster.peer.evhttp, test.ticdc_port);
+		(void)run(&test, 9000);
+		td_target_close(test.target, &pod);
+		assert_non_null(strstr(cluster_run(&test.cluster, 1000), "and may stop, over"));
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -257,6 +302,8 @@ int main(void)
 		cmocka_unit_test(a_new_process_in_a_refilled_pod_has_an_ordinary_drain),
 		cmocka_unit_test(a_late_hook_does_not_take_drained_back),
 		cmocka_unit_test(a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_process),
+		cmocka_unit_test(a_proof_from_a_stale_report_is_not_repeated_after_a_conflict),
+		cmocka_unit_test(a_drained_pod_that_closes_its_port_was_checked_until_its_end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
