@@ -228,6 +228,16 @@ static void note_second_proof(struct record *record, const struct pod *writer)
 		record->second_prover = NULL;
 }
 
+/* A request for help may be withdrawn before the next tick observes it. Helpers have seen it anyway. */
+static void note_request_for_help(struct truth *truth, bool is_asking)
+{
+	if (truth->is_asking && !is_recent(truth->asked_ms, TICK_MS)) {
+		sim_count("judge: a request for help lasted less than a tick");
+		truth->asked_ms = sim_now_ms();
+	}
+	truth->is_asking = is_asking;
+}
+
 void truth_note_writer(struct record *record, struct pod *writer)
 {
 	struct truth *truth = truth_of(record->subject);
@@ -236,7 +246,7 @@ void truth_note_writer(struct record *record, struct pod *writer)
 	if (is_report(record->object) && !record->subject->is_removed && writer != truth->ending.witness)
 		truth->ending.witness = NULL;
 	if (writer == record->subject)
-		truth->is_asking = asks_for_help(record->object);
+		note_request_for_help(truth, asks_for_help(record->object));
 	if (writer == record->subject && record->writer && record->writer != writer &&
 	    has_trouble(writer, TROUBLE_KUBELET_LOST))
 		note_displaced(truth, record->writer);

@@ -123,6 +123,14 @@ static const struct life lives[] = {
 			   {FAULT_NODE_DIES, MOMENT_DRAIN_BEGUN, AIM_OTHER, FOR(200), .delay_ms = SECONDS(3)}},
 	},
 	{
+		.name = "a helper may answer a request for help that is withdrawn within a tick",
+		.shows = "judge: a request for help lasted less than a tick",
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION}, .latency_ms = 5},
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_TICDC_RESTARTS, MOMENT_DRAIN_BEGUN, AIM_OTHER, FOR(20), AT_ONCE}},
+	},
+	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
 		.shows = "judge: the rollout stalled",
 		.replicas = 2,
@@ -378,7 +386,8 @@ static void set_up(const struct life *life)
 {
 	world.traits = life->traits;
 	world.traits.slowest_move_ms = SECONDS(2);
-	world.traits.latency_ms = 20;
+	if (!world.traits.latency_ms)
+		world.traits.latency_ms = 20;
 	if (!world.traits.grace_s)
 		world.traits.grace_s = 600;
 	world.owners[world.owner_count++] = (struct owner){
