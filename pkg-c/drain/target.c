@@ -577,13 +577,15 @@ static bool may_follow_report(const struct td_target *target)
 	       td_status_writer_flush_state(target->report) != TD_FLUSH_PENDING;
 }
 
-/* True if the status to write repeats a Drained that the DrainRequest no longer shows. That status
- * was computed from a stale copy, as after a freeze of the sidecar. */
-static bool repeats_withdrawn_proof(const struct td_target *target)
+/* True if the status to write was computed from a stale copy of the DrainRequest, and would undo
+ * another writer's verdict: it repeats a Drained that was withdrawn, or ignores a newer proof. */
+static bool contradicts_newer_status(const struct td_target *target)
 {
 	const struct td_drainrequest *previous = previous_status(target);
 
-	return target->shown.repeats_proof && previous && !previous->is_drained;
+	if (target->shown.repeats_proof)
+		return previous && !previous->is_drained;
+	return target->outcome.repeats_proof && target->shown.status.phase != TD_PHASE_DRAINED;
 }
 
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
@@ -592,7 +594,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 	bool stays_final = finality == TD_FINAL && target->finality == TD_FINAL;
 	enum td_write decision;
 
-	if (!stays_final || is_refilled || repeats_withdrawn_proof(target))
+	if (!stays_final || is_refilled || contradicts_newer_status(target))
 		target->shown = target->outcome;
 	/* A refilled pod and its sidecar may stop at any moment, so the report stays closed. */
 	target->finality = is_refilled ? TD_FINAL : finality;

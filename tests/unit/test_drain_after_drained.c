@@ -7,6 +7,7 @@
 
 #define ADDRESS_MAX 32
 #define OPEN_DRAINED "'phase':'Drained','captureID':'old','podUID':'u-0'"
+#define OPEN_DRAINING "'phase':'Draining','captureID':'old','podUID':'u-0','tables':'8/18'"
 #define METRICS                                                                                                             \
 	"ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"                                                  \
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
@@ -256,20 +257,29 @@ static void a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_proces
 	stop(&test);
 }
 
-/* A helper has seen new work while the sidecar was frozen, and the sidecar's watch is behind. */
-static void a_proof_from_a_stale_report_is_not_repeated_after_a_conflict(void **state)
+/* The daemon cannot read TiCDC, and learns of a newer report only by the conflict of its last write. */
+static void a_last_status_follows_the_proof_of_a_newer_report(void **state)
 {
-	struct test test = {.termination.is_terminating = true};
+	static const struct {
+		const char *cached, *newer, *phase;
+	} cases[] = {
+		{REPORT(0, OPEN_DRAINED), REPORT(0, OPEN_DRAINING), "Undrained"},
+		{REPORT(0, OPEN_DRAINING), REPORT(0, OPEN_DRAINED), "Drained"},
+	};
 
 	(void)state;
-	start(&test, REPORT(0, OPEN_DRAINED));
-	evhttp_del_accept_socket(test.cluster.peer.evhttp, test.ticdc_port);
-	(void)run(&test, 200000);
-	cluster_put(&test.cluster, test.cluster.drains, REPORT(0, DRAINING ",'captureID':'old','tables':'8/18'"));
-	test.finality = TD_FINAL;
-	(void)run(&test, 10000);
-	assert_string_equal(report_field(&test, "status.phase"), "Undrained");
-	stop(&test);
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test = {.termination.is_terminating = true};
+
+		start(&test, cases[i].cached);
+		evhttp_del_accept_socket(test.cluster.peer.evhttp, test.ticdc_port);
+		(void)run(&test, 200000);
+		cluster_put(&test.cluster, test.cluster.drains, cases[i].newer);
+		test.finality = TD_FINAL;
+		assert_non_null(strstr(run(&test, 10000), ", over"));
+		assert_string_equal(report_field(&test, "status.phase"), cases[i].phase);
+		stop(&test);
+	}
 }
 
 /* A drained capture's status is polled less often than its metrics, so the metrics usually meet the
@@ -302,7 +312,7 @@ int main(void)
 		cmocka_unit_test(a_new_process_in_a_refilled_pod_has_an_ordinary_drain),
 		cmocka_unit_test(a_late_hook_does_not_take_drained_back),
 		cmocka_unit_test(a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_process),
-		cmocka_unit_test(a_proof_from_a_stale_report_is_not_repeated_after_a_conflict),
+		cmocka_unit_test(a_last_status_follows_the_proof_of_a_newer_report),
 		cmocka_unit_test(a_drained_pod_that_closes_its_port_was_checked_until_its_end),
 	};
 
