@@ -255,7 +255,7 @@ static bool has_been_displaced(const struct pod *helper, const struct record *re
 	if (record->writer != pod || asks_for_help(before) || !has_been_sound(pod, CAUSE_MS) ||
 	    !has_been_sound(helper, 60 * SECOND))
 		return false;
-	return truth_of(pod)->displaced_helpers >> (helper - world.pods) & 1;
+	return truth_of(pod)->displaced_twice >> (helper - world.pods) & 1;
 }
 
 static void judge_takeover(const struct record *record, const struct pod *writer, const json_t *before,

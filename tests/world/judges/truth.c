@@ -211,9 +211,11 @@ static void note_displaced(struct truth *truth, const struct pod *helper)
 {
 	uint64_t bit = UINT64_C(1) << (helper - world.pods);
 
-	if (!(truth->displaced_helpers & bit))
+	if (truth->displaced_once & ~truth->displaced_twice & bit) {
+		truth->displaced_twice |= bit;
 		truth->displaced_ms = sim_now_ms();
-	truth->displaced_helpers |= bit;
+	}
+	truth->displaced_once |= bit;
 }
 
 static void note_second_proof(struct record *record, const struct pod *writer)
@@ -298,7 +300,7 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 	if (!truth->watches_requests || has_trouble(pod, TROUBLE_STALE_REQUESTS))
 		truth->stale_ms = now_ms;
 	if (!has_trouble(pod, TROUBLE_KUBELET_LOST))
-		truth->displaced_helpers = 0;
+		truth->displaced_once = truth->displaced_twice = 0;
 	/* A lost kubelet looks like a lost node. */
 	if (truth->is_asking || has_trouble(pod, TROUBLE_KUBELET_LOST))
 		truth->asked_ms = now_ms;

@@ -48,9 +48,10 @@ struct truth {
 	int drained_by;	   /* the coordinator that has served the last call for its drain */
 	bool is_asking;
 	bool has_called_for_drain; /* its current daemon has, for this pod */
-	/* A bit for each helper from which its own sidecar has taken a status back, while its kubelet is lost. */
-	uint64_t displaced_helpers;
-	int64_t displaced_ms; /* when the last of these bits was added */
+	/* A bit for each helper from which its own sidecar has taken a status back while its kubelet is lost. A
+	 * helper misses the first time if it has just left the drain for another reason. */
+	uint64_t displaced_once, displaced_twice;
+	int64_t displaced_ms; /* when the last bit was added to displaced_twice */
 	bool gate_said_empty; /* and the pod has held no work since */
 	struct ending ending;
 };

@@ -82,7 +82,10 @@ void judge_full_stop(void)
 
 		if (!waits || is_recent(successor_due_ms, GIVING_UP_MS) || !has_seen_full_stop(pod))
 			continue;
-		if (has_misleading_name())
+		/* A hook that a returning kubelet starts begins a new drain, and its wait for a successor. */
+		if (is_recent(pod->trouble_until_ms[TROUBLE_KUBELET_LOST], GIVING_UP_MS))
+			sim_count("judge: a hook came late in a full stop");
+		else if (has_misleading_name())
 			sim_count("judge: a full stop was in doubt, for a name that ends with digits");
 		else
 			sim_fail("%s still drains, although all pods stop and no successor comes", pod->name);

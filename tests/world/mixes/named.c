@@ -234,6 +234,13 @@ static const struct life lives[] = {
 		.incidents = {{INCIDENT_SUSPENSION, 0, AT(40)}, {INCIDENT_FORCED_DELETION, 0, AT(45)}},
 	},
 	{
+		.name = "a hook that comes late in a full stop waits for a successor anew",
+		.shows = "judge: a hook came late in a full stop",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_KUBELET_LOST, 2, AT(39), .span_ms = SECONDS(130)}, {INCIDENT_SUSPENSION, 0, AT(40)}},
+	},
+	{
 		.name = "the last pod does not resign for a peer that has gone",
 		.shows = "report: Undrained, by the pod's own sidecar",
 		.traits = {.has_merged_sidecars = true},
@@ -266,6 +273,17 @@ static const struct life lives[] = {
 		.faults = {{FAULT_POD_DELETED, MOMENT_DRAIN_ASKED, AIM_FOCUS, FOR(1), AT_ONCE}},
 		.incidents = {{INCIDENT_STALE_REQUESTS_EVERYWHERE, 0, AT(24), .span_ms = SECONDS(46)},
 			      {INCIDENT_NEW_COORDINATOR, 0, AT(69)}},
+	},
+	{
+		.name = "a helper that had left before the sidecar took its status back may take over again",
+		.shows = "takeover: a helper, from the pod's own sidecar",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 2,
+		.faults = {{FAULT_MOVES_STUCK, FOR(70), .delay_ms = SECONDS(29)}},
+		.incidents = {{INCIDENT_KUBELET_LOST, 1, AT(29), .span_ms = SECONDS(100)},
+			      {INCIDENT_DELETION, 1, AT(30)},
+			      {INCIDENT_STALE_REQUESTS, 1, AT(32), .span_ms = SECONDS(14)},
+			      {INCIDENT_KUBELET_LOST, 0, AT(44), .span_ms = SECONDS(30)}},
 	},
 	{
 		.name = "a helper reports a pod that outlives its TiCDC",
