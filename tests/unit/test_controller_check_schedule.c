@@ -103,10 +103,10 @@ static void a_late_response_is_old_unless_the_peer_is_always_slow(void **state)
 	struct td_query_time time = {0};
 
 	(void)state;
-	td_query_answered(&time, 0, 9000);
-	assert_true(9000 - time.observed_ms > TD_FRESH_CHECK_MS);
-	td_query_answered(&time, 9000, 18000);
-	assert_int_equal(time.observed_ms, 18000);
+	td_query_answered(&time, 0, 6000);
+	assert_true(6000 - time.observed_ms > TD_FRESH_CHECK_MS);
+	td_query_answered(&time, 6000, 12000);
+	assert_int_equal(time.observed_ms, 12000);
 }
 
 static void errors_of_a_starting_api_server_do_not_count_at_once(void **state)

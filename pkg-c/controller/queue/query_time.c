@@ -1,6 +1,6 @@
 #include "controller/queue/query_time.h"
 
-#define USUAL_LATENCY_MS 3000
+#define USUAL_LATENCY_MS 500
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {

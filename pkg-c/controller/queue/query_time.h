@@ -7,7 +7,7 @@
 /* When a periodic request was last sent and answered. The struct starts zeroed. */
 struct td_query_time {
 	int64_t sent_ms;
-	/* The response's age is counted from this time. It is the arrival time, but at most 3 s
+	/* The response's age is counted from this time. It is the arrival time, but at most 0.5 s
 	 * plus the previous response's latency after sent_ms. */
 	int64_t observed_ms;
 	int64_t latency_ms;
