@@ -289,6 +289,8 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"a budget is reported at once", ALL, "bare | bare draining", "budget unchecked", "Refused!", WAIT, "kubectl delete pod ticdc-1"},
 		{"a marked pod whose drain failed", NEW, "unready | bare marked failed retry-due", "", "Draining", DELETE, ""},
 		{"or whose request is gone", NEW, "unready | bare marked asked", "", "Draining", DRAIN, "ticdc-1"},
+		{"it is created again, whatever refuses", ALL, "bare | bare marked asked", "budget", "Draining", DRAIN, "ticdc-1"},
+		{"and the status records the drain until then", ALL, "bare | bare marked asked", "unchecked", "Draining", WAIT, "ticdc-1"},
 		{"an unmarked pod has not begun", NEW, "- | bare failed retry-due", "", "OnlyNewPods+", WAIT, ""},
 		{"nor has a user's drain", NEW, "- | bare target marked drained by-user", "", "OnlyNewPods+", WAIT, ""},
 		{"no coordinator, no other capture", ALL, "node-lost | bare marked draining", "headless", "Replacing", EVICT, "no coordinator"},

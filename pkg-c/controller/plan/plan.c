@@ -277,7 +277,12 @@ static struct td_plan finish_replacement(const struct td_snapshot *snapshot,
 {
 	const struct td_condition *failed = td_blocking_check(snapshot, pod);
 	bool works_again = pod->drain.process_changed && !td_pod_looks_empty(pod);
+	bool is_held_up = failed || !snapshot->checks.complete;
 
+	/* Without its DrainRequest, only the state Draining tells the next controller that this pod
+	 * must be replaced. A new request takes nothing from a capture that is already drained. */
+	if (is_held_up && pod->drain.phase == TD_DRAIN_NONE && !snapshot->checks.error_lasts)
+		return drain(snapshot, pod);
 	if (failed && !works_again)
 		return report_failed_check(failed, pod);
 	if (!snapshot->checks.complete)
