@@ -100,6 +100,9 @@ static void follow_request(void *userdata)
 		sim_after(sim_range(SECONDS(is_open ? 1 : 5), SECONDS(20)), follow_request, request);
 		return;
 	}
+	/* Without a status, the request would drain the next pod of that name, which its user does not follow. */
+	if (!status && api_delete("drainrequests", request->name))
+		sim_count("person: deleted a request that no daemon took up");
 	pending_requests--;
 	free(request);
 	if (!pod || pod->ended_ms != NEVER || (!is_open && !is_draining(pod)))

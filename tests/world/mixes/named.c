@@ -131,6 +131,14 @@ static const struct life lives[] = {
 		.faults = {{FAULT_TICDC_RESTARTS, MOMENT_DRAIN_BEGUN, AIM_OTHER, FOR(20), AT_ONCE}},
 	},
 	{
+		.name = "a user who gives up on a request that no daemon took up deletes it",
+		.shows = "person: deleted a request that no daemon took up",
+		.replicas = 2,
+		.mode = MODE_NEW_PODS,
+		.faults = {{FAULT_CONTROLLER_CUT_OFF, FOR(260), .delay_ms = SECONDS(40)}},
+		.incidents = {{INCIDENT_REQUEST, 0, AT(45), .span_ms = SECONDS(90)}},
+	},
+	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
 		.shows = "judge: the rollout stalled",
 		.replicas = 2,
