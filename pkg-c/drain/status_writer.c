@@ -248,6 +248,11 @@ static enum write_step next_step(const struct selection *selected, const struct 
 		return STEP_READ;
 	if (!selected->exists)
 		return content && selected->is_report ? STEP_CREATE : STEP_NONE;
+	/* The mark of an earlier drain would make a provisional status look final, and its helper
+	 * would stop watching the pod. */
+	if (content && content->finality == TD_PROVISIONAL &&
+	    selected->copy.has_finished_annotation)
+		return STEP_UNMARK;
 	if (content && !is_written(selected, content))
 		return STEP_STATUS;
 	if (selected->owes_mark)

@@ -127,6 +127,19 @@ static void only_a_final_status_has_the_end_mark(void **state)
 	stop(&test);
 }
 
+static void the_end_mark_of_an_earlier_drain_goes_before_a_provisional_status(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, "", NULL);
+	show(&test, TD_PHASE_DRAINED, "first", TD_FINAL);
+	assert_written(&test, 5000, "new; Drained first, over; mark Drained; ");
+	show(&test, TD_PHASE_DRAINED, "second", TD_PROVISIONAL);
+	assert_written(&test, 5000, "mark removed; Drained second, over; ");
+	stop(&test);
+}
+
 static void after_a_conflict_the_owner_decides_on_the_real_object(void **state)
 {
 	(void)state;
@@ -232,6 +245,7 @@ int main(void)
 		cmocka_unit_test(new_numbers_are_written_under_the_same_message),
 		cmocka_unit_test(an_end_that_comes_during_a_write_follows_it),
 		cmocka_unit_test(only_a_final_status_has_the_end_mark),
+		cmocka_unit_test(the_end_mark_of_an_earlier_drain_goes_before_a_provisional_status),
 		cmocka_unit_test(after_a_conflict_the_owner_decides_on_the_real_object),
 		cmocka_unit_test(a_final_status_is_retried_until_it_is_written),
 		cmocka_unit_test(no_kind_of_failure_causes_a_flood),
