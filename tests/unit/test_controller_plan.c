@@ -103,6 +103,7 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		.image_was_changed = has(words, "image-changed"),
 		.is_target = has(words, "target"),
 		.drain_asked = has(words, "asked"),
+		.process_is_outdated = has(words, "seen-before"),
 		.action_error = has(words, "action-fails") ? "403" : "",
 	};
 	if (has(words, "bare") || has(words, "old"))
@@ -291,6 +292,7 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"or whose request is gone", NEW, "unready | bare marked asked", "", "Draining", DRAIN, "ticdc-1"},
 		{"it is created again, whatever refuses", ALL, "bare | bare marked asked", "budget", "Draining", DRAIN, "ticdc-1"},
 		{"and the status records the drain until then", ALL, "bare | bare marked asked", "unchecked", "Draining", WAIT, "ticdc-1"},
+		{"also if TiCDC was last seen before the drain", NEW, "- | bare asked seen-before", "", "Draining", WAIT, "ticdc-1"},
 		{"an unmarked pod has not begun", NEW, "- | bare failed retry-due", "", "OnlyNewPods+", WAIT, ""},
 		{"nor has a user's drain", NEW, "- | bare target marked drained by-user", "", "OnlyNewPods+", WAIT, ""},
 		{"no coordinator, no other capture", ALL, "node-lost | bare marked draining", "headless", "Replacing", EVICT, "no coordinator"},

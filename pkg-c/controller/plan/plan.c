@@ -222,8 +222,8 @@ static struct td_plan await_missing_pod(const struct td_snapshot *snapshot)
 
 static struct td_plan drain(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	bool ticdc_was_asked =
-		snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
+	bool ticdc_was_asked = snapshot->ticdc.surveyed && !pod->process_is_outdated &&
+			       snapshot->ticdc.age_ms <= TD_FRESH_CHECK_MS;
 	bool is_blocked = td_drain_is_blocked(snapshot);
 	enum td_situation draining =
 		is_blocked ? TD_SITUATION_DRAIN_BLOCKED : TD_SITUATION_DRAINING;

@@ -164,6 +164,9 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 
 	if (has_own_request && pod->drain.is_open)
 		return true;
+	/* Only a response from after the request's deletion can show that the drain is over. */
+	if (pod->drain_asked && pod->drain.phase == TD_DRAIN_NONE && pod->process_is_outdated)
+		return true;
 	/* TiCDC does not undo a drain when the controller's DrainRequest fails or is deleted. If
 	 * the capture is still draining or drained, the pod must still be replaced. */
 	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
