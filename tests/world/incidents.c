@@ -119,7 +119,7 @@ static void apply_request(struct pod *pod, const struct incident *incident)
 	struct request *request = td_alloc(sizeof(*request));
 	json_t *spec = json_pack("{s:s}", "podName", pod->name);
 
-	if (sim_chance(200))
+	if (incident->has_timeout || sim_chance(200))
 		(void)json_object_set_new(spec, "timeoutSeconds", json_integer(incident->span_ms / SECOND + 1));
 	if (incident->kind == INCIDENT_DRY_RUN || sim_chance(150))
 		(void)json_object_set_new(spec, "dryRun", json_true());
@@ -283,13 +283,14 @@ void incidents_add(struct incident incident)
 static void draw_incident(enum incident_kind first, enum incident_kind end, int ordinal, int64_t at_ms)
 {
 	enum incident_kind kind;
-	int64_t total = 0, draw;
+	int64_t total = 0, draw, span_ms;
 
 	for (kind = first; kind < end; kind++)
 		total += kinds[kind].weight;
 	for (kind = first, draw = sim_range(1, total); draw > kinds[kind].weight; kind++)
 		draw -= kinds[kind].weight;
-	incidents_add((struct incident){kind, ordinal, at_ms, sim_range(SECOND, SECONDS(sim_chance(400) ? 90 : 30))});
+	span_ms = sim_range(SECOND, SECONDS(sim_chance(400) ? 90 : 30));
+	incidents_add((struct incident){.kind = kind, .ordinal = ordinal, .at_ms = at_ms, .span_ms = span_ms});
 }
 
 void incidents_draw(int episodes)

@@ -464,6 +464,7 @@ struct incident {
 	enum incident_kind kind;
 	int ordinal; /* of the first owner's pod that it hits */
 	int64_t at_ms, span_ms;
+	bool has_timeout; /* a request surely has span_ms as its timeout, not only now and then */
 };
 
 void incidents_add(struct incident incident);

@@ -56,6 +56,10 @@ static void judge_new_replacement(const struct pod *target, const char *what, co
 	judge_disruption(target, what, request);
 	if (!is_fresh(judge.replacing_mode_ms, request))
 		sim_fail("rule 6: %s %s in the mode %s", target->name, what, mode_names[world.release.mode]);
+	if (request->verb == TD_KUBE_CREATE && is_equal(request->plural, "drainrequests") && is_draining(target)) {
+		sim_count("judge: the rollout took over a drain that had begun");
+		return;
+	}
 	if (!is_fresh(record_of(target)->admissible_ms, request) || !is_fresh(judge.unpaused_ms, request))
 		sim_fail("rule 6: %s %s, but could not be replaced", target->name, what);
 	if (!is_fresh(record_of(target)->evictable_ms, request))

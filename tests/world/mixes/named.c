@@ -139,6 +139,17 @@ static const struct life lives[] = {
 		.incidents = {{INCIDENT_REQUEST, 0, AT(45), .span_ms = SECONDS(90)}},
 	},
 	{
+		.name = "a restarted controller finishes a user's drain that the rollout had waited for",
+		.shows = "judge: the rollout took over a drain that had begun",
+		.replicas = 2,
+		.owner = OWNER_GROUP,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_MOVES_STUCK, FOR(90), .delay_ms = SECONDS(17)},
+			   {FAULT_CONTROLLER_DIES, FOR(5), .delay_ms = SECONDS(40)},
+			   {FAULT_PAUSED, FOR(60), .delay_ms = SECONDS(42)}},
+		.incidents = {{INCIDENT_REQUEST, 1, AT(20), .span_ms = SECONDS(50), .has_timeout = true}},
+	},
+	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
 		.shows = "judge: the rollout stalled",
 		.replicas = 2,
