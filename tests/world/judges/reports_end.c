@@ -65,6 +65,13 @@ static bool has_outlived_release(const struct pod *pod)
 	return truth->released_ms >= pod->deleted_ms && truth->ending.at_ms > truth->released_ms + READ_MS;
 }
 
+/* True if the pod's own sidecar has given up at the deadline, and no kubelet was there to stop the pod. */
+static bool has_outlived_deadline(const struct pod *pod, const struct record *report)
+{
+	return report->writer == pod && td_json_string_equals(report->object, "status.reason", "TimedOut") &&
+	       pod->trouble_until_ms[TROUBLE_KUBELET_LOST] > pod->deleted_ms;
+}
+
 /* True if the report became Drained before the pod was deleted, and TiCDC has started again since. */
 static bool is_from_earlier_stop(const struct pod *pod, const struct record *report)
 {
@@ -96,8 +103,10 @@ static void judge_witnessed_report(const struct pod *pod, const struct record *r
 	if (!says_drained && ending->was_proven && ending->witness == pod)
 		sim_fail("%s was proven empty, and its own sidecar says Undrained: %s", pod->name, message);
 	/* A report stays about an earlier process that has lost its work during the same stop. If it
-	 * says Undrained, it keeps the numbers that the gate opened on. */
-	if (ending->was_readable && is_about_last_process(pod, status) && (says_drained || !has_outlived_release(pod)))
+	 * says Undrained, it keeps the numbers of the moment at which the drain ended. */
+	if (has_outlived_deadline(pod, report))
+		sim_count("report: timed out, of a pod that ran on without its kubelet");
+	else if (ending->was_readable && is_about_last_process(pod, status) && (says_drained || !has_outlived_release(pod)))
 		judge_numbers(pod, ending, status);
 	count_report(report, says_drained);
 }

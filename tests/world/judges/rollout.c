@@ -271,6 +271,11 @@ static void note_served_request(const struct record *request)
 		record_of(pod)->is_requested = true;
 		record_of(pod)->requested_capture = pod->capture;
 	}
+	/* A later drain of this capture is a user's. */
+	if (node_at(request->object, "status.completionTime") && is_serving(&pod->ticdc) && !is_draining(pod)) {
+		sim_count("judge: a drain of the rollout ended without effect");
+		record_of(pod)->requested_capture = NOBODY;
+	}
 }
 
 static bool is_unserved_drain(const json_t *request)

@@ -150,6 +150,16 @@ static const struct life lives[] = {
 		.incidents = {{INCIDENT_REQUEST, 1, AT(20), .span_ms = SECONDS(50), .has_timeout = true}},
 	},
 	{
+		.name = "a user's drain is not the rollout's, whose own drain of that pod had no effect",
+		.shows = "judge: a drain of the rollout ended without effect",
+		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_BROKEN_TEXT, FOR(60), .delay_ms = SECONDS(50)},
+			   {FAULT_NODE_DIES, MOMENT_DRAIN_ASKED, AIM_OTHER, FOR(90), AT_ONCE},
+			   {FAULT_MANUAL_DRAIN, FOR(60), .delay_ms = SECONDS(300)}},
+	},
+	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
 		.shows = "judge: the rollout stalled",
 		.replicas = 2,
@@ -409,6 +419,16 @@ static const struct life lives[] = {
 		.replicas = 2,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_NEW_SANDBOX, 0, AT(200)}, {INCIDENT_TICDC_KILLED, 0, AT(201)}},
+	},
+	{
+		.name = "a drain that times out without a kubelet keeps the numbers of its deadline",
+		.shows = "report: timed out, of a pod that ran on without its kubelet",
+		.traits = {.has_merged_sidecars = true, .grace_s = 60},
+		.replicas = 3,
+		.faults = {{FAULT_MOVES_STUCK, FOR(61), .delay_ms = SECONDS(39)}},
+		.incidents = {{INCIDENT_KUBELET_LOST, 0, AT(39), .span_ms = SECONDS(90)},
+			      {INCIDENT_DELETION, 0, AT(40)},
+			      {INCIDENT_TICDC_KILLED, 0, AT(120)}},
 	},
 	{
 		.name = "a released pod that cannot be drained runs on without its kubelet",
