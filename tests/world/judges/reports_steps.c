@@ -137,12 +137,17 @@ static int64_t abandoned_ms(const struct pod *pod, const struct record *report)
 static void judge_help_comes(const struct pod *pod)
 {
 	const struct record *report = report_of(pod);
-	bool is_released =
-		truth_of(pod)->released_ms >= pod->deleted_ms && report && node_at(report->object, "status.completionTime");
+	const json_t *status = report ? node_at(report->object, "status") : NULL;
+	bool is_closed = node_at(status, "completionTime") != NULL;
+	bool is_released = is_closed && truth_of(pod)->released_ms >= pod->deleted_ms;
 
 	if (!pod->sidecar.name || pod->daemon || !is_serving(&pod->ticdc) || is_released)
 		return;
-	if (is_help_overdue(pod, abandoned_ms(pod, report)))
+	/* The sidecar's hook was waiting for a restart when the kubelet was lost, so TiCDC's hook came too late. */
+	if (is_closed && report->writer == pod && is_about_last_process(pod, status) &&
+	    pod->trouble_until_ms[TROUBLE_KUBELET_LOST] > pod->deleted_ms)
+		sim_count("report: closed before TiCDC's hook came");
+	else if (is_help_overdue(pod, abandoned_ms(pod, report)))
 		sim_fail("%s is terminating without a sidecar, and gets no help", pod->name);
 }
 

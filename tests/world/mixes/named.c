@@ -431,6 +431,14 @@ static const struct life lives[] = {
 			      {INCIDENT_TICDC_KILLED, 0, AT(120)}},
 	},
 	{
+		.name = "a sidecar that restarts for a new image closes its report without TiCDC's hook",
+		.shows = "report: closed before TiCDC's hook came",
+		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION + 1}},
+		.replicas = 3,
+		.mode = MODE_NEW_PODS,
+		.incidents = {{INCIDENT_KUBELET_LOST, 2, AT(30), .span_ms = SECONDS(40)}, {INCIDENT_DELETION, 2, AT(31)}},
+	},
+	{
 		.name = "a released pod that cannot be drained runs on without its kubelet",
 		.shows = "report: Undrained, by the pod's own sidecar",
 		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true},
