@@ -19,7 +19,7 @@
 /* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
-#define PREVIOUS_SETTINGS_STAY "the previous settings stay in use until this is corrected"
+#define CORRECT_THE_FILE "Correct the Helm value, or the file in its ConfigMap. The error:"
 
 /* ---- caches and signals ---- */
 
@@ -110,18 +110,20 @@ static void on_settings_changed(void *userdata)
 }
 
 static void record_wrong_settings(const struct td_daemon *daemon, const struct td_error *err,
-				  const char *consequence)
+				  const char *summary)
 {
 	char message[2 * sizeof(err->text)];
 
-	(void)snprintf(message, sizeof(message), "%s; %s", err->text, consequence);
+	(void)snprintf(message, sizeof(message), "%s %s", summary, err->text);
 	td_log(TD_LOG_WARN, "settings_refused", "message", message, NULL);
 	td_event_record(&daemon->context, "Warning", "WrongSettings", message);
 }
 
 void td_daemon_reject_settings(const struct td_daemon *daemon, const struct td_error *err)
 {
-	record_wrong_settings(daemon, err, PREVIOUS_SETTINGS_STAY);
+	record_wrong_settings(
+		daemon, err,
+		"the new settings are not applied, and the previous settings stay in use.");
 }
 
 static void on_settings_invalid(const struct td_error *err, void *userdata)
@@ -129,11 +131,14 @@ static void on_settings_invalid(const struct td_error *err, void *userdata)
 	const struct td_daemon *daemon = userdata;
 
 	if (daemon->args.shared->settings.len)
-		record_wrong_settings(daemon, err, PREVIOUS_SETTINGS_STAY);
-	else
 		record_wrong_settings(daemon, err,
-				      "the settings file is ignored until this is corrected, and "
-				      "only the command-line options apply");
+				      "the new settings file cannot be used, so the previous "
+				      "settings stay in use. " CORRECT_THE_FILE);
+	else
+		record_wrong_settings(
+			daemon, err,
+			"the settings file cannot be used, so the container runs with only its "
+			"arguments and the defaults. " CORRECT_THE_FILE);
 }
 
 /* ---- parts that may fail to start ---- */

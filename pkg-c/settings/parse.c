@@ -75,10 +75,9 @@ static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *
 	if (text)
 		code = td_config_set(config, name, is_null(value) ? NULL : text, &cause);
 	else
-		code = td_error_set(
-			&cause, TD_ERR_INVALID,
-			"this setting takes a string or a number, not a list or a mapping: %s",
-			name);
+		code = td_error_set(&cause, TD_ERR_INVALID,
+				    "%s must be a string or a number, not a list or a mapping",
+				    name);
 	if (code == TD_OK)
 		return TD_OK;
 	/* The file names an option without its leading dashes, so the message does, too. */

@@ -103,11 +103,14 @@ static void check_file(void *userdata)
 	if (is_same_text(&current, &file->checked))
 		return;
 	file->checked = current;
-	if (err.code == TD_OK &&
-	    td_settings_parse(&config, options->config, current.text, current.len, &err) == TD_OK)
-		td_config_done(&config);
-	else if (err.code == TD_ERR_INVALID)
-		td_error_wrap(&err, "%s", options->config->settings);
+	if (err.code == TD_OK) {
+		if (td_settings_parse(&config, options->config, current.text, current.len, &err) ==
+		    TD_OK)
+			td_config_done(&config);
+		else
+			td_snprintf_utf8(err.text, sizeof(err.text), "%s, %s",
+					 options->config->settings, err.text);
+	}
 	file->is_valid = err.code == TD_OK;
 	if (!file->is_valid)
 		options->refused(&err, options->userdata);

@@ -46,7 +46,7 @@ static enum td_error_code check_address(const char *flag, const char *value, str
 	if (!value[0] || is_host_and_port(value))
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
-			    "--%s: must be host:port without http://, such as 127.0.0.1:8300 or "
+			    "--%s must be host:port without http://, such as 127.0.0.1:8300 or "
 			    "[::1]:8300, not \"%s\"",
 			    flag, value);
 }
@@ -76,11 +76,13 @@ static enum td_error_code check_credential(const char *flag, const char *path, s
 }
 
 static enum td_error_code check_pair(const char *a_name, const char *a, const char *b_name,
-				     const char *b, struct td_error *err)
+				     const char *b, const char *helm_value, struct td_error *err)
 {
 	if ((a[0] != '\0') != (b[0] != '\0'))
 		return td_error_set(err, TD_ERR_INVALID,
-				    "--%s and --%s go together: only one is given", a_name, b_name);
+				    "--%s is set without --%s, but they go together. Set both, for "
+				    "example with the Helm value %s",
+				    a[0] ? a_name : b_name, a[0] ? b_name : a_name, helm_value);
 	return TD_OK;
 }
 
@@ -101,16 +103,16 @@ static enum td_error_code check_names(const struct td_config *config, struct td_
 	if (config->on_timeout[0] && strcasecmp(config->on_timeout, "Release") != 0 &&
 	    strcasecmp(config->on_timeout, "Hold") != 0)
 		return td_error_set(err, TD_ERR_INVALID,
-				    "--on-timeout: neither Release nor Hold: \"%s\"",
+				    "--on-timeout must be Release or Hold, not \"%s\"",
 				    config->on_timeout);
 	if (config->log_level[0] && td_log_level_from_text(config->log_level) < 0)
 		return td_error_set(err, TD_ERR_INVALID,
-				    "--log-level: not debug, info, warn or error: \"%s\"",
+				    "--log-level must be debug, info, warn or error, not \"%s\"",
 				    config->log_level);
 	if (!is_dns_label(config->cluster))
 		return td_error_set(
 			err, TD_ERR_INVALID,
-			"--cluster: must be a DNS label (at most 63 lower-case letters, digits and "
+			"--cluster must be a DNS label (at most 63 lower-case letters, digits and "
 			"'-', with no '-' at either end), not \"%s\"",
 			config->cluster);
 	return TD_OK;
@@ -146,9 +148,9 @@ static enum td_error_code check_drain_api(const struct td_config *config, struct
 	if (!config->drain_api || config->tls_cert[0] || is_all_loopback(config->listen))
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
-			    "--drain-api: --tls-cert and --tls-key are missing: bearer tokens "
-			    "would cross the network in the clear to --listen %s (only a loopback "
-			    "address needs no TLS)",
+			    "--drain-api needs TLS, or tokens would cross the network unencrypted. "
+			    "Set --tls-cert and --tls-key (Helm value server.tlsSecretName), or "
+			    "change --listen %s to a loopback address",
 			    config->listen);
 }
 
@@ -158,13 +160,14 @@ static enum td_error_code check_pairs(const struct td_config *config, struct td_
 	const char *user =
 		config->ticdc_user_file[0] ? config->ticdc_user_file : config->ticdc_user;
 
-	if (check_pair("tls-cert", config->tls_cert, "tls-key", config->tls_key, err) != TD_OK)
+	if (check_pair("tls-cert", config->tls_cert, "tls-key", config->tls_key,
+		       "server.tlsSecretName", err) != TD_OK)
 		return err->code;
-	if (check_pair("ticdc-cert", config->ticdc_cert, "ticdc-key", config->ticdc_key, err) !=
-	    TD_OK)
+	if (check_pair("ticdc-cert", config->ticdc_cert, "ticdc-key", config->ticdc_key,
+		       "ticdc.tls.secretName", err) != TD_OK)
 		return err->code;
 	return check_pair("ticdc-user", user, "ticdc-password-file", config->ticdc_password_file,
-			  err);
+			  "ticdc.basicAuth.secretName", err);
 }
 
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)

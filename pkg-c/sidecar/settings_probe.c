@@ -42,7 +42,10 @@ static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct
 
 	if (err->http_status != 401)
 		return false;
-	td_error_wrap(&wrapped, "with the new settings, TiCDC refuses ticdc-user \"%s\"",
+	td_error_wrap(&wrapped,
+		      "TiCDC refuses the new user \"%s\". Correct the setting ticdc-user, or the "
+		      "password in the Secret named in the Helm value ticdc.basicAuth.secretName. "
+		      "The error",
 		      probe->context->config->ticdc_user);
 	finish(probe, &wrapped);
 	return true;
@@ -64,18 +67,22 @@ static void on_family(const struct td_response *response, const struct td_error 
 {
 	struct td_settings_probe *probe = userdata;
 	const struct td_context *context = probe->context;
+	struct td_error wrapped = *err;
 
 	if (finish_if_unauthorized(probe, err))
 		return;
 	/* td_ticdc_detect_family() can get an HTTP error even with the right settings, for example
 	 * while TiCDC has no coordinator. So fail the new settings here only if TiCDC did not
 	 * respond at all. */
-	if (err->code != TD_OK && !err->http_status)
-		finish(probe, err);
-	else
-		(void)td_ticdc_post_move_table(context->ticdc, response->family, &context->process,
-					       "default/" PROBE_NAME, (struct td_table){1, 0},
-					       PROBE_NAME, on_moved, probe);
+	if (err->code != TD_OK && !err->http_status) {
+		td_error_wrap(&wrapped, "TiCDC did not respond to a test of the new user. The "
+					"sidecar tries again. The error");
+		finish(probe, &wrapped);
+		return;
+	}
+	(void)td_ticdc_post_move_table(context->ticdc, response->family, &context->process,
+				       "default/" PROBE_NAME, (struct td_table){1, 0}, PROBE_NAME,
+				       on_moved, probe);
 }
 
 /* ---- TiCDC's address ---- */
@@ -89,10 +96,11 @@ static void on_status(const struct td_response *response, const struct td_error 
 
 	(void)response;
 	if (err->code != TD_OK) {
-		td_error_wrap(
-			&wrapped,
-			"with the new settings, no TiCDC of this pod responds at ticdc-address %s",
-			context->process.connect_to);
+		td_error_wrap(&wrapped,
+			      "With the new settings, the sidecar cannot reach TiCDC at %s. Check "
+			      "the Helm value ticdc.port, or the settings ticdc-address and "
+			      "ticdc-server-name. The error",
+			      context->process.connect_to);
 		finish(probe, &wrapped);
 	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(context->ticdc, &context->process, on_family, probe);
@@ -113,18 +121,28 @@ static void probe_ticdc(struct td_settings_probe *probe)
 static void on_pods(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_settings_probe *probe = userdata;
+	const char *selector = probe->context->config->pod_selector;
 	struct td_error wrapped = *err;
 
-	if (err->code == TD_OK && json_array_size(td_json_get_path(object, "items")) == 0)
-		(void)td_error_set(&wrapped, TD_ERR_INVALID,
-				   "it does not select this pod. Set the Helm value podSelector to "
-				   "labels that all TiCDC pods have");
-	if (wrapped.code == TD_OK) {
+	if (err->code == TD_OK && json_array_size(td_json_get_path(object, "items")) > 0) {
 		probe_ticdc(probe);
 		return;
 	}
-	td_error_wrap(&wrapped, "the new setting pod-selector %s",
-		      probe->context->config->pod_selector);
+	if (err->code == TD_OK)
+		(void)td_error_set(&wrapped, TD_ERR_INVALID,
+				   "The new podSelector \"%s\" does not select this pod. Set that "
+				   "Helm value to labels that all TiCDC pods have",
+				   selector);
+	else if (err->http_status == 400)
+		td_error_wrap(&wrapped,
+			      "Kubernetes rejects the new podSelector \"%s\". Set that Helm value "
+			      "to a valid label selector. The error",
+			      selector);
+	else
+		td_error_wrap(&wrapped,
+			      "The sidecar could not test the new podSelector \"%s\", and tries "
+			      "again. The error",
+			      selector);
 	finish(probe, &wrapped);
 }
 

@@ -47,7 +47,8 @@ def scenario_wrong_settings_leave_the_old_ones():
         cluster.set_settings("# as before\non-timeout: Wait\n")
         event = wait_for("an event tells it", lambda: next((event for event in cluster.events() if event["reason"] == "WrongSettings" and
                                                              event["involvedObject"]["uid"] == stop.uid), None), 15)
-        assert 'line 2: on-timeout: neither Release nor Hold: "Wait"; the previous settings stay in use' in event["message"], event
+        assert 'line 2: on-timeout must be Release or Hold, not "Wait"' in event["message"], event
+        assert "the previous settings stay in use" in event["message"], event
         assert settings_ok(cluster, stop.pod) == "0"
         before = daemon_of(cluster, stop.pod)
         os.kill(before, signal.SIGKILL)
@@ -64,7 +65,7 @@ def scenario_settings_that_lead_to_no_ticdc():
         cluster.fault("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         for setting, words in ((f"ticdc-address: 127.0.0.1:{free_port()}", "Connection refused"), ("ticdc-server-name: elsewhere.test:8300", "SSL"),
-                               ("ticdc-user: nobody", 'refuses ticdc-user "nobody"'), ("pod-selector: app=none", "app=none: it does not select this pod")):
+                               ("ticdc-user: nobody", 'refuses the new user "nobody"'), ("pod-selector: app=none", '"app=none" does not select this pod')):
             before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
             set_and_wait(cluster, stop.pod, f"{setting}\nlog-level: info\n")
             wait_for(f"an event tells {words}", lambda w=words: any(

@@ -80,31 +80,29 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		size_t len;
 		const char *message;
 	} cases[] = {
-		{TEXT("on-timeout: Hold\nlog-level: loud\n"), "line 2: log-level: not debug, info, warn or error: \"loud\""},
-		{TEXT("on-timeout: yes\n"), "line 1: on-timeout: neither Release nor Hold: \"yes\""},
+		{TEXT("on-timeout: Hold\nlog-level: loud\n"),
+		 "line 2: log-level must be debug, info, warn or error, not \"loud\""},
+		{TEXT("on-timeout: yes\n"), "line 1: on-timeout must be Release or Hold, not \"yes\""},
 		{TEXT("\n\nreplication-wait-seconds: 301"),
-		 "line 3: replication-wait-seconds: not a whole number from 0 to 300: \"301\""},
+		 "line 3: replication-wait-seconds must be a whole number from 0 to 300, not \"301\""},
 		{TEXT("replication-wait-seconds: 60s"),
-		 "line 1: replication-wait-seconds: not a whole number from 0 to 300: \"60s\""},
+		 "line 1: replication-wait-seconds must be a whole number from 0 to 300, not \"60s\""},
 		{TEXT("pod-selector: \"\""), "line 1: pod-selector is required"},
-		{TEXT("ticdc-user: root"), "line 1: ticdc-user and --ticdc-password-file go together: only one is given"},
+		{TEXT("ticdc-user: root"), "line 1: ticdc-user is set without --ticdc-password-file, but they go together"},
 		{TEXT("loglevel: debug"), "line 1: misspelled setting: write log-level, not \"loglevel\""},
 		{TEXT("# x\nlogLevel: debug"), "line 2: misspelled setting: write log-level, not \"logLevel\""},
 		{TEXT("--log-level: debug"), "line 1: misspelled setting: write log-level, not \"--log-level\""},
-		{TEXT("level: debug"), "line 1: no such setting (ticdc-drain-sidecar --help lists them): \"level\""},
-		{TEXT("? [a]\n: b"), "line 1: no such setting (ticdc-drain-sidecar --help lists them): \"\""},
+		{TEXT("level: debug"), "line 1: there is no setting \"level\""},
+		{TEXT("? [a]\n: b"), "line 1: there is no setting \"\""},
 		{TEXT("log-level: debug\ngate-port: 1"),
-		 "line 2: gate-port cannot change while a pod runs: remove it "
-		 "here, set its Helm value (docs/reference/values.md lists them), and run kubectl "
+		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. Remove the line. Set "
+		 "the matching Helm value instead (docs/reference/values.md), and run kubectl "
 		 "ticdc-drain rollout"},
 		{TEXT("log-level: debug\non-timeout: Hold\nlog-level: info"),
 		 "line 3: log-level is already in line 1: keep one of them"},
-		{TEXT("log-level:\n  is: debug"),
-		 "line 1: this setting takes a string or a number, not a list or a mapping: log-level"},
-		{TEXT("log-level: [debug]"),
-		 "line 1: this setting takes a string or a number, not a list or a mapping: log-level"},
-		{TEXT("log-level: \"debug\\0\""),
-		 "line 1: this setting takes a string or a number, not a list or a mapping: log-level"},
+		{TEXT("log-level:\n  is: debug"), "line 1: log-level must be a string or a number, not a list or a mapping"},
+		{TEXT("log-level: [debug]"), "line 1: log-level must be a string or a number, not a list or a mapping"},
+		{TEXT("log-level: \"debug\\0\""), "line 1: log-level must be a string or a number, not a list or a mapping"},
 		{TEXT("log-level: debug\n---\nlog-level: info"),
 		 "line 3: a second YAML document begins: remove the line \"---\""},
 		{TEXT("log-level:debug"), "line 1: every line must read NAME: VALUE, with a space after the colon"},
@@ -142,7 +140,7 @@ static void long_values_hide_no_cure(void **state)
 	while (strlen(text) < sizeof(text) - 3)
 		strcat(text, "\xC3\xBC");
 	assert_int_equal(apply(&config, text, strlen(text), &err), TD_ERR_INVALID);
-	assert_non_null(strstr(err.text, "line 1: log-level: not debug, info, warn or error: \"x\xC3\xBC"));
+	assert_non_null(strstr(err.text, "line 1: log-level must be debug, info, warn or error, not \"x\xC3\xBC"));
 	assert_int_equal((unsigned char)err.text[strlen(err.text) - 1], 0xBC);
 }
 

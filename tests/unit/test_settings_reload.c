@@ -168,7 +168,7 @@ static void refuse(struct test *test)
 	run_for(test, 60000);
 	says(test, 0, 1, false);
 	assert_non_null(strstr(test->refusal, test->path));
-	assert_non_null(strstr(test->refusal, ": line 1: log-level: not debug, info, warn or error: \"loud\""));
+	assert_non_null(strstr(test->refusal, ", line 1: log-level must be debug, info, warn or error, not \"loud\""));
 	mount_text(test, WRONG);
 	run_for(test, 60000);
 	says(test, 0, 1, false);

@@ -118,7 +118,7 @@ static void pair_of_which_only_one_is_given_is_an_error(void **state)
 
 	(void)state;
 	assert_int_equal(load("ticdc-cert", "/proc/self/status", pod, &err), TD_ERR_INVALID);
-	assert_non_null(strstr(err.text, "--ticdc-cert and --ticdc-key go together"));
+	assert_non_null(strstr(err.text, "--ticdc-cert is set without --ticdc-key"));
 }
 
 /* Bearer tokens over plain HTTP are for loopback alone. */
@@ -144,7 +144,7 @@ static void drain_api_needs_tls_unless_it_is_loopback(void **state)
 
 		assert_int_equal(load("listen", cases[i].listen, plain, &err), cases[i].taken ? TD_OK : TD_ERR_INVALID);
 		if (!cases[i].taken)
-			assert_non_null(strstr(err.text, "--tls-cert and --tls-key are missing"));
+			assert_non_null(strstr(err.text, "Set --tls-cert and --tls-key"));
 		assert_int_equal(load("listen", cases[i].listen, tls, &err), TD_OK);
 	}
 }
