@@ -23,7 +23,11 @@ static void on_written(json_t *object, const struct td_error *err, void *userdat
 	(void)object;
 	(void)userdata;
 	if (err->code != TD_OK && err->http_status != 409)
-		td_log(TD_LOG_WARN, "event_not_written", "error", err->text, NULL);
+		td_log(TD_LOG_WARN, "event_not_written", "error", err->text, "message",
+		       "a Kubernetes Event could not be written, so kubectl describe may not show "
+		       "it. Drains are not affected. If this repeats, run kubectl ticdc-drain "
+		       "check",
+		       NULL);
 }
 
 static json_t *new_event(const struct td_context *context,

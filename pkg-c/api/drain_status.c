@@ -53,30 +53,55 @@ bool td_phase_is_progressing(enum td_phase phase)
 
 #define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
 
-/* Ends a message about failed requests with where to look for the cause, and with the raw error. A
- * TiCDC that has never told its capture ID may not be at the configured address. */
+/* Returns the sentence that says what to do about the last error, with a leading ". ". It is empty
+ * if nothing is known to help. */
+static const char *advise_on_last_error(const struct td_core *core)
+{
+	const char *error = core->last_error;
+
+	if (strstr(error, TD_ERROR_CREDENTIALS))
+		return ". TiCDC needs a valid user and password: check the Secret named in the "
+		       "Helm value ticdc.basicAuth.secretName";
+	if (strstr(error, TD_ERROR_NOT_LISTED))
+		return ". Check that the Helm value podSelector selects the pods of only one TiCDC "
+		       "cluster";
+	if (strstr(error, TD_ERROR_NOT_RUNNING))
+		return ". A changefeed is not running: check it with cdc cli changefeed query";
+	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
+		return ". TiCDC may still be starting: if this lasts, see its log";
+	if (strstr(error, TD_ERROR_NOT_SENT))
+		return "";
+	/* A TiCDC that has never told its capture ID may not be at the configured address. */
+	if (!core->status.id[0])
+		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
+	if (strstr(error, TD_ERROR_UNEXPECTED))
+		return ". Check that TiCDC's version is supported (docs/install.md), and see its "
+		       "log";
+	return ". See TiCDC's log for the cause";
+}
+
+/* Ends a message about failed requests with what to do, and with the raw error. */
 static void append_last_error(const struct td_core *core, struct td_drain_status *ret)
 {
-	set_message(ret, "%s. See TiCDC's log%s. The last error: %s", ret->message,
-		    core->status.id[0] ? " for the cause"
-				       : ", and check the Helm values ticdc.port and ticdc.tls",
+	set_message(ret, "%s%s. The last error: %s", ret->message, advise_on_last_error(core),
 		    core->last_error);
 }
 
 /* Formats an amount of work, as in "2 changefeeds and 40 tables". For TiCDC's classic architecture
- * only tables are named. The tasks that replicate schema changes (counts->triggers) are named only
- * if no other work is left. */
+ * only tables are named, and so they are if there is no changefeed and the plural verbs of the
+ * messages fit. The tasks that replicate schema changes (counts->triggers) are named only if no
+ * other work is left. */
 static const char *format_work(enum td_family family, const struct td_work_counts *counts,
 			       char into[64])
 {
 	int len = 0;
 
 	if (!counts->maintainers && !counts->dispatchers && counts->triggers) {
-		(void)snprintf(into, 64, "the schema changes of %u changefeed%s", counts->triggers,
-			       counts->triggers == 1 ? "" : "s");
+		(void)snprintf(into, 64, "the DDL replication tasks of %u changefeed%s",
+			       counts->triggers, counts->triggers == 1 ? "" : "s");
 		return into;
 	}
-	if (family != TD_FAMILY_CLASSIC)
+	if (family != TD_FAMILY_CLASSIC && (counts->maintainers || counts->dispatchers < 2))
 		len = snprintf(into, 64, "%u changefeed%s and ", counts->maintainers,
 			       counts->maintainers == 1 ? "" : "s");
 	(void)snprintf(into + len, 64 - (size_t)len, "%u table%s", counts->dispatchers,
@@ -114,7 +139,9 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 	const struct td_peers *peers = &core->peers;
 
 	if (ret->wants_help || td_core_failing_for(core, TD_REQUEST_DRAIN, TRANSIENT_MS)) {
-		set_message(ret, "TiCDC does not accept the drain of %s. The sidecar keeps trying",
+		set_message(ret,
+			    "TiCDC has not begun the drain of %s, because the sidecar's requests "
+			    "fail. The sidecar keeps trying",
 			    pod);
 		append_last_error(core, ret);
 	} else if (peers->slot_pod[0] && peers->slot_pod_stays) {
@@ -122,15 +149,16 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		set_message(ret,
 			    "the drain of %s waits for %s, which was drained and still runs. TiCDC "
-			    "drains one capture at a time, so %s",
+			    "drains one capture at a time, %s",
 			    pod, peers->slot_pod,
 			    core->desired.pod_terminating
-				    ? "the sidecar will make TiCDC end that drain"
-				    : "that pod must restart first");
+				    ? "and still counts that pod's drain as open. The sidecar will "
+				      "make TiCDC close it, so that this drain can begin"
+				    : "so that pod must restart first");
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		set_message(ret,
-			    "the drain of %s waits for %s, which is drained first: TiCDC drains "
+			    "the drain of %s waits for %s to finish its own drain: TiCDC drains "
 			    "one capture at a time",
 			    pod, peers->slot_pod);
 	} else if (td_core_waits_for_slot(core)) {
@@ -194,6 +222,12 @@ static const char *undrained_verdict(const struct td_core *core)
 	return core->desired.pod_terminating ? "stops UNDRAINED" : "was NOT drained";
 }
 
+/* The verdict for a pod that looked empty, but was not proven empty. */
+static const char *unproven_verdict(const struct td_core *core)
+{
+	return core->desired.pod_terminating ? "stops, possibly undrained" : "counts as undrained";
+}
+
 static const char *undrained_effect(const struct td_core *core)
 {
 	return core->desired.pod_terminating
@@ -209,9 +243,9 @@ static void describe_unresponsive(const struct td_core *core, const char *pod,
 
 	if (td_core_looks_empty(core))
 		set_message(ret,
-			    "%s looked empty, but counts as undrained: its TiCDC stopped "
-			    "responding before that was confirmed",
-			    pod);
+			    "%s %s: it looked empty, but its TiCDC stopped responding before the "
+			    "sidecar could confirm that",
+			    pod, unproven_verdict(core));
 	else if (holds_work(core))
 		set_message(ret, "%s %s: its TiCDC does not respond any more. %s", pod, verdict,
 			    format_last_read(core, work));
@@ -228,84 +262,6 @@ static void describe_out_of_time(const struct td_core *core, const char *pod, co
 	ret->obstacle = TD_OBSTACLE_TIME;
 	set_message(ret, "%s %s: the drain timed out after %lld s. %s", pod, verdict, seconds,
 		    format_unmoved(core, work));
-}
-
-/* Writes the message for a drain that has ended before the capture was verified to be empty. */
-static void describe_undrained(const struct td_core *core, const char *pod, int64_t now_ms,
-			       struct td_drain_status *ret)
-{
-	const char *verdict = undrained_verdict(core);
-	long long seconds = (long long)(now_ms - core->desired.since_ms) / 1000;
-	bool is_refusal =
-		is_refused(core) || td_core_failing_for(core, TD_REQUEST_MOVE, TRANSIENT_MS);
-	char work[96];
-
-	if (core->state == TD_STATE_UNRESPONSIVE) {
-		describe_unresponsive(core, pod, ret);
-	} else if (core->state == TD_STATE_DIED) {
-		set_message(ret,
-			    "%s %s: its TiCDC has ended in the middle of the drain. %s. See "
-			    "TiCDC's log for the cause",
-			    pod, verdict, format_last_read(core, work));
-	} else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core)) {
-		set_message(ret,
-			    "%s looked empty, but counts as undrained: the drain timed out after "
-			    "%lld s, before that was confirmed. %s",
-			    pod, seconds, undrained_effect(core));
-	} else if (core->state == TD_STATE_TIMED_OUT && is_refusal) {
-		set_message(ret,
-			    "%s %s: the drain timed out after %lld s, while requests to TiCDC "
-			    "failed. %s. %s",
-			    pod, verdict, seconds, format_unmoved(core, work),
-			    undrained_effect(core));
-		append_last_error(core, ret);
-	} else if (core->state == TD_STATE_TIMED_OUT) {
-		describe_out_of_time(core, pod, verdict, seconds, ret);
-	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
-		set_message(ret,
-			    "%s looked empty, but counts as undrained: this version of TiCDC "
-			    "cannot confirm that. " UPGRADE_TICDC,
-			    pod);
-	} else if (td_core_looks_empty(core)) {
-		set_message(ret,
-			    "%s looked empty, but counts as undrained: TiCDC could not confirm "
-			    "that. %s",
-			    pod, undrained_effect(core));
-	} else if (is_refusal) {
-		set_message(ret, "%s %s: TiCDC refuses to move its work. %s", pod, verdict,
-			    format_unmoved(core, work));
-		append_last_error(core, ret);
-	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
-		set_message(ret,
-			    "%s %s: this version of TiCDC cannot be drained. %s. " UPGRADE_TICDC,
-			    pod, verdict, format_unmoved(core, work));
-	} else {
-		set_message(ret,
-			    "%s %s: TiCDC cannot move the remaining work. %s. See TiCDC's log for "
-			    "the cause",
-			    pod, verdict, format_unmoved(core, work));
-	}
-}
-
-/* Writes the status of a dry run that got no result. Its phase is Failed. (The phase Undrained is
- * only for a real drain.) */
-static void describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
-				    struct td_drain_status *ret)
-{
-	ret->phase = TD_PHASE_FAILED;
-	ret->is_fault = true;
-	if (core->state == TD_STATE_GONE)
-		set_message(ret,
-			    "the dry run for %s failed: TiCDC has no capture in this pod. Check "
-			    "that its TiCDC runs and has joined its cluster",
-			    pod);
-	else if (core->state == TD_STATE_TIMED_OUT)
-		set_message(ret, "the dry run for %s timed out after %lld s. Nothing was moved",
-			    pod, (long long)(now_ms - core->desired.since_ms) / 1000);
-	else
-		set_message(ret, "the dry run for %s failed: its TiCDC does not respond", pod);
-	if (core->state != TD_STATE_GONE && core->last_error[0])
-		append_last_error(core, ret);
 }
 
 /* Appends the names of the changefeeds that cannot be moved, as many as fit into the first half of
@@ -340,21 +296,132 @@ static void append_returned_tables(const struct td_core *core, struct td_drain_s
 			    ret->message, returned, returned == 1 ? "" : "s");
 }
 
+/* Appends what is known about why tables have stayed in the pod. */
+static void append_causes(const struct td_core *core, const char *const *changefeeds,
+			  struct td_drain_status *ret)
+{
+	if (core->unmovable_ms != INT64_MAX)
+		append_changefeeds(changefeeds, ret);
+	append_returned_tables(core, ret);
+}
+
+static void describe_unmovable(const struct td_core *core, const char *pod,
+			       const char *const *changefeeds, struct td_drain_status *ret)
+{
+	char work[96];
+
+	set_message(ret, "%s %s: TiCDC cannot move the remaining work. %s", pod,
+		    undrained_verdict(core), format_unmoved(core, work));
+	append_causes(core, changefeeds, ret);
+	if (core->unmovable_ms == INT64_MAX || !changefeeds[0])
+		set_message(ret, "%s. See TiCDC's log for the cause", ret->message);
+}
+
+static void describe_failed_until_timeout(const struct td_core *core, const char *pod,
+					  long long seconds, struct td_drain_status *ret)
+{
+	char work[96];
+
+	set_message(ret,
+		    "%s %s: requests to TiCDC failed, and the drain timed out after %lld s. "
+		    "%s%s%s. The last error: %s",
+		    pod, undrained_verdict(core), seconds, format_unmoved(core, work),
+		    advise_on_last_error(core),
+		    core->desired.pod_terminating ? ""
+						  : ". To try again, create a new DrainRequest",
+		    core->last_error);
+}
+
+/* Writes the message for a drain that has ended before the capture was verified to be empty. */
+static void describe_undrained(const struct td_core *core, const char *pod,
+			       const char *const *changefeeds, int64_t now_ms,
+			       struct td_drain_status *ret)
+{
+	const char *verdict = undrained_verdict(core);
+	long long seconds = (long long)(now_ms - core->desired.since_ms) / 1000;
+	bool is_refusal =
+		is_refused(core) || td_core_failing_for(core, TD_REQUEST_MOVE, TRANSIENT_MS);
+	char work[96];
+
+	if (core->state == TD_STATE_UNRESPONSIVE) {
+		describe_unresponsive(core, pod, ret);
+	} else if (core->state == TD_STATE_DIED) {
+		set_message(ret,
+			    "%s %s: its TiCDC has ended in the middle of the drain. %s. See "
+			    "TiCDC's log for the cause",
+			    pod, verdict, format_last_read(core, work));
+	} else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core)) {
+		set_message(ret,
+			    "%s %s: it looked empty, but the drain timed out after %lld s, before "
+			    "the sidecar could confirm that. %s",
+			    pod, unproven_verdict(core), seconds, undrained_effect(core));
+	} else if (core->state == TD_STATE_TIMED_OUT && is_refusal) {
+		describe_failed_until_timeout(core, pod, seconds, ret);
+	} else if (core->state == TD_STATE_TIMED_OUT) {
+		describe_out_of_time(core, pod, verdict, seconds, ret);
+	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
+		set_message(ret,
+			    "%s %s: it looked empty, but this version of TiCDC cannot confirm "
+			    "that. " UPGRADE_TICDC,
+			    pod, unproven_verdict(core));
+	} else if (td_core_looks_empty(core)) {
+		set_message(ret, "%s %s: it looked empty, but TiCDC could not confirm that. %s",
+			    pod, unproven_verdict(core), undrained_effect(core));
+	} else if (is_refusal) {
+		set_message(ret, "%s %s: the requests that ask TiCDC to move its work failed. %s",
+			    pod, verdict, format_unmoved(core, work));
+		append_last_error(core, ret);
+	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
+		set_message(ret,
+			    "%s %s: this version of TiCDC cannot be drained. %s. " UPGRADE_TICDC,
+			    pod, verdict, format_unmoved(core, work));
+	} else {
+		describe_unmovable(core, pod, changefeeds, ret);
+		return;
+	}
+	append_causes(core, changefeeds, ret);
+}
+
+/* Writes the status of a dry run that got no result. Its phase is Failed. (The phase Undrained is
+ * only for a real drain.) */
+static void describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
+				    struct td_drain_status *ret)
+{
+	ret->phase = TD_PHASE_FAILED;
+	ret->is_fault = true;
+	if (core->state == TD_STATE_GONE)
+		set_message(ret,
+			    "the dry run for %s failed: TiCDC has no capture in this pod. Check "
+			    "that its TiCDC runs and has joined its cluster",
+			    pod);
+	else if (core->state == TD_STATE_TIMED_OUT)
+		set_message(ret,
+			    "the dry run for %s timed out after %lld s without a usable response "
+			    "from TiCDC",
+			    pod, (long long)(now_ms - core->desired.since_ms) / 1000);
+	else
+		set_message(ret, "the dry run for %s failed: its TiCDC does not respond", pod);
+	if (core->state != TD_STATE_GONE && core->last_error[0])
+		append_last_error(core, ret);
+}
+
 static void describe_no_other_capture(const struct td_core *core, const char *pod,
 				      struct td_drain_status *ret)
 {
-	const char *cause = "";
+	const char *cause = "", *advice = "";
 
-	if (td_core_successor_is_overdue(core))
+	if (td_core_successor_is_overdue(core)) {
 		cause = " (all TiCDC pods are terminating, and no new pod has come)";
-	else if (core->peer_loss.since_ms != INT64_MAX)
+	} else if (core->peer_loss.since_ms != INT64_MAX) {
 		cause = " (the other captures do not respond)";
-	set_message(ret, "no other TiCDC capture can take the work of %s%s%s", pod, cause,
+		advice = ". Check the other TiCDC pods now";
+	}
+	set_message(ret, "no other TiCDC capture can take the work of %s%s, so the pod %s%s. %s",
+		    pod, cause,
+		    core->desired.pod_terminating ? "stops undrained" : "was not drained", advice,
 		    core->desired.pod_terminating
-			    ? ", so the pod stops undrained. Replication continues from its "
-			      "checkpoint when a TiCDC pod is back"
-			    : ", so the pod was not drained. A drain needs a second TiCDC pod that "
-			      "is Ready");
+			    ? "Replication continues from its checkpoint when a TiCDC pod is back"
+			    : "A drain needs a second TiCDC pod that is Ready");
 }
 
 static void describe_identifying(const struct td_core *core, const char *pod,
@@ -366,8 +433,8 @@ static void describe_identifying(const struct td_core *core, const char *pod,
 		describe_no_destination(core, pod, ret);
 	} else if (ret->wants_help) {
 		set_message(ret,
-			    "the drain of %s cannot begin, because requests to its TiCDC fail. The "
-			    "sidecar keeps trying",
+			    "the drain of %s cannot begin, because its TiCDC gives no usable "
+			    "response. The sidecar keeps trying",
 			    pod);
 		append_last_error(core, ret);
 	} else if (core->state == TD_STATE_IDLE && !is_wanted) {
@@ -399,16 +466,17 @@ static void describe_drained(const struct td_core *core, const char *pod,
 {
 	/* Claim "is empty" only while the DrainRequest exists. Once it is deleted, the sidecar
 	 * stops verifying that, and the pod may hold work. */
-	const char *progress = core->desired.requested
-				       ? "is empty"
-				       : "was told to drain, and is no longer checked, because its "
-					 "DrainRequest is gone";
+	const char *progress =
+		core->desired.requested
+			? "is empty"
+			: "may or may not be empty: TiCDC began its drain, but the sidecar stopped "
+			  "checking when the DrainRequest was deleted";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
 		set_message(ret,
-			    "%s is empty, because all changefeeds were paused. The drain did not "
-			    "pause them, and the pod may stop",
+			    "%s is empty and may stop. It holds no work because all changefeeds "
+			    "are paused (not by ticdc-drain)",
 			    pod);
 	else if (!core->desired.pod_terminating)
 		set_message(ret,
@@ -526,10 +594,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 	case TD_STATE_UNRESPONSIVE:
 	case TD_STATE_TIMED_OUT:
 	case TD_STATE_COUNT:
-		describe_undrained(core, pod, now_ms, ret);
-		if (core->unmovable_ms != INT64_MAX)
-			append_changefeeds(changefeeds, ret);
-		append_returned_tables(core, ret);
+		describe_undrained(core, pod, changefeeds, now_ms, ret);
 		break;
 	}
 }
@@ -551,9 +616,8 @@ void td_drain_status_for_deleted_pod(const struct td_core *core, const char *pod
 			    pod);
 	else if (td_core_looks_empty(core))
 		set_message(ret,
-			    "%s looked empty, but counts as undrained: it stopped before that was "
-			    "confirmed, and its sidecar did not report the "
-			    "result. " TD_UNDRAINED_EFFECT,
+			    "%s has stopped, possibly undrained: it looked empty, but its sidecar "
+			    "did not report a result. " TD_UNDRAINED_EFFECT,
 			    pod);
 	else
 		set_message(ret,
@@ -570,8 +634,8 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 	*ret = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
-		    "%s stops UNDRAINED: it was drained and allowed to stop, but kept running, and "
-		    "TiCDC gave it work again. %s. Check that the kubelet of its node runs, and "
+		    "%s kept running after its drain and got work again, so it stops UNDRAINED. "
+		    "%s. Check that the kubelet of its node runs, and "
 		    "that TiCDC ends on SIGTERM",
 		    pod, format_last_read(core, work));
 }

@@ -385,7 +385,7 @@ json_t *td_drainrequest_new_dry_run(const char *name, const char *pod, int ttl_s
 {
 	return new_object(name, json_pack("{s:s, s:b, s:i, s:s}", "podName", pod, "dryRun", true,
 					  "ttlSecondsAfterFinished", ttl_s, "reason",
-					  "what would a drain move?"));
+					  "a dry run, to show what a drain would move"));
 }
 
 json_t *td_drainrequest_new_for_rollout(const char *name, const char *pod, int64_t timeout_s,

@@ -492,7 +492,7 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 		return;
 	if (!error && returns_status(response->kind)) {
 		if (!response->status.id[0]) {
-			error = "TiCDC has not reported a capture ID yet";
+			error = TD_ERROR_NO_CAPTURE_ID;
 		} else if (core->status.id[0] &&
 			   strcmp(core->status.id, response->status.id) != 0) {
 			forget_process(core);
@@ -535,8 +535,8 @@ static void time_out_first_attempts(struct td_core *core)
 		if (!td_elapsed(core, poll->sent_ms, FIRST_TIMEOUT_MS))
 			continue;
 		poll->in_flight = false;
-		record_failure(core, (enum td_request_kind)i, "a request got no response for 3 s",
-			       STRIKES_MAX);
+		record_failure(core, (enum td_request_kind)i,
+			       "TiCDC left a request unanswered for 3 s", STRIKES_MAX);
 	}
 }
 

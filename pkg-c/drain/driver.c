@@ -168,9 +168,7 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 			       peers))
 		response.error = NULL;
 	if (!response.error && !peers->registered && driver->lists_via_peer)
-		response.error = "another pod's TiCDC does not list this pod's capture. The two "
-				 "pods may belong to different TiCDC clusters: check that the Helm "
-				 "value podSelector selects only one cluster";
+		response.error = TD_ERROR_NOT_LISTED;
 	if (!response.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
@@ -449,8 +447,7 @@ static void tick(void *userdata)
 
 	while (td_core_next_request(&driver->core, now_ms, &request)) {
 		const struct td_response failure = {
-			.kind = request.kind,
-			.error = "the sidecar could not send a request to TiCDC"};
+			.kind = request.kind, .error = TD_ERROR_NOT_SENT " a request to TiCDC"};
 
 		if (!send_request(driver, &request))
 			td_core_handle_response(&driver->core, &failure, now_ms);

@@ -4,6 +4,7 @@
 #include "drain/outcome.h"
 
 #include "api/message.h"
+#include "base/date.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -189,8 +190,12 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 
 		status->phase = TD_PHASE_DRAINED;
 		status->reason = "ProvenEmpty";
-		set_message(status, "%s was empty, and is checked again. %s%s", input->pod_name,
-			    is_waiting ? "The check repeats the steps of a drain. Current step: "
+		set_message(status,
+			    "%s was drained, and is checked again to confirm that it is still "
+			    "empty. %s%s",
+			    input->pod_name,
+			    is_waiting ? "It counts as drained meanwhile. The check repeats the "
+					 "drain, and is at this step: "
 				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
@@ -252,18 +257,15 @@ static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_d
 static void name_lost_node(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	const char *node = td_message_argument(input->pod->lost_node, "NODE");
+	const char *verb = input->is_gone ? "was" : "is";
 
-	if (input->is_gone)
-		append(status,
-		       ". Its node %s was lost. If other pods are stuck there and the node is off, "
-		       "give it the taint " OUT_OF_SERVICE,
-		       node);
+	if (has_vanished(input) && strcmp(status->reason, "CaptureGone") == 0)
+		set_message(status, "%s is UNDRAINED: its node %s %s lost. " TD_UNDRAINED_EFFECT,
+			    input->pod_name, node, verb);
 	else
-		append(status,
-		       ". Its node %s is lost, so Kubernetes cannot stop the pod. If the node is "
-		       "off, give it the "
-		       "taint " OUT_OF_SERVICE,
-		       node);
+		append(status, ". Its node %s %s lost", node, verb);
+	append(status, ". If the node is off%s give it the taint " OUT_OF_SERVICE,
+	       input->is_gone ? " and pods are stuck on it," : ", let Kubernetes remove its pods:");
 }
 
 /* True if the message must say that the drain stands still. A drain that has timed out sooner than
@@ -285,13 +287,20 @@ static bool stands_still(const struct td_outcome_input *input, const struct td_d
 static void advise_on_standstill(const struct td_outcome_input *input,
 				 struct td_drain_status *status)
 {
-	char facts[TD_MESSAGE_MAX];
+	const struct td_standstill *standstill = &input->standstill;
+	char since[TD_TIME_TEXT_MAX];
 
-	td_standstill_describe(&input->standstill, facts);
-	append(status, ". %s", facts);
-	if (input->standstill.stuck.count)
-		append(status, ": check %s",
-		       input->standstill.stuck.count == 1 ? "its sink" : "their sinks");
+	if (status->phase == TD_PHASE_DRAINING)
+		set_message(status, "the drain of %s makes no progress", input->pod_name);
+	td_time_format(standstill->since_wall_ms, since);
+	append(status, ". No work has left the pod since %s", since);
+	if (standstill->stuck.count)
+		append(status, ". The checkpoint stands still for %s: check %s",
+		       standstill->stuck.text,
+		       standstill->stuck.count == 1 ? "its sink" : "their sinks");
+	else if (standstill->left.count)
+		append(status, ". Check TiCDC's log, and the changefeeds with work in the pod: %s",
+		       standstill->left.text);
 	if (status->phase == TD_PHASE_DRAINING)
 		append(status,
 		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",

@@ -538,8 +538,8 @@ static void sync_duplicate(struct td_target *target, bool is_writer)
 		return;
 	}
 	td_snprintf_utf8(status.message, sizeof(status.message),
-			 "%s already drains %s. That is another DrainRequest for the same pod: "
-			 "watch it instead, because this DrainRequest does nothing",
+			 "%s is another DrainRequest that already drains the pod %s. Watch that "
+			 "one instead: this duplicate does nothing",
 			 target->active.name, target->context->pod_name);
 	(void)sync_object(target, target->duplicate,
 			  (struct td_write_input){.access = TD_ACCESS_WORKS, .is_unchanged = true},

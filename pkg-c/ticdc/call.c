@@ -116,8 +116,7 @@ static void on_response(const struct td_http_response *response, const struct td
 		 * finished. */
 		return;
 	if (err.code != TD_OK)
-		td_error_wrap(&err, "%s%s",
-			      err.code == TD_ERR_PROTOCOL ? "unexpected response to " : "",
+		td_error_wrap(&err, "%s%s", err.code == TD_ERR_PROTOCOL ? TD_ERROR_UNEXPECTED : "",
 			      call->error_prefix);
 	LIST_REMOVE(call, link);
 	call->deliver(call, &err);
@@ -227,9 +226,10 @@ static void start_request(struct td_ticdc_call *call)
 	struct td_error err;
 
 	if (!call->request.path || !td_ticdc_is_address(call->route.name))
-		td_error_set(&err, TD_ERR_INVALID,
-			     "the request was not sent, because its address or an argument is not "
-			     "valid");
+		td_error_set(
+			&err, TD_ERR_INVALID,
+			TD_ERROR_NOT_SENT
+			" this request, because TiCDC's address or a name in the URL is not valid");
 	else if (!needs_credentials || read_credentials(options, &user, &password, &err))
 		call->http = send_request(call, url, user, password);
 	if (!call->http)

@@ -36,7 +36,8 @@ static void handle_sharing(struct td_ticdc_call *call, const struct td_http_resp
 	if (root && !td_json_get_bool(root, "debug.event_store.enable_data_sharing",
 				      &call->result.shares_data))
 		td_error_set(err, TD_ERR_PROTOCOL,
-			     "debug.event_store.enable_data_sharing is missing");
+			     "it does not show debug.event_store.enable_data_sharing, which the "
+			     "sidecar needs to read");
 	json_decref(root);
 }
 

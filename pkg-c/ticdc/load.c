@@ -74,6 +74,9 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 	else
 		error = td_ticdc_metrics_finish(&op->metrics, is_classic, &op->load.counts);
 	if (error) {
+		/* The last request was for the status, but the error is about the metrics. */
+		(void)td_strlcpy_utf8(op->call.error_prefix, sizeof(op->call.error_prefix),
+				      "GET /metrics");
 		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
 		return;
 	}

@@ -266,8 +266,8 @@ static const char *find_error(const struct td_ticdc_metrics *metrics, bool is_cl
 	if (!seen[TD_SERIES_OWNERSHIP])
 		return "the metric ticdc_owner_ownership_counter is missing";
 	if (is_classic && has_new_architecture_series(seen))
-		return "TiCDC's status shows its classic architecture, but its metrics show the "
-		       "new architecture";
+		return "these are metrics of TiCDC's new architecture, but its status shows the "
+		       "classic architecture";
 	if (!is_classic && !seen[TD_SERIES_REGISTERED])
 		return "the metric ticdc_dispatcher_event_collector_registered_dispatcher_count is "
 		       "missing";

@@ -62,9 +62,10 @@ static bool wants_tls(const struct td_http_response *response)
 static const char *describe_plain_response(const struct td_http_response *response)
 {
 	if (wants_tls(response))
-		return "TiCDC expects TLS on this port: set the Helm value ticdc.tls.secretName";
+		return TD_ERROR_WANTS_TLS ": set the Helm value ticdc.tls.secretName";
 	if (td_ticdc_response_is_unknown_route(response))
-		return "this version of TiCDC does not have this API";
+		return "the server has no such API (it is another program, or a version of TiCDC "
+		       "without it)";
 	return "TiCDC gave no reason";
 }
 
@@ -82,7 +83,7 @@ void td_ticdc_response_error(const struct td_http_response *response, struct td_
 	if (!message)
 		message = describe_plain_response(response);
 	if (response->status == 401)
-		hint = "the credentials are missing or wrong (ticdc.basicAuth.secretName): ";
+		hint = TD_ERROR_CREDENTIALS " (ticdc.basicAuth.secretName): ";
 	td_error_set(err, code, "%s%s", hint, message);
 	json_decref(root);
 }

@@ -106,7 +106,7 @@ static bool parse_response(struct tables_call *op, const struct td_http_response
 
 	if (root && !is_valid)
 		td_error_set(err, TD_ERR_PROTOCOL,
-			     "the response's list of tables is missing, invalid or too long");
+			     "the sidecar cannot read the list of tables in it");
 	json_decref(root);
 	return is_valid;
 }
@@ -178,10 +178,10 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 				"consistent", "level", &level, &level_len) == 0;
 	if (!is_parsed || !is_this_changefeed(op, id, id_len)) {
 		td_error_set(err, TD_ERR_PROTOCOL,
-			     "the response does not describe this changefeed");
+			     "the sidecar cannot read this changefeed's details in it");
 	} else if (maintainer_len == 0) {
 		op->no_maintainer = true;
-		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed is not running on any capture");
+		td_error_set(err, TD_ERR_PROTOCOL, TD_ERROR_NOT_RUNNING);
 	} else {
 		op->has_redo = level_len && strcmp(level, "none") != 0;
 		request_list(op);

@@ -104,8 +104,7 @@ static void progress_is_what_is_left_of_what_there_was(void **state)
 	struct td_core core = core_in(TD_STATE_MOVING);
 
 	(void)state;
-	assert_says(&core,
-		    "draining ticdc-1: 0 changefeeds and 3 tables left to move (it began with 1 changefeed and 40 tables)");
+	assert_says(&core, "draining ticdc-1: 3 tables left to move (it began with 1 changefeed and 40 tables)");
 	core.family = TD_FAMILY_CLASSIC; /* there a changefeed is at no capture */
 	assert_says(&core, "draining ticdc-1: 3 tables left to move (it began with 40 tables)");
 	core.initial_known = false;
@@ -125,7 +124,7 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
 	(void)strcpy(core.peers.slot_pod, "ticdc-0");
 	assert_says(&core,
-		    "the drain of ticdc-1 waits for ticdc-0, which is drained first: TiCDC drains one capture at a time");
+		    "the drain of ticdc-1 waits for ticdc-0 to finish its own drain: TiCDC drains one capture at a time");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
 	core.peers.slot_pod_stays = true;
 	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
@@ -135,7 +134,8 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
 			   "capture at a time, so that pod must restart first");
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
-	assert_says(&core, "TiCDC does not accept the drain of ticdc-1. The sidecar keeps trying. See TiCDC's log, and "
+	assert_says(&core, "TiCDC has not begun the drain of ticdc-1, because the sidecar's requests fail. The sidecar "
+			   "keeps trying. See TiCDC's log, and "
 			   "check the Helm values ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 
 	core = core_in(TD_STATE_IDENTIFYING);
@@ -176,13 +176,13 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 	assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Drained"); /* nothing runs there */
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_string_equal(td_phase_name(words_for(&core, POD).phase), "Undrained");
-	assert_says(&core, "ticdc-1 was NOT drained: the TiCDC cluster treats its capture as lost. 0 changefeeds and 3 "
-			   "tables were not moved. See TiCDC's log for the cause");
+	assert_says(&core, "ticdc-1 was NOT drained: the TiCDC cluster treats its capture as lost. 3 tables were not moved. "
+			   "See TiCDC's log for the cause");
 	core = core_in(TD_STATE_DIED);
 	core.desired.pod_terminating = true;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. When it was last "
-			   "asked, it held 0 changefeeds and 3 tables. See TiCDC's log for the cause");
+			   "asked, it held 3 tables. See TiCDC's log for the cause");
 	assert_true(words_for(&core, POD).is_fault);
 }
 
@@ -238,8 +238,8 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	assert_says(&core,
 		    "ticdc-1 was NOT drained: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_work_counts){0};
-	assert_says(&core, "ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was "
-			   "confirmed. The pod keeps running. To try again, create a new DrainRequest");
+	assert_says(&core, "ticdc-1 counts as undrained: it looked empty, but the drain timed out after 60 s, before the "
+			   "sidecar could confirm that. The pod keeps running. To try again, create a new DrainRequest");
 }
 
 /* "0 tables were not moved" reads like a mistake, and hides that this is only how it looked. */
@@ -251,15 +251,18 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		const char *message;
 	} cases[] = {
 		{TD_STATE_TIMED_OUT, TD_FAMILY_NATIVE,
-		 "ticdc-1 looked empty, but counts as undrained: the drain timed out after 60 s, before that was "
-		 "confirmed. " TD_UNDRAINED_EFFECT},
+		 "ticdc-1 stops, possibly undrained: it looked empty, but the drain timed out after 60 s, before the "
+		 "sidecar could confirm that. " TD_UNDRAINED_EFFECT},
 		{TD_STATE_UNRESPONSIVE, TD_FAMILY_NATIVE,
-		 "ticdc-1 looked empty, but counts as undrained: its TiCDC stopped responding before that was confirmed. "
+		 "ticdc-1 stops, possibly undrained: it looked empty, but its TiCDC stopped responding before the sidecar "
+		 "could confirm that. "
 		 "See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_UNDRAINABLE, TD_FAMILY_NATIVE,
-		 "ticdc-1 looked empty, but counts as undrained: TiCDC could not confirm that. " TD_UNDRAINED_EFFECT},
+		 "ticdc-1 stops, possibly undrained: it looked empty, but TiCDC could not confirm "
+		 "that. " TD_UNDRAINED_EFFECT},
 		{TD_STATE_UNDRAINABLE, TD_FAMILY_UNDRAINABLE,
-		 "ticdc-1 looked empty, but counts as undrained: this version of TiCDC cannot confirm that. Upgrade TiCDC "
+		 "ticdc-1 stops, possibly undrained: it looked empty, but this version of TiCDC cannot confirm that. "
+		 "Upgrade TiCDC "
 		 "to a version that can be drained, such as v8.5.8"},
 		{TD_STATE_DIED, TD_FAMILY_NATIVE,
 		 "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. It looked empty, but that was "
@@ -291,14 +294,14 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	core.counts = (struct td_work_counts){0};
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(td_phase_name(summary.phase), "Undrained");
-	assert_string_equal(summary.message, "ticdc-1 looked empty, but counts as undrained: it stopped before that was "
-					     "confirmed, and its sidecar did not report the result. " TD_UNDRAINED_EFFECT);
+	assert_string_equal(summary.message, "ticdc-1 has stopped, possibly undrained: it looked empty, but its sidecar did "
+					     "not report a result. " TD_UNDRAINED_EFFECT);
 	core.counts.dispatchers = 3;
 	summary = words_for(&core, POD);
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped before its drain was finished, so it is probably UNDRAINED. When it was "
-			    "last asked, it held 0 changefeeds and 3 tables. " TD_UNDRAINED_EFFECT);
+			    "last asked, it held 3 tables. " TD_UNDRAINED_EFFECT);
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */
@@ -311,11 +314,13 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 	core.desired.since_ms = 30000;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_work_counts){.triggers = 2};
-	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. The schema changes of 2 changefeeds "
-			   "were not moved");
+	assert_says(&core,
+		    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. The DDL replication tasks of 2 changefeeds "
+		    "were not moved");
 	core.state = TD_STATE_MOVING;
-	assert_says(&core, "draining ticdc-1: the schema changes of 2 changefeeds left to move (it began with 1 changefeed "
-			   "and 40 tables)");
+	assert_says(&core,
+		    "draining ticdc-1: the DDL replication tasks of 2 changefeeds left to move (it began with 1 changefeed "
+		    "and 40 tables)");
 }
 
 static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
@@ -332,10 +337,37 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 		core.polls[kinds[i]].failing_ms = 40000;
 		core.polls[kinds[i]].failed_ms = 80000;
 		(void)strcpy(core.last_error, "401 the credentials are wrong");
-		assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s, while requests to TiCDC "
-				   "failed. 0 changefeeds and 3 tables were not moved. " TD_UNDRAINED_EFFECT
-				   ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The last error: "
+		assert_says(&core, "ticdc-1 stops UNDRAINED: requests to TiCDC failed, and the drain timed out after 60 s. "
+				   "3 tables were not moved. See TiCDC's log, and check the Helm values ticdc.port and "
+				   "ticdc.tls. The last error: "
 				   "401 the credentials are wrong");
+	}
+}
+
+static void the_advice_fits_the_last_error(void **state)
+{
+	static const struct {
+		const char *error, *advice;
+	} cases[] = {
+		{"401: " TD_ERROR_CREDENTIALS,
+		 "ticdc.basicAuth.secretName. To try again, create a new DrainRequest. The last error: 401"},
+		{TD_ERROR_NOT_LISTED, "Check that the Helm value podSelector"},
+		{TD_ERROR_UNEXPECTED "GET /: " TD_ERROR_NOT_RUNNING, "cdc cli changefeed query"},
+		{TD_ERROR_NO_CAPTURE_ID, "TiCDC may still be starting"},
+		{TD_ERROR_NOT_SENT, "were not moved. To try again"},
+		{TD_ERROR_UNEXPECTED "GET /metrics", "Check that TiCDC's version is supported"},
+		{"500", "See TiCDC's log for the cause"},
+	};
+	struct td_core core = core_in(TD_STATE_TIMED_OUT);
+
+	(void)state;
+	(void)strcpy(core.status.id, "mine");
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.polls[TD_REQUEST_MOVE].failing_ms = 40000;
+	core.polls[TD_REQUEST_MOVE].failed_ms = 80000;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		(void)strcpy(core.last_error, cases[i].error);
+		assert_non_null(strstr(words_for(&core, POD).message, cases[i].advice));
 	}
 }
 
@@ -357,7 +389,7 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 		core.polls[TD_REQUEST_MOVE].failed_ms = 45000;
 		(void)strcpy(core.last_error, "401 the credentials are wrong");
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
-		assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses to move its work. 0 changefeeds and 3 tables "
+		assert_says(&core, "ticdc-1 stops UNDRAINED: the requests that ask TiCDC to move its work failed. 3 tables "
 				   "were not moved. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. "
 				   "The last error: 401 the credentials are wrong");
 	}
@@ -414,17 +446,17 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 	struct td_core core = core_in(TD_STATE_DRY_RUN);
 
 	(void)state;
-	assert_says(&core, "a drain of ticdc-1 would fail: no other TiCDC capture could take its work (0 changefeeds and 3 "
-			   "tables). A drain needs a second TiCDC pod that is Ready");
+	assert_says(&core, "a drain of ticdc-1 would fail: no other TiCDC capture could take its work (3 tables). A drain "
+			   "needs a second TiCDC pod that is Ready");
 	core.peers.available = 1;
-	assert_says(&core, "a drain would move 0 changefeeds and 3 tables off ticdc-1. This dry run moved nothing");
+	assert_says(&core, "a drain would move 3 tables off ticdc-1. This dry run moved nothing");
 	core.counts.dispatchers = 0;
 	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
 	core.peers.available = 0; /* nor does it need anybody */
 	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
-	assert_says(&core, "this version of TiCDC cannot be drained: 0 changefeeds and 3 tables would be left in ticdc-1. "
+	assert_says(&core, "this version of TiCDC cannot be drained: 3 tables would be left in ticdc-1. "
 			   "Upgrade TiCDC to a version that can be drained, such as v8.5.8");
 }
 
@@ -439,7 +471,8 @@ static void a_dry_run_without_an_answer_has_failed(void **state)
 		 "the dry run for ticdc-1 failed: its TiCDC does not respond. See TiCDC's log, and check the Helm values "
 		 "ticdc.port and ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_TIMED_OUT, "TimedOut",
-		 "the dry run for ticdc-1 timed out after 60 s. Nothing was moved. See TiCDC's log, and check the Helm "
+		 "the dry run for ticdc-1 timed out after 60 s without a usable response from TiCDC. See TiCDC's log, and "
+		 "check the Helm "
 		 "values ticdc.port and ticdc.tls. The last error: no answer in 3 s"},
 		{TD_STATE_GONE, "NotRegistered",
 		 "the dry run for ticdc-1 failed: TiCDC has no capture in this pod. Check that its TiCDC runs and has "
@@ -521,6 +554,7 @@ int main(void)
 		cmocka_unit_test(a_helper_that_saw_nothing_left_says_that_it_is_not_proven),
 		cmocka_unit_test(work_that_is_neither_a_changefeed_nor_a_table_is_named),
 		cmocka_unit_test(an_end_without_a_proof_says_that_ticdc_has_refused),
+		cmocka_unit_test(the_advice_fits_the_last_error),
 		cmocka_unit_test(refused_moves_are_not_blamed_on_the_version_of_ticdc),
 		cmocka_unit_test(who_cannot_ask_ticdc_for_5_s_wants_help),
 		cmocka_unit_test(a_pod_that_stays_keeps_the_work_that_nobody_can_take),

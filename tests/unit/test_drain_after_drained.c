@@ -13,8 +13,8 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 #define REFILLED                                                                                                            \
-	"Undrained ticdc-0 stops UNDRAINED: it was drained and allowed to stop, but kept running, and TiCDC gave it work "  \
-	"again. When it was last asked, it held 0 changefeeds and "
+	"Undrained ticdc-0 kept running after its drain and got work again, so it stops UNDRAINED. When it was last "       \
+	"asked, it held "
 #define ADVICE ". Check that the kubelet of its node runs, and that TiCDC ends on SIGTERM"
 
 struct test {
@@ -154,8 +154,7 @@ static void the_report_of_a_released_pod_follows_its_work_and_stays_closed(void 
 	assert_string_equal(report_field(&test, "status.reason"), "Refilled");
 	assert_string_equal(td_json_get_string(json_array_get(test.cluster.events, 2), "type"), "Warning");
 	test.tables = 0;
-	assert_non_null(strstr(run(&test, 20000),
-			       "Drained ticdc-0 is empty: 0 changefeeds and 3 tables were moved to other captures, over"));
+	assert_non_null(strstr(run(&test, 20000), "Drained ticdc-0 is empty: 3 tables were moved to other captures, over"));
 	assert_string_equal(report_field(&test, "status.phase"), "Drained");
 	stop(&test);
 }
@@ -168,7 +167,7 @@ static void work_that_returns_after_the_deadline_is_reported(void **state)
 	start_released(&test);
 	assert_string_equal(run(&test, 100000), "");
 	test.tables = 1;
-	assert_string_equal(run(&test, 5000), REFILLED "1 table" ADVICE ", over; mark Undrained; ");
+	assert_string_equal(run(&test, 5000), REFILLED "0 changefeeds and 1 table" ADVICE ", over; mark Undrained; ");
 	stop(&test);
 }
 
@@ -185,7 +184,7 @@ static void work_that_returns_before_the_report_is_written_is_reported(void **st
 	test.tables = 1;
 	(void)run(&test, 5000);
 	test.cluster.api_status = 0;
-	assert_string_equal(run(&test, 15000), REFILLED "1 table" ADVICE ", over; mark Undrained; ");
+	assert_string_equal(run(&test, 15000), REFILLED "0 changefeeds and 1 table" ADVICE ", over; mark Undrained; ");
 	stop(&test);
 }
 
@@ -197,7 +196,7 @@ static void a_restarted_sidecar_corrects_its_closed_report_only_for_work(void **
 	start(&test, REPORT(0, CLOSED));
 	assert_string_equal(run(&test, 20000), "");
 	test.tables = 1;
-	assert_string_equal(run(&test, 5000), REFILLED "1 table" ADVICE ", over; mark Undrained; ");
+	assert_string_equal(run(&test, 5000), REFILLED "0 changefeeds and 1 table" ADVICE ", over; mark Undrained; ");
 	stop(&test);
 }
 

@@ -112,7 +112,7 @@ static void a_sidecar_calls_for_help_once(void **state)
 		struct test test;
 
 		start(&test, "", objects[i], NULL, i == 0);
-		assert_non_null(strstr(cluster_run(&test.cluster, 7000), "requests to its TiCDC fail"));
+		assert_non_null(strstr(cluster_run(&test.cluster, 7000), "its TiCDC gives no usable response"));
 		assert_string_equal(cluster_run(&test.cluster, 15000), "");
 		(void)cluster_run(&test.cluster, 20000);
 		test.finality = i == 0 ? TD_FINAL : TD_IN_PROGRESS;
