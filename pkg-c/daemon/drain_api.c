@@ -77,6 +77,16 @@ static void finish_with_object(struct request *request, int status, const json_t
 	request_free(request);
 }
 
+/* Responds with a summary of what has failed and what to do, followed by the raw error. */
+static void finish_with_cause(struct request *request, int status, const char *summary,
+			      const struct td_error *err)
+{
+	char *message = td_asprintf("%s. The error: %s", summary, err->text);
+
+	finish_with_error(request, status, "", message);
+	free(message);
+}
+
 static void finish_with_kube_error(struct request *request, const struct td_error *err)
 {
 	int status = err->http_status;
@@ -85,10 +95,25 @@ static void finish_with_kube_error(struct request *request, const struct td_erro
 		finish_with_error(request, 404, "CDC:ErrCaptureNotExist",
 				  "this capture has no DrainRequest from the drain API. Send PUT "
 				  "to this URL to start a drain");
-	else if (status == 401 || status == 403)
-		finish_with_error(request, status, "", err->text);
+	else if (status == 401)
+		finish_with_cause(request, 401,
+				  "Kubernetes does not accept the bearer token that you sent. Send "
+				  "a valid token (kubectl create token ACCOUNT)",
+				  err);
+	else if (status == 403)
+		finish_with_cause(request, 403,
+				  "Kubernetes forbids your request. Check that the account of your "
+				  "bearer token may create and get DrainRequests",
+				  err);
+	else if (err->code == TD_ERR_INVALID)
+		finish_with_cause(
+			request, 500,
+			"the sidecar could not pass your request on to the Kubernetes API", err);
 	else
-		finish_with_error(request, err->code == TD_ERR_INVALID ? 500 : 502, "", err->text);
+		finish_with_cause(request, 502,
+				  "the sidecar passed your request on to the Kubernetes API, and "
+				  "that failed. Send it again: this starts no second drain",
+				  err);
 }
 
 static void send_as_caller(struct request *request, struct td_kube_request *kube_request,
@@ -159,7 +184,11 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 	request->ticdc_call = NULL;
 	if (err->code != TD_OK)
-		finish_with_error(request, 502, "", err->text);
+		finish_with_cause(request, 502,
+				  "no drain was started, because the sidecar cannot get the list "
+				  "of captures from the TiCDC in its pod. Check that this TiCDC "
+				  "runs and has joined its cluster, and try again",
+				  err);
 	else if (td_capture_find(captures, count, request->capture))
 		create_object(request);
 	else

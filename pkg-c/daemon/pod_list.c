@@ -19,10 +19,11 @@ bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MA
 				 "sidecars' token\" in docs/tasks.md. The error: %s",
 				 err->text);
 	else if (err->http_status == 403)
-		td_snprintf_utf8(into, TD_TEXT_MAX,
-				 "pods cannot be listed. Check the release's Role and RoleBinding. "
-				 "The error: %s",
-				 err->text);
+		td_snprintf_utf8(
+			into, TD_TEXT_MAX,
+			"pods cannot be listed. Check the Helm release's Role and RoleBinding. "
+			"The error: %s",
+			err->text);
 	else if (err->http_status)
 		td_snprintf_utf8(
 			into, TD_TEXT_MAX,

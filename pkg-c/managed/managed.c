@@ -301,7 +301,15 @@ static void wait_for_lease(struct td_managed *managed)
 	if (!is_ready_to_move(managed))
 		return;
 	if (now_ms - outage_ms >= API_OUTAGE_MS || has_queued_too_long(managed)) {
-		td_log(TD_LOG_WARN, "drain_without_lease", "holder", lease->holder, NULL);
+		td_log(TD_LOG_WARN, "drain_without_lease", "holder", lease->holder, "message",
+		       now_ms - outage_ms >= API_OUTAGE_MS
+			       ? "this pod drains without waiting for its turn, because the "
+				 "Kubernetes API fails. Another pod may drain at the same time. If "
+				 "this repeats, check the API server"
+			       : "this terminating pod has waited a minute for its turn, and now "
+				 "drains without it. Another pod may drain at the same time. No "
+				 "action is needed",
+		       NULL);
 		begin_moves(managed);
 	} else if (!is_fresh || td_lease_is_busy(managed->lease)) {
 		return;

@@ -12,7 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RESTARTS "this container restarts while the pod keeps running, so no work is moved"
+#define RESTARTS                                                                                   \
+	"the pod is not drained, because only this container restarts. A drain happens only when " \
+	"the whole pod stops"
 /* If the pod is still not terminating this long after TiCDC's preStop hook has arrived, probably
  * only TiCDC's container is restarting. The sidecar then counts TiCDC's work, for the Event
  * RestartedUndrained. */

@@ -67,12 +67,14 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 	if (!td_json_get_int(pod, "spec.terminationGracePeriodSeconds", &grace_seconds) ||
 	    grace_seconds >= 4 * reserve_seconds)
 		return false;
-	(void)snprintf(into, TD_TEXT_MAX,
-		       "terminationGracePeriodSeconds of this pod is only %lld. That leaves %lld s "
-		       "for a drain, and less than shutdownReserveSeconds (%lld) for TiCDC's own "
-		       "shutdown. Set terminationGracePeriodSeconds to %lld or more",
-		       (long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
-		       (long long)reserve_seconds, (long long)(4 * reserve_seconds));
+	(void)snprintf(
+		into, TD_TEXT_MAX,
+		"terminationGracePeriodSeconds of this pod is only %lld: a drain gets %lld s, and "
+		"TiCDC's own shutdown gets %lld s. To give the shutdown its %lld s (Helm value "
+		"shutdownReserveSeconds), set terminationGracePeriodSeconds to %lld or more",
+		(long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
+		(long long)(grace_seconds / 4), (long long)reserve_seconds,
+		(long long)(4 * reserve_seconds));
 	return true;
 }
 

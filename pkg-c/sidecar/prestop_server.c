@@ -111,12 +111,14 @@ static enum td_network find_network(const struct td_gate *gate)
 
 static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 {
-	static const char taken[] = "another pod's sidecar has this port on the host network. Give "
-				    "each release its own port with the chart's value ports.hook\n";
-	static const char unknown[] =
-		"the sidecar waits for the Kubernetes API, to check that this preStop hook is from "
-		"its own pod: the hook names another pod. The hook retries by itself. If this "
-		"lasts, check the API server\n";
+	static const char taken[] =
+		"this preStop hook cannot drain its pod: it has reached another pod's sidecar, "
+		"which uses the same port on the host network. Give each Helm release its own port "
+		"with the Helm value ports.hook\n";
+	static const char unknown[] = "the drain has not begun: this preStop hook carries another "
+				      "pod's name, and the sidecar needs the Kubernetes API to "
+				      "tell whose hook it is. The hook retries by itself. If this "
+				      "lasts, check the API server\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 
@@ -173,7 +175,7 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
 		&(struct td_http_server_options){.listen = listen, .idle_timeout_s = 10}, err);
 	if (!gate->server) {
 		td_error_wrap(err, "the sidecar cannot open the port for the preStop hook (the "
-				   "chart's value ports.hook)");
+				   "Helm value ports.hook)");
 		return false;
 	}
 	td_http_server_route(gate->server, "GET", "/stop", on_ticdc, gate);

@@ -32,6 +32,7 @@
  * starts (every STARTUP_RETRY_MS). */
 #define FEW_CHANGEFEEDS 500
 #define SIDECAR_HOOK "ticdc-drain-sidecar"
+#define SIDECAR_HOOK_PATH "/usr/local/bin/" SIDECAR_HOOK
 /* How long the readiness checks wait for TiCDC to join its cluster and to say whether it can be
  * drained. After this time the pod becomes Ready anyway.
  *
@@ -215,9 +216,11 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 		      err->text);
 	else if (!td_pod_has_hook(object, "spec.containers", SIDECAR_HOOK) &&
 		 !td_pod_has_hook(object, "spec.initContainers", SIDECAR_HOOK))
-		retry(readiness, "the sidecar's own container has no preStop hook, so it would not "
-				 "notice a node shutdown. Add the hook \"" SIDECAR_HOOK
-				 " wait\" to the pod template, then delete this pod");
+		retry(readiness,
+		      "the sidecar's own container has no preStop hook, so it would not "
+		      "notice a node shutdown. In the pod template, give the container ticdc-drain "
+		      "a preStop hook with the exec command [" SIDECAR_HOOK_PATH
+		      ", wait]. Then delete this pod");
 	else if (!td_pod_has_hook(object, "spec.containers", readiness->hook))
 		retry(readiness,
 		      "no container has a preStop hook that waits at http://localhost%s, so TiCDC "
@@ -302,6 +305,21 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 						     : "TiCDC has not started in this pod yet");
 }
 
+static const char *describe_status_error(const struct td_error *err)
+{
+	if (strstr(err->text, TD_ERROR_WANTS_TLS))
+		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
+		       "value ticdc.tls.secretName, and roll out new pods";
+	if (strstr(err->text, "is not an address of this pod"))
+		return "the sidecar looks for TiCDC at an address outside this pod. Correct the "
+		       "sidecar's option or setting ticdc-address";
+	if (err->http_status)
+		return "TiCDC does not give the sidecar a valid status, although the port "
+		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";
+	return "no TiCDC in this pod responds to the sidecar. If TiCDC is running, check the Helm "
+	       "values ticdc.port and ticdc.tls";
+}
+
 static void on_status(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {
@@ -316,10 +334,7 @@ static void on_status(const struct td_response *response, const struct td_error 
 		return;
 	}
 	if (err->code != TD_OK) {
-		retry(readiness,
-		      "no TiCDC in this pod responds to the sidecar. If TiCDC is running, check "
-		      "the Helm values ticdc.port and ticdc.tls. The error: %s",
-		      err->text);
+		retry(readiness, "%s. The error: %s", describe_status_error(err), err->text);
 		return;
 	}
 	(void)td_strlcpy_utf8(readiness->capture, sizeof(readiness->capture), response->status.id);
@@ -395,8 +410,9 @@ static void on_family(const struct td_response *response, const struct td_error 
 		return;
 	if (err->code != TD_OK && is_within_timeout(readiness))
 		retry(readiness,
-		      "TiCDC does not respond properly to the test whether it can be drained. The "
-		      "sidecar retries for up to a minute, and then skips this test. No action is "
+		      "TiCDC has not told the sidecar whether it supports drains. The sidecar asks "
+		      "for up to a minute, and then the pod can become Ready without the answer. "
+		      "No action is "
 		      "needed yet. The last error: %s",
 		      err->text);
 	else

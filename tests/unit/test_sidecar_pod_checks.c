@@ -55,10 +55,9 @@ static void a_grace_period_that_is_too_short_for_the_reserve_is_named(void **sta
 	(void)state;
 	assert_false(td_check_grace_period(pod, 15, text));
 	assert_true(td_check_grace_period(pod, 30, text));
-	assert_string_equal(
-		text,
-		"terminationGracePeriodSeconds of this pod is only 60. That leaves 45 s for a drain, and less than "
-		"shutdownReserveSeconds (30) for TiCDC's own shutdown. Set terminationGracePeriodSeconds to 120 or more");
+	assert_string_equal(text, "terminationGracePeriodSeconds of this pod is only 60: a drain gets 45 s, and TiCDC's own "
+				  "shutdown gets 15 s. To give the shutdown its 30 s (Helm value shutdownReserveSeconds), "
+				  "set terminationGracePeriodSeconds to 120 or more");
 	json_decref(pod);
 }
 

@@ -171,12 +171,12 @@ static void stop(struct test *test)
 static void each_missing_thing_is_named_until_it_is_mended(void **state)
 {
 	static const char *const words[] = {[TOKEN] = "does not accept the sidecar's token",
-					    [PODS] = "pods cannot be listed. Check the release's Role and RoleBinding",
+					    [PODS] = "pods cannot be listed. Check the Helm release's Role and RoleBinding",
 					    [OWN_HOOK] = "the sidecar's own container has no preStop hook",
 					    [HOOK] = "http://localhost:8321/stop",
 					    [RIGHTS] = "no rights",
 					    [FOREIGN_HOOK] = "names another pod (before/ticdc-0)",
-					    [TICDC] = "no TiCDC in this pod",
+					    [TICDC] = "TiCDC does not give the sidecar a valid status",
 					    [MEMBERSHIP] = "has not joined its cluster",
 					    [USER] = "ticdc.basicAuth.secretName",
 					    [MOVES] = "ticdc.basicAuth.secretName",
