@@ -19,6 +19,8 @@ static bool is_namespace_name(const char *text)
 	return len > 0 && len <= NAMESPACE_LENGTH_MAX && text[len] == '\0';
 }
 
+_Static_assert(TD_REVIEW_CONTAINERS_MAX == 1000 && NAME_LENGTH_MAX == 253, "see validate()");
+
 /* Returns what is wrong with the review, or NULL. */
 static const char *validate(const struct td_review *review)
 {
@@ -28,9 +30,9 @@ static const char *validate(const struct td_review *review)
 	if (!json_is_object(review->pod))
 		return "request.object is missing";
 	if (containers + inits > TD_REVIEW_CONTAINERS_MAX)
-		return "the pod has too many containers";
+		return "the pod has too many containers (more than 1000)";
 	if (strlen(review->request.name) > NAME_LENGTH_MAX)
-		return "request.name is too long";
+		return "the pod's name is too long (more than 253 characters)";
 	if (review->is_create && !is_namespace_name(review->request.namespace_))
 		return "request.namespace is not a valid namespace name";
 	return NULL;

@@ -97,8 +97,9 @@ static void enqueue(struct pending_review *pending)
 static void respond_with_error(struct pending_review *pending, int status, const char *message)
 {
 	td_log(TD_LOG_WARN, "review_failed", "error", message, "message",
-	       "the webhook failed on a new pod, so that pod is created without a sidecar. The "
-	       "controller reports such a TiCDC pod with the event NoSidecar: replace that pod",
+	       "the webhook could not process a pod. If that is a new TiCDC pod, it starts without "
+	       "a sidecar, and would stop undrained. Replace it once this error has ended. To find "
+	       "it: kubectl get events -A --field-selector reason=NoSidecar",
 	       NULL);
 	td_http_reply(pending->exchange, status, "text/plain", message, strlen(message));
 	pending_free(pending);
@@ -142,9 +143,9 @@ static void on_templates(json_t *list, const struct td_error *err, void *userdat
 	if (err->code != TD_OK)
 		respond_with_error(pending, 500, err->text);
 	else if (!json_is_array(pending->templates))
-		respond_with_error(
-			pending, 500,
-			"the API server sent a list of SidecarTemplates without the field items");
+		respond_with_error(pending, 500,
+				   "the API server sent an invalid list of SidecarTemplates: it "
+				   "has no \"items\"");
 	else
 		enqueue(pending);
 }
