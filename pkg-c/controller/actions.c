@@ -14,6 +14,8 @@
 #define WAIT_FIRST_MS 1000
 #define WAIT_MAX_MS 10000
 
+#define RETRIED ". It tries again. If this lasts, see what to do: kubectl get sidecartemplates -A"
+
 bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock)
 {
 	if (td_queue_is_busy(&actions->call))
@@ -30,6 +32,15 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		[TD_ACTION_DELETE_REQUEST] = "drained_again",
 		[TD_ACTION_EVICT] = "evicted",
 	};
+	static const char *const failures[] = {
+		[TD_ACTION_UPDATE_IMAGE] =
+			"the controller could not update the sidecar's image in this pod" RETRIED,
+		[TD_ACTION_DRAIN] =
+			"the controller could not create the DrainRequest for this pod" RETRIED,
+		[TD_ACTION_DELETE_REQUEST] = "the controller could not delete this pod's old "
+					     "DrainRequest, to drain the pod again" RETRIED,
+		[TD_ACTION_EVICT] = "the controller could not evict this pod" RETRIED,
+	};
 	struct td_actions *actions = userdata;
 	struct td_pod_history *history =
 		td_history_find(&actions->observer->history, actions->pod_uid);
@@ -41,7 +52,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		td_log(TD_LOG_INFO, "rollout_step", "pod", actions->pod_name, "step", step, NULL);
 	else
 		td_log(TD_LOG_WARN, "rollout_step_failed", "pod", actions->pod_name, "step", step,
-		       "error", err->text, NULL);
+		       "error", err->text, "message", failures[actions->action], NULL);
 	if (history)
 		td_history_record_action(history, actions->action, err, now_ms);
 	td_prechecks_action_ended(actions->observer->prechecks, now_ms);

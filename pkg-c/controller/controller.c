@@ -101,15 +101,17 @@ static struct td_witness describe_witness(const struct td_controller *controller
 
 static void report_denial(struct td_controller *controller, const struct td_error *denial)
 {
+	static const char advice[] =
+		"no pod is replaced: the controller cannot read or write the SidecarTemplate. "
+		"Install the system chart (ticdc-drain-system) if it is missing, or else upgrade "
+		"it. Then apply the release again with helm upgrade";
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (denial && !controller->denial_is_reported) {
-		td_snprintf_utf8(message, sizeof(message),
-				 "no pod is replaced: the controller cannot read or write the "
-				 "SidecarTemplate. Install the system chart (ticdc-drain-system), "
-				 "then apply the release again. The error: %s",
+		td_snprintf_utf8(message, sizeof(message), "%s. The error: %s", advice,
 				 denial->text);
-		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, NULL);
+		td_log(TD_LOG_WARN, "rollout_not_possible", "error", denial->text, "message",
+		       advice, NULL);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
 				 message);
 	}

@@ -62,7 +62,11 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	(void)object;
 	(void)userdata;
 	if (err->code != TD_OK && err->http_status != 409 && err->http_status != 404)
-		td_log(TD_LOG_WARN, "preflight", "error", err->text, NULL);
+		td_log(TD_LOG_WARN, "preflight", "error", err->text, "message",
+		       "the controller could not create or delete the DrainRequest of a dry run, "
+		       "and tries again. If the error is 403, check the Helm release's Role and "
+		       "RoleBinding",
+		       NULL);
 }
 
 /* True if the API request with the hash `key` may be sent now, which the caller must then do. A

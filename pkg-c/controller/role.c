@@ -3,6 +3,7 @@
  * them against. */
 #include "controller/role.h"
 
+#include "api/drain_status.h"
 #include "api/message.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -30,8 +31,8 @@ struct process {
 	struct td_controller *controller;
 	struct td_timer *not_ready_timer;
 	/* Why the controller is not ready, and the reason that its last Event gave. */
-	char not_ready[TD_TEXT_MAX];
-	char recorded[TD_TEXT_MAX];
+	char not_ready[TD_MESSAGE_MAX];
+	char recorded[TD_MESSAGE_MAX];
 };
 
 /* Returns why the controller is not ready, or NULL. */
@@ -41,7 +42,7 @@ static const char *not_ready_reason(struct process *process)
 
 	if (td_pod_list_is_missing(process->daemon.context.pods, reason))
 		return reason;
-	if (!td_controller_is_not_ready(process->controller, reason, TD_TEXT_MAX))
+	if (!td_controller_is_not_ready(process->controller, reason, TD_MESSAGE_MAX))
 		return NULL;
 	td_message_sanitize(reason);
 	return reason;

@@ -91,7 +91,7 @@ def lose_two_sidecars(world):
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=0")
     wait_for("no webhook is there", lambda: world.would_be() == ["ticdc"], 60)
     expect_bare(world, "ticdc-1", "no webhook")
-    says(world, "adds no sidecar to a new pod")
+    says(world, "admission webhook is not installed or does not answer")
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=2")
     wait_for("it is back", lambda: "ticdc-drain" in world.would_be(), 60)
     plugin(world, "rollout")

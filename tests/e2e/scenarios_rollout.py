@@ -250,7 +250,7 @@ def scenario_rollout_of_two_templates():
         cluster.kube("POST", TEMPLATES, {**other, "metadata": {"name": "another"}, "spec": spec})
         with untouched(cluster):
             cluster.release(rollout="AllPods")
-            assert "another" in cluster.wait_reason("Conflict")["message"]
+            assert "SidecarTemplate another " in cluster.wait_reason("Conflict")["message"]
         cluster.kube("DELETE", f"{TEMPLATES}/another")
         goes_on(cluster)
 

@@ -142,7 +142,8 @@ static void a_dry_run_that_fails(void **state)
 {
 	static const struct dry_run_case cases[] = {
 		{.error = NO_RIGHT, .admitted = IS(FALSE, "NoRight", "Upgrade the system chart")},
-		{.error = WEBHOOK_FAILS, .admitted = IS(FALSE, "WebhookFails", "check.example.com")},
+		{.error = WEBHOOK_FAILS,
+		 .admitted = IS(FALSE, "WebhookFails", "the admission webhook check.example.com fails")},
 		{.error = "timeout", .admitted = IS(FALSE, "RequestFails", "timeout")},
 		/* Only the control shows whether the sidecar is the cause. */
 		{.error = "403 violates PodSecurity",
@@ -157,17 +158,22 @@ static void a_dry_run_that_fails(void **state)
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_response = OPTS_OUT,
 		 .admitted =
-			 IS(FALSE, "Refused", "only without the sidecar (400 unsigned", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+			 IS(FALSE, "Refused", "meet that rule. The error: 400 unsigned", .cause = TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = "400 unsigned image",
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_error = POD_QUOTA("3"),
-		 .admitted = IS(FALSE, "Refused", "only without the sidecar", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+		 .admitted = IS(FALSE, "Refused", "because of its sidecar", .cause = TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = "400 unsigned image", .request = MERGED, .admitted = IS(FALSE, "Refused", "unsigned")},
 		{.error = "400 unsigned image", .removes = true, .admitted = IS(FALSE, "Refused", "unsigned")},
 		{.error = "403 minimum memory usage per Container is 128Mi, but request is 32Mi.",
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_error = "timeout",
 		 .admitted = IS(FALSE, "Refused", "", "resources.requests.memory=128Mi,resources.limits.memory=128Mi")},
+		{.error = "403 minimum memory usage per Container is 128Mi, but request is 32Mi.",
+		 .control = TD_CONTROL_OPTED_OUT,
+		 .control_response = OPTS_OUT,
+		 .admitted = IS(FALSE, "Refused", "set the Helm values resources.requests.memory=128Mi,",
+				"resources.requests.memory=128Mi,resources.limits.memory=128Mi", TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = "403 minimum $(id) usage per Container is 1,",
 		 .removes = true,
 		 .admitted = IS(FALSE, "Refused", "")},
@@ -242,34 +248,37 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		{.response = BARE,
 		 .control = TD_CONTROL_DEFAULT_LABEL,
 		 .control_response = MATCHING,
-		 .admitted = NO_SIDECAR("the webhook works, but does not cover pods with the labels app=cdc")},
+		 .admitted =
+			 NO_SIDECAR("because ticdc-drain's admission webhook does not cover pods with the labels app=cdc")},
 		{.response = BARE,
 		 .control = TD_CONTROL_DEFAULT_LABEL,
 		 .control_response = BARE,
 		 .admitted = NO_SIDECAR("kubectl get pods -A -l app.kubernetes.io/name=ticdc-drain-system")},
 		{.response = POD(", 'namespace': 'kube-system'", TICDC),
 		 .request = LABELLED("ticdc"),
-		 .admitted = NO_SIDECAR("the webhook skips the namespace kube-system")},
+		 .admitted = NO_SIDECAR("webhook skips the namespace kube-system")},
 		{.response = POD(", 'namespace': 'db'", TICDC),
 		 .control = TD_CONTROL_DEFAULT_LABEL,
 		 .control_response = BARE,
 		 .has_webhook = true,
-		 .admitted = NO_SIDECAR("the webhook runs in this namespace, db, and skips its own")},
+		 .admitted = NO_SIDECAR("webhook runs in this namespace, db, and skips its own")},
 		/* An admission policy serves every namespace. */
 		{.response = MATCHING, .has_webhook = true, .admitted = IS(TRUE, "Admitted", "")},
 		{.response = BARE, .request = LABELLED("ticdc"), .admitted = NO_SIDECAR("not installed or does not answer")},
-		{.response = WITH_TLS, .request = WITH_TLS, .admitted = NO_SIDECAR("differ in whether they use TLS")},
+		{.response = WITH_TLS,
+		 .request = WITH_TLS,
+		 .admitted = NO_SIDECAR("TiCDC uses TLS and the Helm release does not")},
 		/* No control is possible, so both causes are named. */
 		{.response = BARE,
 		 .request = LABELLED("cdc"),
 		 .selector = "app.kubernetes.io/component=cdc",
-		 .admitted = NO_SIDECAR("If the webhook is installed")},
+		 .admitted = NO_SIDECAR("If so, its admission webhook does not cover")},
 		{.response = OTHER_CONTAINERS,
 		 .request = OTHER_CONTAINERS,
 		 .control = TD_CONTROL_DEFAULT_LABEL,
 		 .control_response = OTHER_CONTAINERS,
-		 .admitted =
-			 IS(FALSE, "NoContainer", "are: capture log", "ticdc.containerName=capture", TD_CAUSE_NO_CONTAINER)},
+		 .admitted = IS(FALSE, "NoContainer", "are: capture, log.", "ticdc.containerName=capture",
+				TD_CAUSE_NO_CONTAINER)},
 	};
 
 	(void)state;
@@ -292,7 +301,7 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage", "to v2. It also changes the user")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
-		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image in that template is v1")},
+		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image after the change is v1")},
 		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
 		{RUNS("mirror/v1"), RUNS("mirror/v1"), NULL, IS(UNSET, NULL, "")},
 	};
@@ -451,7 +460,7 @@ static void whether_the_sidecars_token_works(void **state)
 		struct expected authorized;
 	} cases[] = {
 		{"s", NULL, IS(TRUE, "Authorized", "")},
-		{"s", "401", IS(FALSE, "NotValid", "kubectl delete secret s")},
+		{"s", "401", IS(FALSE, "NotValid", "First: kubectl delete secret s. Then apply the release again")},
 		{"--all", "401", IS(FALSE, "NotValid", "kubectl delete secret NAME")},
 		{"s", "403", IS(FALSE, "NoRight", "release")},
 		{"s", "503", IS(UNKNOWN, "NotKnown", "")},
@@ -478,8 +487,10 @@ static void whether_the_service_publishes_new_pods(void **state)
 	} cases[] = {
 		{"{'spec': {'publishNotReadyAddresses': true}}", NULL, IS(TRUE, "Published", "")},
 		{"{'metadata': {'name': 's'}}", NULL, IS(FALSE, "Hidden", "kubectl patch service s -p")},
-		{NULL, "403", IS(UNKNOWN, "NotKnown", "DNS names could not be checked (403)")},
-		{NULL, "404", IS(UNKNOWN, "NotKnown", "does not exist (404). Create it if")},
+		{NULL, "403", IS(UNKNOWN, "NotKnown", "DNS names could not be checked. If")},
+		{NULL, "403", IS(UNKNOWN, "NotKnown", "The error: 403")},
+		{NULL, "404", IS(UNKNOWN, "NotKnown", "The error: 404")},
+		{NULL, "404", IS(UNKNOWN, "NotKnown", "does not exist. Create it if")},
 	};
 
 	(void)state;
@@ -511,7 +522,8 @@ static void whether_the_pods_are_found(void **state)
 		{3, OTHER_CONTAINERS,
 		 .found = IS(FALSE, "NoContainer", "", "ticdc.containerName=capture", .cause = TD_CAUSE_NO_CONTAINER)},
 		{3, PORTS("8301", ""), .no_answer = "connection refused",
-		 .found = IS(FALSE, "NoAnswer", "(connection refused)", "ticdc.port=8301", .cause = TD_CAUSE_NO_ANSWER)},
+		 .found = IS(FALSE, "NoAnswer", "The error: connection refused", "ticdc.port=8301",
+			     .cause = TD_CAUSE_NO_ANSWER)},
 		{3, PORTS("8300", ""), .no_answer = "",
 		 .found = IS(FALSE, "NoAnswer", "requires TLS", .cause = TD_CAUSE_NO_ANSWER)},
 		{3, PORTS("8301", ""), .no_answer = "SSL: no alternative certificate subject name matches",
@@ -524,6 +536,12 @@ static void whether_the_pods_are_found(void **state)
 		{0, NULL, STATEFULSET("", "cdc"), .has_other_templates = true,
 		 .found = IS(FALSE, "NoPods", "", .cause = TD_CAUSE_NO_PODS)},
 		{0, NULL, STATEFULSET("", "$(id)"), .found = IS(FALSE, "NoPods", "", .cause = TD_CAUSE_NO_PODS)},
+		/* TiCDC has answered, so the message must not send the reader to the network. */
+		{3, BARE, .no_answer = "SSL: no alternative certificate subject name matches",
+		 .found = IS(FALSE, "NoAnswer", "TiCDC's certificate at port 8300 is not valid",
+			     .cause = TD_CAUSE_NO_ANSWER)},
+		{3, BARE, .no_answer = "SSL certificate problem: unable to get local issuer certificate",
+		 .found = IS(FALSE, "NoAnswer", "fails because of a certificate", .cause = TD_CAUSE_NO_ANSWER)},
 		/* TiCDC's captures count, not the pods: it may have captures in other namespaces. */
 		{3, BARE, .has_one_capture = true,
 		 .found = IS(FALSE, "NoOtherCapture", "", .cause = TD_CAUSE_NO_OTHER_CAPTURE)},

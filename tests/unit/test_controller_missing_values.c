@@ -95,7 +95,7 @@ static const struct row {
 	/* A later cluster does not fit. The release stays with the working one, even while that is down. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in the cluster \"a\": its pods use TLS, and the release does not.",
+	 .says = "cluster \"a\" needs other TLS values: it uses TLS, and this release does not.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
 	{{{V1("a"), SECRET("a-tls"), "s"}, {V1("b"), PLAIN, ""}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
@@ -104,12 +104,12 @@ static const struct row {
 	 .has_tls = true,
 	 .is_new_pods = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in the cluster \"a\": the release uses TLS, and its pods do not.",
+	 .says = "cluster \"a\" needs other TLS values: it does not use TLS, and this release does.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=,ticdc.tls.caSecretName=")},
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
 	 .has_tls = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in the cluster \"a\": its TiCDC rejects the release's requests.",
+	 .says = "cluster \"a\" may need other TLS values: it rejects requests",
 	 .wanted = UPGRADE(SELECT("b"))
 		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
 	{{{V1("a"), PLAIN, "u"}},
@@ -122,14 +122,14 @@ static const struct row {
 	/* No command can select pods without a cluster's label, or name a certificate that is in no Secret. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {"'app':'cdc'", PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cannot work in the cluster \"a\":",
-	 .wanted = "only if they use TLS"},
-	{{{V1("a"), ",'csi':{}", "u"}}, .result = TD_VALUES_MISSING_FOR_SOME, .wanted = "only if they use TLS"},
+	 .says = "cluster \"a\" needs other TLS values:",
+	 .wanted = "only for a cluster that uses TLS"},
+	{{{V1("a"), ",'csi':{}", "u"}}, .result = TD_VALUES_MISSING_FOR_SOME, .wanted = "only for a cluster that uses TLS"},
 
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "ax"}},
 	 .prefix = "drain.",
-	 .wanted = "Run: helm upgrade ticdc-drain \"$CHART\" -n db --reset-then-reuse-values --set-string 'drain." SELECT(
-		 "a") ",drain.ticdc.tls.secretName=a-tls'"},
+	 .wanted = "Run: helm upgrade ticdc-drain \"${PARENT_CHART:?}\" --version \"${PARENT_VERSION:?}\" -n db "
+		   "--reset-then-reuse-values --set-string 'drain." SELECT("a") ",drain.ticdc.tls.secretName=a-tls'"},
 	/* Text that a shell would interpret never gets into a command. */
 	{{{V1("a"), SECRET("$(x)"), "u"}}, .wanted = "set ticdc.tls.secretName to $(x)."},
 	{{{V1("a"), SECRET("a-tls"), "u"}}, .prefix = "x;", .wanted = "set ticdc.tls.secretName to a-tls."},
@@ -226,8 +226,22 @@ static void the_message_says_which_clusters_its_command_covers(void **state)
 	(void)state;
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_non_null(strstr(condition.message, "(a, b, c, d, e, f)"));
-	assert_non_null(strstr(condition.message, "covers only the first 4 of these clusters. Run: helm "));
+	assert_non_null(
+		strstr(condition.message, "covers only the first 4 of these clusters: it stops before e. Run: helm "));
 	assert_string_equal(strrchr(condition.message, '='), "=d-tls'");
+}
+
+/* The manual sets $CHART to ticdc-drain's chart, which must not replace the parent chart. */
+static void the_command_for_a_subchart_never_takes_the_chart_of_the_manual(void **state)
+{
+	const struct row row = {{{V1("a"), SECRET("a-tls"), "u"}}, .prefix = "drain."};
+	struct td_condition condition;
+
+	(void)state;
+	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
+	assert_null(strstr(condition.message, "$CHART"));
+	assert_null(strstr(condition.message, "${CHART"));
+	assert_non_null(strstr(condition.message, "with its own chart (PARENT_CHART)"));
 }
 
 static void derived_names_are_short_and_differ(void **state)
@@ -266,6 +280,7 @@ int main(void)
 		cmocka_unit_test(all_missing_values_are_in_one_command),
 		cmocka_unit_test(the_field_set_has_the_values_without_a_prefix),
 		cmocka_unit_test(the_message_says_which_clusters_its_command_covers),
+		cmocka_unit_test(the_command_for_a_subchart_never_takes_the_chart_of_the_manual),
 		cmocka_unit_test(derived_names_are_short_and_differ),
 		cmocka_unit_test(a_command_that_does_not_fit_is_left_out_whole),
 	};

@@ -268,7 +268,7 @@ static void only_a_pod_that_is_empty_now_is_evicted(void **state)
 		{"a paused owner", ALL, "bare | bare drained empty", "paused", "Paused!", WAIT, "is drained and gets no work"},
 		{"a successor that is refused", ALL, "bare | bare drained empty", "quota", "Refused!", WAIT, "quota"},
 		{"an action has its backoff", ALL, "bare | bare drained empty", "backoff", "Replacing", WAIT, ""},
-		{"an action that keeps failing", ALL, "bare | bare action-fails", "", "Refused!", DRAIN, "403. The controller keeps"},
+		{"an action that keeps failing", ALL, "bare | bare action-fails", "", "Refused!", DRAIN, "The error: 403"},
 	};
 
 	(void)state;
@@ -332,7 +332,7 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"a doubt about values awaits the survey", ALL, "bare | bare", "doubt unsurveyed", "Checking", WAIT,
 		 "checking the TiCDC pods"},
 		{"a doubt that outlasts it names its cause", ALL, "bare | bare", "doubt", "Checking", WAIT,
-		 "list of captures (HTTP 500)"},
+		 "to one cluster. The error: HTTP 500"},
 		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
 		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
 		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
@@ -405,7 +405,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"a failed drain", ALL, "bare failed target | bare", "", "NotDrained!", WAIT, "kubectl delete pod ticdc-0"},
 		{"is tried again", ALL, "bare | bare failed retry-due", "", "Draining", DELETE, "trying again"},
 		{"a futile replacement", ALL, "bare target | bare", "futile", "InVain!", WAIT, "ticdc-0 is new"},
-		{"whose name a new controller may not know", ALL, "bare | bare", "futile", "InVain!", WAIT, "a replaced pod is new"},
+		{"whose name a new controller may not know", ALL, "bare | bare", "futile", "InVain!", WAIT, "the rollout has replaced a pod"},
 		{"is repeated", ALL, "bare target | bare", "futile waited", "Draining", DRAIN, "ticdc-0"},
 		{"when its cause is gone", ALL, "bare target | bare", "futile waited no-webhook", "Refused!", WAIT, "no-webhook"},
 		{"but not for ever", ALL, "bare target | bare", "gave-up waited", "InVain!", WAIT, "back to AllPods"},
@@ -413,7 +413,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"also with an older spec", NEW, "old old-image | -", "", "NewImage", IMAGE, ""},
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
 		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "from outside"},
-		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "cannot be updated: a policy"},
+		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "current sidecar. The error: a policy"},
 		{"a blocked drain stalls, and opens nothing", ALL, "bare | bare draining", "blocked", "Draining!", WAIT, "default/orders"},
 		{"also while it is tried again", ALL, "bare | bare marked failed retry-due", "blocked", "Draining!", DELETE, "--grace-period=5"},
 		{"with a new request", REMOVE, "old | old marked asked", "blocked", "Draining!", DRAIN, "makes no progress"},
@@ -441,6 +441,25 @@ static void pods_that_leave_or_are_being_replaced_are_not_up_to_date(void **stat
 		   &world);
 	assert_int_equal(td_count_pods(&world.snapshot), 5);
 	assert_int_equal(td_count_updated(&world.snapshot), 1);
+}
+
+static void the_advice_for_an_outdated_template_says_what_its_command_does(void **state)
+{
+	static const char *const advice[TD_ROLLOUT_MODE_COUNT] = {
+		[TD_ROLLOUT_NEW_PODS] = "roll out the change: kubectl ticdc-drain upgrade",
+		[TD_ROLLOUT_LOOK] = "start replacing the pods: kubectl ticdc-drain rollout",
+		[TD_ROLLOUT_ALL_PODS] = "roll out the change: kubectl ticdc-drain upgrade",
+		[TD_ROLLOUT_REMOVE] = "removing the sidecars: kubectl ticdc-drain rollout --remove",
+	};
+
+	(void)state;
+	for (enum td_rollout_mode mode = 0; mode < TD_ROLLOUT_MODE_COUNT; mode++) {
+		char message[TD_PLAN_MESSAGE_MAX];
+
+		td_plan_message(&(struct td_snapshot){.mode = mode},
+				&(struct td_plan){.situation = TD_SITUATION_TEMPLATE_OUTDATED}, message);
+		assert_string_equal(message + strlen(message) - strlen(advice[mode]), advice[mode]);
+	}
 }
 
 /* The compiler accepts a missing row in the table of plan_text.c, and fills it with NULL. */
@@ -479,6 +498,7 @@ int main(void)
 		cmocka_unit_test(the_status_is_true_now),
 		cmocka_unit_test(a_rollout_that_does_not_help_stops_and_goes_on),
 		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
+		cmocka_unit_test(the_advice_for_an_outdated_template_says_what_its_command_does),
 		cmocka_unit_test(every_situation_has_a_reason_and_a_message_with_known_placeholders),
 	};
 

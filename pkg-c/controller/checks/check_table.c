@@ -68,7 +68,7 @@ static void on_template(json_t *template, const struct td_error *err, void *user
 	if (template && generation != check->prechecks->template.generation)
 		(void)td_error_set(
 			&result, TD_ERR_PROTOCOL,
-			"the API server has not sent the latest SidecarTemplate to the controller");
+			"the controller's copy of the SidecarTemplate is not up to date yet");
 	td_check_on_response(template, &result, check);
 }
 

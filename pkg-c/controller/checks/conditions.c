@@ -1,8 +1,9 @@
 /* Computes the SidecarTemplate's conditions about the running pods and the objects around them.
- * The message of a False condition ends with a suggested fix, often a shell command. The functions
- * of cure.h leave out values that are unsafe in a shell. */
+ * The message of a False condition suggests a fix, often a shell command. The functions of cure.h
+ * leave out values that are unsafe in a shell. */
 #include "controller/checks/conditions.h"
 
+#include "api/message.h"
 #include "api/pod_endpoint.h"
 #include "base/buf.h"
 #include "base/json.h"
@@ -10,32 +11,54 @@
 #include "controller/queue/api_error.h"
 #include "controller/objects/cure.h"
 
+#include <stdio.h>
 #include <string.h>
+
+/* The kubectl plugin adds commands to messages that contain "pply the release again", "pgrade the
+ * system chart", "Install the system chart" or "its webhook's pods". Keep these phrases. */
 
 /* ---- errors ---- */
 
-void td_condition_from_error(struct td_condition *ret, const struct td_error *err)
+/* ticdc-drain's own webhook fails open, so the error is about another webhook. */
+static void describe_webhook_failure(struct td_condition *ret, const char *action,
+				     const struct td_error *err)
 {
-	if (td_error_is_rejection(err)) {
-		td_condition_set(ret, TD_STATUS_FALSE, "Refused", "%s", err->text);
-	} else if (td_error_lacks_permission(err)) {
-		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_NO_RIGHT,
-				 "the controller lacks a permission (%s).", err->text);
-		td_cure(ret, "Upgrade the system chart (ticdc-drain-system), or install it if it "
-			     "is gone. Then apply the release again");
-	} else if (td_error_is_webhook_failure(err)) {
-		/* ticdc-drain's own webhook fails open, so this is another webhook. */
-		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_WEBHOOK_FAILS,
-				 "another webhook fails, and blocks the request (%s).", err->text);
-		td_cure(ret, "Repair that webhook. To find it: kubectl get "
-			     "mutatingwebhookconfigurations,validatingwebhookconfigurations");
-	} else {
+	const char *quote = strstr(err->text, "webhook \"");
+	char name[TD_NAME_MAX] = "";
+
+	if (quote)
+		(void)sscanf(quote, "webhook \"%253[^\"]", name);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, TD_REASON_WEBHOOK_FAILS,
+		"the admission webhook %s fails, so the API server cannot %s. Repair that webhook, "
+		"which is not part of ticdc-drain. It is defined in one of the cluster's "
+		"mutatingwebhookconfigurations or validatingwebhookconfigurations. The error: %s",
+		td_message_argument(name, "in the error"), action, err->text);
+}
+
+void td_condition_from_error(struct td_condition *ret, const char *action,
+			     const struct td_error *err)
+{
+	if (td_error_is_rejection(err))
+		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+				 "the API server would refuse to %s. Fix the cause that the error "
+				 "names, and the controller checks again. The error: %s",
+				 action, err->text);
+	else if (td_error_lacks_permission(err))
+		td_condition_set(
+			ret, TD_STATUS_FALSE, TD_REASON_NO_RIGHT,
+			"the controller lacks a permission that it needs to %s. Upgrade the system "
+			"chart (ticdc-drain-system), or install it if it is gone. Then apply the "
+			"release again with helm upgrade. The error: %s",
+			action, err->text);
+	else if (td_error_is_webhook_failure(err))
+		describe_webhook_failure(ret, action, err);
+	else
 		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_REQUEST_FAILS,
-				 "the request to the API server for this check keeps failing: %s.",
-				 err->text);
-		td_cure(ret, "The controller keeps trying. If this lasts, check the API server's "
-			     "health");
-	}
+				 "the controller cannot check whether it is possible to %s, "
+				 "because its request keeps failing. The controller keeps trying. "
+				 "If this lasts, check the API server's health. The error: %s",
+				 action, err->text);
 }
 
 /* ---- PodRecreated ---- */
@@ -68,12 +91,11 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 				 "the pod has no owner, such as a StatefulSet, that would create a "
 				 "new pod. Replace it yourself");
 	else if (workloads.replicas < 0)
-		td_condition_set(
-			ret, TD_STATUS_UNKNOWN, "NotKnown",
-			"the expected number of pods is not known: no StatefulSet, Deployment or "
-			"TiCDCGroup was found, or the controller lacks the permission to list "
-			"them. This does not block the rollout, so make sure that something "
-			"recreates a deleted TiCDC pod");
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the controller cannot tell whether a deleted TiCDC pod is "
+				 "recreated: it has found no StatefulSet, Deployment or TiCDCGroup "
+				 "for the pods, or may not list them. The rollout goes on anyway. "
+				 "Check yourself that something recreates the pods");
 	else
 		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
 				 "the pods' owner recreates each deleted pod%s",
@@ -100,14 +122,14 @@ void td_condition_no_container(struct td_condition *ret, const json_t *pod, cons
 
 		if (!name || strcmp(name, TD_SIDECAR_NAME) == 0)
 			continue;
-		(void)td_buf_append_format(&names, " %s", name);
+		(void)td_buf_append_format(&names, "%s%s", first ? ", " : "", name);
 		if (!first)
 			first = name;
 	}
 	td_condition_set(ret, TD_STATUS_FALSE, "NoContainer",
-			 "the pods have no container %s (value ticdc.containerName). Their "
-			 "containers are:%s",
-			 wanted, td_buf_str(&names));
+			 "the pods have no container %s. Their containers are: %s.", wanted,
+			 td_buf_str(&names));
+	td_cure(ret, "Set the Helm value ticdc.containerName to the name of TiCDC's container");
 	ret->cause = TD_CAUSE_NO_CONTAINER;
 	if (first)
 		td_cure_values(ret, "ticdc.containerName=%s", td_name_for_command(first));
@@ -135,11 +157,14 @@ void td_condition_eviction_allowed(struct td_condition *ret, const struct td_err
 				 "no PodDisruptionBudget forbids the eviction of a TiCDC pod");
 	} else if (td_error_is_budget_refusal(err)) {
 		describe_budget_refusal(ret, err);
+	} else if (td_error_has_several_budgets(err)) {
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Refused",
+			"a TiCDC pod cannot be evicted, because more than one PodDisruptionBudget "
+			"selects it. Change the budgets so that only one selects the pod. To list "
+			"them: kubectl get poddisruptionbudgets");
 	} else {
-		td_condition_from_error(ret, err);
-		if (td_error_has_several_budgets(err))
-			td_cure(ret, "Change the budgets so that only one selects the pod. To list "
-				     "them: kubectl get poddisruptionbudgets");
+		td_condition_from_error(ret, "evict a TiCDC pod", err);
 	}
 }
 
@@ -150,13 +175,15 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 
 	if (!service && err->http_status == 404) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the Service for the pods' DNS names does not exist (%s).",
+				 "the Service for the pods' DNS names does not exist. Create it if "
+				 "TiCDC advertises those names. If TiCDC advertises IP addresses, "
+				 "it is not needed. The error: %s",
 				 err->text);
-		td_cure(ret, "Create it if TiCDC advertises those names. If TiCDC advertises IP "
-			     "addresses, it is not needed");
 	} else if (!service) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the Service for the pods' DNS names could not be checked (%s)",
+				 "the Service for the pods' DNS names could not be checked. If "
+				 "TiCDC advertises those names, check yourself that the Service "
+				 "has publishNotReadyAddresses: true. The error: %s",
 				 err->text);
 	} else if (json_is_true(td_json_get_path(service, "spec.publishNotReadyAddresses"))) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Published",
@@ -176,27 +203,32 @@ void td_condition_sidecars_authorized(struct td_condition *ret, const char *secr
 				      const struct td_error *err)
 {
 	if (!err) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NoToken",
-				 "the sidecars have no token. Apply the release again: it creates "
-				 "the Secret %s",
-				 secret);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoToken",
+			"the sidecars have no token for the Kubernetes API. Apply the release "
+			"again with helm upgrade, which creates the Secret %s with a token",
+			secret);
 	} else if (err->code == TD_OK) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Authorized", "the sidecars' token works");
 	} else if (err->http_status == 403) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
-				 "the sidecars' ServiceAccount lacks a permission. Apply the "
-				 "release again to restore its Role. The error: %s",
+				 "the sidecars' ServiceAccount lacks a permission in the "
+				 "Kubernetes API. Apply the release again with helm upgrade, which "
+				 "restores its Role. The error: %s",
 				 err->text);
 	} else if (err->http_status == 401) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NotValid",
-				 "the sidecars' token is no longer valid.");
-		td_cure_command(ret,
-				"To renew it, delete its Secret, then apply the release again: "
-				"kubectl delete secret",
-				secret, "");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NotValid",
+			"the sidecars' token for the Kubernetes API is no longer valid. Renew it "
+			"in two steps. First: kubectl delete secret %s. Then apply the release "
+			"again with helm upgrade, which creates a new token",
+			td_name_for_command(secret));
 	} else {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the sidecars' token could not be checked (%s)", err->text);
+				 "the sidecars' token for the Kubernetes API could not be checked. "
+				 "The controller tries again. If this lasts, check the API "
+				 "server's health. The error: %s",
+				 err->text);
 	}
 }
 
@@ -225,7 +257,9 @@ static void suggest_selector(struct td_condition *condition, json_t *labels)
 
 static void describe_no_pods(struct td_condition *ret, const struct td_pods_found_input *input)
 {
-	td_condition_set(ret, TD_STATUS_FALSE, "NoPods", "no pod has the labels %s (podSelector)",
+	td_condition_set(ret, TD_STATUS_FALSE, "NoPods",
+			 "no pod has the labels %s (podSelector). If TiCDC runs in this namespace, "
+			 "set the Helm value podSelector to the labels of its pods",
 			 input->filter->selector);
 	ret->cause = TD_CAUSE_NO_PODS;
 	/* No selector is suggested if the namespace has other SidecarTemplates, because the TiCDC
@@ -286,22 +320,33 @@ static void suggest_port(struct td_condition *condition, const struct td_pods_fo
 static void describe_no_answer(struct td_condition *ret, const struct td_pods_found_input *input)
 {
 	const char *error = input->no_answer;
+	const char *label = error[0] ? ". The error: " : "";
+	unsigned port = tried_port(input);
 
-	td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer",
-			 "no TiCDC answers at port %u of the pods (%s).", tried_port(input),
-			 error[0] ? error : "no error is known");
-	ret->cause = TD_CAUSE_NO_ANSWER;
 	if (td_ticdc_is_wrong_name(error)) {
-		td_cure(ret, "Set ticdc.tls.serverName to a name in TiCDC's certificate");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoAnswer",
+			"TiCDC's certificate at port %u is not valid for the host name that the "
+			"controller uses. Set the Helm value ticdc.tls.serverName to a name in "
+			"that certificate. The error: %s",
+			port, error);
 	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
-		td_cure(ret,
-			"The Secret named in ticdc.tls.secretName needs the ca.crt that signed "
-			"TiCDC's certificate, and a tls.crt and tls.key that TiCDC accepts");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoAnswer",
+			"the TLS connection to TiCDC at port %u fails because of a certificate. "
+			"Check the Secret named in the Helm value ticdc.tls.secretName. It needs "
+			"the ca.crt that signed TiCDC's certificate, and a tls.crt and tls.key "
+			"that TiCDC accepts. The error: %s",
+			port, error);
 	} else {
-		td_cure(ret, "If it uses another port, set ticdc.port. If it requires TLS, set "
-			     "ticdc.tls.secretName");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoAnswer",
+			"no TiCDC answers at port %u of the pods. If it uses another port, set the "
+			"Helm value ticdc.port. If it requires TLS, set ticdc.tls.secretName%s%s",
+			port, label, error);
 		suggest_port(ret, input);
 	}
+	ret->cause = TD_CAUSE_NO_ANSWER;
 }
 
 static void suggest_second_replica(struct td_condition *condition,
@@ -351,9 +396,10 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		describe_only_one_pod(ret, input);
 	} else if (input->has_one_capture) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
-				 "only one TiCDC pod takes work, so no other capture could take it "
-				 "over in a drain. A drained pod takes no work until it restarts, "
-				 "so delete each drained pod. To find them: kubectl get drains");
+				 "only one TiCDC pod takes work, so a drain has no other pod to "
+				 "move the work to. Check that TiCDC runs in the other pods. "
+				 "Delete each pod that is already Drained, because it takes no "
+				 "work until it restarts. To find such pods: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong

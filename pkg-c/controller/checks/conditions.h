@@ -6,8 +6,10 @@
 
 #include "controller/checks/pod_requests.h"
 
-/* Computes a False condition for a check whose request has failed with `err`. */
-void td_condition_from_error(struct td_condition *ret, const struct td_error *err);
+/* Computes a False condition for a check whose request has failed with `err`. `action` says what
+ * was requested, for example "evict a TiCDC pod". */
+void td_condition_from_error(struct td_condition *ret, const char *action,
+			     const struct td_error *err);
 
 /* Returns the entry of the pod's spec.containers that has this name, or NULL. */
 const json_t *td_pod_find_container(const json_t *pod, const char *name);

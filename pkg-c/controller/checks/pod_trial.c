@@ -105,22 +105,30 @@ static bool is_control_admitted(const struct td_pod_trial *trial)
 	       td_quota_fits_after_delete(trial->control_err->text, trial->old_pod);
 }
 
+static void describe_refused_sidecar(struct td_condition *ret, const struct td_error *err)
+{
+	struct td_condition fix = {0};
+
+	suggest_resources(&fix, err);
+	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+			 "the API server refuses a new pod because of its sidecar. Change the rule "
+			 "that refuses it, or set %s%s. The error: %s",
+			 fix.set[0] ? "the Helm values "
+				    : "Helm values that make the sidecar meet that rule",
+			 fix.set, err->text);
+	ret->cause = TD_CAUSE_SIDECAR_REFUSED;
+}
+
 static void judge_failure(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	if (td_quota_fits_after_delete(trial->err->text, trial->old_pod)) {
 		judge_full_quota(ret, trial);
 		return;
 	}
-	if (td_pod_trial_control(trial) == TD_CONTROL_OPTED_OUT && is_control_admitted(trial)) {
-		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-				 "the API server accepts a new pod only without the sidecar (%s).",
-				 trial->err->text);
-		td_cure(ret, "Change the rule that refuses it, or adapt the sidecar with the "
-			     "release's Helm values");
-		ret->cause = TD_CAUSE_SIDECAR_REFUSED;
-	} else {
-		td_condition_from_error(ret, trial->err);
-	}
+	if (td_pod_trial_control(trial) == TD_CONTROL_OPTED_OUT && is_control_admitted(trial))
+		describe_refused_sidecar(ret, trial->err);
+	else
+		td_condition_from_error(ret, "create a new TiCDC pod", trial->err);
 	suggest_resources(ret, trial->err);
 }
 
@@ -154,15 +162,15 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 {
 	if (is_in_kube_system(trial->response)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the webhook skips the namespace kube-system, so a new pod gets "
-				 "no sidecar.");
+				 "ticdc-drain's admission webhook skips the namespace kube-system, "
+				 "so a new pod gets no sidecar.");
 		td_cure(ret, "Run TiCDC in another namespace. Or, on Kubernetes 1.36 or later, set "
 			     "the Helm value admission=policies in the system chart "
 			     "ticdc-drain-system, which then needs no webhook");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the webhook runs in this namespace, %s, and skips its own "
-				 "namespace, so a new pod gets no sidecar.",
+				 "ticdc-drain's admission webhook runs in this namespace, %s, and "
+				 "skips its own namespace, so a new pod gets no sidecar.",
 				 td_json_get_string_or(trial->response, "metadata.namespace", ""));
 		td_cure(ret, "Move the system chart ticdc-drain-system to a namespace of its own "
 			     "(docs/system-chart.md)");
@@ -171,9 +179,10 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 
 static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	static const char add_to_pods[] = "To cover them, add a label of theirs to the Helm value "
-					  "\"pods\" of the system chart ticdc-drain-system, in the "
-					  "form --set 'pods[0].KEY=VALUE' (docs/system-chart.md)";
+	static const char add_to_pods[] =
+		"Add these labels to the Helm value \"pods\" of the system chart "
+		"ticdc-drain-system. The command is in docs/system-chart.md, under \"Which pods it "
+		"is asked about\"";
 	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
 	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
 
@@ -183,26 +192,26 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 	}
 	if (default_label_works) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the webhook works, but does not cover pods with the labels %s, "
-				 "so a new pod gets no sidecar.",
+				 "new pods get no sidecar, because ticdc-drain's admission webhook "
+				 "does not cover pods with the labels %s.",
 				 trial->selector);
 		td_cure(ret, add_to_pods);
 	} else if (trial->namespace_has_webhook || is_in_kube_system(trial->response)) {
 		describe_left_out_namespace(ret, trial);
 	} else if (default_label_was_tried) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "the API server adds no sidecar to a new pod: the webhook is not "
-				 "installed or does not answer.");
-		td_cure(ret,
-			"Install the system chart ticdc-drain-system if it is missing. If it is "
-			"installed, check that its webhook's pods are Ready, and then the "
-			"webhook's certificate. To see whether those pods exist: kubectl get pods "
-			"-A -l app.kubernetes.io/name=" TD_WEBHOOK_NAME);
+				 "new pods get no sidecar, because ticdc-drain's admission webhook "
+				 "is not installed or does not answer.");
+		td_cure(ret, "Install the system chart ticdc-drain-system if it is missing. "
+			     "Otherwise check that its webhook's pods are Ready and reachable "
+			     "(docs/system-chart.md). To list them: kubectl get pods -A -l "
+			     "app.kubernetes.io/name=" TD_WEBHOOK_NAME);
 	} else {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoSidecar",
-			"the API server adds no sidecar to a new pod. If the webhook is installed "
-			"and its pods are Ready, it does not cover pods with the labels %s.",
+			"new pods get no sidecar. First check that the system chart "
+			"ticdc-drain-system is installed, and that its pods are Ready. If so, its "
+			"admission webhook does not cover pods with the labels %s.",
 			trial->selector);
 		td_cure(ret, add_to_pods);
 	}
@@ -217,10 +226,14 @@ static void describe_opted_out(struct td_condition *ret, const struct td_pod_tri
 	 * sidecar, but its replacement would get none. */
 	bool is_change = trial->old_pod && !declines_sidecar(trial->old_pod);
 
-	td_condition_set(ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
-			 "a new pod gets no sidecar, because its owner gives it %s",
-			 td_pod_opts_out(trial->request) ? "the annotation " TD_INJECT ": \"false\""
-							 : "a restartPolicy other than Always");
+	td_condition_set(
+		ret, is_change ? TD_STATUS_FALSE : TD_STATUS_TRUE, "OptedOut",
+		"a new pod gets no sidecar, because its pod template has %s",
+		td_pod_opts_out(trial->request)
+			? "the annotation " TD_INJECT
+			  ": \"false\". If you want the pod to be drained, remove that annotation"
+			: "a restartPolicy other than Always. If you want the pod to be drained, "
+			  "set its restartPolicy to Always");
 	ret->cause = TD_CAUSE_OPTED_OUT;
 }
 
@@ -235,14 +248,15 @@ static void describe_other_tls(struct td_condition *ret, const struct td_pod_tri
 {
 	const json_t *ticdc = td_pod_find_container(trial->request, trial->template->container);
 
-	td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-			 "a new pod gets no sidecar, because the pod and the release differ in "
-			 "whether they use TLS.");
 	if (td_find_tls_mount(ticdc))
-		td_cure(ret, "Only TiCDC does: set the Helm value ticdc.tls.secretName to the "
-			     "Secret that TiCDC mounts at " TD_TLS_MOUNT_PATH);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "a new pod gets no sidecar, because TiCDC uses TLS and the Helm "
+				 "release does not. Set the Helm value ticdc.tls.secretName to the "
+				 "Secret that TiCDC mounts at " TD_TLS_MOUNT_PATH);
 	else
-		td_cure(ret, "Only the release does: clear the Helm value ticdc.tls.secretName");
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "a new pod gets no sidecar, because the Helm release uses TLS and "
+				 "TiCDC does not. Clear the Helm value ticdc.tls.secretName");
 	ret->cause = TD_CAUSE_NO_SIDECAR;
 }
 
@@ -433,8 +447,8 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
 				 "replacing %s also applies a pending change of its StatefulSet's "
-				 "pod template. This does not block the rollout, so review that "
-				 "template first. TiCDC's image in that template is %s",
+				 "pod template. The rollout does not stop for this, so check now "
+				 "that you want that change. TiCDC's image after the change is %s",
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",

@@ -141,7 +141,7 @@ static const char *find_stuck_reason(const struct td_pod_history *history,
 		bool is_overdue = td_streak_lasts_or_wake(&history->terminating,
 							  pod->pod.grace_ms + OVERTIME_MS, clock);
 
-		return is_overdue ? "its grace period is over" : "";
+		return is_overdue ? "it is still Terminating after its grace period" : "";
 	}
 	if (pod->not_ready_reason[0])
 		return pod->not_ready_reason;
@@ -169,7 +169,8 @@ static void follow_image(struct td_pod_history *history, const struct td_pod_inf
 		history->image_refusal[0] = '\0';
 	ret->image_refusal = history->image_refusal;
 	if (history->image_updates >= IMAGE_UPDATES_MAX && ret->drift != TD_DRIFT_NONE)
-		ret->image_refusal = "another client undoes each change of the image";
+		ret->image_refusal =
+			"each time that the controller sets the image, it is overwritten";
 }
 
 void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_info *pod,

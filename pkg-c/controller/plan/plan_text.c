@@ -46,17 +46,19 @@ struct facts {
 
 static void describe_outdated_template(const struct facts *facts, char *message)
 {
-	static const char *const commands[TD_ROLLOUT_MODE_COUNT] = {
-		[TD_ROLLOUT_NEW_PODS] = "upgrade",
-		[TD_ROLLOUT_LOOK] = "rollout",
-		[TD_ROLLOUT_ALL_PODS] = "upgrade",
-		[TD_ROLLOUT_REMOVE] = "rollout --remove",
+	static const char upgrade[] = "roll out the change: kubectl ticdc-drain upgrade";
+	static const char *const steps[TD_ROLLOUT_MODE_COUNT] = {
+		[TD_ROLLOUT_NEW_PODS] = upgrade,
+		[TD_ROLLOUT_LOOK] = "start replacing the pods: kubectl ticdc-drain rollout",
+		[TD_ROLLOUT_ALL_PODS] = upgrade,
+		[TD_ROLLOUT_REMOVE] =
+			"go on removing the sidecars: kubectl ticdc-drain rollout --remove",
 	};
 
-	append(message, "the rollout waits, because the release has changed since this "
-			"SidecarTemplate was created, and Helm does not manage this object. ");
-	append(message, "To copy the change into it, and roll it out: kubectl ticdc-drain %s",
-	       commands[facts->snapshot->mode]);
+	append(message, "the rollout waits, because the Helm release has changed and this "
+			"SidecarTemplate has not. The SidecarTemplate was created outside Helm, so "
+			"Helm does not update it. ");
+	append(message, "To update it and %s", steps[facts->snapshot->mode]);
 }
 
 /* ---- messages about the prechecks ---- */
@@ -68,8 +70,8 @@ static bool is_drained(const struct td_pod_snapshot *pod)
 
 static void append_idle_pod(const struct td_pod_snapshot *pod, char *message)
 {
-	append(message, "%s is %s and gets no work, but cannot be replaced", pod->name,
-	       is_drained(pod) ? "drained" : "being drained");
+	append(message, "%s is %s and gets no work, but cannot be replaced by the controller",
+	       pod->name, is_drained(pod) ? "drained" : "being drained");
 }
 
 /* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
@@ -77,7 +79,7 @@ static void append_idle_pod(const struct td_pod_snapshot *pod, char *message)
 static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
-		append(message, "the check of a new pod has failed");
+		append(message, "a check of the controller has failed");
 	else if (is_drained(pod) || td_replacement_started(pod))
 		append_idle_pod(pod, message);
 	else
@@ -87,13 +89,13 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
-	append(message, "the pods have the labels of several TiDB clusters, and TiCDC has not "
-			"returned its list of captures");
+	append(message,
+	       "the rollout waits, because TiCDC has not returned its list of captures. Check that "
+	       "TiCDC runs and responds. The controller needs that list to confirm that the pods "
+	       "are one TiCDC cluster, as their labels name several TiDB clusters. If you know "
+	       "that they are separate, narrow podSelector to one cluster");
 	if (snapshot->ticdc.captures_error[0])
-		append(message, " (%s)", snapshot->ticdc.captures_error);
-	append(message, ". The rollout waits for that list, which shows whether the pods are one "
-			"TiCDC cluster. If they are, check that TiCDC runs and responds. If not, "
-			"narrow podSelector to one cluster");
+		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
 
 static void describe_checking(const struct facts *facts, char *message)
@@ -113,8 +115,7 @@ static void describe_checking(const struct facts *facts, char *message)
 				"would be admitted");
 	if (snapshot->checks.error[0])
 		append(message,
-		       ". A test request to the API server has failed, and is retried "
-		       "automatically (%s)",
+		       ". A check could not finish, and is retried automatically. The error: %s",
 		       snapshot->checks.error);
 }
 
@@ -129,18 +130,25 @@ static void describe_failed_check(const struct facts *facts, char *message)
 	bool is_budget = plan->check == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
 	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
 	bool is_started = pod && td_replacement_started(pod);
+	bool lacks_coordinator = is_started && td_only_restart_helps(snapshot, pod);
 
-	if (is_started && td_only_restart_helps(snapshot, pod))
-		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
 	if (is_started && would_be_recreated) {
-		append_idle_pod(pod, message);
-		append(message,
-		       ". To let it take work again, restart it now: kubectl delete pod %s. ",
-		       pod->name);
-		append(message, "To unblock the rollout, also fix the cause: %s",
-		       plan->check->message);
+		if (lacks_coordinator) {
+			append(message,
+			       "TiCDC has no coordinator until %s restarts, and the controller "
+			       "cannot replace that pod. Restart it yourself now",
+			       pod->name);
+		} else {
+			append_idle_pod(pod, message);
+			append(message, ". To let it take work again, restart it yourself now");
+		}
+		append(message, "%s: kubectl delete pod %s. ",
+		       is_budget ? ", which bypasses any PodDisruptionBudget" : "", pod->name);
+		append(message, "Then fix what blocks the rollout: %s", plan->check->message);
 		return;
 	}
+	if (lacks_coordinator)
+		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
 	append_refusal(pod, plan->check->message, message);
 	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
 		append(message,
@@ -161,9 +169,13 @@ static void describe_settling_pod(const struct facts *facts, char *message)
 static void describe_stuck_pod(const struct facts *facts, char *message)
 {
 	const struct td_pod_snapshot *pod = facts->pod;
+	size_t len = strlen(pod->stuck_reason);
+	/* The scheduler ends its message with a full stop. */
+	bool has_full_stop = len > 0 && pod->stuck_reason[len - 1] == '.';
 
-	append(message, "%s does not %s: %s. For details: kubectl describe pod %s", pod->name,
-	       pod->terminating ? "stop" : "become Ready", pod->stuck_reason, pod->name);
+	append(message, "%s does not %s: %s%s For details: kubectl describe pod %s", pod->name,
+	       pod->terminating ? "stop" : "become Ready", pod->stuck_reason,
+	       has_full_stop ? "" : ".", pod->name);
 }
 
 static void describe_missing_pod(const struct facts *facts, char *message)
@@ -219,16 +231,19 @@ static void describe_futile(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->pod;
 	bool has_given_up = snapshot->futile_replacements >= TD_REPLACEMENTS_MAX;
 
-	append(message, "%s is new, but its sidecar still does not match the SidecarTemplate. ",
-	       pod->is_target ? pod->name : "a replaced pod");
+	if (pod->is_target)
+		append(message, "%s is new, but its", pod->name);
+	else
+		append(message, "the rollout has replaced a pod, but the new pod's");
+	append(message, " sidecar still does not match the SidecarTemplate. ");
 	if (has_given_up)
 		append(message, "It was replaced %d times, and the rollout has given up. ",
 		       TD_REPLACEMENTS_MAX);
 	else
 		append(message, "The rollout replaces it again after %s. ",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
-	append(message, "Check whether the webhook was down, or whether a policy or another "
-			"release changes new pods");
+	append(message, "Check whether ticdc-drain's admission webhook was down, or whether a "
+			"policy or another Helm release changes new pods");
 	if (has_given_up)
 		append(message,
 		       ". To retry after the fix, set sidecarTemplate.rollout to Look, then back "
@@ -236,6 +251,8 @@ static void describe_futile(const struct facts *facts, char *message)
 		       td_rollout_mode_name(snapshot->mode));
 	if (pod->is_target)
 		append(message, ". To see the pod: kubectl get pod %s -o yaml", pod->name);
+	else
+		append(message, ". To find the new pod by its age: kubectl get pods");
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)
@@ -286,8 +303,11 @@ static void describe_refused_action(const struct facts *facts, char *message)
 {
 	const struct td_pod_snapshot *pod = facts->pod;
 
-	append_refusal(pod, pod->action_error, message);
-	append(message, ". The controller keeps trying");
+	append_refusal(pod, "a request to the API server has failed", message);
+	append(message,
+	       ". The controller keeps trying. If this lasts, fix the permission, policy or outage "
+	       "that the error names. The error: %s",
+	       pod->action_error);
 	if (td_pod_looks_empty(pod))
 		append(message, ". To replace the empty pod now: kubectl delete pod %s", pod->name);
 }
@@ -346,31 +366,38 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 				"Clear that value");
 }
 
+static void describe_kept_image(const struct td_snapshot *snapshot,
+				const struct td_pod_snapshot *pod, char *message)
+{
+	append(message,
+	       "%s runs an outdated sidecar image, which cannot be updated. Allow the controller "
+	       "to change that image, or set sidecarTemplate.rollout to AllPods, which replaces "
+	       "the pod. New pods get the current sidecar",
+	       pod->name);
+	append_opted_out(snapshot, message);
+	append(message, ". The error: %s", pod->image_refusal);
+}
+
 static void describe_only_new_pods(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
 
+	for (size_t i = 0; i < snapshot->count; i++) {
+		if (snapshot->pods[i].image_refusal[0]) {
+			describe_kept_image(snapshot, &snapshot->pods[i], message);
+			return;
+		}
+	}
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
 		append(message,
-		       "the pods of %s match the SidecarTemplate. rolloutOnly excludes the other "
-		       "pods, which change only when they are recreated",
+		       "the rollout is done for %s, the owner named in the Helm value "
+		       "sidecarTemplate.rolloutOnly. Pods of other owners change only when they "
+		       "are recreated. To roll them out, too, clear that value",
 		       snapshot->only);
 	else
 		append(message, "new pods get the current sidecar. To drain and replace the "
 				"running pods, too, set sidecarTemplate.rollout to AllPods");
 	append_opted_out(snapshot, message);
-	for (size_t i = 0; i < snapshot->count; i++) {
-		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-
-		if (pod->image_refusal[0]) {
-			append(message,
-			       ". Note: %s runs an outdated sidecar image, which cannot be "
-			       "updated: %s. Allow the controller to change that image, or let "
-			       "AllPods replace the pod",
-			       pod->name, pod->image_refusal);
-			return;
-		}
-	}
 }
 
 static void describe_complete(const struct facts *facts, char *message)
@@ -400,18 +427,19 @@ static const struct {
 } states[TD_SITUATION_COUNT] = {
 	[TD_SITUATION_RELEASE_STARTS] =
 		{"WaitingForRelease", TD_HEALTH_PROGRESSING,
-		 .text = "the rollout begins when the controller runs the new version. If this "
-			 "lasts, check its pod: kubectl get pods -l "
+		 .text = "the rollout waits until the controller's pod has been replaced after a "
+			 "change of the Helm release. No action is needed yet. If this lasts, "
+			 "check that pod: kubectl get pods -l "
 			 "app.kubernetes.io/component=preflight"},
 	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED,
 					    .describe = describe_outdated_template},
 	[TD_SITUATION_CONFLICT] =
 		{"Conflict", TD_HEALTH_STALLED,
-		 .text = "the SidecarTemplate $other selects the same pods. If the two releases "
-			 "are for different TiCDC clusters, narrow each podSelector to its own "
-			 "cluster. Otherwise set sidecarTemplate.rollout to Remove in the release "
-			 "that you drop, and to AllPods in the release that you keep, which then "
-			 "takes over the pods"},
+		 .text = "the SidecarTemplate $other of another Helm release selects the same "
+			 "pods. If the two releases are for different TiCDC clusters, narrow each "
+			 "podSelector to its own cluster. Otherwise keep only one release. Set "
+			 "sidecarTemplate.rollout to AllPods in that one, and to Remove in the "
+			 "other"},
 	[TD_SITUATION_NO_PODS_YET] =
 		{"NoPods", TD_HEALTH_READY,
 		 .text = "no pod has the labels $selector (podSelector), and the namespace has no "
@@ -436,8 +464,8 @@ static const struct {
 				   .describe = describe_checking},
 	[TD_SITUATION_CHECK_UNANSWERED] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "no pod is replaced, because a check keeps failing: $error. The "
-			 "controller keeps trying. If this lasts, check the API server's health"},
+		 .text = "no pod is replaced, because a check keeps failing. The controller keeps "
+			 "trying. If this lasts, check the API server's health. The error: $error"},
 	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED,
 				       .describe = describe_failed_check},
 	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED,
@@ -446,9 +474,8 @@ static const struct {
 					    .describe = describe_failed_check},
 	[TD_SITUATION_PREVIEW_OVERDUE] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "the rollout waits for the controller's test drain of $pod (a dry run, "
-			 "which moves no work), and that test does not finish. To see why, read "
-			 "the DrainRequest whose name begins with preflight: kubectl get drains -o "
+		 .text = "the dry-run drain of $pod does not finish, so the rollout waits. To see "
+			 "why, read the MESSAGE in that pod's preflight row: kubectl get drains -o "
 			 "wide"},
 	[TD_SITUATION_POD_TERMINATING] =
 		{"WaitingForPod", TD_HEALTH_PROGRESSING,
@@ -505,9 +532,9 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "TiCDC has no coordinator: no other capture is left, and $pod cannot be "
-			 "elected until it restarts. So the controller replaces it now, before it "
-			 "is empty. No action is needed"},
+		 .text = "the controller is replacing $pod before it is empty, because TiCDC has "
+			 "no coordinator. No other capture is left, and this half-drained pod can "
+			 "become the coordinator only after a restart. No action is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},
@@ -516,8 +543,9 @@ static const struct {
 	[TD_SITUATION_IMAGE_CHANGED] =
 		{"Refused", TD_HEALTH_STALLED,
 		 .text = "the sidecar's image in $pod was changed from outside ticdc-drain, and "
-			 "the controller cannot restore it: $refusal. Find the client that changes "
-			 "it (see the pod's managedFields) and stop it, then replace the pod: "
+			 "the controller cannot restore it: $refusal. Look up in the pod's "
+			 "managedFields which tool changed it, and stop that tool. Then replace "
+			 "the pod: "
 			 "kubectl delete pod $pod"},
 	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
 					.describe = describe_only_new_pods},

@@ -105,7 +105,8 @@ static void check_list_end(const struct td_framer *framer, struct td_error *err)
 		json_is_null(items) || (json_is_array(items) && json_array_size(items) == 0);
 
 	if (list && !has_no_other_items)
-		(void)td_error_set(err, TD_ERR_PROTOCOL, "the response is no list");
+		(void)td_error_set(err, TD_ERR_PROTOCOL,
+				   "the API server's response is not a valid list");
 	json_decref(list);
 }
 

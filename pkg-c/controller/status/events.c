@@ -58,7 +58,11 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		drop_oldest(recorder);
 		return;
 	}
-	td_log(TD_LOG_WARN, "event_not_written", "error", err->text, NULL);
+	td_log(TD_LOG_WARN, "event_not_written", "error", err->text, "message",
+	       "the controller could not record a Kubernetes Event, and retries for up to a "
+	       "minute. Drains are not affected. If the error is 403, check the Helm release's "
+	       "Role and RoleBinding",
+	       NULL);
 	recorder->failures++;
 	recorder->retry_ms = td_loop_now_ms(recorder->queue->context->loop) +
 			     td_backoff_ms(recorder->failures, 1000, 15000);

@@ -1,5 +1,5 @@
 /* Builds the helm commands that status messages suggest to the user. Helm does not record where a
- * chart came from, so the commands contain the placeholders $CHART and $REGISTRY. */
+ * chart came from, so the commands contain shell variables, such as $CHART and $REGISTRY. */
 #include "controller/status/helm_command.h"
 
 #include "api/message.h"
@@ -12,7 +12,12 @@
 
 #define CHART "\"${CHART:-oci://$REGISTRY/charts/ticdc-drain}\""
 #define FLAT_CHART "\"${CHART:-oci://$REGISTRY/ticdc-drain}\""
-#define PARENT_CHART "\"$CHART\""
+/* Never $CHART: in the manual that is ticdc-drain's own chart. Helm would put it in the place of
+ * the parent chart, and delete all other objects of the release. */
+#define PARENT_CHART "\"${PARENT_CHART:?}\" --version \"${PARENT_VERSION:?}\""
+#define PARENT_NOTE                                                                                \
+	" ticdc-drain is a subchart here, so upgrade the Helm release with its own chart "         \
+	"(PARENT_CHART) at the installed version (PARENT_VERSION)."
 /* Helm's limit for the name of a release. */
 #define RELEASE_NAME_LEN_MAX 53
 #define CHART_ARGUMENTS_MAX 160
@@ -93,8 +98,9 @@ bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release
 	format_chart(release, chart);
 	return td_buf_append_format(
 		message,
-		" Run: helm upgrade %s %s -n %s --reset-then-reuse-values --set-string '%s'",
-		release->name, chart, namespace_, values->text);
+		"%s Run: helm upgrade %s %s -n %s --reset-then-reuse-values --set-string '%s'",
+		release->values_prefix[0] ? PARENT_NOTE : "", release->name, chart, namespace_,
+		values->text);
 }
 
 bool td_helm_append_copy(struct td_buf *message, const struct td_helm_release *release,

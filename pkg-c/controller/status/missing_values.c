@@ -15,9 +15,9 @@
 
 /* The status message about missing Helm values lists at most this many TiDB clusters. */
 #define CLUSTERS_MAX 16
-/* Bytes reserved in the status message for a note that the suggested helm command does not cover
- * every cluster. */
-#define NOTE_MAX 64
+/* Bytes reserved in the status message for a note on which clusters the suggested helm command
+ * covers. */
+#define NOTE_MAX (80 + TD_LABEL_MAX)
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
@@ -256,17 +256,19 @@ static void add_other_values(const struct td_missing_values_input *input, const 
 static void explain_shut_out(const struct td_missing_values_input *input,
 			     const struct group *groups, size_t count, struct td_buf *text)
 {
-	const char *difference = has_tls(input) ? "the release uses TLS, and its pods do not"
-						: "its pods use TLS, and the release does not";
+	const char *difference =
+		has_tls(input)
+			? "needs other TLS values: it does not use TLS, and this release does"
+			: "needs other TLS values: it uses TLS, and this release does not";
 
 	for (size_t i = 0; i < count; i++) {
 		if (!is_shut_out(&groups[i]))
 			continue;
 		(void)td_buf_append_format(
-			text, " The sidecar cannot work in the cluster \"%s\": %s.",
-			groups[i].origin->cluster,
+			text, " The TiCDC cluster \"%s\" %s.", groups[i].origin->cluster,
 			groups[i].tls_differs ? difference
-					      : "its TiCDC rejects the release's requests");
+					      : "may need other TLS values: it rejects requests "
+						"with those of this release");
 		return;
 	}
 }
@@ -283,9 +285,9 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 						   groups[i].origin->cluster);
 		(void)td_buf_append_format(
 			text,
-			"). Each needs a release of its own. Keep this release for %s, and narrow "
-			"its podSelector. Then install a copy for each other cluster, with a "
-			"unique name in the Helm value \"cluster\".",
+			"). Each needs its own Helm release. Narrow this release's podSelector "
+			"to %s. For each other cluster, install one more release, with a unique "
+			"Helm value \"cluster\".",
 			own->origin->cluster);
 		explain_shut_out(input, groups + 1, count - 1, text);
 	}
@@ -327,8 +329,13 @@ static void append_commands(const struct td_missing_values_input *input, const s
 		covered++;
 	}
 	if (covered > 0 && covered < count)
-		(void)td_buf_append_format(
-			text, " The command covers only the first %zu of these clusters.", covered);
+		(void)td_buf_append_format(text,
+					   " The command covers only the first %zu of these "
+					   "clusters: it stops before %s.",
+					   covered, groups[covered].origin->cluster);
+	else if (covered > 1)
+		(void)td_buf_append_str(
+			text, " The command in the SidecarTemplate's status does all of this.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
@@ -361,9 +368,9 @@ static void describe_without_command(const struct td_missing_values_input *input
 	td_buf_init(&cause, sizeof(ret->message) - 1);
 	explain_shut_out(input, groups, count, &cause);
 	td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
-			 "the release's TLS values do not fit all selected pods.%s Give each TiCDC "
-			 "cluster its own release: narrow podSelector to its pods, and set "
-			 "ticdc.tls.secretName only if they use TLS",
+			 "this Helm release does not fit all selected pods.%s Install one release "
+			 "for each TiCDC cluster, each with its own podSelector. Set "
+			 "ticdc.tls.secretName only for a cluster that uses TLS",
 			 td_buf_str(&cause));
 	ret->cause = TD_CAUSE_VALUES_MISSING;
 	td_buf_done(&cause);

@@ -56,8 +56,9 @@ static void assess_admission(const struct td_condition *admitted, struct td_cond
 				 "a new pod would get the sidecar");
 	else
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the dry run does not show whether a new pod would get this "
-				 "sidecar: see the condition PodAdmitted");
+				 "the controller cannot tell whether a new pod would get the "
+				 "sidecar. For the cause and what to do, read the condition "
+				 "PodAdmitted: kubectl describe sidecartemplates");
 }
 
 /* While the checks have no result, the last one stays. But a good result does not outlast a check
@@ -68,8 +69,8 @@ static bool withdraw_good_result(const struct td_snapshot *snapshot, struct td_c
 		return false;
 	td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 			 "whether a new pod would get the sidecar is not known, because a check "
-			 "keeps failing: %s. The controller keeps trying. If this lasts, check the "
-			 "API server's health",
+			 "keeps failing. The controller keeps trying. If this lasts, check the API "
+			 "server's health. The error: %s",
 			 snapshot->checks.error);
 	return true;
 }

@@ -122,10 +122,13 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 static void describe_futility(unsigned count, struct td_condition *ret)
 {
 	count = count < TD_REPLACEMENTS_MAX ? count : TD_REPLACEMENTS_MAX;
-	td_condition_set(ret, TD_STATUS_FALSE, futile_reasons[count],
-			 "a replaced pod still does not match the SidecarTemplate (attempt %u of "
-			 "%d). See status.message for what to do",
-			 count, TD_REPLACEMENTS_MAX);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, futile_reasons[count],
+		"the rollout has replaced a pod, but the new pod's sidecar still does not match "
+		"the SidecarTemplate (attempt %u of %d). Check whether ticdc-drain's admission "
+		"webhook was down, or whether a policy or another Helm release changes new pods. "
+		"For the rollout's next step: kubectl get sidecartemplates",
+		count, TD_REPLACEMENTS_MAX);
 }
 
 static enum td_condition_status status_of(bool holds)
@@ -176,7 +179,8 @@ static void append_note(const struct td_snapshot *snapshot, const struct td_stor
 
 	td_kept_image_append(&stored->template, namespace_, message, TD_PLAN_MESSAGE_MAX);
 	if (!message[len] && snapshot->several_clusters)
-		td_snprintf_utf8(message + len, TD_PLAN_MESSAGE_MAX - len, ". Note: %s",
+		td_snprintf_utf8(message + len, TD_PLAN_MESSAGE_MAX - len,
+				 ". Note: this Helm release works for now, but %s",
 				 snapshot->several_clusters->message);
 }
 

@@ -58,14 +58,14 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 
 	if (denial)
 		td_snprintf_utf8(into, size,
-				 "the API server refuses the controller (kubectl ticdc-drain check "
-				 "says how to fix it): %s",
+				 "the API server refuses the controller access. To see the fix, "
+				 "run: kubectl ticdc-drain check. The error: %s",
 				 denial->text);
 	else if (writes_fail(witness, UNWRITTEN_MS))
 		td_snprintf_utf8(
 			into, size,
-			"the SidecarTemplate's status cannot be written: %s. The controller keeps "
-			"trying. If this lasts, check the API server's health",
+			"the SidecarTemplate's status cannot be written. The controller keeps "
+			"trying. If this lasts, check the API server's health. The error: %s",
 			witness->writes.last.text);
 	else if (!witness->has_listed)
 		td_snprintf_utf8(
@@ -73,7 +73,11 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 			"the controller is starting, and still waits for the API server to list "
 			"the objects in its namespace. If this lasts, check the controller's log");
 	else if (witness->owes_status && !is_unsupported(&witness->writes))
-		td_snprintf_utf8(into, size, "the SidecarTemplate's status is not written yet");
+		td_snprintf_utf8(
+			into, size,
+			"the controller is not Ready, because the SidecarTemplate's status is not "
+			"written yet. No action is needed yet. If this lasts, check the "
+			"controller's log");
 	else
 		return false;
 	return true;
