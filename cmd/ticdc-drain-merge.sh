@@ -45,7 +45,8 @@ list() {
   lines=$(query "jsonpath={range .items[*]}$row<end>{end}<name>{.kind}<end>" get "$@") || exit 1
   case $lines in
     *List) printf %s "${lines%List}" ;;
-    *) die "kubectl get $*: no answer" ;;
+    *) die "Cannot list the $1: kubectl has returned no answer." \
+      "Check your connection to the cluster, and run the same command again." ;;
   esac
 }
 
@@ -140,7 +141,7 @@ read_older_release() {
 # Records that the release is part of another chart.
 mark_as_subchart() {
   values_prefix=$chart_name. \
-    release_owner=${release_owner:-your own chart, of the Helm release $helm_release}
+    release_owner=${release_owner:-"your parent chart (Helm release $helm_release)"}
 }
 
 # Reads the settings from the release's two texts: the SidecarTemplate ($template_text), and the
@@ -213,13 +214,14 @@ add -n NAMESPACE. To install a release:" \
   # `helm uninstall` keeps the account, and Helm takes it over only under the release's old name.
   release=${pod_made_with%%/*}
   helm_release=$(get "$(fields "$HELM_RELEASE")" serviceaccount "$release" 2>/dev/null)
-  problem="the release $release was uninstalled, so new pods get no sidecar, \
-but these still have theirs: $(names_of "$orphans")"
-  cure="install it again with this command, and add its former values (-f FILE). \
-The command removes the sidecars. To keep them, write rollout=NewPods instead:"
-  cure="$cure $(helm_install "${helm_release:-$release}") --set sidecarTemplate.rollout=Remove"
-  [ "$command" = check ] || die "There is no release: $problem. To fix that, $cure"
-  wrong "$problem" "$cure"
+  install="$(helm_install "${helm_release:-$release}") --set sidecarTemplate.rollout"
+  problem="Helm release $release was uninstalled, so new pods get no sidecar. \
+These pods still have theirs: $(names_of "$orphans")\
+${BREAK}Install the release again with ONE of these commands, and add its former values (-f FILE).\
+${BREAK}To keep the sidecars: $install=NewPods\
+${BREAK}To remove the sidecars, which drains and replaces the pods: $install=Remove"
+  [ "$command" = check ] || die "The $problem"
+  report_wrong "the $problem"
   exit 1
 }
 
@@ -357,7 +359,8 @@ $all_pods
 END
     system_cure=$system_cure$(webhook_pods)
     if ! contains "$response" '"validatingadmissionpolicies"'; then
-      is_before_1_30=1 system_cure='the system chart needs Kubernetes 1.30'
+      is_before_1_30=1
+      system_cure='first upgrade this cluster to Kubernetes 1.30, which the system chart needs'
     fi
     ;;
   esac
@@ -396,11 +399,13 @@ its_drains() (load drainrequests && rows drain "$@")
 failed=0
 ok() { [ "$command" != check ] || printf 'ok     %s\n' "$*"; }
 note() { printf 'NOTE   %s\n' "$*"; }
-# wrong WHAT CURE: reports a problem and its cure, and makes the check fail.
-wrong() {
-  printf 'WRONG  %s. To fix it: %s\n' "$1" "$2"
+# report_wrong MESSAGE...: reports a problem, and makes the check fail.
+report_wrong() {
+  printf 'WRONG  %s\n' "$*"
   failed=1
 }
+# wrong WHAT CURE: the same, for a problem with a single cure.
+wrong() { report_wrong "$1. To fix it: $2"; }
 # expect GOOD WRONG CURE COMMAND...: reports GOOD if COMMAND succeeds, otherwise WRONG and CURE.
 expect() {
   good=$1 not_good=$2 cure=$3
@@ -417,13 +422,17 @@ check_release() {
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
-    note "optional: with the system chart (ticdc-drain-system), new pods get the sidecar \
-without a change to their StatefulSet. An administrator installs it once: $system_cure"
+    note "the system chart (ticdc-drain-system) is missing or not in use here, so the sidecar \
+must be written into the StatefulSet. To avoid that, an administrator can install the chart: \
+$system_cure"
   fi
   check_template_exists
   if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
-    wrong "the release $release is half removed" \
-      "$plugin rollout --remove. Or, to restore the release: $(helm_install "$helm_release")"
+    report_wrong "the Helm release $release is incomplete: its SidecarTemplate exists, \
+but its ConfigMap was not found. Choose one:\
+${BREAK}To restore the release (if it was uninstalled, add its former values with -f FILE): \
+$(helm_install "$helm_release")\
+${BREAK}To remove the sidecars, which drains and replaces the pods: $plugin rollout --remove"
   fi
 }
 
@@ -433,12 +442,13 @@ check_template_exists() {
   if [ "$template_source" ]; then
     wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
   elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
-    cure="if the last Helm upgrade lacked --reset-then-reuse-values, undo it: \
+    cure="If your last Helm upgrade has deleted it by dropping the former values, undo that: \
 helm rollback $helm_release$helm_options"
     [ -z "$release_owner" ] ||
-      cure="if the values of $release_owner have lost sidecarTemplate.rollout, set it again"
-    wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none" \
-      "$cure. Otherwise: $plugin rollout"
+      cure="If the values of $release_owner have lost sidecarTemplate.rollout, set it again."
+    report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
+$BREAK$cure${BREAK}Otherwise create it again, which also drains and replaces outdated pods: \
+$plugin rollout"
   fi
 }
 
@@ -477,7 +487,8 @@ check_token() {
   [ "$policies" ] && [ "$template_text" ] || return 0
   if [ "$managed" ]; then
     refusal=$(rows condition "$release|SidecarsAuthorized|False" | cut -d '|' -f 6)
-    [ -z "$refusal" ] || wrong "$(with_options "$refusal")" "$(how_to_reapply)"
+    [ -z "$refusal" ] ||
+      report_wrong "$(with_options "$refusal")${BREAK}To apply the release again: $(how_to_reapply)"
     return
   fi
   token=$(of_text "$(fields "$TOKEN_SECRET")") || exit 1
@@ -578,32 +589,37 @@ check_set() {
     [ "$merge" ] || return 0
     if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
       -o jsonpath='{.spec.template}' 2>/dev/null); then
-      note "the pod template of the StatefulSet $set was not compared with the release. That takes \
-a dry run of a patch, which has failed. To compare it, you need the right to patch StatefulSets"
+      note "cannot tell whether the pod template of the StatefulSet $set matches the Helm release: \
+the test (a dry run) has failed. Check that you have the permission to patch StatefulSets"
+    elif [ "$merged_template" = "$(pod_template_of_set)" ]; then
+      ok "the pod template of $set matches the release"
     else
-      expect "the pod template of $set matches the release" \
-        "the pod template of $set differs from the release's sidecar, hook or grace period \
-(its grace period is $its_grace s)" \
-        "$plugin rollout $set" [ "$merged_template" = "$(pod_template_of_set)" ]
+      difference=''
+      [ "$its_grace" = "$grace" ] || difference=": its grace period is $its_grace s, not $grace s"
+      report_wrong "the pod template of the StatefulSet $set does not match the Helm \
+release$difference. To update it, which drains and replaces its pods: $plugin rollout $set"
     fi
-    [ -z "$policies" ] || note "the sidecar is written into the StatefulSet $set, which works. \
-Optional, to have it added to each new pod instead (the pods are drained and replaced): \
-$plugin rollout $set --unmerge"
+    [ -z "$policies" ] || note "no action is needed: the sidecar is written into the StatefulSet \
+$set, which works. If you prefer a StatefulSet without it, the system chart can add the sidecar \
+instead. To switch, which drains and replaces the pods: $plugin rollout $set --unmerge"
     [ -z "$own_strategy" ] ||
       wrong "a rollout was interrupted, and has left $set with updateStrategy OnDelete" \
         "$plugin rollout $set"
     return
   fi
   [ -z "$manager" ] ||
-    wrong "the StatefulSet $set is managed by $manager, which would undo or refuse a direct edit" \
-      "$manager_cure"
+    report_wrong "the sidecar cannot be added to the StatefulSet $set directly, \
+because $manager manages it. Instead:$manager_cure"
   case $(its_hook) in
-    '' | *localhost:*/stop*) ok "$container has no preStop hook of its own" ;;
-    *) wrong "$container has a preStop hook of its own, which would be replaced: $(its_hook)" \
-      "remove that hook, if you can do without it: $kubectl edit statefulset $set" ;;
+    '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
+    *) report_wrong "a rollout would replace the preStop hook of the container $container: \
+$(its_hook)${BREAK}1. If you need that hook, put its command and the sidecar's hook command \
+into the Helm value ticdc.hook.\
+${BREAK}2. Remove the hook from the StatefulSet: $kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
-    "the pods run as the ServiceAccount $its_account, and would lose its rights" \
+    "a rollout would switch the pods from the ServiceAccount $its_account to $account, \
+so they would lose the permissions of $its_account" \
     "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
     has_word "${its_account:-default}" "default $account"
   expect "the grace period will be $grace s" \
@@ -611,8 +627,8 @@ $plugin rollout $set --unmerge"
     "$(how_to_set "terminationGracePeriodSeconds=$its_grace")" [ "$its_grace" -le "$grace" ]
   [ "$(of_set "$TEMPLATE.securityContext.runAsUser")" != 0 ] || [ "$run_as" ] ||
     [ "$not_as_root" != true ] ||
-    wrong "the pods run as root, and a sidecar does not start as root" \
-      "$(how_to_set securityContext.runAsUser=65532)"
+    report_wrong "the pods run as root, but the sidecar is not allowed to (runAsNonRoot). \
+To run only the sidecar as another user: $(how_to_set securityContext.runAsUser=65532)"
 }
 
 # Dry-runs the next pod, so that quotas, limits and policies object before anything is drained.
@@ -623,7 +639,8 @@ check_new_pod() {
       "<text>.spec.containers[?(@.name==\"$container\")].lifecycle.preStop")" \
       pod "$pod")
     [ -z "$hook" ] ||
-      note "$container has a preStop hook of its own. The sidecar's hook will replace it: $hook"
+      note "the container $container has a preStop hook of its own. \
+The sidecar's hook will replace it: $hook"
   fi
   if dry_run_new_pod "$(addition)"; then
     ok "a new pod would be accepted"
@@ -652,10 +669,10 @@ check_pods() {
       # The request goes through the API server, which has no certificate that TiCDC would accept.
       [ "$tls" ] || [ -z "$options" ] || {
         find_ports
-        cure=$(how_to_set "ticdc.port=$its_port")
+        cure=" To fix it: $(how_to_set "ticdc.port=$its_port")"
         [ "$its_port" != "$asked_port" ] ||
-          cure="if TiCDC uses another port: $(how_to_set ticdc.port=PORT); \
-if it requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
+          cure="${BREAK}If TiCDC uses another port: $(how_to_set ticdc.port=PORT)\
+${BREAK}If TiCDC requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
         path=$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status
         if response=$(kube get --raw "$path" 2>&1); then
           ok "$pod: TiCDC answers at port $asked_port"
@@ -663,7 +680,7 @@ if it requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
           wrong "$pod: cannot check whether TiCDC answers: you lack a permission" \
             "run this command as a user who may get pods/proxy"
         else
-          wrong "$pod: no TiCDC answers at port $asked_port" "$cure"
+          report_wrong "$pod: no TiCDC answers at port $asked_port.$cure"
         fi
       }
     elif [ "$sidecar" = true ]; then
@@ -674,12 +691,12 @@ if it requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
 but TiCDC's container declares port $its_port" "$(how_to_set "ticdc.port=$its_port")"
     elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
       token=$(get "$(fields "$TOKEN_SECRET")" pod "$pod")
-      wrong "$pod: the Kubernetes API refuses the token of its sidecar" \
-        "$kubectl delete secret ${token:-$release-token}; then $(how_to_reapply)"
+      report_wrong "$pod: the Kubernetes API refuses the token of its sidecar. \
+To renew the token:$(how_to_renew_token "${token:-$release-token}")"
     else
       state=${sidecar_waits:+does not run ($sidecar_waits; image $its_image)}
       state=$state${sidecar_runs:+is not ready}
-      wrong "$pod: its sidecar ${state:-has not started}" "$plugin explain $pod"
+      report_wrong "$pod: its sidecar ${state:-has not started}. To see why: $plugin explain $pod"
     fi
   done <<END
 $all_pods
@@ -688,9 +705,10 @@ END
     wrong "the Cluster $paused is paused: TiDB Operator creates no pods" "$(how_to_unpause)"
   if [ "$pod_count" -lt "$wanted" ] && [ -z "$paused" ]; then
     why=$(last_create_failure)
-    cure=${why:+"remove the cause of this error, and Kubernetes retries: $why"}
-    wrong "there are $pod_count of $wanted pods, so a TiCDC pod is missing" \
-      "${cure:-"find out why it is not created: $kubectl get events"}"
+    cure=${why:+"Kubernetes cannot create the missing pod, and retries by itself once you have \
+removed the cause. The error: $why"}
+    report_wrong "there are only $pod_count of $wanted TiCDC pods." \
+      "${cure:-"To see why a pod is missing: $kubectl get events"}"
   fi
 
   findings=$(for_each_pod "$(targeted_pods)" check_special_pod)
@@ -740,9 +758,8 @@ check_preflight() {
     -l "app.kubernetes.io/component=preflight,app.kubernetes.io/instance=$helm_release") || exit 1
   while each_pod; do
     [ "$deadline" ] || [ -z "$sidecar_waits" ] ||
-      wrong "the controller does not run ($sidecar_waits). The sidecars have the same image \
-and options, so they would fail, too" \
-        "find the cause in the pod's events: $kubectl describe pod $pod"
+      report_wrong "the controller does not run ($sidecar_waits). The sidecars have the same image \
+and options, so they would fail, too. To see why: $kubectl describe pod $pod"
   done <<END
 $lines
 END
@@ -814,11 +831,12 @@ old_check() {
   if [ "$failed" != 0 ]; then
     say "NEXT   fix what is WRONG, and check again: $plugin check${target:+ $target}"
   elif [ "$old_count/$managed" = 0/yes ]; then
-    say "NEXT   there is no SidecarTemplate, so new pods get no sidecar: $plugin rollout"
+    say "NEXT   there is no SidecarTemplate, so new pods get no sidecar. To create it, which also \
+drains and replaces any TiCDC pod without an up-to-date sidecar: $plugin rollout"
   elif [ "$old_count" = 0 ]; then
     say "NEXT   $(idle_step)"
   elif [ "$old_images" = "$old_count" ]; then
-    say "NEXT   $old_count pods have the sidecar of another image. \
+    say "NEXT   in $old_count pods, the sidecar's image differs from the Helm release's. \
 To update them without a restart of TiCDC: $plugin upgrade${target:+ $target}"
   elif can_drain; then
     say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
@@ -829,7 +847,8 @@ have an outdated sidecar. To drain and replace them: $plugin rollout${target:+ $
     say "NEXT   wait for the controller, which is needed to drain pods without a sidecar: \
 $kubectl rollout status deployment $release-preflight"
   else
-    say "NEXT   no sidecar runs that could drain the first pod. Enable the controller, which can: \
+    say "NEXT   a rollout needs the controller, because no TiCDC pod has a ready sidecar yet. \
+To enable the controller: \
 $(how_to_set preflight.enabled=true)"
   fi
   return "$failed"
@@ -959,8 +978,8 @@ Change that first: $(how_to_set sidecarTemplate.enabled=false)" ;;
     sleep "$pause"
   done
   [ -z "$remove" ] ||
-    die "No pod is replaced, since the API server still adds sidecars to new ones. \
-Wait a minute, and run the same command again. If that does not help: $plugin check"
+    die "The removal has not started, because new pods would still get a sidecar. \
+Wait a minute, and run the same command again. If it fails again: $plugin check"
   # Take back only what this run has applied.
   case $applied/$live_text/$before in
     1//*) kube delete sidecartemplate "$release" ;;
@@ -1029,18 +1048,18 @@ replace_old() {
     if [ "$waits_for" ]; then
       wait_for_pod
     else
-      [ -z "$replaced_pod" ] || say "$replaced_pod: $outcome"
+      [ -z "$replaced_pod" ] || say "$replaced_pod $outcome"
       [ "$remaining" -gt 0 ] ||
-        die "The replaced pods still do not match the release. Another release or a policy \
-may change new pods: $plugin check"
+        die "The rollout has stopped: the new pods still do not match the Helm release. Possibly \
+another release or an admission policy modifies them. To find out: $plugin check"
       pod=$next remaining=$((remaining - 1)) waited=0 changed=$((changed + 1))
       replace
-      replaced_pod=$pod outcome='is replaced, and the new pod is Ready'
+      replaced_pod=$pod outcome='was replaced, and the new pod is Ready'
       [ -z "$image" ] || outcome='has its new sidecar, and is Ready'
     fi
     survey_pods
   done
-  [ -z "$replaced_pod" ] || say "$replaced_pod: $outcome"
+  [ -z "$replaced_pod" ] || say "$replaced_pod $outcome"
   [ "$changed$revision" != 0 ] || say "All $target_count pods are up to date."
 }
 
@@ -1048,8 +1067,13 @@ may change new pods: $plugin check"
 wait_for_pod() {
   # Both are seconds. The real wait is longer, because each round also makes three API calls.
   longest=$((600 + grace)) waited=$((waited + 3))
-  [ "$waited" -lt "$longest" ] ||
-    die "Timed out waiting for a pod ($waits_for). To continue, run the same command again."
+  if [ "$waited" -ge "$longest" ]; then
+    awaited="the pod $waits_for to terminate or become Ready" details="$plugin explain $waits_for"
+    [ "$waits_for" != missing ] ||
+      awaited='Kubernetes to create a missing TiCDC pod' details="$kubectl get events"
+    die "Timed out waiting for $awaited. To see why: $details${BREAK}To continue the rollout," \
+      "run the same command again."
+  fi
   why=$(last_create_failure)
   [ "$why" = "$last_failure" ] || say "A new pod cannot be created: $why"
   last_failure=$why
@@ -1101,7 +1125,7 @@ drain() {
     say "$pod: TiCDC does not run in it, there is nothing to drain"
     return
   fi
-  say "$pod: is being drained"
+  say "$pod is being drained"
   kube delete drainrequest "rollout-$pod" --ignore-not-found
   kube create --validate=false -f - <<END || exit 1
 apiVersion: drain.ticdc.dev/v1alpha1
@@ -1128,19 +1152,23 @@ END
 its preStop hook also starts a drain. The sidecar's log: $kubectl logs $pod -c ticdc-drain"
     return
   elif has_preflight; then
-    response="the controller did not take the request. \
+    response="the controller did not pick up the DrainRequest. Its image may be too old. \
 If the Helm value image.tag pins an old image, reset it: $(how_to_follow_chart)"
   else
-    response="no sidecar took the request. To let the controller drain the pod: \
+    response="no sidecar picked up the DrainRequest. To let the controller drain the pod: \
 $(how_to_set preflight.enabled=true)"
   fi
   case $response in
-    Drained*) say "$pod: is empty of TiCDC work: the drain is complete" && return ;;
+    Drained*) say "$pod is empty of TiCDC work: the drain is complete" && return ;;
   esac
   # Withdraw the request, or the pod could be drained at an unexpected time.
   kube delete drainrequest "rollout-$pod"
-  say "$pod: is NOT drained: $response"
-  [ "$force" ] || die "To replace $pod undrained, add --force"
+  case $response in
+    *": $pod was NOT drained"*) say "${response#*: }" ;;
+    *) say "$pod was NOT drained: $response" ;;
+  esac
+  [ "$force" ] || die "To retry with a new DrainRequest, run the same command again. \
+To replace $pod undrained, add --force"
 }
 
 # await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
@@ -1212,18 +1240,20 @@ END
   manager=${manager:-${flux:+Flux ($flux)}}
   manager=${manager:-${argo:+Argo CD}}
   manager=${manager:-${helm:+the Helm release $helm}}
-  manager_cure="add the sidecar's YAML and updateStrategy OnDelete to the StatefulSet's source \
-(such as Git or a chart), and then run $plugin rollout $set. To print that YAML: \
-$kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'"
+  origin=${maker:+the $maker}
+  origin=${origin:-"the StatefulSet's source (such as Git or a chart)"}
+  manager_cure="${BREAK}1. Print the sidecar's YAML: \
+$kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'\
+${BREAK}2. Add it to $origin, and set the update strategy OnDelete there.\
+${BREAK}3. Drain and replace the pods: $plugin rollout $set"
   [ -z "$remove$unmerge" ] ||
-    manager_cure="remove the sidecar's YAML from the StatefulSet's source \
-(such as Git or a chart), set updateStrategy OnDelete there, and then run \
+    manager_cure="${BREAK}1. Remove the sidecar's YAML from $origin, \
+and set the update strategy OnDelete there.${BREAK}2. Drain and replace the pods: \
 $plugin rollout $set${remove:+ --remove}${unmerge:+ --unmerge}"
 }
 
 die_of_manager() {
-  die "$set was not changed. It is managed by $manager, which would undo or refuse the change." \
-    "Instead, $manager_cure"
+  die "The StatefulSet $set was not changed, because $manager manages it. Instead:$manager_cure"
 }
 
 set_strategy() {
@@ -1236,8 +1266,8 @@ set_strategy() {
 pause_set_updates() {
   own_strategy=${own_strategy:-$(of_set '<text>.spec.updateStrategy')}
   kube annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" || exit 1
-  trap 'say "Not done: $set is left with updateStrategy OnDelete, and replaces no pod by itself." \
-    "To finish, run the same command again." >&2' EXIT
+  trap 'say "This command has not finished. The StatefulSet $set still has updateStrategy" \
+    "OnDelete, so it does not update its pods. To finish, run the same command again." >&2' EXIT
   set_strategy '{"type":"OnDelete"}'
 }
 
@@ -1349,11 +1379,13 @@ old_rollout() {
     require_no_failure
     if ! can_drain && [ -z "$force" ] && [ "$example" ]; then
       has_preflight ||
-        die "No sidecar runs that could drain the pods. Enable the controller, which can: \
+        die "Nothing can drain the pods: no sidecar is ready, and the release has no controller. \
+To enable the controller: \
 $(how_to_set preflight.enabled=true)"
       say "Waiting for the controller, which drains the pods that have no sidecar"
       within 60 can_drain ||
-        die "The controller is not Ready: $kubectl logs deployment/$release-preflight"
+        die "The controller is not Ready. To see its log: \
+$kubectl logs deployment/$release-preflight"
     fi
   fi
   sets_to_merge=$merged
@@ -1361,13 +1393,18 @@ $(how_to_set preflight.enabled=true)"
   if [ "$policies" ]; then
     set_policy
   elif [ "$unmerge" ]; then
-    die "--unmerge needs the system chart, which adds the sidecar to new pods: $system_cure"
+    [ -z "$is_before_1_30" ] ||
+      die "--unmerge is not possible, because this cluster is older than Kubernetes 1.30. \
+Keep the sidecar in the StatefulSet, or upgrade Kubernetes first."
+    die "--unmerge needs the system chart, which adds the sidecar to new pods. \
+To install it: $system_cure"
   elif [ -z "$remove" ]; then
     sets_to_merge=$sets
   fi
   [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $sets_to_merge)" ] ||
-    say "Adding the sidecar directly to the StatefulSet$sets_to_merge, because the chart \
-ticdc-drain-system is not in use, or you lack the permission to read SidecarTemplates."
+    say "Writing the sidecar into the StatefulSet$sets_to_merge. Its pods are then drained and \
+replaced, one at a time. No action is needed: this is the normal way if the system chart is not in \
+use, or if you have no permission to read SidecarTemplates."
   for set in $sets_to_merge; do
     [ "$remove$unmerge" ] || added_patch=$(addition)
     roll_merged
@@ -1414,7 +1451,7 @@ END
 old_upgrade() {
   begin_change
   within 60 preflight_has_begun ||
-    die "The controller has not started with the new image: \
+    die "The controller has not started with the new image. To see why: \
 $kubectl describe deployment $release-preflight"
   check_preflight
   require_no_failure

@@ -64,7 +64,7 @@ class Check(Plugin):
     def says(self, *cures):
         """check finds as much wrong as there are cures, each with its own."""
         done = self.run_plugin("check", way=1)
-        wrong = [line for line in done.stdout.splitlines() if not line.startswith(("ok ", "NOTE ", "NEXT "))]
+        wrong = [line for line in done.stdout.replace("\n       ", " ").splitlines() if not line.startswith(("ok ", "NOTE ", "NEXT "))]
         self.assertEqual((done.returncode, done.stderr), (1, ""))
         self.assertEqual(len(wrong), len(cures), wrong)
         for line, cure in zip(wrong, cures):
@@ -276,7 +276,7 @@ class Operators(Plugin):
 
     def test_a_pod_is_missing(self):
         self.install(3, 2)
-        self.assertIn("WRONG  there are 2 of 3 pods", self.run_plugin("check", way=1).stdout)
+        self.assertIn("WRONG  there are only 2 of 3 TiCDC pods", self.run_plugin("check", way=1).stdout)
 
     def test_one_more_pod(self):
         """The operator would take back what is changed below its object."""
@@ -293,7 +293,7 @@ class Owners(Plugin):
             item["metadata"]["annotations"] = {"meta.helm.sh/release-name": "cdc"}
         self.api.objects["configmaps"][0]["metadata"]["labels"].pop("drain.ticdc.dev/release")
         said = self.run_plugin("check", way=1).stdout
-        self.assertIn("set ticdc-drain.preflight.enabled=true in the values of your own chart, of the Helm release cdc", said)
+        self.assertIn("set ticdc-drain.preflight.enabled=true in the values of your parent chart (Helm release cdc)", said)
         self.assertNotIn("helm upgrade cdc", said)
 
     def test_labels_of_ones_own(self):

@@ -298,7 +298,7 @@ class Rollout(Lines):
         self.assertGreater(len(lines), 3, done)
         with open(self.path("looks"), encoding="utf-8") as looks:
             self.assertEqual(len(lines), len(looks.readlines()), "a look that says nothing")
-        self.assertRegex(lines[1], rf"^0 of 2 pods: ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains \(Draining, MovingTables, 24/40 tables moved\)$")
+        self.assertRegex(lines[1], rf"^0 of 2 pods are done \(current drain: Draining, MovingTables, 24/40 tables moved\): ticdc-1 is Refused: kubectl -n {NAMESPACE} .*config get drains$")
         self.assertIn("--force", done.stderr)
         self.stuck["uid-of-ticdc-1"] = "Paused"
         self.assertRegex(self.run_plugin("rollout").stderr, r"^The rollout makes no progress: .* run the same command again\.$")  # --force would not help
@@ -345,7 +345,7 @@ class Rollout(Lines):
         self.api.controller = lambda: None
         for command in "rollout", "check":
             done = self.run_plugin(command, way=1)
-            self.assertRegex(done.stdout, "the controller does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
+            self.assertRegex(done.stdout, "the controller(, which)? does not run .*ImagePullBackOff.*describe pod ticdc-drain-preflight-x")
             self.assertEqual(done.returncode, 1)
 
     def test_a_broken_own_pod_that_stops_does_not_count(self):
@@ -400,10 +400,10 @@ class Removal(Managed):
     def test_whose_release_it_is(self):
         """What remains is removed by whatever has brought it, and never with another chart's objects."""
         self.install()
-        for marks, words in (({}, "helm uninstall ticdc-drain -n"), ({"annotations": {"drain.ticdc.dev/values": "ticdc-drain."}}, "out of your own chart")):
+        for marks, words in (({}, "helm uninstall ticdc-drain -n"), ({"annotations": {"drain.ticdc.dev/values": "ticdc-drain."}}, "ticdc-drain from your parent chart")):
             self.api.objects["configmaps"][0]["metadata"].update(marks)
             done = self.run_plugin("rollout", "--remove", way=1)
-            self.assertRegex(done.stdout, f"No pod has the sidecar of this release now.*{words}")
+            self.assertRegex(done.stdout, f"No pod has the sidecar of this release now.*\n +1. .*{words}")
             self.assertEqual("helm uninstall" in done.stdout, not marks)
 
 
@@ -447,9 +447,9 @@ class Check(Managed):
         self.api.controller = lambda: None
         self.bring_template(rollout="AllPods")
         done = self.run_plugin("check")
-        self.assertEqual((done.returncode, "has not reconciled the SidecarTemplate: its image may" in done.stdout), (1, True), done)
+        self.assertEqual((done.returncode, "has not processed the SidecarTemplate. The controller's image may" in done.stdout), (1, True), done)
         self.api.add("events", "e", reason="RolloutNotPossible", message="it lacks a right", involvedObject={"name": "ticdc-drain-preflight-x"})
-        self.assertIn("has not reconciled the SidecarTemplate: it lacks a right", self.run_plugin("check", way=1).stdout)
+        self.assertIn("has not processed the SidecarTemplate. It reports: it lacks a right", self.run_plugin("check", way=1).stdout)
 
     def test_the_release_has_another_text(self):
         """After `helm upgrade`, where the plugin made the SidecarTemplate: that is the next step, and no fault."""
@@ -515,12 +515,13 @@ class Check(Managed):
         self.api.objects["configmaps"][0]["data"] = json.loads(release())["ConfigMap"]["data"]
         done = self.run_plugin("check", way=1)
         self.assertEqual(done.returncode, 1, done)
-        self.assertRegex(done.stdout, "WRONG  the SidecarTemplate is gone: pods have sidecars, but new pods get none.*helm rollback ticdc-drain")
+        self.assertRegex(done.stdout, "WRONG  the SidecarTemplate is gone: pods have sidecars, but new pods get none.\n .*helm rollback ticdc-drain")
         self.api.objects["configmaps"].clear()
         for line in "check", "status", "rollout --remove":
             done = self.run_plugin(*line.split())
             self.assertEqual(done.returncode, 1, done)
-            self.assertRegex(done.stdout + done.stderr, "still have theirs: ticdc-0 ticdc-1.*helm upgrade --install ticdc-drain .*rollout=Remove")
+            self.assertRegex(done.stdout + done.stderr, "still have theirs: ticdc-0 ticdc-1\n.*\n +To keep the sidecars: helm upgrade --install ticdc-drain .*rollout=NewPods\n"
+                                                        " +To remove the sidecars.*: helm upgrade --install ticdc-drain .*rollout=Remove\n")
 
     def test_status_says_that_the_template_is_gone(self):
         self.install()
@@ -545,7 +546,7 @@ class Check(Managed):
         self.tell(reason="Looking", rollout="Look")
         self.assertEqual(self.run_plugin("check").returncode, 0)
         self.add_pod("ticdc-2", annotations={"drain.ticdc.dev/made-with": self.text["spec"]["madeWith"]})
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the rollout mode is Look, so new pods get no sidecar.*: ticdc-2. .* rollout\n")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the rollout mode is Look, so new pods get no sidecar.*: ticdc-2\n .* rollout\n")
         self.api.objects["sidecartemplates"][0]["status"]["conditions"] = [{"type": "NewPodsProtected", "status": "False", "message": "lost"}]
         self.assertRegex(self.run_plugin("check").stdout, "^WRONG  lost\nNEXT")
 
@@ -578,7 +579,7 @@ class Check(Managed):
         self.api.objects["sidecartemplates"][0]["status"]["message"] = message
         self.assertRegex(self.both_ways("check"), "^WRONG  TiCDC uses TLS. For this release: helm upgrade ticdc-drain [^&]* "
                                                   f"--reset-then-reuse-values --set-string '{re.escape(values)}'\nNEXT")
-        self.assertRegex(self.run_plugin("status").stdout, "TiCDC uses TLS. For the command: .* check\n")
+        self.assertRegex(self.run_plugin("status").stdout, "TiCDC uses TLS. To see the Helm command for that: .* check\n")
 
     def test_a_terminating_pod_is_not_nothing(self):
         self.install()
@@ -596,7 +597,7 @@ class Check(Managed):
         self.install()
         self.tell()
         lose_node(self.own_pod)
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the controller has lost its node node-2")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  the controller is on the node node-2, which is not Ready")
         self.own_pod["metadata"]["deletionTimestamp"] = "2030-01-01T00:10:00Z"
         self.assertRegex(self.run_plugin("check", way=1).stdout, "^WRONG  the controller has no pod")
         self.add_pod("ticdc-drain-preflight-starts", sidecar=False, ready=False, labels={})
@@ -613,7 +614,7 @@ class Check(Managed):
         self.assertEqual((done.returncode, "NOTE   there are no TiCDC pods yet" in done.stdout), (0, True), done)
         self.tell(("PodsFound", "False", "no pod has the labels a=b"), ("Ready", "True", "x"), reason="NoPods")
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
-        self.assertRegex(self.run_plugin("check").stdout, "^NOTE   there are no TiCDC pods yet: .*\nNEXT   there is nothing to do")
+        self.assertRegex(self.run_plugin("check").stdout, "^NOTE   there are no TiCDC pods yet: .*\nNEXT   there are no TiCDC pods here.* there is nothing to do")
         self.api.forbidden = {"pods"}
         self.assertRegex(self.run_plugin("check").stderr, "pods is forbidden")
 
@@ -666,7 +667,7 @@ class Check(Managed):
         metadata = self.api.objects["configmaps"][0]["metadata"]
         for marks, words in (
                 ({"annotations": {"drain.ticdc.dev/values": "ticdc-drain.", "meta.helm.sh/release-name": "cdc"}},
-                 "set ticdc-drain.ticdc.port=8310 in the values of your own chart, of the Helm release cdc"),
+                 "set ticdc-drain.ticdc.port=8310 in the values of your parent chart (Helm release cdc)"),
                 ({"labels": {"helm.toolkit.fluxcd.io/name": "drain"}}, "set ticdc.port=8310 in the values of the Flux HelmRelease drain"),
                 ({"labels": {"kustomize.toolkit.fluxcd.io/name": "apps"}}, "in the values of the Flux Kustomization apps"),
                 ({"annotations": {"argocd.argoproj.io/tracking-id": "cdc:/ConfigMap:x/y"}}, "in the values of the Argo CD application cdc"),
@@ -708,7 +709,7 @@ class Explain(Managed):
         self.pod(waits="ErrImageNeverPull")
         self.assertRegex(self.explain(), "container capture does not run: ErrImageNeverPull. Fix the image, then kubectl .* delete pod ticdc-1\n")
         self.pod(waits="ImagePullBackOff", container="ticdc-drain")
-        self.assertRegex(self.explain(), "container ticdc-drain does not run: ImagePullBackOff. TiCDC still runs.*image.tag=,image.digest=.* upgrade")
+        self.assertRegex(self.explain(), "container ticdc-drain does not run: ImagePullBackOff. TiCDC still runs.*\n.*image.tag=,image.digest=\n.* upgrade")
         self.pod(waits="CrashLoopBackOff")
         self.assertRegex(self.explain(), "logs ticdc-1 -c capture --previous")
 
@@ -719,7 +720,7 @@ class Explain(Managed):
             self.drain("WaitingForSlot", conditions=[{"type": "Helped", "status": "True"}])
             said = self.explain()
             self.assertRegex(said, f"{words}: kubectl .* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$")
-            self.assertRegex(said, "Pending, WaitingForSlot: a message. The sidecar of another pod drains it")
+            self.assertRegex(said, r"The sidecar of another pod drains ticdc-1.*\n.*\(Pending, WaitingForSlot\): a message")
 
     def test_a_drain_that_stands_still(self):
         self.install()
@@ -794,10 +795,10 @@ class Explain(Managed):
             said = self.explain()
             self.assertEqual(bool(re.search("(?s)SIGTERM does not reach TiCDC.*start TiCDC with exec", said)), is_over, said)
             self.assertNotRegex(said, "undrained|preStop hook")
-            self.assertEqual("or another container ignores it: log-shipper." in said, is_over, said)
+            self.assertEqual("one of these containers ignores SIGTERM: log-shipper\n" in said, is_over, said)
         self.event("TiCDCStillRunning", "TiCDC's port refuses connections. The pod's other containers are: log-shipper.")
         said = self.explain()
-        self.assertRegex(said, "(?s)former grace period of 120 s.*other containers are: log-shipper")
+        self.assertRegex(said, "(?s)The event TiCDCStillRunning: .*other containers are: log-shipper.*the kubelet kills the pod at")
         self.assertNotRegex(said, "TiCDC still runs|exec")
         self.api.objects["pods"][0]["status"]["containerStatuses"][1]["state"] = {"terminated": {"exitCode": 0}}
         self.assertIn("TiCDC has ended. The pod waits for these containers: log-shipper", self.explain())
@@ -817,7 +818,7 @@ class Explain(Managed):
         self.api.logs["ticdc-1"] = '{"event":"kube_failed","error":"GET: 401 Unauthorized"}'
         data = self.api.objects["configmaps"][0]["data"]
         data["sidecartemplate.yaml"] = data["sidecartemplate.yaml"].replace("secretName: ticdc-drain-token", "secretName: ticdc-drain-token-cdc")
-        self.assertRegex(self.explain(), "refuses its sidecar's token.* delete secret ticdc-drain-token-cdc, ")
+        self.assertRegex(self.explain(), "refuses its sidecar's token.*\n.* delete secret ticdc-drain-token-cdc\n.*: helm upgrade ")
         self.event("NotReady", "no TiCDC in this pod")
         self.assertRegex(self.explain(), "no TiCDC in this pod\n(.|\n)*TiCDC's log: kubectl .* logs ticdc-1 -c capture")
 
@@ -826,9 +827,9 @@ class Explain(Managed):
         self.api.objects["pods"].clear()
         self.drain("TimedOut", phase="Undrained")
         self.api.add("events", "e", reason="FailedCreate", message="quota", involvedObject={"name": "ticdc"}, lastTimestamp="2030-01-01T00:00:00Z")
-        self.assertRegex(self.explain(), "does not exist now. Its owner ticdc cannot create it: quota(.|\n)*Undrained, TimedOut: a message")
+        self.assertRegex(self.explain(), "does not exist now. Its owner ticdc cannot create it: quota(.|\n)*Undrained, TimedOut[)]: a message")
         self.add_pod("ticdc-1", uid="another")
-        self.assertRegex(self.explain(), "(?m)^The last report about a pod of this name: ticdc-1-uid: Undrained, TimedOut")
+        self.assertRegex(self.explain(), "(?m)^The last drain of a pod named ticdc-1:\n +DrainRequest ticdc-1-uid [(]Undrained, TimedOut")
         self.assertNotIn("TimedOut", self.explain("ticdc-10"))
 
     def test_status(self):
@@ -843,7 +844,7 @@ class Explain(Managed):
         self.step()
         self.api.controller = lambda: None
         said = self.both_ways("status").splitlines()
-        self.assertRegex(said[0], rf"^AllPods: Draining, 0 of 3 pods\. ticdc-2 is Draining: kubectl -n {NAMESPACE} --kubeconfig \S+ get drains$")
+        self.assertRegex(said[0], rf"^Rollout mode AllPods, state Draining: 0 of 3 pods are up to date\. The controller reports: ticdc-2 is Draining: kubectl -n {NAMESPACE} --kubeconfig \S+ get drains$")
         self.assertEqual([line.split()[:3] for line in said[2:5]], [["ticdc-0", "True", "none"], ["ticdc-1", "True", "none"], ["ticdc-2", "Terminating", "true"]])
         self.assertEqual(said[3].split()[3:], ["native", "Drained,", "ProvenEmpty,", "40/40", "tables", "moved,", "2030-01-01T00:00:00Z"])
         self.assertRegex(said[5], "^ticdc-0 was drained by the request by-hand, and gets no work .*: kubectl .* delete pod ticdc-0$")
@@ -906,7 +907,7 @@ class Called(Managed):
         shutil.copyfile(PLUGIN, self.path("cmd/kubectl-ticdc_drain"))
         done = subprocess.run(["sh", "cmd/kubectl-ticdc_drain", "check", "-n", NAMESPACE, "--kubeconfig", self.path("config")], capture_output=True,
                               text=True, check=False, cwd=self.folder.name, env={"PATH": f"{self.path('dash')}:/usr/bin:/bin", "HOME": self.folder.name})
-        self.assertIn("is not Ready: sh cmd/kubectl-ticdc_drain -n", done.stdout)
+        self.assertIn("is not Ready. To see why: sh cmd/kubectl-ticdc_drain -n", done.stdout)
 
 
 class Usage(Plugin):

@@ -175,7 +175,7 @@ class Seeded(Lines):
     def test_check(self):
         changes = {"done": self.break_pod, "bare": self.refuse_pods, "older, merged": self.break_pod}
         for situation, change in changes.items():
-            lines = self.run_hostile("check", situation, change).stdout.splitlines()
+            lines = self.run_hostile("check", situation, change).stdout.replace("\n       ", " ").splitlines()
             self.assertEqual([line for line in lines if not line.startswith(("ok  ", "NOTE  ", "WRONG  "))], lines[-1:])
             self.assertRegex(lines[-1], "^NEXT   fix what is WRONG")
 

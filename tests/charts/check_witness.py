@@ -40,11 +40,12 @@ class Witness(Managed):
         check, status = self.run_plugin("check", way=1), self.run_plugin("status")
         self.assertEqual((check.returncode, "ok  " in check.stdout), (1, False), check)
         self.assertRegex(check.stdout, f"^WRONG  .*{cure}")
-        self.assertRegex(status.stdout, f"^OLD STATUS .* AllPods rollout was Complete.*\nNo current status: .*{cure}")
+        self.assertRegex(status.stdout, f"^No current status: .*{cure}.*\nOLD STATUS .* AllPods, state Complete")
 
     def test_a_controller_that_is_not_ready(self):
         self.install_complete()
-        self.assertRegex(self.run_plugin("status").stdout, "^AllPods: Complete, 2 of 2 pods. all match\nPOD")
+        self.assertRegex(self.run_plugin("status").stdout,
+                         "^Rollout mode AllPods, state Complete: 2 of 2 pods are up to date. .*: all match\nPOD")
         self.own_pod["status"]["conditions"][0]["status"] = "False"
         self.api.logs["ticdc-drain-preflight-x"] = "401 Unauthorized"
         self.assert_doubted("rollout restart deployment ticdc-drain-preflight")
@@ -80,7 +81,7 @@ class Witness(Managed):
     def test_a_status_of_an_earlier_spec(self):
         self.install_complete()
         self.template["metadata"]["generation"] = 2
-        self.assert_doubted("has not reconciled the SidecarTemplate")
+        self.assert_doubted("has not processed the SidecarTemplate")
 
     def test_a_rollout_that_the_template_has_not_taken(self):
         self.install_complete()
@@ -115,7 +116,7 @@ class WithoutController(Plugin):
             template["spec"] = rendering.parse(data["sidecartemplate.yaml"])[0]["spec"]
             if tag == "first":
                 self.api.objects["pods"] = [self.api.make_again(pod) for pod in self.api.objects["pods"]]
-        self.assertIn("sidecar of another image", self.run_plugin("check").stdout)
+        self.assertIn("the sidecar's image differs", self.run_plugin("check").stdout)
         self.assertEqual(self.run_plugin("upgrade", way=1).returncode, 0)
         self.assertIn("NEXT   there is nothing to do", self.run_plugin("check").stdout)
         self.assertEqual({pod["metadata"]["annotations"][MARK] for pod in self.api.objects["pods"]},
