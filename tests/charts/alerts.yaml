@@ -16,9 +16,9 @@ tests:
           - exp_labels: {namespace: db, reason: TimedOut, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcstoppedundrained
-              summary: A TiCDC pod of namespace=db reason=TimedOut has stopped undrained
+              summary: "A TiCDC pod has stopped without being drained. Labels: namespace=db reason=TimedOut"
               description: >-
-                Its tables stood still until TiCDC started them elsewhere. Which pod it was, and what was left:
+                Its tables paused until TiCDC restarted them in another pod. To see which pod it was, and what was left:
                 kubectl get drains -n db -o wide
       - {alertname: TicdcStoppedUndrained, eval_time: 12m, exp_alerts: *undrained}
       - {alertname: TicdcStoppedUndrained, eval_time: 69m, exp_alerts: *undrained}
@@ -37,9 +37,9 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdraintakeslong
-              summary: namespace=db pod=ticdc-0 has been draining for more than 5 minutes
+              summary: "A TiCDC pod has been draining for more than 5 minutes. Labels: namespace=db pod=ticdc-0"
               description: >-
-                It stops undrained when its grace period is over. What it waits for, and what to do: kubectl get drains -n db -o wide
+                It stops undrained when its grace period is over. To see what it waits for, and what to do: kubectl get drains -n db -o wide
 
   - name: a drained capture stays, and another one is deleted
     interval: 1m
@@ -55,8 +55,8 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainedpodstillruns
-              summary: "namespace=db pod=ticdc-0 was drained and still runs: TiCDC gives it no work"
-              description: "It works again when it has restarted: kubectl delete pod -n db ticdc-0"
+              summary: "A drained TiCDC pod still runs, and gets no work. Labels: namespace=db pod=ticdc-0"
+              description: "To give it work again, restart it: kubectl delete pod -n db ticdc-0"
 
   - name: a sidecar is not ready, and another one only starts
     interval: 1m
@@ -71,7 +71,7 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainnotready
-              summary: "namespace=db pod=ticdc-0 could not be drained now: its sidecar has not been ready for 10 minutes"
+              summary: "The sidecar of a TiCDC pod has not been ready for 10 minutes, so a drain may fail. Labels: namespace=db pod=ticdc-0"
               description: "The pod's event NotReady says what is missing: kubectl describe pod -n db ticdc-0"
 
   - name: of three pods one has no sidecar, and one whose image is missing; another namespace has never heard of us
@@ -93,13 +93,13 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-1, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcwithoutsidecar
-              summary: "namespace=db pod=ticdc-1 would stop undrained: TiCDC runs in it, and its sidecar does not"
-              description: "Why, and what helps: kubectl ticdc-drain check -n db"
+              summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels: namespace=db pod=ticdc-1"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
           - exp_labels: {namespace: db, pod: ticdc-3, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcwithoutsidecar
-              summary: "namespace=db pod=ticdc-3 would stop undrained: TiCDC runs in it, and its sidecar does not"
-              description: "Why, and what helps: kubectl ticdc-drain check -n db"
+              summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels: namespace=db pod=ticdc-3"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
 
   - name: Prometheus scrapes kube-state-metrics without honorLabels, so the labels of the pods have other names
     interval: 1m
@@ -117,8 +117,8 @@ tests:
           - exp_labels: {cluster: eu, namespace: db, pod: ticdc-1, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcwithoutsidecar
-              summary: "cluster=eu namespace=db pod=ticdc-1 would stop undrained: TiCDC runs in it, and its sidecar does not"
-              description: "Why, and what helps: kubectl ticdc-drain check -n db"
+              summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels: cluster=eu namespace=db pod=ticdc-1"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
 
   - name: the API server cannot be reached from minute 10 on, and another sidecar's connection breaks every other minute
     interval: 1m
@@ -133,9 +133,9 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdraincannotreachkubernetes
-              summary: The sidecar of namespace=db pod=ticdc-0 cannot reach the Kubernetes API, or may not read it
+              summary: "The sidecar of a TiCDC pod cannot reach the Kubernetes API, or is denied access. Labels: namespace=db pod=ticdc-0"
               description: >-
-                Requests to drain are not seen, and a pod that stops leaves no report. The error is in its log:
+                The sidecar misses DrainRequests, and cannot report drains. The error is in the sidecar's log:
                 kubectl logs -n db ticdc-0 -c ticdc-drain
 
   - name: somebody has written a wrong line into the settings
@@ -151,7 +151,7 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainwrongsettings
-              summary: The sidecar of namespace=db pod=ticdc-0 has refused its new settings, and keeps the previous ones
+              summary: "The sidecar of a TiCDC pod has refused its new settings, and keeps the previous ones. Labels: namespace=db pod=ticdc-0"
               description: "The event WrongSettings says what is wrong: kubectl describe pod -n db ticdc-0"
 
   - name: new pods would get no sidecar in minutes 2 to 4, while two controllers overlap
@@ -168,14 +168,14 @@ tests:
           - exp_labels: {namespace: db, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainprotectionlost
-              summary: A new TiCDC pod of namespace=db would get no sidecar, and later stop undrained
-              description: "The cause, and its cure: kubectl ticdc-drain check -n db"
+              summary: "A new TiCDC pod would get no sidecar, and later stop undrained. Labels: namespace=db"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
       - alertname: TicdcDrainProtectionLost
         eval_time: 3m
         exp_alerts:
           - exp_labels: {namespace: db, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainprotectionlost
-              summary: A new TiCDC pod of namespace=db would get no sidecar, and later stop undrained
-              description: "The cause, and its cure: kubectl ticdc-drain check -n db"
+              summary: "A new TiCDC pod would get no sidecar, and later stop undrained. Labels: namespace=db"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
       - {alertname: TicdcDrainProtectionLost, eval_time: 5m}

@@ -104,7 +104,7 @@ class SystemChart(unittest.TestCase):
     def test_refusals_name_the_field_and_the_cure(self):
         for options, words in (
             (values("admission=policy"), "admission.*policies"),
-            ([*values("admission=policies"), ADMISSION_API + WEBHOOK], "admission: policies .* Set admission=auto"),
+            ([*values("admission=policies"), ADMISSION_API + WEBHOOK], "admission=policies .* Set admission=auto"),
             (values("image=r:1"), 'image: "r:1" .* image.repository'),
             (["--set-json=pods=[{}]"], r"pods\[0\]: .* Name a label"),
             (values("pods.app=cdc"), "pods.*array"),
@@ -134,12 +134,12 @@ class SystemChart(unittest.TestCase):
         for change, words in (
             ({"secretName": ""}, "secretName is missing"),
             ({"secretName": "A b"}, "secretName.*pattern"),
-            ({"secretName": "ticdc-drain-system"}, "Choose another name"),
+            ({"secretName": "ticdc-drain-system"}, "Give your Secret another name"),
             ({"issuer": {"name": "ca"}}, "remove one of them"),
             ({"caBundle": ""}, "caBundle is missing"),
-            ({"caBundle": "ca.crt"}, '"ca.crt" is not .* --set-file'),
-            ({"caBundle": CERTIFICATE.replace("\n", " ")}, "is not a list of certificates"),
-            ({"caBundle": CERTIFICATE + CERTIFICATE[:32]}, "is not a list of certificates"),
+            ({"caBundle": "ca.crt"}, '"ca.crt" does not.* --set-file'),
+            ({"caBundle": CERTIFICATE.replace("\n", " ")}, "must consist of PEM certificates"),
+            ({"caBundle": CERTIFICATE + CERTIFICATE[:32]}, "must consist of PEM certificates"),
             ({"caBundle": CERTIFICATE + CERTIFICATE.replace("CERTIFICATE", "PRIVATE KEY")}, "contains a private key"),
         ):
             with self.subTest(change=change):

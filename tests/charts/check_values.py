@@ -74,7 +74,7 @@ class Values(unittest.TestCase):
                                   ("podSelector=a=b,app.kubernetes.io/instance=c", True), ("rbac.create=true", False),
                                   ("replicas=2", False), ("args=foo", False)):
             done = template(*values(setting))
-            self.assertIn("there is no such value", done.stderr)
+            self.assertIn("Unknown Helm value", done.stderr)
             self.assertEqual("comma" in done.stderr, is_label, setting)
 
     def test_the_notes_name_a_value_without_effect(self):

@@ -15,7 +15,7 @@
 {{- if eq $admission "auto" -}}
 {{- $admission = or $lacksPolicies (semverCompare "<1.36.0-0" $version) | ternary "webhook" "policies" -}}
 {{- else if and $lacksPolicies (ne $admission "webhook") -}}
-{{- fail (printf "admission: %s needs the MutatingAdmissionPolicies of Kubernetes 1.36, and this server (%s) has none. Set admission=auto" $admission $version) -}}
+{{- fail (printf "The Helm value admission=%s needs the MutatingAdmissionPolicies of Kubernetes 1.36, and this cluster (%s) does not offer them. Set admission=auto" $admission $version) -}}
 {{- end -}}
 {{- $admission -}}
 {{- end }}

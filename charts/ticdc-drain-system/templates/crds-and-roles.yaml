@@ -5,9 +5,9 @@
 {{- $_ := set $liveCrds $plural $crd -}}
 {{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $crd -}}
 {{- if and $.Release.IsInstall $crd (not $owner) (not $.Values.takeOver) -}}
-{{- fail (print "this cluster has an older installation of ticdc-drain. Nothing was changed. "
-  "If it has the release ticdc-drain-webhook, run the command in docs/older-ways.md, section Takeover. Otherwise repeat this command with "
-  "--set takeOver=true --take-ownership --server-side=false (Helm 3: without --server-side)") -}}
+{{- fail (print "Nothing was changed: this cluster has an older installation of ticdc-drain, whose CRDs this chart must take over.\n"
+  "If `helm list -A` shows ticdc-drain-webhook, follow docs/older-ways.md, section Takeover.\n"
+  "Otherwise, to take the CRDs over, repeat this command with --set takeOver=true --take-ownership (with Helm 4, also --server-side=false)") -}}
 {{- end -}}
 {{- end -}}
 

@@ -19,7 +19,7 @@ Helm's option --namespace: [namespace, namespaceOverride]
 {{- $path := splitList "." $name -}}
 {{- $parent := eq (len $path) 1 | ternary $.Values (get $.Values (first $path)) -}}
 {{- if and (kindIs "map" $parent) (hasKey $parent (last $path)) -}}
-{{- fail (printf "%s: there is no such value. Use %s" $name $ours) -}}
+{{- fail (printf "Unknown Helm value %q. Use %s" $name $ours) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -10,9 +10,9 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcstoppedundrained
-          summary: "A TiCDC pod of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}has stopped undrained"
+          summary: "A TiCDC pod has stopped without being drained. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
           description: >-
-            Its tables stood still until TiCDC started them elsewhere. Which pod it was, and what was left:
+            Its tables paused until TiCDC restarted them in another pod. To see which pod it was, and what was left:
             kubectl get drains -n {{ $labels.namespace }} -o wide
 
       - alert: TicdcDrainTakesLong
@@ -21,9 +21,9 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcdraintakeslong
-          summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}has been draining for more than 5 minutes"
+          summary: "A TiCDC pod has been draining for more than 5 minutes. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
           description: >-
-            It stops undrained when its grace period is over. What it waits for, and what to do:
+            It stops undrained when its grace period is over. To see what it waits for, and what to do:
             kubectl get drains -n {{ $labels.namespace }} -o wide
 
       - alert: TicdcDrainedPodStillRuns
@@ -32,8 +32,8 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcdrainedpodstillruns
-          summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}was drained and still runs: TiCDC gives it no work"
-          description: "It works again when it has restarted: kubectl delete pod -n {{ $labels.namespace }} {{ $labels.pod }}"
+          summary: "A drained TiCDC pod still runs, and gets no work. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
+          description: "To give it work again, restart it: kubectl delete pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
       - alert: TicdcDrainNotReady
         expr: max without (container, endpoint, instance, job) (ticdc_drain_ready) == 0
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcdrainnotready
-          summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}could not be drained now: its sidecar has not been ready for 10 minutes"
+          summary: "The sidecar of a TiCDC pod has not been ready for 10 minutes, so a drain may fail. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
           description: "The pod's event NotReady says what is missing: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
       - alert: TicdcDrainWrongSettings
@@ -50,7 +50,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcdrainwrongsettings
-          summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}has refused its new settings, and keeps the previous ones"
+          summary: "The sidecar of a TiCDC pod has refused its new settings, and keeps the previous ones. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
           description: "The event WrongSettings says what is wrong: kubectl describe pod -n {{ $labels.namespace }} {{ $labels.pod }}"
 
       # The controller's gauge. The label pod is left out, because two controllers overlap during an upgrade.
@@ -59,8 +59,8 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcdrainprotectionlost
-          summary: "A new TiCDC pod of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}would get no sidecar, and later stop undrained"
-          description: "The cause, and its cure: kubectl ticdc-drain check -n {{ $labels.namespace }}"
+          summary: "A new TiCDC pod would get no sidecar, and later stop undrained. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
+          description: "To see the cause and the fix: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
       # kube-state-metrics tells which containers run, also where Prometheus scrapes it without honorLabels: then the labels of the pods are called
       # exported_namespace and so on. If TiCDC's container has another name than ticdc, write that here and in the next alert; the chart does.
@@ -82,8 +82,8 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcwithoutsidecar
-          summary: "{{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}would stop undrained: TiCDC runs in it, and its sidecar does not"
-          description: "Why, and what helps: kubectl ticdc-drain check -n {{ $labels.namespace }}"
+          summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
+          description: "To see the cause and the fix: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
       # An occasional broken connection is harmless. Without any connection, a sidecar fails ten times or more in 5 minutes.
       - alert: TicdcDrainCannotReachKubernetes
@@ -92,7 +92,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#ticdcdraincannotreachkubernetes
-          summary: "The sidecar of {{ range $name, $value := $labels }}{{ $name }}={{ $value }} {{ end }}cannot reach the Kubernetes API, or may not read it"
+          summary: "The sidecar of a TiCDC pod cannot reach the Kubernetes API, or is denied access. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
           description: >-
-            Requests to drain are not seen, and a pod that stops leaves no report. The error is in its log:
+            The sidecar misses DrainRequests, and cannot report drains. The error is in the sidecar's log:
             kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} -c ticdc-drain

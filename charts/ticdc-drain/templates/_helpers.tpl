@@ -118,18 +118,18 @@ annotations:
     "prometheusRule dashboard serviceAccount resources securityContext extraEnv fullnameOverride global enabled") -}}
 {{- range $key, $value := .Values -}}
 {{- if not (has $key $known) -}}
-{{- $cure := "The file values.yaml lists them all" -}}
+{{- $cure := "The chart's values.yaml lists the valid ones" -}}
 {{- /* The rest of --set podSelector=a=b,c=d arrives as the value c. Helm splits a label's key at its dots. */ -}}
 {{- $hasSelector := ne (include "ticdc-drain.podSelector" $) "app.kubernetes.io/component=ticdc" -}}
 {{- $isPlainLabel := and $hasSelector (eq $key (lower $key)) (or (kindIs "string" $value) (kindIs "int64" $value)) -}}
 {{- $isLabel := or $isPlainLabel (and (eq $key (lower $key)) (contains "/" (print $key $value))) -}}
 {{- if $isLabel -}}
-{{- $cure = print $cure ". If it is a label of podSelector: in --set a comma begins the next value, so write --set 'podSelector=a=b\\,c=d'" -}}
+{{- $cure = print $cure ". If you meant a second label of podSelector, escape the comma before it: --set 'podSelector=a=b\\,c=d'" -}}
 {{- end -}}
 {{- range $known -}}
 {{- if eq (lower .) (lower $key) }}{{ $cure = print "Use " . }}{{ end -}}
 {{- end -}}
-{{- fail (printf "%s: there is no such value. %s" $key $cure) -}}
+{{- fail (printf "Unknown Helm value %q. %s" $key $cure) -}}
 {{- end -}}
 {{- end -}}
 {{- $name := "[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?" -}}
@@ -143,7 +143,7 @@ annotations:
 {{- end -}}
 {{- $ports := list (include "ticdc-drain.metricsPort" .) (include "ticdc-drain.hookPort" .) (include "ticdc-drain.ticdcPort" .) -}}
 {{- if lt (len (uniq $ports)) 3 -}}
-{{- fail (printf "ports.metrics, ports.hook and ticdc.port must differ: they are %s" (join ", " $ports)) -}}
+{{- fail (printf "Two Helm values name the same port: ports.metrics=%s, ports.hook=%s, ticdc.port=%s. Change one, so that all three differ" (index $ports 0) (index $ports 1) (index $ports 2)) -}}
 {{- end -}}
 {{- if and .Values.ticdc.tls.caSecretName (not .Values.ticdc.tls.secretName) -}}
 {{- fail (printf "ticdc.tls.caSecretName is %s, but ticdc.tls.secretName is missing: set it to the Secret with tls.crt and tls.key" .Values.ticdc.tls.caSecretName) -}}
@@ -155,10 +155,10 @@ annotations:
 {{- fail "podMonitor.serverName is missing: set it to a DNS name in the certificate of server.tlsSecretName" -}}
 {{- end -}}
 {{- if and (ne .Values.fragment.for "statefulset") (ne .Values.ticdc.containerName "ticdc") -}}
-{{- fail (printf "ticdc.containerName: with fragment.for=%s, TiCDC's container is always named ticdc, not %q. Remove this value" .Values.fragment.for .Values.ticdc.containerName) -}}
+{{- fail (printf "Remove the Helm value ticdc.containerName=%s: with TiDB Operator (fragment.for=%s), TiCDC's container is always named ticdc" .Values.ticdc.containerName .Values.fragment.for) -}}
 {{- end -}}
 {{- if and (eq .Values.sidecar.style "native") (semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version) -}}
-{{- fail (printf "sidecar.style: native needs Kubernetes 1.29; in %s such pods never start. Set sidecar.style=plain" .Capabilities.KubeVersion.Version) -}}
+{{- fail (printf "The Helm value sidecar.style=native needs Kubernetes 1.29, and this cluster has %s. Set sidecar.style=plain" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- end }}
 

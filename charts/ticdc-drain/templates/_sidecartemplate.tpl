@@ -50,7 +50,7 @@ spec:
 {{- $known := .Capabilities.APIVersions.Has "drain.ticdc.dev/v1alpha1/SidecarTemplate" -}}
 {{- if and $known (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) -}}
 {{- if (.Values.sidecarTemplate).rollout -}}
-{{- fail (printf "sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Leave the value out, and add the sidecar as docs/older-ways.md describes. That way does not work while the CRD of SidecarTemplates exists. To delete the CRD, and with it all SidecarTemplates of the cluster: kubectl delete crd sidecartemplates.drain.ticdc.dev" .Capabilities.KubeVersion.Version) -}}
+{{- fail (printf "The Helm value sidecarTemplate.rollout needs Kubernetes 1.30, and this cluster has %s. Remove that value. To add the sidecar on this cluster, follow docs/older-ways.md, section 'Kubernetes 1.29 and older'" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- else if or $known (include "ticdc-drain.bringsTemplate" .) -}}
 {{ include "ticdc-drain.fullname" . }}.ticdc-drain-rollout

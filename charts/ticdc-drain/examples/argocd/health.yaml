@@ -6,7 +6,7 @@ data:
   resource.customizations.health.drain.ticdc.dev_SidecarTemplate: |
     local status = obj.status or {}
     if status.observedGeneration ~= obj.metadata.generation then
-      return {status = "Progressing", message = "The controller has not seen this version yet"}
+      return {status = "Progressing", message = "Waiting for the ticdc-drain controller to process this SidecarTemplate"}
     end
 
     local is_true = {}

@@ -8,7 +8,7 @@
 {{- $pods := dig "status" dict (lookup "apps/v1" "Deployment" .Release.Namespace .name) -}}
 {{- if and $current (ne (int $pods.replicas) (int $pods.updatedReplicas)) -}}
 {{- $first := printf "kubectl rollout status -n %s deployment/%s" .Release.Namespace .name -}}
-{{- fail (print "certificate.renewal: the webhook's pods are still being replaced, and the API server would no longer trust the old pods. Wait for that first: " $first) -}}
+{{- fail (print "The webhook's certificate cannot be renewed yet (Helm value certificate.renewal), because the webhook's pods are still being replaced. Repeat this upgrade when they are done. To wait for them: " $first) -}}
 {{- end -}}
 {{- $host := printf "%s.%s.svc" .name .Release.Namespace -}}
 {{- $made := genSelfSignedCert $host nil (list $host) 36500 -}}
@@ -34,13 +34,13 @@
 {{- else if .Values.certificate.issuer -}}
 {{- fail (printf "certificate.secretName is %s, and certificate.issuer is set, too: remove one of them" $secret) -}}
 {{- else if eq $secret .name -}}
-{{- fail (printf "certificate.secretName: %s is the name of the chart's own Secret, which an upgrade deletes. Choose another name" $secret) -}}
+{{- fail (printf "The Helm value certificate.secretName must not be %s: the chart uses that name for its own Secret, and an upgrade would delete yours. Give your Secret another name" $secret) -}}
 {{- else if not $given -}}
 {{- fail (printf "certificate.secretName is %s, but certificate.caBundle is missing: add --set-file certificate.caBundle=ca.crt" $secret) -}}
 {{- else if contains "PRIVATE KEY" $pem -}}
 {{- fail "certificate.caBundle contains a private key, which would be stored outside a Secret. Give only certificates" -}}
 {{- else if not (regexMatch $certificates $pem) -}}
-{{- fail (printf "certificate.caBundle: %q is not a list of certificates in PEM, or its base64. Use --set-file certificate.caBundle=ca.crt" (abbrev 40 $given)) -}}
+{{- fail (printf "The Helm value certificate.caBundle must consist of PEM certificates (plain or in base64), and the text %q does not. To read them from a file, use --set-file instead of --set: --set-file certificate.caBundle=FILE" (abbrev 40 $given)) -}}
 {{- end -}}
 {{- $pem -}}
 {{- end -}}
