@@ -169,7 +169,8 @@ json_t *admission_admit(json_t *pod, bool is_dry_run)
 
 bool admission_refuses_successor(const struct pod *pod)
 {
-	bool gets_sidecar = !pod->owner->opts_out && webhook_injects(false);
+	/* The webhook has seen a new refusal mark long before an evicted pod has a successor. */
+	bool gets_sidecar = !pod->owner->opts_out && webhook_injects(false) && !is_marked_refused(world.release.template);
 
 	if (has_fault(FAULT_OTHER_WEBHOOK_FAILS) || has_fault(FAULT_PODS_REFUSED))
 		return true;

@@ -96,6 +96,14 @@ void release_step(void)
 
 /* ---- helm ---- */
 
+/* True if the controller waits for its watch of the SidecarTemplates, as after a restart of the API server. */
+static bool is_controller_without_watch(void)
+{
+	const struct pod *controller = controller_newest();
+
+	return controller && controller->daemon && !api_client_is_watching(controller->daemon->kube, "sidecartemplates");
+}
+
 void release_apply(enum mode mode, struct version version)
 {
 	struct release *release = &world.release;
@@ -105,6 +113,10 @@ void release_apply(enum mode mode, struct version version)
 	release->mode = mode;
 	release->version = version;
 	release->changed_ms = sim_now_ms();
+	if (release->template && is_controller_without_watch()) {
+		sim_count("helm: a new spec, which no watch delivers");
+		world.has_had_mishap = true;
+	}
 	if (has_fault(FAULT_TEMPLATE_DELETED))
 		(void)api_delete("sidecartemplates", RELEASE);
 	else if (release->template)
@@ -128,4 +140,15 @@ void release_install(enum mode mode, int64_t at_ms)
 	world.release.mode = mode;
 	world.busy_until_ms = later(world.busy_until_ms, at_ms + SECONDS(45));
 	sim_after(at_ms - sim_now_ms(), install, NULL);
+}
+
+static void switch_to_all_pods(void *userdata)
+{
+	(void)userdata;
+	release_apply(MODE_ALL_PODS, world.release.version);
+}
+
+void release_switch_to_all_pods(int64_t at_ms)
+{
+	sim_after(at_ms - sim_now_ms(), switch_to_all_pods, NULL);
 }

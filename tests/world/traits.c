@@ -58,12 +58,6 @@ static struct version draw_first_version(void)
 	return versions[sim_range(0, sizeof(versions) / sizeof(versions[0]) - 1)];
 }
 
-static void switch_to_all_pods(void *userdata)
-{
-	(void)userdata;
-	release_apply(MODE_ALL_PODS, world.release.version);
-}
-
 void traits_draw_rollout(void)
 {
 	static const enum mode modes[] = {MODE_LOOK,	 MODE_LOOK,	MODE_ALL_PODS, MODE_ALL_PODS, MODE_ALL_PODS,
@@ -75,7 +69,7 @@ void traits_draw_rollout(void)
 	world.traits.first_version = draw_first_version();
 	release_install(mode, SETUP_MS);
 	if (mode == MODE_LOOK && sim_chance(700))
-		sim_after(SETUP_MS + sim_range(SECONDS(5), SECONDS(40)), switch_to_all_pods, NULL);
+		release_switch_to_all_pods(SETUP_MS + sim_range(SECONDS(5), SECONDS(40)));
 }
 
 #define TRACE_TRAIT(name) (world.traits.name ? sim_trace("world", "%s", #name) : (void)0)

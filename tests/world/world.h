@@ -480,6 +480,7 @@ void person_step(void);
 extern const char *const mode_names[MODE_COUNT];
 
 void release_install(enum mode mode, int64_t at_ms);
+void release_switch_to_all_pods(int64_t at_ms);
 /* Like helm upgrade: writes the SidecarTemplate, and replaces the controller if the version is
  * new. */
 void release_apply(enum mode mode, struct version version);

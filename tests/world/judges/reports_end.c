@@ -69,7 +69,7 @@ static bool has_outlived_release(const struct pod *pod)
 static bool has_outlived_deadline(const struct pod *pod, const struct record *report)
 {
 	return report->writer == pod && td_json_string_equals(report->object, "status.reason", "TimedOut") &&
-	       pod->trouble_until_ms[TROUBLE_KUBELET_LOST] > pod->deleted_ms;
+	       pod->trouble_until_ms[TROUBLE_KUBELET_LOST] > truth_of(pod)->ending.at_ms - READ_MS;
 }
 
 /* True if the report became Drained before the pod was deleted, and TiCDC has started again since. */

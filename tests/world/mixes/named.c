@@ -23,6 +23,7 @@ struct life {
 	bool is_ordered;
 	bool has_opted_out_owner;     /* a second owner, of one pod */
 	enum mode mode;		      /* unless the sidecars are merged */
+	int64_t all_pods_ms;	      /* when the mode is switched to AllPods, or 0 */
 	struct fault_plan faults[4];  /* ended by one without a duration */
 	struct incident incidents[6]; /* ended by INCIDENT_NONE */
 };
@@ -158,6 +159,24 @@ static const struct life lives[] = {
 		.faults = {{FAULT_BROKEN_TEXT, FOR(60), .delay_ms = SECONDS(50)},
 			   {FAULT_NODE_DIES, MOMENT_DRAIN_ASKED, AIM_OTHER, FOR(90), AT_ONCE},
 			   {FAULT_MANUAL_DRAIN, FOR(60), .delay_ms = SECONDS(300)}},
+	},
+	{
+		.name = "TiCDC gets a coordinator as soon as a refused sidecar is left out",
+		.shows = "judge: the refusal mark was set",
+		.replicas = 2,
+		.is_ordered = true,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_PODS_REFUSED, MOMENT_DRAIN_BEGUN, FOR(60), AT_ONCE},
+			   {FAULT_SIDECAR_REFUSED, MOMENT_DRAIN_BEGUN, FOR(300), AT_ONCE},
+			   {FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER, FOR(1), AT_ONCE}},
+	},
+	{
+		.name = "a controller that misses a new spec in a restart of the API server may be not Ready",
+		.shows = "helm: a new spec, which no watch delivers",
+		.replicas = 2,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(44),
+		.faults = {{FAULT_API_RESTARTS, FOR(15), .delay_ms = SECONDS(42)}},
 	},
 	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
@@ -464,6 +483,8 @@ static void set_up(const struct life *life)
 		world.traits.first_version = (struct version){FIRST_VERSION, FIRST_VERSION};
 	else
 		release_install(life->mode, SETUP_MS);
+	if (life->all_pods_ms)
+		release_switch_to_all_pods(life->all_pods_ms);
 	for (const struct fault_plan *fault = life->faults; fault->duration_ms; fault++)
 		faults_add(*fault);
 	for (const struct incident *incident = life->incidents; incident->kind != INCIDENT_NONE; incident++)
