@@ -143,11 +143,12 @@ static bool outlives_remote_drain(const struct td_core *core)
 	       core->status.id[0];
 }
 
-/* The drain of another pod has ended because its capture was not in the TiCDC cluster. This
- * restarts the drain if the capture joins, which can happen even in a terminating pod. */
+/* The drain has ended because the capture was not in the TiCDC cluster. This restarts the drain if
+ * the capture joins, as it can in a terminating pod that its hook or a lost kubelet keeps running.
+ */
 static void watch_for_registration(struct td_core *core)
 {
-	if (!core->desired.is_remote || !core->desired.pod_terminating || is_process_down(core))
+	if (!core->desired.pod_terminating || is_process_down(core))
 		return;
 	td_poll_every(core, TD_REQUEST_CAPTURES, TERMINATING_POLL_MS);
 	if (td_core_is_fresh(core, TD_REQUEST_CAPTURES) && core->peers.registered &&
@@ -155,7 +156,7 @@ static void watch_for_registration(struct td_core *core)
 		td_core_become(core, TD_STATE_IDENTIFYING);
 }
 
-void td_exits_watch_remote_pod(struct td_core *core)
+void td_exits_watch_pod(struct td_core *core)
 {
 	if (core->state == TD_STATE_GONE)
 		watch_for_registration(core);

@@ -13,10 +13,9 @@ bool td_core_wants_drain(const struct td_core *core);
  * example because the deadline has passed, and returns false. */
 bool td_exits_check(struct td_core *core);
 
-/* Keeps polling another pod after this sidecar has given up draining it, to report how much work is
- * left when the pod stops.
- *
- * If that pod's capture was not in the TiCDC cluster and joins later, this restarts the drain. */
-void td_exits_watch_remote_pod(struct td_core *core);
+/* Keeps polling a terminating pod after its drain has ended. If the capture was not in the TiCDC
+ * cluster and joins later, this restarts the drain. A helper that has given up also reads how much
+ * work is left when the pod stops. */
+void td_exits_watch_pod(struct td_core *core);
 
 #endif

@@ -509,7 +509,7 @@ void td_core_run_state(struct td_core *core)
 {
 	if (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || td_exits_check(core))
 		states[core->state].run(core);
-	td_exits_watch_remote_pod(core);
+	td_exits_watch_pod(core);
 	if (td_core_yields_slot(core))
 		td_poll_every(core, TD_REQUEST_CAPTURES, REMIND_MS);
 }

@@ -1566,7 +1566,7 @@ static void a_remote_drain_that_gave_up_keeps_the_counts_current(void **state)
 	}
 }
 
-static void a_remote_drain_begins_again_when_the_process_registers_late(void **state)
+static void a_drain_begins_again_when_the_process_registers_late(void **state)
 {
 	(void)state;
 	for (int is_remote = 0; is_remote < 2; is_remote++) {
@@ -1582,7 +1582,7 @@ static void a_remote_drain_begins_again_when_the_process_registers_late(void **s
 		s.others.registered = true;
 		s.counts.dispatchers = 10;
 		script_pass(&s, 4000);
-		assert_int_equal(s.core.state, is_remote ? TD_STATE_MOVING : TD_STATE_GONE);
+		assert_int_equal(s.core.state, TD_STATE_MOVING);
 	}
 }
 
@@ -1753,7 +1753,7 @@ int main(void)
 		cmocka_unit_test(a_round_of_a_hand_off_can_take_several_passes),
 		cmocka_unit_test(a_restart_of_the_sidecar_adds_no_round),
 		cmocka_unit_test(a_remote_drain_that_gave_up_keeps_the_counts_current),
-		cmocka_unit_test(a_remote_drain_begins_again_when_the_process_registers_late),
+		cmocka_unit_test(a_drain_begins_again_when_the_process_registers_late),
 		cmocka_unit_test(the_first_proof_is_not_delayed_by_a_terminating_peer),
 		cmocka_unit_test(a_remote_coordinator_does_not_wait_long_for_a_drained_pod),
 		cmocka_unit_test(the_end_of_a_third_pod_does_not_expose_a_drained_pod),
