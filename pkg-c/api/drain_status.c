@@ -53,8 +53,7 @@ bool td_phase_is_progressing(enum td_phase phase)
 
 #define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
 
-/* Returns the sentence that says what to do about the last error, with a leading ". ". It is empty
- * if nothing is known to help. */
+/* Returns the sentence that says what to do about the last error, with a leading ". ". */
 static const char *advise_on_last_error(const struct td_core *core)
 {
 	const char *error = core->last_error;
@@ -66,11 +65,14 @@ static const char *advise_on_last_error(const struct td_core *core)
 		return ". Check that the Helm value podSelector selects the pods of only one TiCDC "
 		       "cluster";
 	if (strstr(error, TD_ERROR_NOT_RUNNING))
-		return ". A changefeed is not running: check it with cdc cli changefeed query";
+		return ". The changefeed named in the error's URL is not running: check it with "
+		       "cdc cli changefeed query";
 	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
 		return ". TiCDC may still be starting: if this lasts, see its log";
+	if (strstr(error, TD_ERROR_ID_CHANGED))
+		return ". TiCDC has probably restarted: see its log";
 	if (strstr(error, TD_ERROR_NOT_SENT))
-		return "";
+		return ". If this happens again, report a bug with the sidecar's log";
 	/* A TiCDC that has never told its capture ID may not be at the configured address. */
 	if (!core->status.id[0])
 		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
@@ -97,7 +99,7 @@ static const char *format_work(enum td_family family, const struct td_work_count
 	int len = 0;
 
 	if (!counts->maintainers && !counts->dispatchers && counts->triggers) {
-		(void)snprintf(into, 64, "the DDL replication tasks of %u changefeed%s",
+		(void)snprintf(into, 64, "the schema change (DDL) tasks of %u changefeed%s",
 			       counts->triggers, counts->triggers == 1 ? "" : "s");
 		return into;
 	}
@@ -152,8 +154,8 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 			    "drains one capture at a time, %s",
 			    pod, peers->slot_pod,
 			    core->desired.pod_terminating
-				    ? "and still counts that pod's drain as open. The sidecar will "
-				      "make TiCDC close it, so that this drain can begin"
+				    ? "and still counts that pod's drain as running. The sidecar "
+				      "will clear that in TiCDC. No action is needed"
 				    : "so that pod must restart first");
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
@@ -362,8 +364,9 @@ static void describe_undrained(const struct td_core *core, const char *pod,
 	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
 		set_message(ret,
 			    "%s %s: it looked empty, but this version of TiCDC cannot confirm "
-			    "that. " UPGRADE_TICDC,
-			    pod, unproven_verdict(core));
+			    "that. %s" UPGRADE_TICDC,
+			    pod, unproven_verdict(core),
+			    core->desired.pod_terminating ? "" : "The pod keeps running. ");
 	} else if (td_core_looks_empty(core)) {
 		set_message(ret, "%s %s: it looked empty, but TiCDC could not confirm that. %s",
 			    pod, unproven_verdict(core), undrained_effect(core));
@@ -468,9 +471,11 @@ static void describe_drained(const struct td_core *core, const char *pod,
 	 * stops verifying that, and the pod may hold work. */
 	const char *progress =
 		core->desired.requested
-			? "is empty"
-			: "may or may not be empty: TiCDC began its drain, but the sidecar stopped "
-			  "checking when the DrainRequest was deleted";
+			? "is empty. A drained pod must restart before TiCDC makes full use of it "
+			  "again"
+			: "may still hold work: its DrainRequest was deleted after the drain had "
+			  "begun. TiCDC makes full use of the pod only after a restart. Delete it "
+			  "(a pod with the sidecar is drained first)";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
@@ -479,10 +484,8 @@ static void describe_drained(const struct td_core *core, const char *pod,
 			    "are paused (not by ticdc-drain)",
 			    pod);
 	else if (!core->desired.pod_terminating)
-		set_message(ret,
-			    "%s %s. A drained pod must restart before TiCDC makes full use of it "
-			    "again: kubectl delete pod %s",
-			    pod, progress, td_message_argument(pod, "POD"));
+		set_message(ret, "%s %s: kubectl delete pod %s", pod, progress,
+			    td_message_argument(pod, "POD"));
 	else if (core->initial.maintainers || core->initial.dispatchers)
 		set_message(ret, "%s is empty: %s were moved to other captures", pod,
 			    format_work(core->family, &core->initial, initial));
@@ -634,7 +637,7 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 	*ret = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
-		    "%s kept running after its drain and got work again, so it stops UNDRAINED. "
+		    "%s stops UNDRAINED: it did not exit after its drain, and got work again. "
 		    "%s. Check that the kubelet of its node runs, and "
 		    "that TiCDC ends on SIGTERM",
 		    pod, format_last_read(core, work));

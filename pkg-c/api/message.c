@@ -74,7 +74,7 @@ json_t *td_message_with_namespace(const char *text, const char *namespace_)
 	for (const char *at; (at = strstr(text, kubectl)); text = at) {
 		at += strlen(strncmp(at, plugin, strlen(plugin)) == 0 ? plugin : kubectl);
 		(void)td_buf_append(&out, text, (size_t)(at - text));
-		if (strncmp(at, "-n ", 3) != 0)
+		if (strncmp(at, "-n ", 3) != 0 && strncmp(at, "get pods -A ", 12) != 0)
 			(void)td_buf_append_format(&out, "-n %s ",
 						   td_message_argument(namespace_, "NAMESPACE"));
 	}

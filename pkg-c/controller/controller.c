@@ -126,12 +126,13 @@ static void report_abandoned_drain(struct td_controller *controller, bool templa
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (pod && !controller->abandoned_drain_is_reported) {
-		td_snprintf_utf8(message, sizeof(message),
-				 "the rollout has stopped, because its SidecarTemplate was "
-				 "deleted. It was draining %s, which gets no work until it "
-				 "restarts. To follow that drain: kubectl get drains. When it "
-				 "shows Drained, restart the pod: kubectl delete pod %s",
-				 pod->name, pod->name);
+		td_snprintf_utf8(
+			message, sizeof(message),
+			"the SidecarTemplate was deleted, so the rollout has stopped and will not "
+			"replace %s. That pod's drain has begun, so it gets no work until it "
+			"restarts. To follow the drain: kubectl get drains. When it "
+			"shows Drained, restart the pod: kubectl delete pod %s",
+			pod->name, pod->name);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
 				 message);
 	}

@@ -16,6 +16,7 @@
 
 /* Parts of the errors of requests to TiCDC. A message chooses its advice by them. */
 #define TD_ERROR_CREDENTIALS "the credentials are missing or wrong"
+#define TD_ERROR_ID_CHANGED "TiCDC's capture ID changed"
 #define TD_ERROR_NO_CAPTURE_ID "TiCDC has not reported a capture ID yet"
 #define TD_ERROR_NOT_LISTED "another pod's TiCDC does not list this pod's capture"
 #define TD_ERROR_NOT_RUNNING "the changefeed is not running on any capture"

@@ -19,7 +19,7 @@
 /* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
-#define CORRECT_THE_FILE "Correct the Helm value, or the file in its ConfigMap. The error:"
+#define CORRECT_THE_FILE "The file comes from the Helm release's ConfigMap. Fix this error:"
 
 /* ---- caches and signals ---- */
 

@@ -93,8 +93,8 @@ static void finish_with_kube_error(struct request *request, const struct td_erro
 
 	if (status == 404)
 		finish_with_error(request, 404, "CDC:ErrCaptureNotExist",
-				  "this capture has no DrainRequest from the drain API. Send PUT "
-				  "to this URL to start a drain");
+				  "this API knows of no drain of this capture. To start one, send "
+				  "PUT to this URL");
 	else if (status == 401)
 		finish_with_cause(request, 401,
 				  "Kubernetes does not accept the bearer token that you sent. Send "

@@ -14,9 +14,10 @@ bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MA
 	 * keys may have been replaced, or the Secret may belong to another Helm release. */
 	if (err->http_status == 401)
 		td_snprintf_utf8(into, TD_TEXT_MAX,
-				 "pods cannot be listed: the Kubernetes API does not accept the "
-				 "sidecar's token. To get a new token, follow \"Renew the "
-				 "sidecars' token\" in docs/tasks.md. The error: %s",
+				 "pods cannot be listed: the Kubernetes API does not accept this "
+				 "container's token. In a TiCDC pod, follow \"Renew the sidecars' "
+				 "token\" in docs/tasks.md. If this is the controller's pod, "
+				 "delete it. The error: %s",
 				 err->text);
 	else if (err->http_status == 403)
 		td_snprintf_utf8(

@@ -194,8 +194,8 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    "%s was drained, and is checked again to confirm that it is still "
 			    "empty. %s%s",
 			    input->pod_name,
-			    is_waiting ? "It counts as drained meanwhile. The check repeats the "
-					 "drain, and is at this step: "
+			    is_waiting ? "It still counts as drained, so you need not wait. The "
+					 "state of that check: "
 				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
@@ -232,8 +232,8 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		append(status, ". Create a new DrainRequest with a longer %s", "timeoutSeconds");
 	else if (input->pod->is_grace_cut)
 		append(status,
-		       ". The pod was deleted with a grace period of %lld s, which is shorter than "
-		       "the grace period in its spec",
+		       ". The pod was deleted with a grace period of %lld s, less than in its "
+		       "spec. Next time, do not override its grace period",
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(status,

@@ -98,10 +98,9 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 			"TiCDC has not ended on SIGTERM, and still responds. " EXEC_ADVICE);
 	else if (ticdc == TICDC_HAS_ENDED && others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
-				 "TiCDC's port refuses connections, so it seems to have ended. The "
-				 "pod's other containers are: %s. Make each of them end on "
-				 "SIGTERM. A program such as tail or sleep ignores that signal if "
-				 "it is a container's first process",
+				 "TiCDC seems to have ended (its port is closed), so one of the "
+				 "pod's other containers probably ignores SIGTERM: %s. Make it end "
+				 "on SIGTERM (tail and sleep do not, as PID 1)",
 				 others);
 	else if (ticdc == TICDC_HAS_ENDED)
 		td_snprintf_utf8(

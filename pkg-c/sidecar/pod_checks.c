@@ -69,12 +69,11 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 		return false;
 	(void)snprintf(
 		into, TD_TEXT_MAX,
-		"terminationGracePeriodSeconds of this pod is only %lld: a drain gets %lld s, and "
-		"TiCDC's own shutdown gets %lld s. To give the shutdown its %lld s (Helm value "
-		"shutdownReserveSeconds), set terminationGracePeriodSeconds to %lld or more",
+		"this pod's terminationGracePeriodSeconds (%lld) is too short: it leaves %lld s "
+		"for a drain, and only %lld s for TiCDC's shutdown. Set it to %lld or more, so "
+		"that the shutdown gets the full time of the Helm value shutdownReserveSeconds",
 		(long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
-		(long long)(grace_seconds / 4), (long long)reserve_seconds,
-		(long long)(4 * reserve_seconds));
+		(long long)(grace_seconds / 4), (long long)(4 * reserve_seconds));
 	return true;
 }
 
@@ -105,12 +104,12 @@ bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 			if (!json_is_string(argument) ||
 			    !names_another_pod(json_string_value(argument), namespace_, name))
 				continue;
-			(void)snprintf(
-				into, TD_TEXT_MAX,
-				"this pod's preStop hook names another pod (%.50s), so it cannot "
-				"drain this pod. Drain the pod with a DrainRequest (\"Drain a pod "
-				"by hand\" in docs/operations.md), then kubectl delete pod %.80s",
-				json_string_value(argument) + 5, pod_argument(pod));
+			(void)snprintf(into, TD_TEXT_MAX,
+				       "this pod's preStop hook names another pod (%.50s), so "
+				       "deleting this pod would not drain it. Create a "
+				       "DrainRequest for it (docs/tasks.md), wait for Drained, "
+				       "then run: kubectl delete pod %.80s",
+				       json_string_value(argument) + 5, pod_argument(pod));
 			return true;
 		}
 	}

@@ -311,8 +311,9 @@ static const char *describe_status_error(const struct td_error *err)
 		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
 		       "value ticdc.tls.secretName, and roll out new pods";
 	if (strstr(err->text, "is not an address of this pod"))
-		return "the sidecar looks for TiCDC at an address outside this pod. Correct the "
-		       "sidecar's option or setting ticdc-address";
+		return "the sidecar looks for TiCDC at an address outside this pod. Correct "
+		       "ticdc-address in the sidecar's arguments, or in settings.yaml in its "
+		       "ConfigMap";
 	if (err->http_status)
 		return "TiCDC does not give the sidecar a valid status, although the port "
 		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";

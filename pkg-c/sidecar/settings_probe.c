@@ -42,11 +42,12 @@ static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct
 
 	if (err->http_status != 401)
 		return false;
-	td_error_wrap(&wrapped,
-		      "TiCDC refuses the new user \"%s\". Correct the setting ticdc-user, or the "
-		      "password in the Secret named in the Helm value ticdc.basicAuth.secretName. "
-		      "The error",
-		      probe->context->config->ticdc_user);
+	td_error_wrap(
+		&wrapped,
+		"TiCDC refuses the new user \"%s\". Correct ticdc-user in settings.yaml, or the "
+		"password in the Secret named in the Helm value ticdc.basicAuth.secretName. "
+		"The error",
+		probe->context->config->ticdc_user);
 	finish(probe, &wrapped);
 	return true;
 }

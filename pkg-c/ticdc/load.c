@@ -70,7 +70,7 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 	const char *error;
 
 	if (strcmp(op->id, op->load.status.id) != 0)
-		error = "TiCDC's capture ID changed while the sidecar read its metrics";
+		error = TD_ERROR_ID_CHANGED " while the sidecar read its metrics";
 	else
 		error = td_ticdc_metrics_finish(&op->metrics, is_classic, &op->load.counts);
 	if (error) {

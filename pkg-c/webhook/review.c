@@ -117,14 +117,15 @@ static json_t *encode_patch(const json_t *pod)
 }
 
 /* Returns the warning that the API server passes to the client that creates the pod, or NULL. Keep
- * the text of the dry run's warning as it is, because cmd/ticdc-drain-merge.sh searches for it. */
+ * the words "the webhook adds the sidecar": cmd/ticdc-drain-merge.sh searches for them. */
 static const char *warning_for(const struct td_review *review, enum td_mutation mutation)
 {
 	if (mutation == TD_MUTATION_LEFT_OUT)
 		return "ticdc-drain: this pod is made without a sidecar, so it may stop undrained. "
 		       "To see why: kubectl describe sidecartemplates";
 	if (mutation == TD_MUTATION_INJECTED && review->request.is_dry_run)
-		return "ticdc-drain: the webhook adds the sidecar";
+		return "ticdc-drain: dry run OK: the webhook adds the sidecar to this pod. No "
+		       "action is needed";
 	return NULL;
 }
 

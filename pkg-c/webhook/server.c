@@ -115,8 +115,9 @@ static void log_mutation(const struct td_mutate_request *request, enum td_mutati
 	if (mutation == TD_MUTATION_LEFT_OUT)
 		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
 		       request->name, "why",
-		       "this pod is created without a sidecar, because the API server has refused "
-		       "a pod with it. To see why: kubectl describe sidecartemplates",
+		       "this pod is created without the drain sidecar, so it may stop undrained. "
+		       "The API server refuses pods with the sidecar, or a Helm value is missing. "
+		       "To see which: kubectl describe sidecartemplates",
 		       NULL);
 }
 

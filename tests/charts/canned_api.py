@@ -152,7 +152,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Type", "text/plain" if isinstance(answer, str) else "application/json")
         self.send_header("Content-Length", str(len(data)))
         if self.server.webhook and "dryRun" in url.query and b"made-with" in data:
-            self.send_header("Warning", '299 - "ticdc-drain: the webhook adds the sidecar"')
+            self.send_header("Warning", '299 - "ticdc-drain: dry run OK: the webhook adds the sidecar to this pod. No action is needed"')
         self.end_headers()
         self.wfile.write(data)
 

@@ -314,13 +314,15 @@ static void work_that_is_neither_a_changefeed_nor_a_table_is_named(void **state)
 	core.desired.since_ms = 30000;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	core.counts = (struct td_work_counts){.triggers = 2};
-	assert_says(&core,
-		    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. The DDL replication tasks of 2 changefeeds "
-		    "were not moved");
+	assert_says(
+		&core,
+		"ticdc-1 stops UNDRAINED: the drain timed out after 60 s. The schema change (DDL) tasks of 2 changefeeds "
+		"were not moved");
 	core.state = TD_STATE_MOVING;
-	assert_says(&core,
-		    "draining ticdc-1: the DDL replication tasks of 2 changefeeds left to move (it began with 1 changefeed "
-		    "and 40 tables)");
+	assert_says(
+		&core,
+		"draining ticdc-1: the schema change (DDL) tasks of 2 changefeeds left to move (it began with 1 changefeed "
+		"and 40 tables)");
 }
 
 static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)

@@ -272,7 +272,7 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		{.response = BARE,
 		 .request = LABELLED("cdc"),
 		 .selector = "app.kubernetes.io/component=cdc",
-		 .admitted = NO_SIDECAR("If so, its admission webhook does not cover")},
+		 .admitted = NO_SIDECAR("(check that first), or its admission webhook does not cover")},
 		{.response = OTHER_CONTAINERS,
 		 .request = OTHER_CONTAINERS,
 		 .control = TD_CONTROL_DEFAULT_LABEL,

@@ -229,8 +229,8 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. For more time, raise the "
 				"kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
-	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, which is shorter than the "
-				"grace period in its spec");
+	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, less than in its spec. "
+				"Next time, do not override its grace period");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "were not moved. Create a new DrainRequest with a longer timeoutSeconds");
 }
@@ -281,9 +281,10 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	(void)state;
 	start(&test, TD_STATE_ASKING);
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
-	assert_ends_with(&test, "waits for ticdc-0, which was drained and still runs. TiCDC drains one capture at a time, "
-				"and still counts that pod's drain as open. The sidecar will make TiCDC close it, so that "
-				"this drain can begin");
+	assert_ends_with(
+		&test,
+		"waits for ticdc-0, which was drained and still runs. TiCDC drains one capture at a time, "
+		"and still counts that pod's drain as running. The sidecar will clear that in TiCDC. No action is needed");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "TiCDC drains one capture at a time, so that pod must restart first");
 	test.input.slot_pod_is_safe_to_delete = true;

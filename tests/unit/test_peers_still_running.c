@@ -113,8 +113,8 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		bool advises_exec;
 	} cases[] = {
 		{WITH_OTHERS(RUNS), RESPONDS, "TiCDC has not ended on SIGTERM", true},
-		{WITH_OTHERS(RUNS), REFUSES, "other containers are: log, proxy. Make", false},
-		{WITH_OTHERS(DOWN), FAILS, "other containers are: log, proxy. Make", false},
+		{WITH_OTHERS(RUNS), REFUSES, "probably ignores SIGTERM: log, proxy. Make", false},
+		{WITH_OTHERS(DOWN), FAILS, "probably ignores SIGTERM: log, proxy. Make", false},
 		{WITH_OTHERS(RUNS), FAILS, "not known which container ignores SIGTERM: TiCDC's, or log, proxy", false},
 		{LINGERS, REFUSES, "but its container has not ended", false},
 		{LINGERS, FAILS, "TiCDC's container has not ended", true},

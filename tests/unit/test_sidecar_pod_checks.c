@@ -55,9 +55,9 @@ static void a_grace_period_that_is_too_short_for_the_reserve_is_named(void **sta
 	(void)state;
 	assert_false(td_check_grace_period(pod, 15, text));
 	assert_true(td_check_grace_period(pod, 30, text));
-	assert_string_equal(text, "terminationGracePeriodSeconds of this pod is only 60: a drain gets 45 s, and TiCDC's own "
-				  "shutdown gets 15 s. To give the shutdown its 30 s (Helm value shutdownReserveSeconds), "
-				  "set terminationGracePeriodSeconds to 120 or more");
+	assert_string_equal(text, "this pod's terminationGracePeriodSeconds (60) is too short: it leaves 45 s for a drain, "
+				  "and only 15 s for TiCDC's shutdown. Set it to 120 or more, so that the shutdown gets the "
+				  "full time of the Helm value shutdownReserveSeconds");
 	json_decref(pod);
 }
 

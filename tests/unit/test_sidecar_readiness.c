@@ -170,7 +170,7 @@ static void stop(struct test *test)
 
 static void each_missing_thing_is_named_until_it_is_mended(void **state)
 {
-	static const char *const words[] = {[TOKEN] = "does not accept the sidecar's token",
+	static const char *const words[] = {[TOKEN] = "does not accept this container's token",
 					    [PODS] = "pods cannot be listed. Check the Helm release's Role and RoleBinding",
 					    [OWN_HOOK] = "the sidecar's own container has no preStop hook",
 					    [HOOK] = "http://localhost:8321/stop",

@@ -139,15 +139,19 @@ void td_condition_no_container(struct td_condition *ret, const json_t *pod, cons
 /* ---- EvictionAllowed, PeersFound, SidecarsAuthorized ---- */
 
 /* Reports that a PodDisruptionBudget has refused the eviction. The message quotes the API server's
- * error, starting at "Cannot evict". */
+ * error, if possible only the sentence that names the budget. */
 static void describe_budget_refusal(struct td_condition *ret, const struct td_error *err)
 {
-	const char *sentences = strstr(err->text, "Cannot evict");
+	const char *cause = strstr(err->text, "The disruption budget");
+	const char *sentences = cause ? cause : strstr(err->text, "Cannot evict");
 	const char *text = sentences ? sentences : err->text;
 	bool has_full_stop = text[strlen(text) - 1] == '.';
 
-	td_condition_set(ret, TD_STATUS_FALSE, "Refused", "%s%s", text, has_full_stop ? "" : ".");
-	td_cure(ret, "To let the budget allow one disruption: kubectl edit poddisruptionbudgets");
+	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+			 "a PodDisruptionBudget forbids the eviction of a TiCDC pod. %s%s", text,
+			 has_full_stop ? "" : ".");
+	td_cure(ret, "It needs a pod to spare, so lower its minAvailable or raise its "
+		     "maxUnavailable: kubectl edit poddisruptionbudgets");
 }
 
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err)
@@ -398,8 +402,9 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
 				 "only one TiCDC pod takes work, so a drain has no other pod to "
 				 "move the work to. Check that TiCDC runs in the other pods. "
-				 "Delete each pod that is already Drained, because it takes no "
-				 "work until it restarts. To find such pods: kubectl get drains");
+				 "A drained pod takes no work until it restarts: delete a pod only "
+				 "if it is Drained and has not restarted since. To list the "
+				 "drains: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong
@@ -413,7 +418,8 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 	} else if (input->several_clusters) {
 		*ret = *input->several_clusters;
 	} else {
-		td_condition_set(ret, TD_STATUS_TRUE, "Found", "there are %lld of %lld TiCDC pods",
+		td_condition_set(ret, TD_STATUS_TRUE, "Found",
+				 "%lld of the %lld expected TiCDC pods exist",
 				 (long long)input->present, (long long)input->wanted);
 	}
 }

@@ -180,7 +180,8 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	static const char add_to_pods[] =
-		"Add these labels to the Helm value \"pods\" of the system chart "
+		"To cover such pods, add these labels to the Helm value \"pods\" of the system "
+		"chart "
 		"ticdc-drain-system. The command is in docs/system-chart.md, under \"Which pods it "
 		"is asked about\"";
 	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
@@ -207,12 +208,11 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 			     "(docs/system-chart.md). To list them: kubectl get pods -A -l "
 			     "app.kubernetes.io/name=" TD_WEBHOOK_NAME);
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoSidecar",
-			"new pods get no sidecar. First check that the system chart "
-			"ticdc-drain-system is installed, and that its pods are Ready. If so, its "
-			"admission webhook does not cover pods with the labels %s.",
-			trial->selector);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
+				 "new pods get no sidecar. Either the system chart "
+				 "ticdc-drain-system is missing or not Ready (check that first), "
+				 "or its admission webhook does not cover pods with the labels %s.",
+				 trial->selector);
 		td_cure(ret, add_to_pods);
 	}
 	ret->cause = TD_CAUSE_NO_SIDECAR;
@@ -423,8 +423,8 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
 				 change);
 	if (leaves_anyuid) {
-		td_cure(condition, "OpenShift gives the new pod another SCC, because anyuid "
-				   "forbids the sidecar's seccomp profile. To prevent the change, "
+		td_cure(condition, "The pod's present SCC, anyuid, forbids the sidecar's seccomp "
+				   "profile, so OpenShift picks another SCC. To keep the user, "
 				   "set the Helm value " NO_SECCOMP);
 		td_cure_values(condition, NO_SECCOMP);
 	}

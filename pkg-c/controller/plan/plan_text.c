@@ -79,7 +79,7 @@ static void append_idle_pod(const struct td_pod_snapshot *pod, char *message)
 static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
 	if (!pod)
-		append(message, "a check of the controller has failed");
+		append(message, "the controller has found a problem");
 	else if (is_drained(pod) || td_replacement_started(pod))
 		append_idle_pod(pod, message);
 	else
@@ -91,9 +91,9 @@ static void describe_missing_capture_list(const struct td_snapshot *snapshot, ch
 {
 	append(message,
 	       "the rollout waits, because TiCDC has not returned its list of captures. Check that "
-	       "TiCDC runs and responds. The controller needs that list to confirm that the pods "
-	       "are one TiCDC cluster, as their labels name several TiDB clusters. If you know "
-	       "that they are separate, narrow podSelector to one cluster");
+	       "TiCDC runs and responds. The pods' labels name several TiDB clusters, and that "
+	       "list shows whether the pods form one TiCDC cluster. If the pods are separate TiCDC "
+	       "clusters, narrow podSelector to one");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
@@ -258,10 +258,11 @@ static void describe_futile(const struct facts *facts, char *message)
 static void describe_awaited_progress(const struct facts *facts, char *message)
 {
 	if (facts->plan->pod)
-		append(message, "%s is next. The rollout continues", facts->pod->name);
+		append(message, "before it replaces %s, the rollout waits", facts->pod->name);
 	else
-		append(message, "no pod is left to replace. The rollout ends");
-	append(message, " when the changefeeds have advanced their checkpoints");
+		append(message, "no pod is left to replace. Before it ends, the rollout waits");
+	append(message, " to see that replication works (the changefeeds' checkpoints advance). No "
+			"action is needed yet");
 }
 
 static void describe_no_progress(const struct facts *facts, char *message)
@@ -447,9 +448,9 @@ static const struct {
 			 "install the release in TiCDC's namespace"},
 	[TD_SITUATION_WRONG_SELECTOR] =
 		{"NoPods", TD_HEALTH_STALLED,
-		 .text = "no pod has the labels $selector (podSelector), but other pods have "
-			 "TiCDC's container or the sidecar. Set the value podSelector to labels of "
-			 "those pods"},
+		 .text = "no pod has the labels $selector (podSelector), but other pods in the "
+			 "namespace look like TiCDC pods. Set the Helm value podSelector to their "
+			 "labels. To see them: kubectl get pods --show-labels"},
 	[TD_SITUATION_WRONG_OWNER] =
 		{"NoPods", TD_HEALTH_STALLED,
 		 .text = "no pod belongs to $only, the owner named in the Helm value "
@@ -532,9 +533,9 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "the controller is replacing $pod before it is empty, because TiCDC has "
-			 "no coordinator. No other capture is left, and this half-drained pod can "
-			 "become the coordinator only after a restart. No action is needed"},
+		 .text = "TiCDC has no coordinator, and $pod, the only capture left, must restart "
+			 "to become one. So the controller is replacing it now, before it is "
+			 "empty. No action is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

@@ -17,7 +17,7 @@
 #define CLUSTERS_MAX 16
 /* Bytes reserved in the status message for a note on which clusters the suggested helm command
  * covers. */
-#define NOTE_MAX (80 + TD_LABEL_MAX)
+#define NOTE_MAX (96 + TD_LABEL_MAX)
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
@@ -267,8 +267,8 @@ static void explain_shut_out(const struct td_missing_values_input *input,
 		(void)td_buf_append_format(
 			text, " The TiCDC cluster \"%s\" %s.", groups[i].origin->cluster,
 			groups[i].tls_differs ? difference
-					      : "may need other TLS values: it rejects requests "
-						"with those of this release");
+					      : "rejects this release's requests, so it may need "
+						"other TLS values");
 		return;
 	}
 }
@@ -294,8 +294,9 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 	if (has_needless_tls(input, own))
 		(void)td_buf_append_format(
 			text,
-			"%sTiCDC's pods mount no certificate at " TD_TLS_MOUNT_PATH
-			": clear ticdc.tls.secretName.",
+			"%sTLS is on in this Helm release, but TiCDC's pods mount no certificate "
+			"at " TD_TLS_MOUNT_PATH
+			". If TiCDC does not use TLS, clear the Helm value ticdc.tls.secretName.",
 			count > 1 ? " " : "");
 	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
@@ -330,12 +331,11 @@ static void append_commands(const struct td_missing_values_input *input, const s
 	}
 	if (covered > 0 && covered < count)
 		(void)td_buf_append_format(text,
-					   " The command covers only the first %zu of these "
-					   "clusters: it stops before %s.",
+					   " The command covers only the first %zu clusters. Do "
+					   "the same for \"%s\" and those after it.",
 					   covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(
-			text, " The command in the SidecarTemplate's status does all of this.");
+		(void)td_buf_append_str(text, " One command line makes all of these changes.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }

@@ -179,8 +179,7 @@ static void append_note(const struct td_snapshot *snapshot, const struct td_stor
 
 	td_kept_image_append(&stored->template, namespace_, message, TD_PLAN_MESSAGE_MAX);
 	if (!message[len] && snapshot->several_clusters)
-		td_snprintf_utf8(message + len, TD_PLAN_MESSAGE_MAX - len,
-				 ". Note: this Helm release works for now, but %s",
+		td_snprintf_utf8(message + len, TD_PLAN_MESSAGE_MAX - len, ". Not urgent: %s",
 				 snapshot->several_clusters->message);
 }
 

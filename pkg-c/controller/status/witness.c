@@ -76,8 +76,8 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 		td_snprintf_utf8(
 			into, size,
 			"the controller is not Ready, because the SidecarTemplate's status is not "
-			"written yet. No action is needed yet. If this lasts, check the "
-			"controller's log");
+			"written yet. No action is needed yet. If this lasts, look for other "
+			"warnings in the controller's log");
 	else
 		return false;
 	return true;
