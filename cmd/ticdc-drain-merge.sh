@@ -445,10 +445,10 @@ check_template_exists() {
     cure="If your last Helm upgrade has deleted it by dropping the former values, undo that: \
 helm rollback $helm_release$helm_options"
     [ -z "$release_owner" ] ||
-      cure="If the values of $release_owner have lost sidecarTemplate.rollout, set it again."
+      cure="If sidecarTemplate.rollout is missing from the values of $release_owner, add it back."
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
-$BREAK$cure${BREAK}Otherwise create it again, which also drains and replaces outdated pods: \
-$plugin rollout"
+$BREAK$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
+outdated pods: $plugin rollout"
   fi
 }
 
@@ -479,7 +479,8 @@ events create patch
 leases.coordination.k8s.io create get patch
 END
   expect "the ServiceAccount $account has all permissions that the sidecars need" \
-    "the ServiceAccount $account may not${lacks%,}" "$(how_to_reapply)" [ -z "$lacks" ]
+    "the ServiceAccount $account lacks these permissions:${lacks%,}" \
+    "$(how_to_reapply)" [ -z "$lacks" ]
 }
 
 # A controller that does rollouts tries the token itself, so the Secret is read only without one.
@@ -613,8 +614,8 @@ because $manager manages it. Instead:$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
     *) report_wrong "a rollout would replace the preStop hook of the container $container: \
-$(its_hook)${BREAK}1. If you need that hook, put its command and the sidecar's hook command \
-into the Helm value ticdc.hook.\
+$(its_hook)${BREAK}1. To keep your hook, make the Helm value ticdc.hook run both your command \
+and the drain's curl command (see preStop in manifests/statefulset.yaml).\
 ${BREAK}2. Remove the hook from the StatefulSet: $kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
@@ -948,16 +949,18 @@ END
     die "The SidecarTemplate of the release was deleted. To create it again: $(how_to_reapply)"
   case $by_release/$live_mode in release/Look | release/Remove)
     [ "$remove" ] ||
-      die "The release's sidecarTemplate.rollout is $live_mode, so no new pod gets a sidecar. \
-Change that first: $(how_to_set sidecarTemplate.rollout=NewPods)"
+      die "The rollout has not started: the Helm value sidecarTemplate.rollout is $live_mode, \
+so no new pod gets a sidecar. Change it with this command, then start the rollout again: \
+$(how_to_set sidecarTemplate.rollout=NewPods)"
     ;;
   esac
   if [ "$remove" ]; then
     case $by_release/$live_mode in
       /*) kube delete sidecartemplate "$release" --ignore-not-found || exit 1 ;;
       */Remove) ;;
-      *) die "The release's Helm values still add the sidecar to new pods. \
-Change that first: $(how_to_set sidecarTemplate.enabled=false)" ;;
+      *) die "The removal has not started: the Helm values still add the sidecar to new pods. \
+Turn that off with this command, then start the removal again: \
+$(how_to_set sidecarTemplate.enabled=false)" ;;
     esac
   # The last condition keeps an unchanged SidecarTemplate with the rollout AllPods in force.
   elif [ "$template_text" ] && [ -z "$by_release" ] &&
@@ -985,7 +988,8 @@ Wait a minute, and run the same command again. If it fails again: $plugin check"
     1//*) kube delete sidecartemplate "$release" ;;
     1/*/?*) apply_template "$before" ;;
   esac
-  [ -z "$refused" ] || die "No pod is replaced, since a new one would be refused: $refused"
+  [ -z "$refused" ] || die "No pod is replaced, since a new one would be refused. \
+Fix this error, then run the same command again: $refused"
   die "No pod is replaced, since the API server adds no sidecar to new ones. \
 Install or upgrade the system chart: $system_cure"
 }
@@ -1075,7 +1079,9 @@ wait_for_pod() {
       "run the same command again."
   fi
   why=$(last_create_failure)
-  [ "$why" = "$last_failure" ] || say "A new pod cannot be created: $why"
+  [ "$why" = "$last_failure" ] ||
+    say "A new pod cannot be created. Kubernetes retries, and the rollout waits. \
+Fix this error: $why"
   last_failure=$why
   if [ "$((waited % 9))" != 0 ]; then
     :
@@ -1104,7 +1110,8 @@ To delete it anyway, add --force"
     die "$pod is not replaced, since the Cluster $paused is paused, \
 and TiDB Operator would create no new pod. To resume it: $(how_to_unpause)"
   dry_run_new_pod "$added_patch" || [ "$force" ] ||
-    die "$pod is not replaced, since a new pod would be refused: $answer"
+    die "$pod is not replaced, since a new pod would be refused. The rollout has stopped. \
+Fix this error, then run the same command again: $answer"
   drain
   # Delete by UID: the pod may have been replaced meanwhile, and its successor is not drained.
   path=$api_root/api/v1/namespaces/$namespace/pods/$pod
@@ -1163,11 +1170,12 @@ $(how_to_set preflight.enabled=true)"
   esac
   # Withdraw the request, or the pod could be drained at an unexpected time.
   kube delete drainrequest "rollout-$pod"
+  response=${response%. To try again, create a new DrainRequest}
   case $response in
     *": $pod was NOT drained"*) say "${response#*: }" ;;
     *) say "$pod was NOT drained: $response" ;;
   esac
-  [ "$force" ] || die "To retry with a new DrainRequest, run the same command again. \
+  [ "$force" ] || die "To retry the drain, run the same command again. \
 To replace $pod undrained, add --force"
 }
 
@@ -1466,8 +1474,8 @@ $kubectl describe deployment $release-preflight"
       lines_not_in "$new_fields" "$live_fields" | sed 's/^/old: /'
     )
     [ -z "$other_changes" ] ||
-      printf '%s\n' "The changes below need new pods. To drain and replace them: $plugin rollout" \
-        "$other_changes"
+      printf '%s\n' "The changes below need new pods. \
+To drain and replace the TiCDC pods: $plugin rollout" "$other_changes"
   fi
   for set in $merged; do upgrade_set; done
   replace_old
