@@ -335,7 +335,8 @@ static void append_commands(const struct td_missing_values_input *input, const s
 					   "the same for \"%s\" and those after it.",
 					   covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(text, " One command line makes all of these changes.");
+		(void)td_buf_append_str(text, " One command makes all these changes (if it is cut "
+					      "off, copy it from the SidecarTemplate's status).");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
