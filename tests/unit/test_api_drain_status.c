@@ -356,7 +356,8 @@ static void the_advice_fits_the_last_error(void **state)
 		{TD_ERROR_NOT_LISTED, "Check that the Helm value podSelector"},
 		{TD_ERROR_UNEXPECTED "GET /: " TD_ERROR_NOT_RUNNING, "cdc cli changefeed query"},
 		{TD_ERROR_NO_CAPTURE_ID, "TiCDC may still be starting"},
-		{TD_ERROR_NOT_SENT, "were not moved. To try again"},
+		{TD_ERROR_NOT_SENT, "report a bug with the sidecar's log. To try again"},
+		{TD_ERROR_UNEXPECTED "GET /metrics: " TD_ERROR_ID_CHANGED, "TiCDC has probably restarted"},
 		{TD_ERROR_UNEXPECTED "GET /metrics", "Check that TiCDC's version is supported"},
 		{"500", "See TiCDC's log for the cause"},
 	};

@@ -337,7 +337,7 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 		struct expected unchanged;
 	} cases[] = {
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
-		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. OpenShift",
+		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. The pod's present SCC",
 		    "securityContext.seccompProfile=null")},
 		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},
@@ -516,7 +516,7 @@ static void whether_the_pods_are_found(void **state)
 		bool has_one_capture, has_other_templates;
 		struct expected found;
 	} cases[] = {
-		{3, PORTS("8301", ""), .found = IS(TRUE, "Found", "2 of 3")},
+		{3, PORTS("8301", ""), .found = IS(TRUE, "Found", "2 of the 3")},
 		{3, PORTS("8300", ", " SIDECAR), .found = IS(TRUE, "Found", "")},
 		{3, PORTS("8301", ", " SIDECAR), .found = IS(UNKNOWN, "OtherPort", "", "ticdc.port=8301")},
 		{3, OTHER_CONTAINERS,

@@ -332,7 +332,7 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"a doubt about values awaits the survey", ALL, "bare | bare", "doubt unsurveyed", "Checking", WAIT,
 		 "checking the TiCDC pods"},
 		{"a doubt that outlasts it names its cause", ALL, "bare | bare", "doubt", "Checking", WAIT,
-		 "to one cluster. The error: HTTP 500"},
+		 "podSelector to one. The error: HTTP 500"},
 		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
 		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
 		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
