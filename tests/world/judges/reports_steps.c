@@ -139,14 +139,13 @@ static void judge_help_comes(const struct pod *pod)
 	const struct record *report = report_of(pod);
 	const json_t *status = report ? node_at(report->object, "status") : NULL;
 	bool is_closed = node_at(status, "completionTime") != NULL;
-	bool is_truly_drained = td_json_string_equals(status, "phase", "Drained") && !holds_work(pod);
+	bool has_proof = td_json_string_equals(status, "phase", "Drained") && is_about_last_process(pod, status);
 	bool is_released = is_closed && truth_of(pod)->released_ms >= pod->deleted_ms;
 
 	if (!pod->sidecar.name || pod->daemon || !is_serving(&pod->ticdc) || is_released)
 		return;
-	/* The sidecar's hook was waiting for a restart when the kubelet was lost, so TiCDC's hook came too late. */
-	if (is_closed && report->writer == pod && is_truly_drained &&
-	    pod->trouble_until_ms[TROUBLE_KUBELET_LOST] > pod->deleted_ms)
+	/* Only the sidecar's hook had come when the kubelet was lost. No helper watches a closed report's pod. */
+	if (is_closed && report->writer == pod && has_proof && pod->trouble_until_ms[TROUBLE_KUBELET_LOST] > pod->deleted_ms)
 		sim_count("report: closed before TiCDC's hook came");
 	else if (is_help_overdue(pod, abandoned_ms(pod, report)))
 		sim_fail("%s is terminating without a sidecar, and gets no help", pod->name);

@@ -79,6 +79,7 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 		record->requested_capture = target->capture;
 	record->is_requested = true;
 	record->requested_ms = sim_now_ms();
+	record->surveyed_coordinator = world.ticdc.coordinator;
 	if (is_repeated)
 		return;
 	judge_new_replacement(target, "is drained", request);
@@ -126,6 +127,15 @@ static bool is_proven_by_duration(const struct pod *pod)
 	return requested_ms > world.elected_ms && !is_recent(later(requested_ms, truth_of(pod)->work_ms), BY_DURATION_MS);
 }
 
+/* True if the coordinator from before the drain was elected again before the next survey was due. */
+static bool has_coordinator_returned(const struct pod *pod)
+{
+	const struct pod_record *record = record_of(pod);
+
+	return world.ticdc.coordinator == record->surveyed_coordinator &&
+	       world.elected_ms <= record->requested_ms + FRESH_MS;
+}
+
 /* A new coordinator knows of no drain, and may be about to refill the pod. */
 static void judge_proof(const struct pod *pod, const struct api_request *request)
 {
@@ -137,6 +147,8 @@ static void judge_proof(const struct pod *pod, const struct api_request *request
 		return;
 	if (is_proven_by_duration(pod))
 		sim_count("judge: a pod was evicted after a proof by duration");
+	else if (has_coordinator_returned(pod))
+		sim_count("judge: an election brought the coordinator of the last survey back");
 	else
 		sim_fail("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
 }

@@ -179,6 +179,15 @@ static const struct life lives[] = {
 		.faults = {{FAULT_API_RESTARTS, FOR(15), .delay_ms = SECONDS(42)}},
 	},
 	{
+		.name = "two elections between two surveys go unseen if the first coordinator wins again",
+		.shows = "judge: an election brought the coordinator of the last survey back",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_TICDC_RESIGNS, MOMENT_DRAIN_ASKED, FOR(1), AT_ONCE},
+			   {FAULT_TEMPLATE_DELETED, MOMENT_DRAIN_ASKED, FOR(8), AT_ONCE},
+			   {FAULT_TICDC_RESIGNS, MOMENT_DRAINED, FOR(1), AT_ONCE}},
+	},
+	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
 		.shows = "judge: the rollout stalled",
 		.replicas = 2,
