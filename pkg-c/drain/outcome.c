@@ -4,7 +4,6 @@
 #include "drain/outcome.h"
 
 #include "api/message.h"
-#include "base/date.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -287,20 +286,13 @@ static bool stands_still(const struct td_outcome_input *input, const struct td_d
 static void advise_on_standstill(const struct td_outcome_input *input,
 				 struct td_drain_status *status)
 {
-	const struct td_standstill *standstill = &input->standstill;
-	char since[TD_TIME_TEXT_MAX];
+	char facts[TD_MESSAGE_MAX];
 
-	if (status->phase == TD_PHASE_DRAINING)
-		set_message(status, "the drain of %s makes no progress", input->pod_name);
-	td_time_format(standstill->since_wall_ms, since);
-	append(status, ". No work has left the pod since %s", since);
-	if (standstill->stuck.count)
-		append(status, ". The checkpoint stands still for %s: check %s",
-		       standstill->stuck.text,
-		       standstill->stuck.count == 1 ? "its sink" : "their sinks");
-	else if (standstill->left.count)
-		append(status, ". Check TiCDC's log, and the changefeeds with work in the pod: %s",
-		       standstill->left.text);
+	td_standstill_describe(&input->standstill, facts);
+	append(status, ". %s", facts);
+	if (input->standstill.stuck.count)
+		append(status, ": check %s",
+		       input->standstill.stuck.count == 1 ? "its sink" : "their sinks");
 	if (status->phase == TD_PHASE_DRAINING)
 		append(status,
 		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",

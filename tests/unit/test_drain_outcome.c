@@ -253,10 +253,9 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	assert_ends_with(&test, "40 tables)");
 	stand_still(&test, 60000);
 	test.input.standstill.stuck = (struct td_name_list){.count = 1, .text = "b"};
-	assert_ends_with(&test,
-			 "the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. The "
-			 "checkpoint stands still for b: check its sink. To let the pod stop "
-			 "undrained: kubectl delete pod ticdc-1 --grace-period=5");
+	assert_ends_with(&test, "40 tables). No work has left the pod since 1970-01-01T00:00:05Z. It holds work of 2 "
+				"changefeeds: a, b. The checkpoint stands still for b: check its sink. To let the pod stop "
+				"undrained: kubectl delete pod ticdc-1 --grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
@@ -267,11 +266,11 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
 	stand_still(&test, 60000);
-	assert_ends_with(&test, "the changefeeds with work in the pod: a, b");
+	assert_ends_with(&test, "2 changefeeds: a, b");
 	stand_still(&test, 30000);
 	assert_ends_with(&test, "Set a longer terminationGracePeriodSeconds");
 	test.input.standstill.has_old_checkpoint = true;
-	assert_ends_with(&test, "the changefeeds with work in the pod: a, b");
+	assert_ends_with(&test, "2 changefeeds: a, b");
 }
 
 static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
