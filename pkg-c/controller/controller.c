@@ -104,7 +104,7 @@ static void report_denial(struct td_controller *controller, const struct td_erro
 	static const char advice[] =
 		"no pod is replaced: the controller cannot read or write the SidecarTemplate. "
 		"Install the system chart (ticdc-drain-system) if it is missing, or else upgrade "
-		"it. Then apply the release again with helm upgrade";
+		"it. Then apply the release again (with Helm, or your GitOps tool)";
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (denial && !controller->denial_is_reported) {

@@ -49,7 +49,7 @@ void td_condition_from_error(struct td_condition *ret, const char *action,
 			ret, TD_STATUS_FALSE, TD_REASON_NO_RIGHT,
 			"the controller lacks a permission that it needs to %s. Upgrade the system "
 			"chart (ticdc-drain-system), or install it if it is gone. Then apply the "
-			"release again with helm upgrade. The error: %s",
+			"release again (with Helm, or your GitOps tool). The error: %s",
 			action, err->text);
 	else if (td_error_is_webhook_failure(err))
 		describe_webhook_failure(ret, action, err);
@@ -210,14 +210,16 @@ void td_condition_sidecars_authorized(struct td_condition *ret, const char *secr
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoToken",
 			"the sidecars have no token for the Kubernetes API. Apply the release "
-			"again with helm upgrade, which creates the Secret %s with a token",
+			"again (with Helm, or your GitOps tool), which creates the Secret %s with "
+			"a token",
 			secret);
 	} else if (err->code == TD_OK) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Authorized", "the sidecars' token works");
 	} else if (err->http_status == 403) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
 				 "the sidecars' ServiceAccount lacks a permission in the "
-				 "Kubernetes API. Apply the release again with helm upgrade, which "
+				 "Kubernetes API. Apply the release again (with Helm, or your "
+				 "GitOps tool), which "
 				 "restores its Role. The error: %s",
 				 err->text);
 	} else if (err->http_status == 401) {
@@ -225,7 +227,7 @@ void td_condition_sidecars_authorized(struct td_condition *ret, const char *secr
 			ret, TD_STATUS_FALSE, "NotValid",
 			"the sidecars' token for the Kubernetes API is no longer valid. Renew it "
 			"in two steps. First: kubectl delete secret %s. Then apply the release "
-			"again with helm upgrade, which creates a new token",
+			"again (with Helm, or your GitOps tool), which creates a new token",
 			td_name_for_command(secret));
 	} else {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",

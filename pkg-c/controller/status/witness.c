@@ -57,10 +57,11 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 	const struct td_error *denial = find_lost_access(witness);
 
 	if (denial)
-		td_snprintf_utf8(into, size,
-				 "the API server refuses the controller access. To see the fix, "
-				 "run: kubectl ticdc-drain check. The error: %s",
-				 denial->text);
+		td_snprintf_utf8(
+			into, size,
+			"the API server refuses the controller access (%s). To see the fix, "
+			"run: kubectl ticdc-drain check",
+			denial->text);
 	else if (writes_fail(witness, UNWRITTEN_MS))
 		td_snprintf_utf8(
 			into, size,
