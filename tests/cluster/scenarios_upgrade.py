@@ -68,7 +68,7 @@ def scenario_upgrade_and_go_back(name):
         wait_phase(world, "before", "DryRun")
 
         change_version(world, "tasks.md", "Upgrade", guide.VERSION)
-        change_version(world, "operations.md", "Undo an upgrade", "last", REVISION="1")
+        change_version(world, "operations.md", "Undo an upgrade", "last", REVISION="1", SYSTEM_REVISION="1")
         change_version(world, "tasks.md", "Upgrade", guide.VERSION)
         delete_a_pod(world, "after the upgrade")
         change_version(world, "tasks.md", "Go back", "last")
