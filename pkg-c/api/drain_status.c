@@ -150,13 +150,13 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		set_message(ret,
-			    "the drain of %s waits for %s, which was drained and still runs. TiCDC "
-			    "drains one capture at a time, %s",
+			    "the drain of %s waits for %s, which was drained but has not "
+			    "restarted. TiCDC drains one capture at a time, %s",
 			    pod, peers->slot_pod,
 			    core->desired.pod_terminating
-				    ? "and still counts that pod's drain as running. The sidecar "
-				      "will clear that in TiCDC. No action is needed"
-				    : "so that pod must restart first");
+				    ? "and still treats that finished drain as active. The sidecar "
+				      "will clear the old drain. No action is needed"
+				    : "and counts that pod as draining until it restarts");
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		set_message(ret,
@@ -474,8 +474,8 @@ static void describe_drained(const struct td_core *core, const char *pod,
 			? "is empty. A drained pod must restart before TiCDC makes full use of it "
 			  "again"
 			: "may still hold work: its DrainRequest was deleted after the drain had "
-			  "begun. TiCDC makes full use of the pod only after a restart. Delete it "
-			  "(a pod with the sidecar is drained first)";
+			  "begun. TiCDC makes full use of the pod only after a restart. To restart "
+			  "the pod, delete it (its sidecar, if it has one, drains it first)";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
@@ -637,9 +637,8 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 	*ret = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
-		    "%s stops UNDRAINED: it did not exit after its drain, and got work again. "
-		    "%s. Check that the kubelet of its node runs, and "
-		    "that TiCDC ends on SIGTERM",
+		    "%s stops UNDRAINED: it had been emptied, but kept running and got new work. "
+		    "%s. Check that the kubelet of its node runs, and that TiCDC ends on SIGTERM",
 		    pod, format_last_read(core, work));
 }
 

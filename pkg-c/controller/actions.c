@@ -37,8 +37,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 			"the controller could not update the sidecar's image in this pod" RETRIED,
 		[TD_ACTION_DRAIN] =
 			"the controller could not create the DrainRequest for this pod" RETRIED,
-		[TD_ACTION_DELETE_REQUEST] = "the controller could not delete this pod's old "
-					     "DrainRequest, to drain the pod again" RETRIED,
+		[TD_ACTION_DELETE_REQUEST] = "to drain this pod again, the controller must delete "
+					     "the pod's old DrainRequest, but could not" RETRIED,
 		[TD_ACTION_EVICT] = "the controller could not evict this pod" RETRIED,
 	};
 	struct td_actions *actions = userdata;

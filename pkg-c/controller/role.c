@@ -40,7 +40,8 @@ static const char *not_ready_reason(struct process *process)
 {
 	char *reason = process->not_ready;
 
-	if (td_pod_list_is_missing(process->daemon.context.pods, reason))
+	if (td_pod_list_is_missing(process->daemon.context.pods,
+				   "To get a new token, delete the controller's pod", reason))
 		return reason;
 	if (!td_controller_is_not_ready(process->controller, reason, TD_MESSAGE_MAX))
 		return NULL;

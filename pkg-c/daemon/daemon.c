@@ -71,8 +71,8 @@ static void on_cache_failed(const struct td_error *err, void *userdata)
 		"docs/operations.md has the steps under TicdcDrainCannotReachKubernetes";
 	static const char too_large[] =
 		"a request to the Kubernetes API exceeds a fixed limit of ticdc-drain, and is "
-		"retried. If it is about pods, check that the Helm value podSelector selects only "
-		"the TiCDC pods";
+		"retried. If the error names pods, check that the Helm value podSelector selects "
+		"only the TiCDC pods";
 	struct td_daemon *daemon = userdata;
 
 	daemon->kube_failures++;

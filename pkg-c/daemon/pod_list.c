@@ -4,7 +4,8 @@
 #include "api/message.h"
 #include "base/text.h"
 
-bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MAX])
+bool td_pod_list_is_missing(const struct td_informer *pods, const char *token_advice,
+			    char into[TD_TEXT_MAX])
 {
 	const struct td_error *err = td_informer_last_error(pods);
 
@@ -15,10 +16,8 @@ bool td_pod_list_is_missing(const struct td_informer *pods, char into[TD_TEXT_MA
 	if (err->http_status == 401)
 		td_snprintf_utf8(into, TD_TEXT_MAX,
 				 "pods cannot be listed: the Kubernetes API does not accept this "
-				 "container's token. In a TiCDC pod, follow \"Renew the sidecars' "
-				 "token\" in docs/tasks.md. If this is the controller's pod, "
-				 "delete it. The error: %s",
-				 err->text);
+				 "container's token. %s. The error: %s",
+				 token_advice, err->text);
 	else if (err->http_status == 403)
 		td_snprintf_utf8(
 			into, TD_TEXT_MAX,

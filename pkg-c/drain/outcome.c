@@ -194,7 +194,7 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    "empty. %s%s",
 			    input->pod_name,
 			    is_waiting ? "It still counts as drained, so you need not wait. The "
-					 "state of that check: "
+					 "check repeats the drain, and now reports: "
 				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
@@ -240,7 +240,8 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		       "the kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds",
 		       grace_s);
 	else
-		append(status, ". Set a longer %s", "terminationGracePeriodSeconds");
+		append(status, ". To give later drains more time, raise the Helm value %s",
+		       "terminationGracePeriodSeconds");
 }
 
 /* Advises the user to delete the pod that blocks this drain. TiCDC starts no new drain until the

@@ -306,9 +306,9 @@ static void wait_for_lease(struct td_managed *managed)
 			       ? "this pod drains without waiting for its turn, because the "
 				 "Kubernetes API fails. Another pod may drain at the same time. If "
 				 "this repeats, check the API server"
-			       : "this terminating pod has waited a minute for its turn, and now "
-				 "drains without it. Another pod may drain at the same time. No "
-				 "action is needed",
+			       : "this terminating pod has waited a minute for its turn to drain, "
+				 "and now starts its drain anyway. Another pod may drain at the "
+				 "same time. No action is needed",
 		       NULL);
 		begin_moves(managed);
 	} else if (!is_fresh || td_lease_is_busy(managed->lease)) {

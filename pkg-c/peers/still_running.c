@@ -88,7 +88,8 @@ static void append_other_containers(const json_t *pod, const char *list, const c
 
 #define EXEC_ADVICE                                                                                \
 	"The usual cause is a start script that runs TiCDC in the background or without exec, so " \
-	"that the signal reaches only the shell. Start it with exec, or pass the signal on"
+	"that the signal reaches only the shell. In that script, start TiCDC with exec, or "       \
+	"forward SIGTERM to TiCDC"
 
 static void describe_cause(enum ticdc_state ticdc, const char *others, char into[TD_MESSAGE_MAX])
 {
@@ -99,8 +100,9 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 	else if (ticdc == TICDC_HAS_ENDED && others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC seems to have ended (its port is closed), so one of the "
-				 "pod's other containers probably ignores SIGTERM: %s. Make it end "
-				 "on SIGTERM (tail and sleep do not, as PID 1)",
+				 "pod's other containers probably ignores SIGTERM: %s. Make that "
+				 "container end on SIGTERM. Note that tail and sleep ignore "
+				 "SIGTERM when they run as PID 1",
 				 others);
 	else if (ticdc == TICDC_HAS_ENDED)
 		td_snprintf_utf8(

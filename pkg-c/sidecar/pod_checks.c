@@ -49,8 +49,8 @@ bool td_check_ticdc_container(const json_t *pod, char into[TD_TEXT_MAX])
 			       name, pod_name);
 	else if (!td_waiting_reason_is_startup(waiting_reason))
 		(void)snprintf(into, TD_TEXT_MAX,
-			       "container %.63s does not run (%.40s): when that is fixed, kubectl "
-			       "delete pod %s",
+			       "container %.63s does not run (%.40s). The pod's Events show why. "
+			       "Fix the cause, then run: kubectl delete pod %s",
 			       name, waiting_reason, pod_name);
 	else
 		return false;
@@ -70,8 +70,9 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 	(void)snprintf(
 		into, TD_TEXT_MAX,
 		"this pod's terminationGracePeriodSeconds (%lld) is too short: it leaves %lld s "
-		"for a drain, and only %lld s for TiCDC's shutdown. Set it to %lld or more, so "
-		"that the shutdown gets the full time of the Helm value shutdownReserveSeconds",
+		"for a drain, and only %lld s for TiCDC's shutdown, less than the Helm value "
+		"shutdownReserveSeconds asks for. Set terminationGracePeriodSeconds to %lld or "
+		"more",
 		(long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
 		(long long)(grace_seconds / 4), (long long)(4 * reserve_seconds));
 	return true;

@@ -181,7 +181,8 @@ static void check_selector(struct td_readiness *readiness)
 	const struct td_context *context = readiness->context;
 	char text[TD_TEXT_MAX];
 
-	if (td_pod_list_is_missing(context->pods, text))
+	if (td_pod_list_is_missing(context->pods,
+				   "Follow \"Renew the sidecars' token\" in docs/tasks.md", text))
 		retry(readiness, "%s", text);
 	else if (td_informer_get(context->pods, context->pod_name))
 		advance(readiness);
@@ -311,14 +312,14 @@ static const char *describe_status_error(const struct td_error *err)
 		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
 		       "value ticdc.tls.secretName, and roll out new pods";
 	if (strstr(err->text, "is not an address of this pod"))
-		return "the sidecar looks for TiCDC at an address outside this pod. Correct "
-		       "ticdc-address in the sidecar's arguments, or in settings.yaml in its "
-		       "ConfigMap";
+		return "the sidecar looks for TiCDC at an address outside this pod. Set "
+		       "ticdc-address to an address of this pod, in the sidecar's arguments or in "
+		       "the Helm release's ConfigMap";
 	if (err->http_status)
 		return "TiCDC does not give the sidecar a valid status, although the port "
 		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";
-	return "no TiCDC in this pod responds to the sidecar. If TiCDC is running, check the Helm "
-	       "values ticdc.port and ticdc.tls";
+	return "no TiCDC in this pod gives the sidecar a usable response. If TiCDC is running, "
+	       "check the Helm values ticdc.port and ticdc.tls";
 }
 
 static void on_status(const struct td_response *response, const struct td_error *err,
@@ -457,7 +458,8 @@ static void describe_lag(struct td_readiness *readiness, bool is_over, const str
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "the pod becomes Ready although replication has not caught up, "
 				 "because %s. %s. If the lag stays, check that changefeed's sink",
-				 is_late ? "replicationWaitSeconds is over"
+				 is_late ? "the longest allowed wait (Helm value "
+					   "replicationWaitSeconds) is over"
 					 : "the lag has stopped shrinking",
 				 lag);
 	else

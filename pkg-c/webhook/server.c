@@ -98,8 +98,8 @@ static void respond_with_error(struct pending_review *pending, int status, const
 {
 	td_log(TD_LOG_WARN, "review_failed", "error", message, "message",
 	       "the webhook could not process a pod. If that is a new TiCDC pod, it starts without "
-	       "a sidecar, and would stop undrained. Replace it once this error has ended. To find "
-	       "it: kubectl get events -A --field-selector reason=NoSidecar",
+	       "a sidecar, and would stop undrained. Replace such pods when this error no longer "
+	       "occurs. To find them: kubectl get events -A --field-selector reason=NoSidecar",
 	       NULL);
 	td_http_reply(pending->exchange, status, "text/plain", message, strlen(message));
 	pending_free(pending);

@@ -127,12 +127,14 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 		    "the drain of ticdc-1 waits for ticdc-0 to finish its own drain: TiCDC drains one capture at a time");
 	assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
 	core.peers.slot_pod_stays = true;
-	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
-			   "capture at a time, so that pod must restart first");
+	assert_says(&core,
+		    "the drain of ticdc-1 waits for ticdc-0, which was drained but has not restarted. TiCDC drains one "
+		    "capture at a time, and counts that pod as draining until it restarts");
 	core.polls[TD_REQUEST_DRAIN].failing_ms = 0;
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
-	assert_says(&core, "the drain of ticdc-1 waits for ticdc-0, which was drained and still runs. TiCDC drains one "
-			   "capture at a time, so that pod must restart first");
+	assert_says(&core,
+		    "the drain of ticdc-1 waits for ticdc-0, which was drained but has not restarted. TiCDC drains one "
+		    "capture at a time, and counts that pod as draining until it restarts");
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
 	assert_says(&core, "TiCDC has not begun the drain of ticdc-1, because the sidecar's requests fail. The sidecar "
 			   "keeps trying. See TiCDC's log, and "

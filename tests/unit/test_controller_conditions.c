@@ -192,8 +192,8 @@ static void a_dry_run_that_fails(void **state)
 		{.error = POD_QUOTA("3"), .quotas = MEMORY_QUOTA("m", "3136Mi"), .admitted = IS(UNKNOWN, "QuotaFull", "")},
 		{.error = POD_QUOTA("3"),
 		 .quotas = MEMORY_QUOTA("m", "3135Mi"),
-		 .admitted =
-			 IS(FALSE, "Refused", "memory: kubectl edit resourcequota m", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+		 .admitted = IS(FALSE, "Refused", "memory in that quota: kubectl edit resourcequota m",
+				.cause = TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = POD_QUOTA("3"),
 		 .quotas = MEMORY_QUOTA("m", "3135Mi"),
 		 .removes = true,
@@ -299,7 +299,9 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), RUNS("mirror/v2"), REVISION("r2"), IS(FALSE, "NewImage", "from mirror/v1 to mirror/v2")},
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
-		 IS(FALSE, "NewImage", "to v2. It also changes the user")},
+		 IS(FALSE, "NewImage",
+		    "to v2. The rollout does not stop for this, so check now that you want that change. Replacing the pod "
+		    "also changes the user")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image after the change is v1")},
 		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
@@ -337,7 +339,9 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 		struct expected unchanged;
 	} cases[] = {
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
-		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. The pod's present SCC",
+		 IS(FALSE, "NewUser",
+		    "from the image's default to user 1000680000. The rollout does not stop for this, so check now that you "
+		    "want that change. The pod's present SCC",
 		    "securityContext.seccompProfile=null")},
 		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},

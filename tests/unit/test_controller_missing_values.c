@@ -95,7 +95,7 @@ static const struct row {
 	/* A later cluster does not fit. The release stays with the working one, even while that is down. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" needs other TLS values: it uses TLS, and this release does not.",
+	 .says = "cluster \"a\" uses TLS, so its release needs TLS turned on.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
 	{{{V1("a"), SECRET("a-tls"), "s"}, {V1("b"), PLAIN, ""}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
@@ -104,7 +104,7 @@ static const struct row {
 	 .has_tls = true,
 	 .is_new_pods = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" needs other TLS values: it does not use TLS, and this release does.",
+	 .says = "cluster \"a\" does not use TLS, so its release needs TLS turned off.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=,ticdc.tls.caSecretName=")},
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
 	 .has_tls = true,
@@ -122,7 +122,7 @@ static const struct row {
 	/* No command can select pods without a cluster's label, or name a certificate that is in no Secret. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {"'app':'cdc'", PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" needs other TLS values:",
+	 .says = "cluster \"a\" uses TLS, so its release needs TLS turned on",
 	 .wanted = "only for a cluster that uses TLS"},
 	{{{V1("a"), ",'csi':{}", "u"}}, .result = TD_VALUES_MISSING_FOR_SOME, .wanted = "only for a cluster that uses TLS"},
 
@@ -227,7 +227,7 @@ static void the_message_says_which_clusters_its_command_covers(void **state)
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_non_null(strstr(condition.message, "(a, b, c, d, e, f)"));
 	assert_non_null(strstr(condition.message,
-			       "covers only the first 4 clusters. Do the same for \"e\" and those after it. Run: helm "));
+			       "covers only the first 4 clusters. Do the same for the rest, from \"e\" on. Run: helm "));
 	assert_string_equal(strrchr(condition.message, '='), "=d-tls'");
 }
 
@@ -241,7 +241,7 @@ static void the_command_for_a_subchart_never_takes_the_chart_of_the_manual(void 
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_null(strstr(condition.message, "$CHART"));
 	assert_null(strstr(condition.message, "${CHART"));
-	assert_non_null(strstr(condition.message, "with its parent chart"));
+	assert_non_null(strstr(condition.message, "set PARENT_CHART to the parent chart"));
 }
 
 static void derived_names_are_short_and_differ(void **state)

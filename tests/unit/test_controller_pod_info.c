@@ -96,7 +96,7 @@ static void a_pod_says_why_it_is_not_ready(void **state)
 		{READY("True", "'status': 'False', 'reason': 'ReadinessGatesNotReady'"), "", false},
 		{READY("True", "'status': 'False'"),
 		 "its node n1 does not respond. If the node is shut down, give it the taint "
-		 "node.kubernetes.io/out-of-service, so that its pods are deleted",
+		 "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute, so that its pods are deleted",
 		 true},
 	};
 

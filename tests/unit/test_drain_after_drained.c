@@ -13,7 +13,7 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 #define REFILLED                                                                                                            \
-	"Undrained ticdc-0 stops UNDRAINED: it did not exit after its drain, and got work again. When it was last "         \
+	"Undrained ticdc-0 stops UNDRAINED: it had been emptied, but kept running and got new work. When it was last "      \
 	"asked, it held "
 #define ADVICE ". Check that the kubelet of its node runs, and that TiCDC ends on SIGTERM"
 

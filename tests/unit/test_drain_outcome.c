@@ -224,7 +224,8 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	start(&test, TD_STATE_TIMED_OUT);
 	read_tables(&test, 3, 40);
 	assert_non_null(strstr(summary(&test)->message, "timed out after 50 s"));
-	assert_ends_with(&test, "were not moved. Set a longer terminationGracePeriodSeconds");
+	assert_ends_with(
+		&test, "were not moved. To give later drains more time, raise the Helm value terminationGracePeriodSeconds");
 	test.ending.grace_ms = 30000;
 	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. For more time, raise the "
 				"kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds");
@@ -268,7 +269,7 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	stand_still(&test, 60000);
 	assert_ends_with(&test, "2 changefeeds: a, b");
 	stand_still(&test, 30000);
-	assert_ends_with(&test, "Set a longer terminationGracePeriodSeconds");
+	assert_ends_with(&test, "To give later drains more time, raise the Helm value terminationGracePeriodSeconds");
 	test.input.standstill.has_old_checkpoint = true;
 	assert_ends_with(&test, "2 changefeeds: a, b");
 }
@@ -282,10 +283,10 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
 	assert_ends_with(
 		&test,
-		"waits for ticdc-0, which was drained and still runs. TiCDC drains one capture at a time, "
-		"and still counts that pod's drain as running. The sidecar will clear that in TiCDC. No action is needed");
+		"waits for ticdc-0, which was drained but has not restarted. TiCDC drains one capture at a time, "
+		"and still treats that finished drain as active. The sidecar will clear the old drain. No action is needed");
 	test.core.desired.pod_terminating = false;
-	assert_ends_with(&test, "TiCDC drains one capture at a time, so that pod must restart first");
+	assert_ends_with(&test, "TiCDC drains one capture at a time, and counts that pod as draining until it restarts");
 	test.input.slot_pod_is_safe_to_delete = true;
 	assert_ends_with(&test, "To restart that pod: kubectl delete pod ticdc-0 (it is empty)");
 	(void)strcpy(test.core.peers.slot_pod, "a; reboot");

@@ -88,7 +88,7 @@ static void every_daemon_records_the_same_event_once(void **state)
 		assert_string_equal(td_json_get_string(event, "type"), "Warning");
 		assert_string_equal(td_json_get_string(event, "reason"), "TiCDCStillRunning");
 		assert_string_equal(td_json_get_string(event, "involvedObject.uid"), "u-1");
-		assert_non_null(strstr(td_json_get_string(event, "message"), "Start it with exec"));
+		assert_non_null(strstr(td_json_get_string(event, "message"), "start TiCDC with exec"));
 		if (daemon == 0)
 			(void)snprintf(first_name, sizeof(first_name), "%s", td_json_get_string(event, "metadata.name"));
 		assert_string_equal(td_json_get_string(event, "metadata.name"), first_name);

@@ -20,10 +20,11 @@ static void why_ticdc_does_not_run_is_told_once_with_the_way_out(void **state)
 	} cases[] = {
 		{WAITING("ErrImagePull"), pull},
 		{WAITING("ImagePullBackOff"), pull}, /* they come by turns */
-		{WAITING("ErrImageNeverPull"),
-		 "container capture does not run (ErrImageNeverPull): when that is fixed, kubectl delete pod cdc-2"},
-		{WAITING("CreateContainerConfigError"), "container capture does not run (CreateContainerConfigError): when "
-							"that is fixed, kubectl delete pod cdc-2"},
+		{WAITING("ErrImageNeverPull"), "container capture does not run (ErrImageNeverPull). The pod's Events show "
+					       "why. Fix the cause, then run: kubectl delete pod cdc-2"},
+		{WAITING("CreateContainerConfigError"),
+		 "container capture does not run (CreateContainerConfigError). The pod's Events show why. Fix the cause, "
+		 "then run: kubectl delete pod cdc-2"},
 		{POD("\"state\":{\"terminated\":{\"reason\":\"OOMKilled\"}}"), ended},
 		{POD("\"state\":{\"waiting\":{\"reason\":\"CrashLoopBackOff\"}},\"lastState\":{\"terminated\":{\"reason\":"
 		     "\"OOMKilled\"}}"),
@@ -56,8 +57,8 @@ static void a_grace_period_that_is_too_short_for_the_reserve_is_named(void **sta
 	assert_false(td_check_grace_period(pod, 15, text));
 	assert_true(td_check_grace_period(pod, 30, text));
 	assert_string_equal(text, "this pod's terminationGracePeriodSeconds (60) is too short: it leaves 45 s for a drain, "
-				  "and only 15 s for TiCDC's shutdown. Set it to 120 or more, so that the shutdown gets the "
-				  "full time of the Helm value shutdownReserveSeconds");
+				  "and only 15 s for TiCDC's shutdown, less than the Helm value shutdownReserveSeconds asks "
+				  "for. Set terminationGracePeriodSeconds to 120 or more");
 	json_decref(pod);
 }
 

@@ -88,14 +88,15 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 				"--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
 	else if (pod && !td_pod_owner_reference(pod))
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
-				 "the pod has no owner, such as a StatefulSet, that would create a "
-				 "new pod. Replace it yourself");
+				 "the pod has no owner, such as a StatefulSet, so nothing would "
+				 "recreate it. Delete and recreate the pod yourself");
 	else if (workloads.replicas < 0)
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the controller cannot tell whether a deleted TiCDC pod is "
-				 "recreated: it has found no StatefulSet, Deployment or TiCDCGroup "
-				 "for the pods, or may not list them. The rollout goes on anyway. "
-				 "Check yourself that something recreates the pods");
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "NotKnown",
+			"the controller cannot tell whether a deleted TiCDC pod is "
+			"recreated. Either the pods have no StatefulSet, Deployment or TiCDCGroup, "
+			"or the controller lacks permission to list those. The rollout goes on "
+			"anyway. Check yourself that something recreates the pods");
 	else
 		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
 				 "the pods' owner recreates each deleted pod%s",
@@ -181,7 +182,7 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 				 "the Service for the pods' DNS names does not exist. Create it if "
 				 "TiCDC advertises those names. If TiCDC advertises IP addresses, "
-				 "it is not needed. The error: %s",
+				 "you do not need the Service. The error: %s",
 				 err->text);
 	} else if (!service) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
@@ -403,10 +404,9 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 	} else if (input->has_one_capture) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
 				 "only one TiCDC pod takes work, so a drain has no other pod to "
-				 "move the work to. Check that TiCDC runs in the other pods. "
-				 "A drained pod takes no work until it restarts: delete a pod only "
-				 "if it is Drained and has not restarted since. To list the "
-				 "drains: kubectl get drains");
+				 "move the work to. Check that TiCDC runs in the other pods. If a "
+				 "pod is Drained and has not restarted since, delete that pod, so "
+				 "that it takes work again. To find such pods: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong

@@ -60,18 +60,17 @@ static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial
 
 	if (quota) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-				 "the new pod would exceed the quota %s, even without the old pod. "
-				 "Raise its %s:",
+				 "the new pod would exceed the quota %s (a ResourceQuota), even "
+				 "after the old pod is gone. Raise %s in that quota:",
 				 name, td_quota_exceeded_resource(quota, trial->old_pod, pod));
 		td_cure_command(ret, "kubectl edit resourcequota", name, "");
 		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_UNKNOWN, "QuotaFull",
-			"the controller cannot test in advance whether a new pod gets the sidecar, "
-			"because a quota has room for a new pod only when the old pod is gone. The "
-			"rollout can continue, and no action is needed");
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
+				 "a ResourceQuota is full until the old pod is gone, so the "
+				 "controller cannot test in advance whether a new pod gets the "
+				 "sidecar. The rollout can continue, and no action is needed");
 	}
 	json_decref(pod);
 }
@@ -297,10 +296,11 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod
 			"or install it if it is missing (docs/system-chart.md)");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(trial)) {
-		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
-				 "the API server still adds a sidecar to new pods, although "
-				 "rollout is Remove. Check whether another SidecarTemplate selects "
-				 "them: kubectl get sidecartemplates");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "OtherSidecar",
+			"the API server still adds a sidecar to new pods, although the Helm value "
+			"sidecarTemplate.rollout is Remove. Check whether another SidecarTemplate "
+			"selects them: kubectl get sidecartemplates");
 	} else if (strcmp(made_with, template->made_with) != 0 ||
 		   strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
@@ -397,6 +397,8 @@ static bool is_anyuid(const json_t *pod)
 	return scc && strcmp(scc, "anyuid") == 0;
 }
 
+#define GOES_ON "The rollout does not stop for this, so check now that you want that change"
+
 /* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
  * cause that although the owner's pod template has not changed. */
 static void add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
@@ -413,15 +415,17 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 	if (!trial->old_pod || !trial->response || strcmp(old_user, new_user) == 0)
 		return;
 	td_snprintf_utf8(change, sizeof(change),
-			 "also changes the user of TiCDC's container from %s to %s%s", old_user,
-			 new_user, leaves_anyuid ? "." : "");
+			 "also changes the user of TiCDC's container from %s to %s", old_user,
+			 new_user);
 	if (has_other_change)
-		td_condition_set(condition, TD_STATUS_FALSE, before.reason, "%s. It %s",
-				 before.message, change);
+		td_condition_set(condition, TD_STATUS_FALSE, before.reason,
+				 "%s. Replacing the pod %s%s", before.message, change,
+				 leaves_anyuid ? "." : "");
 	else
-		td_condition_set(condition, TD_STATUS_FALSE, "NewUser", "replacing %s %s",
-				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
-				 change);
+		td_condition_set(condition, TD_STATUS_FALSE, "NewUser",
+				 "replacing %s %s. " GOES_ON "%s",
+				 td_json_get_string_or(trial->old_pod, "metadata.name", ""), change,
+				 leaves_anyuid ? "." : "");
 	if (leaves_anyuid) {
 		td_cure(condition, "The pod's present SCC, anyuid, forbids the sidecar's seccomp "
 				   "profile, so OpenShift picks another SCC. To keep the user, "
@@ -442,13 +446,12 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 
 	if (is_comparable && strcmp(old_image, new_image) != 0)
 		td_condition_set(ret, TD_STATUS_FALSE, "NewImage",
-				 "replacing %s also changes TiCDC's image from %s to %s", name,
-				 old_image, new_image);
+				 "replacing %s also changes TiCDC's image from %s to %s. " GOES_ON,
+				 name, old_image, new_image);
 	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
 				 "replacing %s also applies a pending change of its StatefulSet's "
-				 "pod template. The rollout does not stop for this, so check now "
-				 "that you want that change. TiCDC's image after the change is %s",
+				 "pod template. " GOES_ON ". TiCDC's image after the change is %s",
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",

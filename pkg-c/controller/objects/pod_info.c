@@ -222,7 +222,8 @@ static void read_not_ready_reason(const json_t *object, const struct td_pod *pod
 		td_snprintf_utf8(
 			into, TD_TEXT_MAX,
 			"its node %.128s does not respond. If the node is shut down, give it the "
-			"taint node.kubernetes.io/out-of-service, so that its pods are deleted",
+			"taint node.kubernetes.io/out-of-service=nodeshutdown:NoExecute, so that "
+			"its pods are deleted",
 			td_json_get_string_or(object, "spec.nodeName", ""));
 	else if (stuck)
 		td_snprintf_utf8(into, TD_TEXT_MAX, "container %s: %s",

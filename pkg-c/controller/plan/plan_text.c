@@ -90,10 +90,10 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
 	append(message,
-	       "the rollout waits, because TiCDC has not returned its list of captures. Check that "
-	       "TiCDC runs and responds. The pods' labels name several TiDB clusters, and that "
-	       "list shows whether the pods form one TiCDC cluster. If the pods are separate TiCDC "
-	       "clusters, narrow podSelector to one");
+	       "the rollout waits, because TiCDC has not returned its list of captures. The "
+	       "controller needs the captures to confirm that the pods form one TiCDC cluster, "
+	       "since their labels name several TiDB clusters. Check that TiCDC runs and responds. "
+	       "If the pods are separate TiCDC clusters, narrow podSelector to one");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
@@ -162,8 +162,12 @@ static void describe_failed_check(const struct facts *facts, char *message)
 static void describe_settling_pod(const struct facts *facts, char *message)
 {
 	append(message,
-	       "%s is Ready. The rollout continues when it has seen the pod stay Ready for %s",
-	       facts->pod->name, facts->pod->stable ? "its owner's minReadySeconds" : "10 s");
+	       "%s is Ready. The rollout continues when the controller has seen the pod stay Ready "
+	       "for %s",
+	       facts->pod->name,
+	       facts->pod->stable
+		       ? "the minReadySeconds set in the pod's StatefulSet or other owner"
+		       : "10 s");
 }
 
 static void describe_stuck_pod(const struct facts *facts, char *message)
@@ -218,8 +222,8 @@ static void describe_replacement(const struct facts *facts, char *message)
 		append(message, "%s is terminating, and will be replaced", pod->name);
 	else
 		append(message,
-		       "%s is being replaced: the rollout waits for its owner to create the new "
-		       "pod",
+		       "%s is being replaced: the rollout waits for the StatefulSet, or other "
+		       "owner, to create the new pod",
 		       facts->snapshot->replaced_pod);
 }
 
@@ -237,10 +241,10 @@ static void describe_futile(const struct facts *facts, char *message)
 		append(message, "the rollout has replaced a pod, but the new pod's");
 	append(message, " sidecar still does not match the SidecarTemplate. ");
 	if (has_given_up)
-		append(message, "It was replaced %d times, and the rollout has given up. ",
+		append(message, "The rollout has given up after %d replacements. ",
 		       TD_REPLACEMENTS_MAX);
 	else
-		append(message, "The rollout replaces it again after %s. ",
+		append(message, "The rollout replaces the pod again after %s. ",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
 	append(message, "Check whether ticdc-drain's admission webhook was down, or whether a "
 			"policy or another Helm release changes new pods");
@@ -252,7 +256,8 @@ static void describe_futile(const struct facts *facts, char *message)
 	if (pod->is_target)
 		append(message, ". To see the pod: kubectl get pod %s -o yaml", pod->name);
 	else
-		append(message, ". To find the new pod by its age: kubectl get pods");
+		append(message,
+		       ". To find that pod, look for the youngest TiCDC pod: kubectl get pods");
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)
@@ -476,8 +481,8 @@ static const struct {
 	[TD_SITUATION_PREVIEW_OVERDUE] =
 		{"Refused", TD_HEALTH_STALLED,
 		 .text = "the dry-run drain of $pod does not finish, so the rollout waits. To see "
-			 "why, read the MESSAGE in that pod's preflight row: kubectl get drains -o "
-			 "wide"},
+			 "why, read the MESSAGE in the row of that pod's dry run: kubectl get "
+			 "drains -o wide"},
 	[TD_SITUATION_POD_TERMINATING] =
 		{"WaitingForPod", TD_HEALTH_PROGRESSING,
 		 .text = "the rollout waits for $pod, which is terminating"},
@@ -533,9 +538,9 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "TiCDC has no coordinator, and $pod, the only capture left, must restart "
-			 "to become one. So the controller is replacing it now, before it is "
-			 "empty. No action is needed"},
+		 .text = "TiCDC has no coordinator. $pod is the only capture left, and can become "
+			 "coordinator only after a restart. So the controller is replacing the pod "
+			 "now, before it is empty. No action is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

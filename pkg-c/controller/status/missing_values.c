@@ -256,10 +256,9 @@ static void add_other_values(const struct td_missing_values_input *input, const 
 static void explain_shut_out(const struct td_missing_values_input *input,
 			     const struct group *groups, size_t count, struct td_buf *text)
 {
-	const char *difference =
-		has_tls(input)
-			? "needs other TLS values: it does not use TLS, and this release does"
-			: "needs other TLS values: it uses TLS, and this release does not";
+	const char *difference = has_tls(input)
+					 ? "does not use TLS, so its release needs TLS turned off"
+					 : "uses TLS, so its release needs TLS turned on";
 
 	for (size_t i = 0; i < count; i++) {
 		if (!is_shut_out(&groups[i]))
@@ -286,7 +285,7 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		(void)td_buf_append_format(
 			text,
 			"). Each needs its own Helm release. Narrow this release's podSelector "
-			"to %s. For each other cluster, install one more release, with a unique "
+			"to %s. For each other cluster, install a release that names it in the "
 			"Helm value \"cluster\".",
 			own->origin->cluster);
 		explain_shut_out(input, groups + 1, count - 1, text);
@@ -331,12 +330,12 @@ static void append_commands(const struct td_missing_values_input *input, const s
 	}
 	if (covered > 0 && covered < count)
 		(void)td_buf_append_format(text,
-					   " The command covers only the first %zu clusters. Do "
-					   "the same for \"%s\" and those after it.",
+					   " The command below covers only the first %zu clusters. "
+					   "Do the same for the rest, from \"%s\" on.",
 					   covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(text, " One command makes all these changes (if it is cut "
-					      "off, copy it from the SidecarTemplate's status).");
+		(void)td_buf_append_str(text, " The command below does all this (only the "
+					      "SidecarTemplate's status always shows it in full).");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
