@@ -422,9 +422,9 @@ check_release() {
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
-    note "the system chart (ticdc-drain-system) is missing or not in use here, so the sidecar \
-must be written into the StatefulSet. To avoid that, an administrator can install the chart: \
-$system_cure"
+    note "the system chart (ticdc-drain-system) is missing or not in use here, so a rollout \
+needs the sidecar written into your StatefulSet. To keep the StatefulSet unchanged, have an \
+administrator install the chart first: $system_cure"
   fi
   check_template_exists
   if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
@@ -442,10 +442,11 @@ check_template_exists() {
   if [ "$template_source" ]; then
     wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
   elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
-    cure="If your last Helm upgrade has deleted it by dropping the former values, undo that: \
-helm rollback $helm_release$helm_options"
+    cure="A Helm upgrade without --reset-then-reuse-values can delete the SidecarTemplate. \
+If your last upgrade lacked that flag, undo it: helm rollback $helm_release$helm_options"
     [ -z "$release_owner" ] ||
-      cure="If sidecarTemplate.rollout is missing from the values of $release_owner, add it back."
+      cure="If sidecarTemplate.rollout is missing from the values of $release_owner, \
+add it back with its former mode (Look, NewPods or AllPods)."
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
 $BREAK$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
 outdated pods: $plugin rollout"
@@ -510,8 +511,9 @@ check_other_releases() {
   while IFS='|' read -r other labels _ && [ "$other" ]; do
     [ "$other" != "$release" ] || continue
     both=$(pod_names "$selector,$(as_selector "$labels")") || exit 1
-    [ -z "$both" ] || wrong "the release $other selects the same pods: ${both%% *}" \
-      "$(how_to_set podSelector=LABEL=VALUE), with labels that only this TiCDC cluster has"
+    [ -z "$both" ] || wrong "the release $other selects the same pods: ${both%% *}. \
+podSelector must name labels that only this TiCDC cluster has" \
+      "$(how_to_set podSelector=TICDC_POD_LABEL=VALUE)"
   done <<END
 $lines
 END
@@ -564,11 +566,12 @@ $all_pods
 END
   if [ "$pod_count/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
     ticdc_is_absent; then
-    none="no pod has the labels $selector, or a container $container"
+    none="no pod has the labels $selector, and none has a container named $container"
     note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
-    wrong "no pod has the labels $selector" "$(how_to_set "podSelector=${likely:-LABEL=VALUE}")"
+    wrong "no pod has the labels $selector" \
+      "$(how_to_set "podSelector=${likely:-TICDC_POD_LABEL=VALUE}")"
   elif [ "$foreign_pods" ] && [ -z "$example" ]; then
     wrong "no pod has a container $container. Containers of$foreign_pods: $their_containers" \
       "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
@@ -601,8 +604,8 @@ the test (a dry run) has failed. Check that you have the permission to patch Sta
 release$difference. To update it, which drains and replaces its pods: $plugin rollout $set"
     fi
     [ -z "$policies" ] || note "no action is needed: the sidecar is written into the StatefulSet \
-$set, which works. If you prefer a StatefulSet without it, the system chart can add the sidecar \
-instead. To switch, which drains and replaces the pods: $plugin rollout $set --unmerge"
+$set, and that setup works. Optional: take the sidecar out of the StatefulSet, and let the system \
+chart add it. This drains and replaces the pods: $plugin rollout $set --unmerge"
     [ -z "$own_strategy" ] ||
       wrong "a rollout was interrupted, and has left $set with updateStrategy OnDelete" \
         "$plugin rollout $set"
@@ -610,13 +613,15 @@ instead. To switch, which drains and replaces the pods: $plugin rollout $set --u
   fi
   [ -z "$manager" ] ||
     report_wrong "the sidecar cannot be added to the StatefulSet $set directly, \
-because $manager manages it. Instead:$manager_cure"
+because $manager manages that StatefulSet. Instead:$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
     *) report_wrong "a rollout would replace the preStop hook of the container $container: \
-$(its_hook)${BREAK}1. To keep your hook, make the Helm value ticdc.hook run both your command \
-and the drain's curl command (see preStop in manifests/statefulset.yaml).\
-${BREAK}2. Remove the hook from the StatefulSet: $kubectl edit statefulset $set" ;;
+$(its_hook)${BREAK}1. Only if you still need that command: make the Helm value ticdc.hook run \
+both your command and the drain's curl command (see preStop in manifests/statefulset.yaml, \
+in ticdc-drain's source code).\
+${BREAK}2. In either case, remove the old hook from the StatefulSet: \
+$kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
     "a rollout would switch the pods from the ServiceAccount $its_account to $account, \
@@ -624,7 +629,7 @@ so they would lose the permissions of $its_account" \
     "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
     has_word "${its_account:-default}" "default $account"
   expect "the grace period will be $grace s" \
-    "the grace period of $its_grace s would become $grace s" \
+    "a rollout would shorten the TiCDC pods' grace period from $its_grace s to $grace s" \
     "$(how_to_set "terminationGracePeriodSeconds=$its_grace")" [ "$its_grace" -le "$grace" ]
   [ "$(of_set "$TEMPLATE.securityContext.runAsUser")" != 0 ] || [ "$run_as" ] ||
     [ "$not_as_root" != true ] ||
@@ -1076,7 +1081,7 @@ wait_for_pod() {
     [ "$waits_for" != missing ] ||
       awaited='Kubernetes to create a missing TiCDC pod' details="$kubectl get events"
     die "Timed out waiting for $awaited. To see why: $details${BREAK}To continue the rollout," \
-      "run the same command again."
+      "run the same command again (the one that timed out)."
   fi
   why=$(last_create_failure)
   [ "$why" = "$last_failure" ] ||
@@ -1108,7 +1113,7 @@ replace() {
 To delete it anyway, add --force"
   [ -z "$paused" ] ||
     die "$pod is not replaced, since the Cluster $paused is paused, \
-and TiDB Operator would create no new pod. To resume it: $(how_to_unpause)"
+and TiDB Operator would create no new pod. To unpause the Cluster: $(how_to_unpause)"
   dry_run_new_pod "$added_patch" || [ "$force" ] ||
     die "$pod is not replaced, since a new pod would be refused. The rollout has stopped. \
 Fix this error, then run the same command again: $answer"
@@ -1159,8 +1164,8 @@ END
 its preStop hook also starts a drain. The sidecar's log: $kubectl logs $pod -c ticdc-drain"
     return
   elif has_preflight; then
-    response="the controller did not pick up the DrainRequest. Its image may be too old. \
-If the Helm value image.tag pins an old image, reset it: $(how_to_follow_chart)"
+    response="the controller did not pick up the DrainRequest. The controller's image may be \
+too old. If the Helm value image.tag pins an old image, reset that value: $(how_to_follow_chart)"
   else
     response="no sidecar picked up the DrainRequest. To let the controller drain the pod: \
 $(how_to_set preflight.enabled=true)"
@@ -1175,8 +1180,8 @@ $(how_to_set preflight.enabled=true)"
     *": $pod was NOT drained"*) say "${response#*: }" ;;
     *) say "$pod was NOT drained: $response" ;;
   esac
-  [ "$force" ] || die "To retry the drain, run the same command again. \
-To replace $pod undrained, add --force"
+  [ "$force" ] || die "To retry the drain, run the same command again (kubectl ticdc-drain ...). \
+To replace $pod undrained, add --force to that command"
 }
 
 # await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
@@ -1252,7 +1257,8 @@ END
   origin=${origin:-"the StatefulSet's source (such as Git or a chart)"}
   manager_cure="${BREAK}1. Print the sidecar's YAML: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'\
-${BREAK}2. Add it to $origin, and set the update strategy OnDelete there.\
+${BREAK}2. Add that YAML to $origin. \
+There, also set the update strategy of the TiCDC pods to OnDelete.\
 ${BREAK}3. Drain and replace the pods: $plugin rollout $set"
   [ -z "$remove$unmerge" ] ||
     manager_cure="${BREAK}1. Remove the sidecar's YAML from $origin, \
@@ -1439,7 +1445,8 @@ verify_removal() {
   others=''
   while each_pod; do
     ! has_sidecar || [ "$target_value" != "$target_name" ] || opts_out ||
-      die "$pod still has its sidecar, and what adds it is not known. To find out: $plugin check"
+      die "$pod still has its sidecar, and this command cannot tell where that sidecar comes from. \
+To find out: $plugin check"
     ! has_sidecar || others="$others $pod"
   done <<END
 $lines

@@ -449,7 +449,7 @@ class Check(Managed):
         done = self.run_plugin("check")
         self.assertEqual((done.returncode, "has not processed the SidecarTemplate. The controller's image may" in done.stdout), (1, True), done)
         self.api.add("events", "e", reason="RolloutNotPossible", message="it lacks a right", involvedObject={"name": "ticdc-drain-preflight-x"})
-        self.assertIn("has not processed the SidecarTemplate. It reports: it lacks a right", self.run_plugin("check", way=1).stdout)
+        self.assertIn("has not processed the SidecarTemplate. The controller reports: it lacks a right", self.run_plugin("check", way=1).stdout)
 
     def test_the_release_has_another_text(self):
         """After `helm upgrade`, where the plugin made the SidecarTemplate: that is the next step, and no fault."""
@@ -720,7 +720,7 @@ class Explain(Managed):
             self.drain("WaitingForSlot", conditions=[{"type": "Helped", "status": "True"}])
             said = self.explain()
             self.assertRegex(said, f"{words}: kubectl .* exec ticdc-1 -c capture -- sh -c 'kill .*'\n$")
-            self.assertRegex(said, r"The sidecar of another pod drains ticdc-1.*\n.*\(Pending, WaitingForSlot\): a message")
+            self.assertRegex(said, r"The sidecar of ticdc-1 cannot drain its pod, so another pod's sidecar does the drain.*\n.*\(Pending, WaitingForSlot\): a message")
 
     def test_a_drain_that_stands_still(self):
         self.install()
@@ -818,7 +818,7 @@ class Explain(Managed):
         self.api.logs["ticdc-1"] = '{"event":"kube_failed","error":"GET: 401 Unauthorized"}'
         data = self.api.objects["configmaps"][0]["data"]
         data["sidecartemplate.yaml"] = data["sidecartemplate.yaml"].replace("secretName: ticdc-drain-token", "secretName: ticdc-drain-token-cdc")
-        self.assertRegex(self.explain(), "refuses its sidecar's token.*\n.* delete secret ticdc-drain-token-cdc\n.*: helm upgrade ")
+        self.assertRegex(self.explain(), "refuses the token of the sidecar in .*\n.* delete secret ticdc-drain-token-cdc\n.*: helm upgrade ")
         self.event("NotReady", "no TiCDC in this pod")
         self.assertRegex(self.explain(), "no TiCDC in this pod\n(.|\n)*TiCDC's log: kubectl .* logs ticdc-1 -c capture")
 

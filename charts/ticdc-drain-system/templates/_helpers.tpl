@@ -1,7 +1,7 @@
 {{/* A file of the chart ticdc-drain. In a checkout, the folders of files/ are symbolic links to that chart. */}}
 {{- define "ticdc-drain-system.file" -}}
 {{- $path := print "files/" .path -}}
-{{- .root.Files.Get $path | required (print $path " is missing: this copy has lost its symbolic links. Use the published chart, or copy with cp -RL") -}}
+{{- .root.Files.Get $path | required (print $path " is missing: this copy of the chart has lost its symbolic links. Use the published chart, or copy the chart's folder again with cp -RL") -}}
 {{- end }}
 
 {{/* The value `admission`, with auto resolved. A server that emulates an older version reports 1.36 and has no policies, so the server's list of kinds

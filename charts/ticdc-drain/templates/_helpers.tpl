@@ -149,7 +149,7 @@ annotations:
 {{- fail (printf "ticdc.tls.caSecretName is %s, but ticdc.tls.secretName is missing: set it to the Secret with tls.crt and tls.key" .Values.ticdc.tls.caSecretName) -}}
 {{- end -}}
 {{- if and .Values.drainApi.enabled (not .Values.server.tlsSecretName) -}}
-{{- fail "drainApi.enabled: server.tlsSecretName is missing, so bearer tokens would be sent unencrypted. Set it to a Secret with tls.crt and tls.key" -}}
+{{- fail "drainApi.enabled=true needs server.tlsSecretName, or bearer tokens would be sent unencrypted. Set server.tlsSecretName to a Secret with tls.crt and tls.key" -}}
 {{- end -}}
 {{- if and .Values.podMonitor.enabled .Values.server.tlsSecretName (not .Values.podMonitor.serverName) -}}
 {{- fail "podMonitor.serverName is missing: set it to a DNS name in the certificate of server.tlsSecretName" -}}

@@ -67,7 +67,7 @@ spec:
 {{- $isForMerging := and .Values.serviceAccount.projectedToken (eq (toString .Values.preflight.enabled) "false") -}}
 {{- if include "ticdc-drain.bringsTemplate" . -}}
 {{- if eq (toString $choice) "false" -}}
-{{- fail "serviceAccount.tokenSecret is false, so the chart would create no Secret with an API token, but the sidecars need that Secret. Set serviceAccount.tokenSecret=true. To do without it, see docs/older-ways.md" -}}
+{{- fail "serviceAccount.tokenSecret is false, so the chart would create no Secret with an API token, but the sidecars need that Secret. Set serviceAccount.tokenSecret=true. For another setup, which needs no such Secret, see docs/older-ways.md" -}}
 {{- end -}}
 yes
 {{- else if kindIs "bool" $choice -}}
