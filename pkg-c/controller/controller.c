@@ -102,7 +102,8 @@ static struct td_witness describe_witness(const struct td_controller *controller
 static void report_denial(struct td_controller *controller, const struct td_error *denial)
 {
 	static const char advice[] =
-		"no pod is replaced: the controller cannot read or write the SidecarTemplate. "
+		"the API server denies the controller access to the SidecarTemplate, so no "
+		"rollout can run. "
 		"Install the system chart (ticdc-drain-system) if it is missing, or else upgrade "
 		"it. Then apply the release again (with Helm, or your GitOps tool)";
 	char message[TD_PLAN_MESSAGE_MAX];

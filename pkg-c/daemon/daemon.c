@@ -19,7 +19,9 @@
 /* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
-#define CORRECT_THE_FILE "The file comes from the Helm release's ConfigMap. Fix this error:"
+#define CORRECT_THE_FILE                                                                           \
+	"If the error names a setting, correct its Helm value (docs/reference/values.md). The "    \
+	"error:"
 
 /* ---- caches and signals ---- */
 
@@ -131,13 +133,14 @@ static void on_settings_invalid(const struct td_error *err, void *userdata)
 	const struct td_daemon *daemon = userdata;
 
 	if (daemon->args.shared->settings.len)
-		record_wrong_settings(daemon, err,
-				      "the new settings file cannot be used, so the previous "
-				      "settings stay in use. " CORRECT_THE_FILE);
+		record_wrong_settings(
+			daemon, err,
+			"ticdc-drain cannot use its new settings file, so the previous "
+			"settings stay in use. " CORRECT_THE_FILE);
 	else
 		record_wrong_settings(
 			daemon, err,
-			"the settings file cannot be used, so the container runs with only its "
+			"ticdc-drain cannot use its settings file, so it runs with only its "
 			"arguments and the defaults. " CORRECT_THE_FILE);
 }
 

@@ -404,7 +404,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"Remove needs no token", REMOVE, "old | old", "no-token", "Draining", DRAIN, ""},
 		{"a failed drain", ALL, "bare failed target | bare", "", "NotDrained!", WAIT, "kubectl delete pod ticdc-0"},
 		{"is tried again", ALL, "bare | bare failed retry-due", "", "Draining", DELETE, "trying again"},
-		{"a futile replacement", ALL, "bare target | bare", "futile", "InVain!", WAIT, "ticdc-0 is new"},
+		{"a futile replacement", ALL, "bare target | bare", "futile", "InVain!", WAIT, "has replaced ticdc-0, but"},
 		{"whose name a new controller may not know", ALL, "bare | bare", "futile", "InVain!", WAIT, "the rollout has replaced a pod"},
 		{"is repeated", ALL, "bare target | bare", "futile waited", "Draining", DRAIN, "ticdc-0"},
 		{"when its cause is gone", ALL, "bare target | bare", "futile waited no-webhook", "Refused!", WAIT, "no-webhook"},

@@ -235,29 +235,21 @@ static void describe_futile(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->pod;
 	bool has_given_up = snapshot->futile_replacements >= TD_REPLACEMENTS_MAX;
 
-	if (pod->is_target)
-		append(message, "%s is new, but its", pod->name);
-	else
-		append(message, "the rollout has replaced a pod, but the new pod's");
-	append(message, " sidecar still does not match the SidecarTemplate. ");
+	append(message,
+	       "the rollout has replaced %s, but the new pod's sidecar still does not match the "
+	       "SidecarTemplate. ",
+	       pod->is_target ? pod->name : "a pod");
 	if (has_given_up)
-		append(message, "The rollout has given up after %d replacements. ",
+		append(message,
+		       "The rollout has given up after %d attempts. To retry after a fix, set "
+		       "sidecarTemplate.rollout to Look, then back to %s. ",
+		       TD_REPLACEMENTS_MAX, td_rollout_mode_name(snapshot->mode));
+	else
+		append(message, "The rollout tries again after %s, and stops after %d attempts. ",
+		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s",
 		       TD_REPLACEMENTS_MAX);
-	else
-		append(message, "The rollout replaces the pod again after %s. ",
-		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
-	append(message, "Check whether ticdc-drain's admission webhook was down, or whether a "
-			"policy or another Helm release changes new pods");
-	if (has_given_up)
-		append(message,
-		       ". To retry after the fix, set sidecarTemplate.rollout to Look, then back "
-		       "to %s",
-		       td_rollout_mode_name(snapshot->mode));
-	if (pod->is_target)
-		append(message, ". To see the pod: kubectl get pod %s -o yaml", pod->name);
-	else
-		append(message,
-		       ". To find that pod, look for the youngest TiCDC pod: kubectl get pods");
+	append(message, "Check whether an admission policy or another Helm release changes new "
+			"pods. To test ticdc-drain's own installation: kubectl ticdc-drain check");
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)

@@ -284,9 +284,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 						   groups[i].origin->cluster);
 		(void)td_buf_append_format(
 			text,
-			"). Each needs its own Helm release. Narrow this release's podSelector "
-			"to %s. For each other cluster, install a release that names it in the "
-			"Helm value \"cluster\".",
+			"), but each needs its own Helm release. Narrow this release's "
+			"podSelector to %s, and install one more release for each other cluster.",
 			own->origin->cluster);
 		explain_shut_out(input, groups + 1, count - 1, text);
 	}
@@ -334,8 +333,8 @@ static void append_commands(const struct td_missing_values_input *input, const s
 					   "Do the same for the rest, from \"%s\" on.",
 					   covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(text, " The command below does all this (only the "
-					      "SidecarTemplate's status always shows it in full).");
+		(void)td_buf_append_str(text, " This command does both. Copy it from the "
+					      "SidecarTemplate, because an Event may shorten it.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
