@@ -422,8 +422,8 @@ check_release() {
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
-    note "the system chart (ticdc-drain-system) is missing or not in use here, so a rollout \
-needs the sidecar written into your StatefulSet. To keep the StatefulSet unchanged, have an \
+    note "the system chart (ticdc-drain-system) is missing or not in use here, so the sidecar \
+can only be added by editing your StatefulSet. To avoid that, have an \
 administrator install the chart first: $system_cure"
   fi
   check_template_exists
@@ -511,8 +511,9 @@ check_other_releases() {
   while IFS='|' read -r other labels _ && [ "$other" ]; do
     [ "$other" != "$release" ] || continue
     both=$(pod_names "$selector,$(as_selector "$labels")") || exit 1
-    [ -z "$both" ] || wrong "the release $other selects the same pods: ${both%% *}. \
-podSelector must name labels that only this TiCDC cluster has" \
+    [ -z "$both" ] || wrong "the release $other selects the same pods as this release, \
+such as ${both%% *}. \
+Put a label that only this TiCDC cluster has in place of TICDC_POD_LABEL=VALUE below" \
       "$(how_to_set podSelector=TICDC_POD_LABEL=VALUE)"
   done <<END
 $lines
@@ -617,10 +618,10 @@ because $manager manages that StatefulSet. Instead:$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
     *) report_wrong "a rollout would replace the preStop hook of the container $container: \
-$(its_hook)${BREAK}1. Only if you still need that command: make the Helm value ticdc.hook run \
-both your command and the drain's curl command (see preStop in manifests/statefulset.yaml, \
-in ticdc-drain's source code).\
-${BREAK}2. In either case, remove the old hook from the StatefulSet: \
+$(its_hook)${BREAK}1. If you still need your command, put it into the Helm value ticdc.hook, \
+together with ticdc-drain's curl command (copy that from preStop in ticdc-drain's file \
+manifests/statefulset.yaml).\
+${BREAK}2. Needed or not, remove your hook from the StatefulSet: \
 $kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
@@ -645,8 +646,8 @@ check_new_pod() {
       "<text>.spec.containers[?(@.name==\"$container\")].lifecycle.preStop")" \
       pod "$pod")
     [ -z "$hook" ] ||
-      note "the container $container has a preStop hook of its own. \
-The sidecar's hook will replace it: $hook"
+      note "the container $container has a preStop hook of its own: $hook. \
+The sidecar's hook will replace it. To keep yours, put both commands into the Helm value ticdc.hook"
   fi
   if dry_run_new_pod "$(addition)"; then
     ok "a new pod would be accepted"
@@ -796,7 +797,7 @@ END
     case $(get "$(fields .kind .spec.publishNotReadyAddresses)" \
       service "${service:-$set}" --ignore-not-found) in
       'Service|true') ok "the Service $service publishes pods that are not ready yet" ;;
-      Service*) wrong "the Service $service hides a new TiCDC pod from the other captures \
+      Service*) wrong "the Service $service hides each new TiCDC pod from the other TiCDC pods \
 until it is Ready" \
         "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
     esac
@@ -1280,8 +1281,8 @@ set_strategy() {
 pause_set_updates() {
   own_strategy=${own_strategy:-$(of_set '<text>.spec.updateStrategy')}
   kube annotate statefulset "$set" --overwrite "$OWN_STRATEGY=${own_strategy:?}" || exit 1
-  trap 'say "This command has not finished. The StatefulSet $set still has updateStrategy" \
-    "OnDelete, so it does not update its pods. To finish, run the same command again." >&2' EXIT
+  trap 'say "This command ended early, and left the StatefulSet $set with updateStrategy" \
+    "OnDelete, so its pods are not updated. To finish, run the same command again." >&2' EXIT
   set_strategy '{"type":"OnDelete"}'
 }
 

@@ -54,7 +54,7 @@ bool td_phase_is_progressing(enum td_phase phase)
 #define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
 
 /* Returns the sentence that says what to do about the last error, with a leading ". ". */
-static const char *advise_on_last_error(const struct td_core *core)
+static const char *advise_on_last_error(const struct td_core *core, char into[TD_MESSAGE_MAX])
 {
 	const char *error = core->last_error;
 
@@ -64,15 +64,22 @@ static const char *advise_on_last_error(const struct td_core *core)
 	if (strstr(error, TD_ERROR_NOT_LISTED))
 		return ". Check that the Helm value podSelector selects the pods of only one TiCDC "
 		       "cluster";
-	if (strstr(error, TD_ERROR_NOT_RUNNING))
-		return ". The changefeed named in the error's URL is not running: check it with "
-		       "cdc cli changefeed query";
+	if (strstr(error, TD_ERROR_NOT_RUNNING)) {
+		const char *path = strstr(error, "/changefeeds/");
+		const char *name = path ? path + strlen("/changefeeds/") : "in question";
+
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 ". The changefeed %.*s is not running: check it with cdc cli "
+				 "changefeed query",
+				 (int)strcspn(name, "/?:"), name);
+		return into;
+	}
 	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
 		return ". TiCDC may still be starting: if this lasts, see its log";
 	if (strstr(error, TD_ERROR_ID_CHANGED))
 		return ". TiCDC has probably restarted: see its log";
 	if (strstr(error, TD_ERROR_NOT_SENT))
-		return ". If this happens again, report a bug with the sidecar's log";
+		return ". If TiCDC's address is set correctly, report a bug with the sidecar's log";
 	/* A TiCDC that has never told its capture ID may not be at the configured address. */
 	if (!core->status.id[0])
 		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
@@ -85,8 +92,10 @@ static const char *advise_on_last_error(const struct td_core *core)
 /* Ends a message about failed requests with what to do, and with the raw error. */
 static void append_last_error(const struct td_core *core, struct td_drain_status *ret)
 {
-	set_message(ret, "%s%s. The last error: %s", ret->message, advise_on_last_error(core),
-		    core->last_error);
+	char advice[TD_MESSAGE_MAX];
+
+	set_message(ret, "%s%s. The last error: %s", ret->message,
+		    advise_on_last_error(core, advice), core->last_error);
 }
 
 /* Formats an amount of work, as in "2 changefeeds and 40 tables". For TiCDC's classic architecture
@@ -322,13 +331,14 @@ static void describe_unmovable(const struct td_core *core, const char *pod,
 static void describe_failed_until_timeout(const struct td_core *core, const char *pod,
 					  long long seconds, struct td_drain_status *ret)
 {
+	char advice[TD_MESSAGE_MAX];
 	char work[96];
 
 	set_message(ret,
 		    "%s %s: requests to TiCDC failed, and the drain timed out after %lld s. "
 		    "%s%s%s. The last error: %s",
 		    pod, undrained_verdict(core), seconds, format_unmoved(core, work),
-		    advise_on_last_error(core),
+		    advise_on_last_error(core, advice),
 		    core->desired.pod_terminating ? ""
 						  : ". To try again, create a new DrainRequest",
 		    core->last_error);
@@ -474,8 +484,7 @@ static void describe_drained(const struct td_core *core, const char *pod,
 			? "is empty. A drained pod must restart before TiCDC makes full use of it "
 			  "again"
 			: "may still hold work: its DrainRequest was deleted after the drain had "
-			  "begun. TiCDC makes full use of the pod only after a restart. To restart "
-			  "the pod, delete it (its sidecar, if it has one, drains it first)";
+			  "begun. Restart the pod, so that TiCDC gives it work as usual";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
@@ -530,7 +539,8 @@ static void describe_unregistered(const struct td_core *core, const char *pod,
 	else
 		set_message(ret,
 			    "TiCDC has no capture in %s, so there is nothing to move. Its TiCDC is "
-			    "not running, or is not a member of the cluster",
+			    "not running, or is not a member of the cluster. If that is "
+			    "unexpected, see TiCDC's log",
 			    pod);
 }
 
@@ -637,8 +647,9 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 	*ret = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
-		    "%s stops UNDRAINED: it had been emptied, but kept running and got new work. "
-		    "%s. Check that the kubelet of its node runs, and that TiCDC ends on SIGTERM",
+		    "%s stops UNDRAINED: it did not exit after its drain, and got new work. "
+		    "%s. To find why it did not exit, check its node's kubelet, and that TiCDC "
+		    "ends on SIGTERM",
 		    pod, format_last_read(core, work));
 }
 

@@ -19,9 +19,11 @@
 /* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
-#define CORRECT_THE_FILE                                                                           \
-	"If the error names a setting, correct its Helm value (docs/reference/values.md). The "    \
-	"error:"
+/* Adds what to do about a settings file that cannot be read, or whose content is wrong. */
+#define WITH_ADVICE(err, text)                                                                     \
+	((err)->sys_errno ? text "Check the file's volume and permissions. The error:"             \
+			  : text "Correct the file, which Helm writes from your values into the "  \
+				 "release's ConfigMap. The error:")
 
 /* ---- caches and signals ---- */
 
@@ -135,13 +137,14 @@ static void on_settings_invalid(const struct td_error *err, void *userdata)
 	if (daemon->args.shared->settings.len)
 		record_wrong_settings(
 			daemon, err,
-			"ticdc-drain cannot use its new settings file, so the previous "
-			"settings stay in use. " CORRECT_THE_FILE);
+			WITH_ADVICE(err,
+				    "ticdc-drain cannot use its new settings file, so the previous "
+				    "settings stay in use. "));
 	else
 		record_wrong_settings(
 			daemon, err,
-			"ticdc-drain cannot use its settings file, so it runs with only its "
-			"arguments and the defaults. " CORRECT_THE_FILE);
+			WITH_ADVICE(err, "ticdc-drain cannot use its settings file, "
+					 "so it runs with only its arguments and the defaults. "));
 }
 
 /* ---- parts that may fail to start ---- */

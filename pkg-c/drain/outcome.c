@@ -193,8 +193,8 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    "%s was drained, and is checked again to confirm that it is still "
 			    "empty. %s%s",
 			    input->pod_name,
-			    is_waiting ? "It still counts as drained, so you need not wait. The "
-					 "check repeats the drain, and now reports: "
+			    is_waiting ? "You need not wait for this check, which is a second "
+					 "drain. Its progress: "
 				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
@@ -294,6 +294,8 @@ static void advise_on_standstill(const struct td_outcome_input *input,
 	if (input->standstill.stuck.count)
 		append(status, ": check %s",
 		       input->standstill.stuck.count == 1 ? "its sink" : "their sinks");
+	else if (status->phase != TD_PHASE_DRAINING)
+		append(status, ". %s", "See TiCDC's log for why the work did not move");
 	if (status->phase == TD_PHASE_DRAINING)
 		append(status,
 		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",

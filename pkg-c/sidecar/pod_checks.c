@@ -70,11 +70,12 @@ bool td_check_grace_period(const json_t *pod, int64_t reserve_seconds, char into
 	(void)snprintf(
 		into, TD_TEXT_MAX,
 		"this pod's terminationGracePeriodSeconds (%lld) is too short: it leaves %lld s "
-		"for a drain, and only %lld s for TiCDC's shutdown, less than the Helm value "
-		"shutdownReserveSeconds asks for. Set terminationGracePeriodSeconds to %lld or "
+		"for a drain, and only %lld s for TiCDC's shutdown, which needs %lld s (Helm value "
+		"shutdownReserveSeconds). Set terminationGracePeriodSeconds to %lld or "
 		"more",
 		(long long)grace_seconds, (long long)(grace_seconds - grace_seconds / 4),
-		(long long)(grace_seconds / 4), (long long)(4 * reserve_seconds));
+		(long long)(grace_seconds / 4), (long long)reserve_seconds,
+		(long long)(4 * reserve_seconds));
 	return true;
 }
 

@@ -116,9 +116,9 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 		"which uses the same port on the host network. Give each Helm release its own port "
 		"with the Helm value ports.hook\n";
 	static const char unknown[] =
-		"the drain has not begun: this preStop hook names a pod other than the sidecar's, "
-		"and the sidecar cannot check through the Kubernetes API whether the hook is meant "
-		"for it. The hook retries by itself. If this lasts, check the API server\n";
+		"the drain has not begun: the preStop hook's pod name differs from the sidecar's, "
+		"and the sidecar cannot check that name with the Kubernetes API. The hook retries "
+		"by itself. If this lasts, check the API server\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 

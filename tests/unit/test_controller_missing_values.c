@@ -95,7 +95,7 @@ static const struct row {
 	/* A later cluster does not fit. The release stays with the working one, even while that is down. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" uses TLS, so its release needs TLS turned on.",
+	 .says = "cluster \"a\" uses TLS, so it needs a release with TLS on.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls")},
 	{{{V1("a"), SECRET("a-tls"), "s"}, {V1("b"), PLAIN, ""}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
@@ -104,12 +104,12 @@ static const struct row {
 	 .has_tls = true,
 	 .is_new_pods = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" does not use TLS, so its release needs TLS turned off.",
+	 .says = "cluster \"a\" does not use TLS, so it needs a release with TLS off.",
 	 .wanted = UPGRADE(SELECT("b")) COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=,ticdc.tls.caSecretName=")},
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
 	 .has_tls = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" rejects this release's requests, so it may need other TLS values",
+	 .says = "cluster \"a\" rejects this release's requests, so check the TLS values for its release",
 	 .wanted = UPGRADE(SELECT("b"))
 		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
 	{{{V1("a"), PLAIN, "u"}},
@@ -122,7 +122,7 @@ static const struct row {
 	/* No command can select pods without a cluster's label, or name a certificate that is in no Secret. */
 	{{{V1("a"), SECRET("a-tls"), "u"}, {"'app':'cdc'", PLAIN, "als"}},
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" uses TLS, so its release needs TLS turned on",
+	 .says = "cluster \"a\" uses TLS, so it needs a release with TLS on",
 	 .wanted = "only for a cluster that uses TLS"},
 	{{{V1("a"), ",'csi':{}", "u"}}, .result = TD_VALUES_MISSING_FOR_SOME, .wanted = "only for a cluster that uses TLS"},
 

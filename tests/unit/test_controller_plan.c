@@ -376,7 +376,7 @@ static void the_status_is_true_now(void **state)
 		{"a pod with other TLS is never next", ALL, "bare | bare other-tls", "", "Draining", DRAIN, "ticdc-0"},
 		{"nor the subject of the checks", LOOK, "- | bare other-tls", "no-webhook", "Refused!", WAIT, "blocked at ticdc-0"},
 		{"but its sidecar can be removed", REMOVE, "- | old other-tls", "", "Draining", DRAIN, "ticdc-1"},
-		{"a pod opts out", ALL, "opted-out | -", "", "Complete+", WAIT, "ticdc-0 opts out"},
+		{"a pod opts out", ALL, "opted-out | -", "", "Complete+", WAIT, "ticdc-0: it opts out"},
 		{"the release has come first", ALL, "", "", "NoPods+", WAIT, ""},
 		{"which has to be seen", ALL, "", "unchecked", "Checking", WAIT, ""},
 		{"a wrong selector", ALL, "", "strays", "NoPods!", WAIT, "app=ticdc"},

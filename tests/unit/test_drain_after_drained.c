@@ -13,9 +13,9 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 #define REFILLED                                                                                                            \
-	"Undrained ticdc-0 stops UNDRAINED: it had been emptied, but kept running and got new work. When it was last "      \
+	"Undrained ticdc-0 stops UNDRAINED: it did not exit after its drain, and got new work. When it was last "           \
 	"asked, it held "
-#define ADVICE ". Check that the kubelet of its node runs, and that TiCDC ends on SIGTERM"
+#define ADVICE ". To find why it did not exit, check its node's kubelet, and that TiCDC ends on SIGTERM"
 
 struct test {
 	struct cluster cluster; /* first, because requests find the test by it */

@@ -267,11 +267,11 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
 	stand_still(&test, 60000);
-	assert_ends_with(&test, "2 changefeeds: a, b");
+	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work did not move");
 	stand_still(&test, 30000);
 	assert_ends_with(&test, "To give later drains more time, raise the Helm value terminationGracePeriodSeconds");
 	test.input.standstill.has_old_checkpoint = true;
-	assert_ends_with(&test, "2 changefeeds: a, b");
+	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work did not move");
 }
 
 static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)

@@ -95,8 +95,8 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		{TEXT("level: debug"), "line 1: there is no setting \"level\""},
 		{TEXT("? [a]\n: b"), "line 1: there is no setting \"\""},
 		{TEXT("log-level: debug\ngate-port: 1"),
-		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. Remove the line. Set "
-		 "the matching Helm value instead (docs/reference/values.md), and run kubectl "
+		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. Move it to your Helm "
+		 "values (docs/reference/values.md has its name there), and run kubectl "
 		 "ticdc-drain rollout"},
 		{TEXT("log-level: debug\non-timeout: Hold\nlog-level: info"),
 		 "line 3: log-level is already in line 1: keep one of them"},

@@ -57,8 +57,8 @@ static void a_grace_period_that_is_too_short_for_the_reserve_is_named(void **sta
 	assert_false(td_check_grace_period(pod, 15, text));
 	assert_true(td_check_grace_period(pod, 30, text));
 	assert_string_equal(text, "this pod's terminationGracePeriodSeconds (60) is too short: it leaves 45 s for a drain, "
-				  "and only 15 s for TiCDC's shutdown, less than the Helm value shutdownReserveSeconds asks "
-				  "for. Set terminationGracePeriodSeconds to 120 or more");
+				  "and only 15 s for TiCDC's shutdown, which needs 30 s (Helm value "
+				  "shutdownReserveSeconds). Set terminationGracePeriodSeconds to 120 or more");
 	json_decref(pod);
 }
 

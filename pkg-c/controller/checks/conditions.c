@@ -195,10 +195,11 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 				 "the Service is set up correctly: the other captures can find a "
 				 "new TiCDC pod before it is Ready");
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
-				 "the Service %s hides a new TiCDC pod from the other captures "
-				 "until it is Ready. To publish such pods:",
-				 name);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Hidden",
+			"the Service %s hides each new TiCDC pod from the other TiCDC pods "
+			"until it is Ready. To publish such pods:",
+			name);
 		td_cure_command(ret, "kubectl patch service", name,
 				"-p '{\"spec\":{\"publishNotReadyAddresses\":true}}'");
 	}

@@ -289,11 +289,10 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod
 	/* The webhook or admission policy copies spec.rollout into the annotation
 	 * drain.ticdc.dev/rollout of a dry-run pod. Old versions do not. */
 	if (!mode) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "TooOld",
-			"the cluster-wide part of ticdc-drain, which adds the sidecar to new pods, "
-			"is too old for this release. Upgrade the system chart ticdc-drain-system, "
-			"or install it if it is missing (docs/system-chart.md)");
+		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
+				 "the system chart (ticdc-drain-system), which adds the sidecar to "
+				 "new pods, is too old for this release, or missing. Upgrade the "
+				 "system chart, or install it (docs/system-chart.md)");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(trial)) {
 		td_condition_set(
@@ -397,7 +396,7 @@ static bool is_anyuid(const json_t *pod)
 	return scc && strcmp(scc, "anyuid") == 0;
 }
 
-#define GOES_ON "The rollout does not stop for this, so check now that you want that change"
+#define GOES_ON "Check now that you want that change: a rollout applies it without asking"
 
 /* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
  * cause that although the owner's pod template has not changed. */

@@ -89,11 +89,10 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
-	append(message,
-	       "the rollout waits, because TiCDC has not returned its list of captures. The "
-	       "controller needs the captures to confirm that the pods form one TiCDC cluster, "
-	       "since their labels name several TiDB clusters. Check that TiCDC runs and responds. "
-	       "If the pods are separate TiCDC clusters, narrow podSelector to one");
+	append(message, "the rollout waits, because TiCDC has not returned its list of captures. "
+			"Check that TiCDC runs and responds. The pods' labels name several TiDB "
+			"clusters, and that list shows whether the pods form one TiCDC cluster. If "
+			"they do not, narrow podSelector to one");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
@@ -322,11 +321,14 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 			first = snapshot->pods[i].name;
 	}
 	if (count == 1)
-		append(message, ". %s opts out (annotation " TD_INJECT "), and is left alone",
+		append(message,
+		       ". The exception is %s: it opts out of the sidecar (annotation " TD_INJECT
+		       ")",
 		       first);
 	else if (count > 1)
 		append(message,
-		       ". %s and %zu more opt out (annotation " TD_INJECT "), and are left alone",
+		       ". The exceptions are %s and %zu more: they opt out of the sidecar "
+		       "(annotation " TD_INJECT ")",
 		       first, count - 1);
 }
 
@@ -339,9 +341,9 @@ static void describe_look(const struct facts *facts, char *message)
 	int64_t pods = td_count_pods(snapshot);
 
 	append(message,
-	       "nothing is changed, because the Helm value sidecarTemplate.rollout is Look. To go "
-	       "ahead, set that value to AllPods, which brings the sidecar into %lld of %lld pods, "
-	       "one at a time",
+	       "nothing is changed, because the Helm value sidecarTemplate.rollout is Look. To "
+	       "bring the sidecar into %lld of %lld pods, set that value to AllPods. Pods without "
+	       "a sidecar are then drained and replaced, one at a time",
 	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
 	append_opted_out(snapshot, message);
 	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {

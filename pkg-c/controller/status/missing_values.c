@@ -257,8 +257,8 @@ static void explain_shut_out(const struct td_missing_values_input *input,
 			     const struct group *groups, size_t count, struct td_buf *text)
 {
 	const char *difference = has_tls(input)
-					 ? "does not use TLS, so its release needs TLS turned off"
-					 : "uses TLS, so its release needs TLS turned on";
+					 ? "does not use TLS, so it needs a release with TLS off"
+					 : "uses TLS, so it needs a release with TLS on";
 
 	for (size_t i = 0; i < count; i++) {
 		if (!is_shut_out(&groups[i]))
@@ -266,8 +266,8 @@ static void explain_shut_out(const struct td_missing_values_input *input,
 		(void)td_buf_append_format(
 			text, " The TiCDC cluster \"%s\" %s.", groups[i].origin->cluster,
 			groups[i].tls_differs ? difference
-					      : "rejects this release's requests, so it may need "
-						"other TLS values");
+					      : "rejects this release's requests, so check the TLS "
+						"values for its release");
 		return;
 	}
 }
@@ -333,8 +333,9 @@ static void append_commands(const struct td_missing_values_input *input, const s
 					   "Do the same for the rest, from \"%s\" on.",
 					   covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(text, " This command does both. Copy it from the "
-					      "SidecarTemplate, because an Event may shorten it.");
+		(void)td_buf_append_str(
+			text, " The command below changes this release and installs the others. "
+			      "Copy it from the SidecarTemplate, because an Event may shorten it.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
@@ -367,7 +368,8 @@ static void describe_without_command(const struct td_missing_values_input *input
 	td_buf_init(&cause, sizeof(ret->message) - 1);
 	explain_shut_out(input, groups, count, &cause);
 	td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
-			 "this Helm release does not fit all selected pods.%s Install one release "
+			 "this Helm release's TLS values do not work for all selected pods.%s "
+			 "Install one release "
 			 "for each TiCDC cluster, each with its own podSelector. Set "
 			 "ticdc.tls.secretName only for a cluster that uses TLS",
 			 td_buf_str(&cause));
