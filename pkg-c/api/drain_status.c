@@ -54,7 +54,7 @@ bool td_phase_is_progressing(enum td_phase phase)
 #define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
 
 /* Returns the sentence that says what to do about the last error, with a leading ". ". */
-static const char *advise_on_last_error(const struct td_core *core, char into[TD_MESSAGE_MAX])
+static const char *advise_on_last_error(const struct td_core *core)
 {
 	const char *error = core->last_error;
 
@@ -64,16 +64,9 @@ static const char *advise_on_last_error(const struct td_core *core, char into[TD
 	if (strstr(error, TD_ERROR_NOT_LISTED))
 		return ". Check that the Helm value podSelector selects the pods of only one TiCDC "
 		       "cluster";
-	if (strstr(error, TD_ERROR_NOT_RUNNING)) {
-		const char *path = strstr(error, "/changefeeds/");
-		const char *name = path ? path + strlen("/changefeeds/") : "in question";
-
-		td_snprintf_utf8(into, TD_MESSAGE_MAX,
-				 ". The changefeed %.*s is not running: check it with cdc cli "
-				 "changefeed query",
-				 (int)strcspn(name, "/?:"), name);
-		return into;
-	}
+	if (strstr(error, TD_ERROR_NOT_RUNNING))
+		return ". The changefeed named in the error's URL is not running: check it with "
+		       "cdc cli changefeed query";
 	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
 		return ". TiCDC may still be starting: if this lasts, see its log";
 	if (strstr(error, TD_ERROR_ID_CHANGED))
@@ -92,10 +85,8 @@ static const char *advise_on_last_error(const struct td_core *core, char into[TD
 /* Ends a message about failed requests with what to do, and with the raw error. */
 static void append_last_error(const struct td_core *core, struct td_drain_status *ret)
 {
-	char advice[TD_MESSAGE_MAX];
-
-	set_message(ret, "%s%s. The last error: %s", ret->message,
-		    advise_on_last_error(core, advice), core->last_error);
+	set_message(ret, "%s%s. The last error: %s", ret->message, advise_on_last_error(core),
+		    core->last_error);
 }
 
 /* Formats an amount of work, as in "2 changefeeds and 40 tables". For TiCDC's classic architecture
@@ -331,14 +322,13 @@ static void describe_unmovable(const struct td_core *core, const char *pod,
 static void describe_failed_until_timeout(const struct td_core *core, const char *pod,
 					  long long seconds, struct td_drain_status *ret)
 {
-	char advice[TD_MESSAGE_MAX];
 	char work[96];
 
 	set_message(ret,
 		    "%s %s: requests to TiCDC failed, and the drain timed out after %lld s. "
 		    "%s%s%s. The last error: %s",
 		    pod, undrained_verdict(core), seconds, format_unmoved(core, work),
-		    advise_on_last_error(core, advice),
+		    advise_on_last_error(core),
 		    core->desired.pod_terminating ? ""
 						  : ". To try again, create a new DrainRequest",
 		    core->last_error);

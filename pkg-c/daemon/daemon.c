@@ -19,12 +19,6 @@
 /* If a component such as the HTTP server cannot start, it is retried at this interval. */
 #define RETRY_MS 3000
 
-/* Adds what to do about a settings file that cannot be read, or whose content is wrong. */
-#define WITH_ADVICE(err, text)                                                                     \
-	((err)->sys_errno ? text "Check the file's volume and permissions. The error:"             \
-			  : text "Correct the file, which Helm writes from your values into the "  \
-				 "release's ConfigMap. The error:")
-
 /* ---- caches and signals ---- */
 
 static bool has_listed(const struct td_informer *informer)
@@ -133,18 +127,18 @@ void td_daemon_reject_settings(const struct td_daemon *daemon, const struct td_e
 static void on_settings_invalid(const struct td_error *err, void *userdata)
 {
 	const struct td_daemon *daemon = userdata;
+	const char *effect =
+		daemon->args.shared->settings.len
+			? "new settings file, so the previous settings stay in use"
+			: "settings file, so it runs with only its arguments and the defaults";
+	const char *advice = err->sys_errno ? "Check the file's volume and permissions"
+					    : "Correct the file, which Helm writes from your "
+					      "values into the release's ConfigMap";
+	char summary[TD_TEXT_MAX];
 
-	if (daemon->args.shared->settings.len)
-		record_wrong_settings(
-			daemon, err,
-			WITH_ADVICE(err,
-				    "ticdc-drain cannot use its new settings file, so the previous "
-				    "settings stay in use. "));
-	else
-		record_wrong_settings(
-			daemon, err,
-			WITH_ADVICE(err, "ticdc-drain cannot use its settings file, "
-					 "so it runs with only its arguments and the defaults. "));
+	(void)snprintf(summary, sizeof(summary),
+		       "ticdc-drain cannot use its %s. %s. The error:", effect, advice);
+	record_wrong_settings(daemon, err, summary);
 }
 
 /* ---- parts that may fail to start ---- */
