@@ -224,7 +224,8 @@ static bool has_cause_for_takeover(const struct record *record, const json_t *be
 		return true;
 	if (holder == record->subject)
 		return is_recent(needed_help_ms(holder, !is_report(before)), CAUSE_MS);
-	return !has_been_sound(holder, CAUSE_MS) || is_recent(truth_of(holder)->unfit_ms, CAUSE_MS);
+	/* The last tick may have come before the helper became unfit. */
+	return !has_been_sound(holder, CAUSE_MS) || is_unfit(holder) || is_recent(truth_of(holder)->unfit_ms, CAUSE_MS);
 }
 
 /* True if the writer of the pod's report answers a request for that pod, as is its job. */

@@ -38,6 +38,7 @@ struct pod_record {
 	bool is_requested;	  /* the controller has asked for its drain */
 	int64_t requested_ms;	  /* when it last did */
 	int surveyed_coordinator; /* TiCDC's coordinator at that time */
+	int64_t interregnum_ms;	  /* how long a survey could have found another since */
 	int requested_capture;	  /* the pod's last TiCDC process at that time */
 	bool has_met_obstacle;
 	struct span unreported, unfinished, headless, drifted;

@@ -80,6 +80,7 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 	record->is_requested = true;
 	record->requested_ms = sim_now_ms();
 	record->surveyed_coordinator = world.ticdc.coordinator;
+	record->interregnum_ms = 0;
 	if (is_repeated)
 		return;
 	judge_new_replacement(target, "is drained", request);
@@ -132,8 +133,7 @@ static bool has_coordinator_returned(const struct pod *pod)
 {
 	const struct pod_record *record = record_of(pod);
 
-	return world.ticdc.coordinator == record->surveyed_coordinator &&
-	       world.elected_ms <= record->requested_ms + FRESH_MS;
+	return world.ticdc.coordinator == record->surveyed_coordinator && record->interregnum_ms <= FRESH_MS;
 }
 
 /* A new coordinator knows of no drain, and may be about to refill the pod. */
@@ -230,6 +230,8 @@ static void judge_begun_drain(const struct pod *pod)
 	bool has_obstacle = is_taken_out(pod) && may_be_blocked(pod);
 	int64_t eviction_ms = record->has_met_obstacle ? RESUME_MS : STALL_MS;
 
+	if (world.ticdc.coordinator != record->surveyed_coordinator && world.release.template && is_undisturbed())
+		record->interregnum_ms += SLOW_TICK_MS;
 	record->has_met_obstacle |= is_taken_out(pod) && (has_obstacle || !is_undisturbed());
 	if (outlasts(&record->unreported, is_due && !is_reported, STALL_MS))
 		sim_fail("rule 2: %s is drained, and is neither evicted nor is the rollout Stalled", pod->name);

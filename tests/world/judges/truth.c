@@ -268,9 +268,9 @@ static void observe_watches(const struct pod *pod, struct truth *truth)
 	}
 }
 
-static bool is_ready_in_api(const struct pod *pod)
+bool is_unfit(const struct pod *pod)
 {
-	return pod->is_ready && !has_trouble(pod, TROUBLE_KUBELET_LOST);
+	return !pod->is_ready || has_trouble(pod, TROUBLE_KUBELET_LOST) || pod->deleted_ms != NEVER;
 }
 
 static bool is_another_capture_marked(const struct pod *pod)
@@ -304,7 +304,7 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 	/* A lost kubelet looks like a lost node. */
 	if (truth->is_asking || has_trouble(pod, TROUBLE_KUBELET_LOST))
 		truth->asked_ms = now_ms;
-	if (!is_ready_in_api(pod) || pod->deleted_ms != NEVER)
+	if (is_unfit(pod))
 		truth->unfit_ms = now_ms;
 	if (has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_TICDC_LOSSY) ||
 	    has_trouble(pod, TROUBLE_TICDC_SILENT) || has_trouble(pod, TROUBLE_METRICS_LOST) || pod->flaw == FLAW_TICDC_PORT)

@@ -77,6 +77,8 @@ bool holds_work(const struct pod *pod);
 bool has_responding_peer(const struct pod *pod);	     /* true if that could become the coordinator */
 bool has_ended(const struct pod *pod);			     /* true if it is removed or in its last phase */
 bool has_been_sound(const struct pod *pod, int64_t span_ms); /* true if neither impaired nor stale */
+/* True if the pod may not help: the API server shows it as not Ready, or as terminating. */
+bool is_unfit(const struct pod *pod);
 
 /* True if the request names the pod. A request of the rollout also has the pod's uid in its name. */
 bool is_meant_for(const json_t *request, const struct pod *pod);

@@ -180,12 +180,21 @@ static const struct life lives[] = {
 	},
 	{
 		.name = "two elections between two surveys go unseen if the first coordinator wins again",
-		.shows = "judge: an election brought the coordinator of the last survey back",
+		.shows = "judge: an empty pod was evicted", /* the winners are drawn */
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
-		.faults = {{FAULT_TICDC_RESIGNS, MOMENT_DRAIN_ASKED, FOR(1), AT_ONCE},
+		.faults = {{FAULT_TICDC_RESIGNS, MOMENT_DRAIN_BEGUN, FOR(1), AT_ONCE},
 			   {FAULT_TEMPLATE_DELETED, MOMENT_DRAIN_ASKED, FOR(8), AT_ONCE},
 			   {FAULT_TICDC_RESIGNS, MOMENT_DRAINED, FOR(1), AT_ONCE}},
+	},
+	{
+		.name = "a helper is replaced in the tick in which its pod stops being Ready",
+		.shows = "takeover: a helper, from another helper",
+		.traits = {.latency_ms = 2, .min_ready_s = 30},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_TICDC_RESTARTS, MOMENT_DRAIN_BEGUN, AIM_OTHER, FOR(20), .delay_ms = 12,
+			    .moments_to_skip = 1}},
 	},
 	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
