@@ -189,7 +189,7 @@ def scenario_who_is_waited_for_is_there():
         for stop in stops:
             stop.drained(100)
         removed = {e["pod"]: e["t"] / 1000 for e in cluster.timeline() if e["event"] == "removed"}
-        named = [(when, word) for when, _, status in said.all for word in removed if f"waits for {word}," in status["message"]]
+        named = [(when, word) for when, _, status in said.all for word in removed if f"waits for {word} to finish" in status["message"]]
         assert named and not [word for when, word in named if when > removed[word] + 2], (named, removed)
 
 
