@@ -36,6 +36,10 @@ class TwoClusters(Rollout):
         self.kube("PUT", f"{STATEFULSETS}/ticdc", statefulset)
         wait_for(f"there are {replicas} pods", lambda: sum(map(bool, self.uids().values())) == replicas, 90)
 
+    def status_about_both(self):
+        status = self.template()["status"]
+        return status if "several TiCDC clusters" in status["message"] else None
+
     def is_injection_off(self):
         return bool(self.template()["status"].get("sidecarRefusedGeneration"))
 
@@ -54,8 +58,11 @@ def scenario_later_cluster_with_other_tls_is_named_and_left_alone():
 
         cluster.scale(0)
         wait_for("the controller sees only pods with TLS", cluster.is_injection_off)
+        cluster.scale(1)
+        # The mark spares pods without TLS only while the status asks for the Secret, so both must go at once.
+        status = wait_for("the controller sees both clusters again", cluster.status_about_both)
+        assert not status.get("sidecarRefusedGeneration"), status
         cluster.scale(2)
         assert cluster.with_sidecar() == cluster.pods
-        wait_for("the controller sees both clusters again", lambda: not cluster.is_injection_off())
         assert cluster.pod("later-0")["metadata"]["uid"] == later["metadata"]["uid"]
         assert not own_drains(cluster)

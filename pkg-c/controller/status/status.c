@@ -101,9 +101,10 @@ const struct td_stored_status *td_status_stored(struct td_template_writer *write
 /* True if new pods must be created without a sidecar, because the API server rejects it or a
  * required Helm value is not set. Until the checks have run, returns what the stored status
  * says. */
-static bool is_sidecar_refused(const struct td_snapshot *snapshot,
+static bool is_sidecar_refused(const struct td_status_report *report,
 			       const struct td_stored_status *stored)
 {
+	const struct td_snapshot *snapshot = report->snapshot;
 	const struct td_condition *admitted =
 		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 
@@ -115,6 +116,10 @@ static bool is_sidecar_refused(const struct td_snapshot *snapshot,
 	if ((snapshot->missing_values && !snapshot->values_suit_other_pods) ||
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;
+	/* The stored mark may be for a missing TLS Secret. This status no longer asks for that
+	 * Secret, so the mark would now also hit the pods that need none. */
+	if (!admitted && snapshot->values_suit_other_pods)
+		admitted = &report->checks[TD_CONDITION_POD_ADMITTED];
 	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED
 			: stored->template.sidecar_refused;
 }
@@ -148,7 +153,7 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->updated = td_count_updated(snapshot);
 	ret->replaced = report->replaced;
 	ret->start_wall_ms = health == TD_HEALTH_READY ? 0 : snapshot->start_wall_ms;
-	ret->sidecar_refused = is_sidecar_refused(snapshot, stored);
+	ret->sidecar_refused = is_sidecar_refused(report, stored);
 	ret->pod = plan->pod ? plan->pod->name : "";
 	ret->pod_uid = plan->pod ? plan->pod->uid : "";
 	/* While the rollout waits for a replacement, status.pod names the old pod, so that a
