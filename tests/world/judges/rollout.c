@@ -5,6 +5,7 @@
 
 #define RECOVERY_MS SECONDS(35)	      /* the longest timeout of a request that was lost */
 #define TICDC_RECOVERY_MS SECONDS(65) /* the same for a read of TiCDC's metrics */
+#define STEADY_MS SECONDS(10)
 #define REQUESTS_PER_MINUTE_MAX 240
 #define EVENTS_PER_MINUTE_MAX 20
 #define QUIET_REQUESTS_MAX 30
@@ -188,6 +189,14 @@ static void note_if(bool is_true, int64_t *last_ms)
 		*last_ms = sim_now_ms();
 }
 
+static void note_readiness(const struct pod *pod, struct pod_record *record)
+{
+	record->readiness_changes += record->was_ready != pod->is_shown_ready;
+	record->was_ready = pod->is_shown_ready;
+	if (pod->is_shown_ready && !is_recent(pod->ready_since_ms, STEADY_MS + FRESH_MS))
+		record->readiness_changes = 0;
+}
+
 void note_truth(void)
 {
 	note_if(world.release.template && mode_replaces(world.release.mode), &judge.replacing_mode_ms);
@@ -203,6 +212,7 @@ void note_truth(void)
 	FOR_EACH_REPLICA (pod) {
 		struct pod_record *record = record_of(pod);
 
+		note_readiness(pod, record);
 		note_if(work_of(pod) == 0, &record->empty_ms);
 		note_if(is_last_hope(pod), &record->last_hope_ms);
 		note_if(!admission_refuses_successor(pod), &record->admissible_ms);

@@ -39,7 +39,9 @@ struct pod_record {
 	int64_t requested_ms;	  /* when it last did */
 	int surveyed_coordinator; /* TiCDC's coordinator at that time */
 	int64_t interregnum_ms;	  /* how long a survey could have found another since */
-	int requested_capture;	  /* the pod's last TiCDC process at that time */
+	int readiness_changes;	  /* since it was last Ready for long */
+	bool was_ready;
+	int requested_capture; /* the pod's last TiCDC process at that time */
 	bool has_met_obstacle;
 	struct span unreported, unfinished, headless, drifted;
 };

@@ -7,6 +7,7 @@
 #define FRESH_LOAD_MS (SECONDS(2) + SLOW_TICK_MS)
 #define RESUME_MS SECONDS(70)
 #define BY_DURATION_MS SECONDS(15)
+#define FLAPPING_CHANGES 5 /* and a sixth that a new controller counts for its first look */
 #define HEADLESS_MS SECONDS(60)
 /* The rest of a survey that has become outdated, and the next survey, if both time out. */
 #define TWO_SURVEYS_MS SECONDS(8)
@@ -27,12 +28,22 @@ static void judge_scope(const struct pod *pod)
 		sim_fail("scope: the controller touches %s, which rolloutOnly does not name", pod->name);
 }
 
+/* True if the pod's readiness has changed often, and it has not stayed Ready in between. It counts as broken. */
+static bool is_flapping(const struct pod *pod)
+{
+	return record_of(pod)->readiness_changes >= FLAPPING_CHANGES;
+}
+
 static void judge_disruption(const struct pod *target, const char *what, const struct api_request *request)
 {
 	if (!is_fresh(process_of(sender_of(request))->current_ms, request))
 		sim_fail("rule 5: %s %s by a controller of another version", target->name, what);
 	if (!is_fresh(record_of(target)->available_ms, request))
 		return; /* the repair of a broken pod waits for no other pod */
+	if (is_flapping(target)) {
+		sim_count("judge: a flapping pod was repaired");
+		return;
+	}
 	FOR_EACH_REPLICA (pod)
 		if (!has_ended(pod) && !is_fresh(record_of(pod)->available_ms, request))
 			sim_fail("rule 6: %s %s while %s is not available", target->name, what, pod->name);

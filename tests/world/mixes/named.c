@@ -197,6 +197,18 @@ static const struct life lives[] = {
 			    .moments_to_skip = 1}},
 	},
 	{
+		.name = "a pod that keeps flapping gets its new image beside a broken pod",
+		.shows = "judge: a flapping pod was repaired",
+		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION + 1}},
+		.replicas = 2,
+		.mode = MODE_NEW_PODS,
+		.incidents = {{INCIDENT_CRASH_LOOP, 1, AT(24), .span_ms = SECONDS(90)},
+			      {INCIDENT_SIDECAR_KILLED, 0, AT(24)},
+			      {INCIDENT_TICDC_KILLED, 0, AT(33)},
+			      {INCIDENT_SIDECAR_KILLED, 0, AT(42)},
+			      {INCIDENT_TICDC_KILLED, 0, AT(51)}},
+	},
+	{
 		.name = "a pod that keeps losing its sidecar is not replaced for ever",
 		.shows = "judge: the rollout stalled",
 		.replicas = 2,
