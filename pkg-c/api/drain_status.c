@@ -70,15 +70,17 @@ static const char *advise_on_last_error(const struct td_core *core)
 	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
 		return ". TiCDC may still be starting: if this lasts, see its log";
 	if (strstr(error, TD_ERROR_ID_CHANGED))
-		return ". TiCDC has probably restarted: see its log";
+		return ". TiCDC has probably restarted: the log of its previous container shows "
+		       "why";
 	if (strstr(error, TD_ERROR_NOT_SENT))
-		return ". If TiCDC's address is set correctly, report a bug with the sidecar's log";
+		return ". Check ticdc-address in the Helm release's ConfigMap. If it is TiCDC's "
+		       "host:port, report a bug with the sidecar's log";
 	/* A TiCDC that has never told its capture ID may not be at the configured address. */
 	if (!core->status.id[0])
 		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
 	if (strstr(error, TD_ERROR_UNEXPECTED))
-		return ". Check that TiCDC's version is supported (docs/install.md), and see its "
-		       "log";
+		return ". Check that TiCDC's version is supported (docs/install.md). If it is, see "
+		       "TiCDC's log";
 	return ". See TiCDC's log for the cause";
 }
 
@@ -473,8 +475,9 @@ static void describe_drained(const struct td_core *core, const char *pod,
 		core->desired.requested
 			? "is empty. A drained pod must restart before TiCDC makes full use of it "
 			  "again"
-			: "may still hold work: its DrainRequest was deleted after the drain had "
-			  "begun. Restart the pod, so that TiCDC gives it work as usual";
+			: "was being drained when its DrainRequest was deleted, and may still hold "
+			  "work. TiCDC may not make full use of it until it restarts. To restart "
+			  "it";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
@@ -638,8 +641,8 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
 		    "%s stops UNDRAINED: it did not exit after its drain, and got new work. "
-		    "%s. To find why it did not exit, check its node's kubelet, and that TiCDC "
-		    "ends on SIGTERM",
+		    "%s. If a script starts TiCDC, check that it uses exec, so that SIGTERM "
+		    "reaches TiCDC. Otherwise read the kubelet's log on the pod's node",
 		    pod, format_last_read(core, work));
 }
 
@@ -657,8 +660,9 @@ void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 				 "the pod takes work again. No action is needed");
 	} else {
 		ret->phase = TD_PHASE_UNDRAINED;
-		set_message(ret, "TiCDC restarted before it was drained. The new process in the "
-				 "pod takes work again. To drain it, create a new DrainRequest");
+		set_message(ret, "the pod was NOT drained: its TiCDC restarted before the drain "
+				 "finished, and takes work again. If you still want it drained, "
+				 "create a new DrainRequest");
 	}
 }
 
@@ -668,10 +672,11 @@ void td_drain_status_describe_restart(const char *pod, enum td_family family,
 {
 	char work[64];
 
-	td_snprintf_utf8(
-		into, TD_MESSAGE_MAX,
-		"TiCDC restarts in %s and was NOT drained: it held %s. A drain happens only when "
-		"the whole pod stops, not when a container restarts for a new image or a failed "
-		"probe. To change TiCDC's image with a drain, replace the pod",
-		pod, counts ? format_work(family, counts, work) : "an unknown amount of work");
+	td_snprintf_utf8(into, TD_MESSAGE_MAX,
+			 "TiCDC restarts in %s and was NOT drained: it held %s. A drain happens "
+			 "only when the whole pod stops. The pod's Events show why the container "
+			 "restarts, such as a failed probe or a new image. Next time you change "
+			 "TiCDC's image, replace the pod instead",
+			 pod,
+			 counts ? format_work(family, counts, work) : "an unknown amount of work");
 }

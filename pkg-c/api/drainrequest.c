@@ -83,7 +83,9 @@ static void read_spec(struct td_drainrequest *drain, const json_t *spec)
 	drain->dry_run = json_is_true(dry_run);
 	drain->has_rollout_reason = td_json_string_equals(spec, "reason", ROLLOUT_REASON);
 	if (dry_run && !json_is_boolean(dry_run))
-		set_invalid(drain, "spec.dryRun: %s is neither true nor false",
+		set_invalid(drain,
+			    "spec.dryRun: %s is neither true nor false. Create a new DrainRequest "
+			    "with a valid value",
 			    format_value(dry_run, formatted));
 	if (drain->pod[0] && drain->capture[0])
 		set_invalid(

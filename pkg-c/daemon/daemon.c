@@ -68,9 +68,9 @@ static void on_cache_failed(const struct td_error *err, void *userdata)
 		"a request to the Kubernetes API failed, and is retried. Act only if this repeats: "
 		"docs/operations.md has the steps under TicdcDrainCannotReachKubernetes";
 	static const char too_large[] =
-		"a request to the Kubernetes API exceeds a fixed limit of ticdc-drain, and is "
-		"retried. If the error names pods, check that the Helm value podSelector selects "
-		"only the TiCDC pods";
+		"a request to the Kubernetes API exceeds a fixed limit of ticdc-drain, and its "
+		"retries fail as long as it does. For a list of pods, check that the Helm value "
+		"podSelector selects only the TiCDC pods";
 	struct td_daemon *daemon = userdata;
 
 	daemon->kube_failures++;
@@ -127,13 +127,14 @@ void td_daemon_reject_settings(const struct td_daemon *daemon, const struct td_e
 static void on_settings_invalid(const struct td_error *err, void *userdata)
 {
 	const struct td_daemon *daemon = userdata;
-	const char *effect =
-		daemon->args.shared->settings.len
-			? "new settings file, so the previous settings stay in use"
-			: "settings file, so it runs with only its arguments and the defaults";
-	const char *advice = err->sys_errno ? "Check the file's volume and permissions"
-					    : "Correct the file, which Helm writes from your "
-					      "values into the release's ConfigMap";
+	const char *effect = daemon->args.shared->settings.len
+				     ? "new settings file, so the previous settings stay in use"
+				     : "settings file, so it ignores all of it: it runs with only "
+				       "its arguments and the defaults";
+	const char *advice = err->sys_errno
+				     ? "Check the file's volume and permissions"
+				     : "Correct your Helm values and upgrade the release. If its "
+				       "ConfigMap was edited by hand, undo that edit instead";
 	char summary[TD_TEXT_MAX];
 
 	(void)snprintf(summary, sizeof(summary),

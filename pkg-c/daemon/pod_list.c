@@ -15,8 +15,8 @@ bool td_pod_list_is_missing(const struct td_informer *pods, const char *token_ad
 	 * keys may have been replaced, or the Secret may belong to another Helm release. */
 	if (err->http_status == 401)
 		td_snprintf_utf8(into, TD_TEXT_MAX,
-				 "pods cannot be listed: the Kubernetes API does not accept this "
-				 "container's token. %s. The error: %s",
+				 "pods cannot be listed by ticdc-drain: the Kubernetes API does "
+				 "not accept this container's token. %s. The error: %s",
 				 token_advice, err->text);
 	else if (err->http_status == 403)
 		td_snprintf_utf8(

@@ -193,8 +193,8 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    "%s was drained, and is checked again to confirm that it is still "
 			    "empty. %s%s",
 			    input->pod_name,
-			    is_waiting ? "You need not wait for this check, which is a second "
-					 "drain. Its progress: "
+			    is_waiting ? "You need not wait for this check. It repeats the steps "
+					 "of a drain, and now reports: "
 				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
@@ -236,7 +236,8 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(status,
-		       ". A node that shuts down gives the pod only %lld s. For more time, raise "
+		       ". A node that shuts down gives the pod only %lld s. Check the changefeeds' "
+		       "lag now. To give later drains more time, raise "
 		       "the kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds",
 		       grace_s);
 	else

@@ -87,9 +87,8 @@ static void append_other_containers(const json_t *pod, const char *list, const c
 }
 
 #define EXEC_ADVICE                                                                                \
-	"The usual cause is a start script that runs TiCDC in the background or without exec, so " \
-	"that the signal reaches only the shell. In that script, start TiCDC with exec, or "       \
-	"forward SIGTERM to TiCDC"
+	"You can wait for that kill. To prevent this next time, check TiCDC's start script: it "   \
+	"must start TiCDC with exec, or forward SIGTERM to TiCDC"
 
 static void describe_cause(enum ticdc_state ticdc, const char *others, char into[TD_MESSAGE_MAX])
 {
@@ -112,8 +111,9 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 	else if (others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC could not be reached, so it is not known which container "
-				 "ignores SIGTERM: TiCDC's, or %s. The pod's status shows which "
-				 "container still runs: make it end on SIGTERM",
+				 "ignores SIGTERM: TiCDC's, or %s. You can wait for that kill. To "
+				 "prevent this next time, see in the pod's status which container "
+				 "still runs, and make it end on SIGTERM",
 				 others);
 	else
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,

@@ -27,7 +27,8 @@ static enum td_error_code describe_syntax_error(const yaml_parser_t *parser, con
 	line = 1;
 	for (size_t i = 0; i < parser->problem_offset; i++)
 		line += text[i] == '\n';
-	return td_error_set(err, TD_ERR_INVALID, "line %zu: %s: save the file as UTF-8", line,
+	return td_error_set(err, TD_ERR_INVALID,
+			    "line %zu: %s: only printable UTF-8 text is allowed", line,
 			    parser->problem);
 }
 

@@ -116,8 +116,8 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 		"which uses the same port on the host network. Give each Helm release its own port "
 		"with the Helm value ports.hook\n";
 	static const char unknown[] =
-		"the drain has not begun: the preStop hook's pod name differs from the sidecar's, "
-		"and the sidecar cannot check that name with the Kubernetes API. The hook retries "
+		"the drain has not begun: the sidecar cannot ask the Kubernetes API whether this "
+		"preStop hook belongs to its pod. The hook retries "
 		"by itself. If this lasts, check the API server\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
@@ -174,8 +174,9 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
 		gate->loop,
 		&(struct td_http_server_options){.listen = listen, .idle_timeout_s = 10}, err);
 	if (!gate->server) {
-		td_error_wrap(err, "the sidecar cannot open the port for the preStop hook (the "
-				   "Helm value ports.hook)");
+		td_error_wrap(err,
+			      "the sidecar cannot open the port for the preStop hook. If the port "
+			      "is in use, set the Helm value ports.hook to a free one. The error");
 		return false;
 	}
 	td_http_server_route(gate->server, "GET", "/stop", on_ticdc, gate);

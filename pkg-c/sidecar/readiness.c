@@ -302,8 +302,10 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 	(void)err;
 	readiness->kube_call = NULL;
 	retry(readiness, "%s",
-	      td_check_ticdc_container(object, text) ? text
-						     : "TiCDC has not started in this pod yet");
+	      td_check_ticdc_container(object, text)
+		      ? text
+		      : "TiCDC has not started in this pod yet. That is normal while the pod "
+			"starts. If it lasts, see the state and log of TiCDC's container");
 }
 
 static const char *describe_status_error(const struct td_error *err)
@@ -312,9 +314,9 @@ static const char *describe_status_error(const struct td_error *err)
 		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
 		       "value ticdc.tls.secretName, and roll out new pods";
 	if (strstr(err->text, "is not an address of this pod"))
-		return "the sidecar looks for TiCDC at an address outside this pod. Set "
-		       "ticdc-address to an address of this pod, in the sidecar's arguments or in "
-		       "the Helm release's ConfigMap";
+		return "the sidecar looks for TiCDC at an address outside this pod. Set the host "
+		       "in ticdc-address to 127.0.0.1: in the sidecar's arguments if it is there, "
+		       "else in the Helm release's ConfigMap";
 	if (err->http_status)
 		return "TiCDC does not give the sidecar a valid status, although the port "
 		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";
@@ -364,8 +366,9 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	} else if (is_within_timeout(readiness)) {
 		/* Go back to reading the local capture's ID, which may have changed. */
 		readiness->step = CHECK_TICDC;
-		retry(readiness, "TiCDC has not joined its cluster yet. The pod waits up to a "
-				 "minute for that before it becomes Ready");
+		retry(readiness,
+		      "TiCDC has not joined its cluster yet. The pod waits up to a minute for "
+		      "that, and then goes on without it. No action is needed yet");
 	} else {
 		record(readiness, "Warning", "NotRegistered",
 		       "TiCDC runs in this pod, but has not joined the cluster for a minute. The "
@@ -451,8 +454,8 @@ static void describe_lag(struct td_readiness *readiness, bool is_over, const str
 	else if (err->code != TD_OK)
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "the sidecar cannot read the changefeeds' lag. It retries for up "
-				 "to %lld s, and then the pod becomes Ready anyway. If this lasts, "
-				 "see TiCDC's log. The error: %s",
+				 "to %lld s, and then the pod becomes Ready anyway. Check the lag "
+				 "yourself before you stop another TiCDC pod. The error: %s",
 				 wait_s, lag);
 	else if (is_over)
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,

@@ -43,9 +43,9 @@ static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct
 	if (err->http_status != 401)
 		return false;
 	td_error_wrap(&wrapped,
-		      "TiCDC refuses the new user \"%s\". Correct ticdc-user in the Helm release's "
-		      "ConfigMap, or the password in the Secret named in the Helm value "
-		      "ticdc.basicAuth.secretName. The error",
+		      "TiCDC refuses the new user \"%s\". If that name is right, correct the "
+		      "password (Helm value ticdc.basicAuth.secretName). If not, correct the "
+		      "setting ticdc-user. The error",
 		      probe->context->config->ticdc_user);
 	finish(probe, &wrapped);
 	return true;
@@ -98,8 +98,8 @@ static void on_status(const struct td_response *response, const struct td_error 
 	if (err->code != TD_OK) {
 		td_error_wrap(&wrapped,
 			      "With the new settings, the sidecar cannot reach TiCDC at %s. Check "
-			      "the Helm value ticdc.port, or ticdc-address and ticdc-server-name "
-			      "in the Helm release's ConfigMap. The error",
+			      "the Helm value ticdc.port first, then ticdc-address and "
+			      "ticdc-server-name in the release's ConfigMap. The error",
 			      context->process.connect_to);
 		finish(probe, &wrapped);
 	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {

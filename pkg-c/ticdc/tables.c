@@ -178,7 +178,7 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 				"consistent", "level", &level, &level_len) == 0;
 	if (!is_parsed || !is_this_changefeed(op, id, id_len)) {
 		td_error_set(err, TD_ERR_PROTOCOL,
-			     "the sidecar cannot read this changefeed's details in it");
+			     "the changefeed's details are not in the expected format");
 	} else if (maintainer_len == 0) {
 		op->no_maintainer = true;
 		td_error_set(err, TD_ERR_PROTOCOL, TD_ERROR_NOT_RUNNING);

@@ -15,7 +15,9 @@
 #define REFILLED                                                                                                            \
 	"Undrained ticdc-0 stops UNDRAINED: it did not exit after its drain, and got new work. When it was last "           \
 	"asked, it held "
-#define ADVICE ". To find why it did not exit, check its node's kubelet, and that TiCDC ends on SIGTERM"
+#define ADVICE                                                                                                              \
+	". If a script starts TiCDC, check that it uses exec, so that SIGTERM reaches TiCDC. Otherwise read the kubelet's " \
+	"log on the pod's node"
 
 struct test {
 	struct cluster cluster; /* first, because requests find the test by it */

@@ -227,7 +227,8 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	assert_ends_with(
 		&test, "were not moved. To give later drains more time, raise the Helm value terminationGracePeriodSeconds");
 	test.ending.grace_ms = 30000;
-	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. For more time, raise the "
+	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. Check the changefeeds' lag "
+				"now. To give later drains more time, raise the "
 				"kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
 	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, less than in its spec. "

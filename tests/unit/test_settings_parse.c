@@ -95,8 +95,8 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		{TEXT("level: debug"), "line 1: there is no setting \"level\""},
 		{TEXT("? [a]\n: b"), "line 1: there is no setting \"\""},
 		{TEXT("log-level: debug\ngate-port: 1"),
-		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. Move it to your Helm "
-		 "values (docs/reference/values.md has its name there), and run kubectl "
+		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. Set its own Helm value "
+		 "instead (docs/reference/values.md), then replace the pods: kubectl "
 		 "ticdc-drain rollout"},
 		{TEXT("log-level: debug\non-timeout: Hold\nlog-level: info"),
 		 "line 3: log-level is already in line 1: keep one of them"},
@@ -114,7 +114,7 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		{TEXT("\tlog-level: debug"), "line 1: found character that cannot start any token: every line must read"},
 		{TEXT("log-level: \"debug\non-timeout: Hold\n"), "line 1: found unexpected end of stream"},
 		{TEXT("log-level: debug\n# f\xFCr"), "line 2: invalid "},
-		{TEXT("l\0o\0g\0"), "line 1: control characters are not allowed: save the file as UTF-8"},
+		{TEXT("l\0o\0g\0"), "line 1: control characters are not allowed: only printable UTF-8 text is allowed"},
 	};
 
 	(void)state;

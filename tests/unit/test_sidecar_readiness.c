@@ -235,7 +235,9 @@ static void a_ticdc_that_does_not_run_is_told_from_a_wrong_port(void **state)
 	assert_int_equal(test.events, 1);
 	test.said_of_ticdc = "{\"name\":\"capture\",\"state\":{\"waiting\":{\"reason\":\"ContainerCreating\"}}}";
 	peer_run_for(&test.peer, 5000);
-	assert_string_equal(td_readiness_not_ready_reason(test.ready), "TiCDC has not started in this pod yet");
+	assert_string_equal(td_readiness_not_ready_reason(test.ready),
+			    "TiCDC has not started in this pod yet. That is normal while the pod starts. If it lasts, see "
+			    "the state and log of TiCDC's container");
 	test.lack = NOTHING;
 	peer_run_for(&test.peer, 5000);
 	assert_null(td_readiness_not_ready_reason(test.ready));
