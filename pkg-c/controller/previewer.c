@@ -112,7 +112,8 @@ static void warn_of_missing_sidecar(struct td_previewer *previewer,
 		td_events_record(
 			previewer->events, &subject, "Warning", "NoSidecar",
 			"Other TiCDC pods have a drain sidecar, but this pod has none, so it would "
-			"stop undrained. To add the sidecar: kubectl ticdc-drain rollout");
+			"stop undrained. To drain and replace it, and any other pod without the "
+			"current sidecar: kubectl ticdc-drain rollout");
 		return;
 	}
 }

@@ -300,7 +300,8 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
-		    "to v2. Check now that you want that change: a rollout applies it without asking. Replacing the pod "
+		    "to v2. Check now that you want that change: a rollout applies it without asking. "
+		    "If you do not want it, stop the rollout (docs/operations.md#stop-the-rollout). Replacing the pod "
 		    "also changes the user")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image after the change is v1")},
@@ -341,7 +342,8 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
 		 IS(FALSE, "NewUser",
 		    "from the image's default to user 1000680000. Check now that you want that change: a rollout applies it "
-		    "without asking. The pod's present SCC",
+		    "without asking. If you do not want it, stop the rollout "
+		    "(docs/operations.md#stop-the-rollout). The pod's present SCC",
 		    "securityContext.seccompProfile=null")},
 		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},

@@ -241,7 +241,7 @@ static void the_command_for_a_subchart_never_takes_the_chart_of_the_manual(void 
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_null(strstr(condition.message, "$CHART"));
 	assert_null(strstr(condition.message, "${CHART"));
-	assert_non_null(strstr(condition.message, "set PARENT_CHART to the parent chart"));
+	assert_non_null(strstr(condition.message, "variable PARENT_CHART to the parent chart"));
 }
 
 static void derived_names_are_short_and_differ(void **state)

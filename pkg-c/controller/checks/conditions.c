@@ -68,7 +68,9 @@ static void describe_paused(struct td_condition *ret, const json_t *cluster, con
 {
 	td_condition_set(ret, TD_STATUS_FALSE, "Paused",
 			 "TiDB Operator creates no new pods while their Cluster is %s.", state);
-	td_cure_command(ret, "To resume it: kubectl patch clusters.core.pingcap.com",
+	td_cure_command(ret,
+			"Someone may have done that on purpose, so ask first. To resume it: "
+			"kubectl patch clusters.core.pingcap.com",
 			td_json_get_string(cluster, "metadata.name"), patch);
 	ret->cause = TD_CAUSE_PAUSED;
 }
@@ -89,14 +91,17 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 	else if (pod && !td_pod_owner_reference(pod))
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
 				 "the pod has no owner, such as a StatefulSet, so nothing would "
-				 "recreate it. Delete and recreate the pod yourself");
+				 "recreate it. Drain it with a DrainRequest. Delete and recreate "
+				 "the pod yourself once it is drained");
 	else if (workloads.replicas < 0)
 		td_condition_set(
 			ret, TD_STATUS_UNKNOWN, "NotKnown",
 			"the controller cannot tell whether a deleted TiCDC pod is "
 			"recreated. Either the pods have no StatefulSet, Deployment or TiCDCGroup, "
 			"or the controller lacks permission to list those. The rollout goes on "
-			"anyway. Check yourself that something recreates the pods");
+			"anyway. Check yourself that something recreates the pods (their "
+			"ownerReferences). If nothing does, stop the rollout "
+			"(docs/operations.md#stop-the-rollout)");
 	else
 		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
 				 "the pods' owner recreates each deleted pod%s",
@@ -181,7 +186,8 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 	if (!service && err->http_status == 404) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 				 "the Service for the pods' DNS names does not exist. Create it if "
-				 "TiCDC advertises those names. If TiCDC advertises IP addresses, "
+				 "TiCDC advertises those names (see its --advertise-addr). If "
+				 "TiCDC advertises IP addresses, "
 				 "you do not need the Service. The error: %s",
 				 err->text);
 	} else if (!service) {
@@ -349,8 +355,9 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 	} else {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoAnswer",
-			"no TiCDC answers at port %u of the pods. If it uses another port, set the "
-			"Helm value ticdc.port. If it requires TLS, set ticdc.tls.secretName%s%s",
+			"no TiCDC answers at port %u of the pods. Check that TiCDC runs, and read "
+			"its start options. If it uses another port (--addr), set the Helm value "
+			"ticdc.port. If it requires TLS, set ticdc.tls.secretName%s%s",
 			port, label, error);
 		suggest_port(ret, input);
 	}
@@ -377,7 +384,8 @@ static void suggest_second_replica(struct td_condition *condition,
 				td_json_get_string(workloads->first, "metadata.name"),
 				"--type=merge -p '{\"spec\":{\"replicas\":2}}'");
 	else
-		td_cure(condition, "set the replicas of its owner to 2");
+		td_cure(condition, "set the replicas of its owner to 2 (its StatefulSet, "
+				   "Deployment, TidbCluster or TiCDCGroup)");
 }
 
 static void describe_only_one_pod(struct td_condition *ret, const struct td_pods_found_input *input)
@@ -385,9 +393,9 @@ static void describe_only_one_pod(struct td_condition *ret, const struct td_pods
 	struct td_workloads workloads;
 
 	td_workloads_summarize(&workloads, input->cache, input->filter);
-	td_condition_set(
-		ret, TD_STATUS_FALSE, "OnlyOnePod",
-		"there is only one TiCDC pod, and its work has nowhere to go. Add a second pod:");
+	td_condition_set(ret, TD_STATUS_FALSE, "OnlyOnePod",
+			 "there is only one TiCDC pod, and its work has nowhere to go in a drain. "
+			 "Add a second pod:");
 	ret->cause = TD_CAUSE_ONLY_ONE_POD;
 	suggest_second_replica(ret, &workloads);
 }
@@ -405,16 +413,18 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 	} else if (input->has_one_capture) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
 				 "only one TiCDC pod takes work, so a drain has no other pod to "
-				 "move the work to. Check that TiCDC runs in the other pods. If a "
-				 "pod is Drained and has not restarted since, delete that pod, so "
-				 "that it takes work again. To find such pods: kubectl get drains");
+				 "move the work to. First look for drained pods: kubectl get "
+				 "drains. If a pod is Drained and has not restarted since, delete "
+				 "that pod, so that it takes work again. If there is none, check "
+				 "that TiCDC runs in the other pods");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong
 		 * port, running sidecars still use the old one, and only new pods fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "the sidecar uses port %u, which TiCDC's container does not "
-				 "declare. If TiCDC listens on another port, new pods do not "
+				 "declare. Compare it with TiCDC's --addr: if they agree, do "
+				 "nothing. If TiCDC listens on another port, new pods do not "
 				 "become Ready until you set ticdc.port",
 				 tried_port(input));
 		suggest_port(ret, input);

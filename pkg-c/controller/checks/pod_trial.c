@@ -109,12 +109,13 @@ static void describe_refused_sidecar(struct td_condition *ret, const struct td_e
 	struct td_condition fix = {0};
 
 	suggest_resources(&fix, err);
-	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-			 "the API server refuses a new pod because of its sidecar. Change the rule "
-			 "that refuses it, or set %s%s. The error: %s",
-			 fix.set[0] ? "the Helm values "
-				    : "Helm values that make the sidecar meet that rule",
-			 fix.set, err->text);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, "Refused",
+		"the API server refuses a new pod because of its sidecar. Change the rule that "
+		"refuses it only if you must. It is simpler to set %s%s. The error: %s",
+		fix.set[0] ? "the Helm values "
+			   : "Helm values that make the sidecar meet that rule",
+		fix.set, err->text);
 	ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 }
 
@@ -270,12 +271,14 @@ static bool replaces_hook(const struct td_pod_trial *trial)
 
 static void describe_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
-			 replaces_hook(trial)
-				 ? ". In it, the sidecar's preStop hook replaces the hook that "
-				   "TiCDC's container has now. No action is needed, unless the old "
-				   "hook does more than drain TiCDC"
-				 : "");
+	td_condition_set(
+		ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
+		replaces_hook(trial)
+			? ". In that pod, the sidecar's preStop hook replaces the hook that "
+			  "TiCDC's container has now. No action is needed, unless the old "
+			  "hook does more than drain TiCDC. If it does, put both commands into the "
+			  "Helm value ticdc.hook"
+			: "");
 }
 
 /* Computes PodAdmitted after the dry run has returned a pod with an injected sidecar. */
@@ -305,7 +308,8 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
 				 "new pods get a sidecar that does not match the SidecarTemplate. "
 				 "Check whether another SidecarTemplate selects the same pods: "
-				 "kubectl get sidecartemplates");
+				 "kubectl get sidecartemplates. If so, narrow podSelector until "
+				 "only one release selects them");
 	} else {
 		describe_admitted(ret, trial);
 	}
@@ -396,7 +400,9 @@ static bool is_anyuid(const json_t *pod)
 	return scc && strcmp(scc, "anyuid") == 0;
 }
 
-#define GOES_ON "Check now that you want that change: a rollout applies it without asking"
+#define GOES_ON                                                                                    \
+	"Check now that you want that change: a rollout applies it without asking. If you do not " \
+	"want it, stop the rollout (docs/operations.md#stop-the-rollout)"
 
 /* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
  * cause that although the owner's pod template has not changed. */

@@ -130,6 +130,7 @@ static void describe_failed_check(const struct facts *facts, char *message)
 	bool would_be_recreated = is_budget || td_only_sidecar_fails(snapshot, plan->check);
 	bool is_started = pod && td_replacement_started(pod);
 	bool lacks_coordinator = is_started && td_only_restart_helps(snapshot, pod);
+	bool may_bypass = pod && !is_started && is_budget && td_pod_is_broken(pod);
 
 	if (is_started && would_be_recreated) {
 		if (lacks_coordinator) {
@@ -148,10 +149,12 @@ static void describe_failed_check(const struct facts *facts, char *message)
 	}
 	if (lacks_coordinator)
 		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
+	if (may_bypass)
+		append(message, "%s is not Ready, and ", pod->name);
 	append_refusal(pod, plan->check->message, message);
-	if (pod && !is_started && is_budget && td_pod_is_broken(pod))
+	if (may_bypass)
 		append(message,
-		       ". Or, since the pod is not Ready anyway, bypass the budget and replace it "
+		       ". Or, if the pod does not recover, bypass the budget and replace it "
 		       "undrained: kubectl delete pod %s",
 		       pod->name);
 }
@@ -201,7 +204,7 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
 		append(message,
 		       ". One possible cause: %s is not Ready, and a StatefulSet may wait for it. "
-		       "If that pod does not recover, replace it: "
+		       "Read its events and log first. If that pod does not recover, replace it: "
 		       "kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
@@ -247,8 +250,10 @@ static void describe_futile(const struct facts *facts, char *message)
 		append(message, "The rollout tries again after %s, and stops after %d attempts. ",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s",
 		       TD_REPLACEMENTS_MAX);
-	append(message, "Check whether an admission policy or another Helm release changes new "
-			"pods. To test ticdc-drain's own installation: kubectl ticdc-drain check");
+	append(message,
+	       "First test ticdc-drain's own installation: kubectl ticdc-drain check. If that "
+	       "passes, check whether an admission policy or another Helm release changes new "
+	       "pods: kubectl get sidecartemplates,mutatingwebhookconfigurations");
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)
@@ -270,8 +275,9 @@ static void describe_no_progress(const struct facts *facts, char *message)
 	append(message,
 	       ": these changefeeds have stopped replicating since the rollout began: %s. ",
 	       facts->snapshot->ticdc.progress.stuck.text);
-	append(message, "Repair or pause them, and the rollout continues. To skip this check, set "
-			"the value replicationWaitSeconds=0");
+	append(message, "See their errors in TiCDC. Repair or pause them, and the rollout "
+			"continues. Pause only those that may stay stopped. To skip this check as "
+			"a last resort, set the value replicationWaitSeconds=0");
 }
 
 /* ---- messages about updating, draining or evicting a pod ---- */
@@ -282,7 +288,8 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
-	append(message, "Check the sink of each changefeed that stands still. ");
+	append(message, "Check the sink of each changefeed that stands still. Delete the pod only "
+			"if you cannot wait, because that stalls its work for a while. ");
 	append(message, "To replace the pod undrained: kubectl delete pod %s --grace-period=5",
 	       facts->pod->name);
 }
@@ -293,7 +300,10 @@ static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
 	       facts->pod->name,
 	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
-	append(message, "To replace the pod anyway: kubectl delete pod %s", facts->pod->name);
+	append(message,
+	       "The rollout waits, so check first that its TiCDC responds. Deleting the pod stalls "
+	       "any work that it still holds. To replace the pod anyway: kubectl delete pod %s",
+	       facts->pod->name);
 }
 
 static void describe_refused_action(const struct facts *facts, char *message)
@@ -306,7 +316,10 @@ static void describe_refused_action(const struct facts *facts, char *message)
 	       "that the error names. The error: %s",
 	       pod->action_error);
 	if (td_pod_looks_empty(pod))
-		append(message, ". To replace the empty pod now: kubectl delete pod %s", pod->name);
+		append(message,
+		       ". Only if you cannot wait, replace the empty pod now: kubectl delete pod "
+		       "%s",
+		       pod->name);
 }
 
 /* ---- messages about a rollout that changes no more pods ---- */
@@ -370,8 +383,9 @@ static void describe_kept_image(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod, char *message)
 {
 	append(message,
-	       "%s runs an outdated sidecar image, which cannot be updated. Allow the controller "
-	       "to change that image, or set sidecarTemplate.rollout to AllPods, which replaces "
+	       "%s runs an outdated sidecar image, which cannot be updated. Lift the restriction "
+	       "that the error names, so that the controller can change that image. If you cannot, "
+	       "set sidecarTemplate.rollout to AllPods, which replaces "
 	       "the pod. New pods get the current sidecar",
 	       pod->name);
 	append_opted_out(snapshot, message);
@@ -414,7 +428,8 @@ static void describe_complete(const struct facts *facts, char *message)
 
 static const char unselected_sidecars[] =
 	"some pods have this release's sidecar, but do not match its podSelector ($selector). Set "
-	"a podSelector that selects them, or give them a release of their own";
+	"a podSelector that selects them, or give them a release of their own if they are another "
+	"TiCDC cluster. To see the pods' labels: kubectl get pods --show-labels";
 
 static const struct {
 	const char *reason;
@@ -437,9 +452,9 @@ static const struct {
 		{"Conflict", TD_HEALTH_STALLED,
 		 .text = "the SidecarTemplate $other of another Helm release selects the same "
 			 "pods. If the two releases are for different TiCDC clusters, narrow each "
-			 "podSelector to its own cluster. Otherwise keep only one release. Set "
-			 "sidecarTemplate.rollout to AllPods in that one, and to Remove in the "
-			 "other"},
+			 "podSelector to its own cluster. If they are for the same cluster, keep "
+			 "only one release: set sidecarTemplate.rollout to AllPods in the one that "
+			 "you keep (this can replace pods), and to Remove in the other"},
 	[TD_SITUATION_NO_PODS_YET] =
 		{"NoPods", TD_HEALTH_READY,
 		 .text = "no pod has the labels $selector (podSelector), and the namespace has no "
@@ -453,9 +468,9 @@ static const struct {
 	[TD_SITUATION_WRONG_OWNER] =
 		{"NoPods", TD_HEALTH_STALLED,
 		 .text = "no pod belongs to $only, the owner named in the Helm value "
-			 "sidecarTemplate.rolloutOnly. Clear that value, or set it to "
-			 "the name of the pods' StatefulSet, Deployment, TidbCluster or "
-			 "TiCDCGroup"},
+			 "sidecarTemplate.rolloutOnly. Set it to the name of the pods' "
+			 "StatefulSet, Deployment, TidbCluster or TiCDCGroup. Clear that value "
+			 "only if the rollout should cover all selected pods"},
 	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
 					      .text = unselected_sidecars},
 	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED,
@@ -521,7 +536,8 @@ static const struct {
 		{"NotDrained", TD_HEALTH_STALLED,
 		 .text = "$pod could not be drained. To see why: kubectl get drain $drain -o wide. "
 			 "The controller tries again later. To try again now: kubectl delete drain "
-			 "$drain. To replace the pod undrained: kubectl delete pod $pod"},
+			 "$drain. The last resort stalls the pod's work for a while. To replace "
+			 "the pod undrained: kubectl delete pod $pod"},
 	[TD_SITUATION_DRAIN_RETRY] =
 		{"Draining", TD_HEALTH_PROGRESSING,
 		 .text = "the last drain of $pod has failed. The controller is trying again, so no "

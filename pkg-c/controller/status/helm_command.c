@@ -16,7 +16,8 @@
  * the parent chart, and delete all other objects of the release. */
 #define PARENT_CHART "\"${PARENT_CHART:?}\" --version \"${PARENT_VERSION:?}\""
 #define PARENT_NOTE                                                                                \
-	" ticdc-drain is a subchart here: set PARENT_CHART to the parent chart, and "              \
+	" ticdc-drain is a subchart here: set the shell variable PARENT_CHART to the parent "      \
+	"chart, and "                                                                              \
 	"PARENT_VERSION to its installed version."
 /* Helm's limit for the name of a release. */
 #define RELEASE_NAME_LEN_MAX 53

@@ -294,7 +294,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 			text,
 			"%sTLS is on in this Helm release, but TiCDC's pods mount no certificate "
 			"at " TD_TLS_MOUNT_PATH
-			". If TiCDC does not use TLS, clear the Helm value ticdc.tls.secretName.",
+			". If TiCDC uses TLS, do not run the command below. If TiCDC does not use "
+			"TLS, clear the Helm value ticdc.tls.secretName.",
 			count > 1 ? " " : "");
 	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
@@ -333,9 +334,10 @@ static void append_commands(const struct td_missing_values_input *input, const s
 					   "Do the same for the rest, from \"%s\" on.",
 					   covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(
-			text, " The command below changes this release and installs the others. "
-			      "Copy it from the SidecarTemplate, because an Event may shorten it.");
+		(void)td_buf_append_str(text,
+					" The command below does all this. New releases inherit "
+					"the rollout mode (AllPods replaces their pods). If an "
+					"Event cuts the command, see the SidecarTemplate.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }

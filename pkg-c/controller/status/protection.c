@@ -23,11 +23,12 @@ static void assess_without_injection(const struct td_protection_input *input,
 				 pods, lose);
 		ret->cause = TD_CAUSE_NO_TEMPLATE;
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "Look",
-			"%zu %s recreated, because sidecarTemplate.rollout is Look. Set it to "
-			"Remove to take the sidecars out, or to NewPods or AllPods to keep them",
-			pods, lose);
+		td_condition_set(ret, TD_STATUS_FALSE, "Look",
+				 "%zu %s recreated, because sidecarTemplate.rollout is Look. A pod "
+				 "without one stops undrained. To keep the sidecars, set the value "
+				 "to NewPods (replaces no pod) or AllPods (also replaces outdated "
+				 "pods). Set it to Remove to take the sidecars out",
+				 pods, lose);
 		ret->cause = TD_CAUSE_LOOK_MODE;
 	}
 	if (pods && input->snapshot && input->snapshot->is_from_release)
@@ -127,7 +128,8 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NotSelected",
 			"some pods have a sidecar, but do not match podSelector (%s), so they lose "
-			"it when they are recreated. Set a podSelector that selects them",
+			"it when they are recreated. Set a podSelector that selects them. To see "
+			"the pods' labels: kubectl get pods --show-labels",
 			snapshot->selector);
 		ret->cause = TD_CAUSE_NOT_SELECTED;
 	} else {

@@ -130,9 +130,10 @@ static void describe_futility(unsigned count, struct td_condition *ret)
 	td_condition_set(
 		ret, TD_STATUS_FALSE, futile_reasons[count],
 		"the rollout has replaced a pod, but the new pod's sidecar still does not match "
-		"the SidecarTemplate (attempt %u of %d). Check whether ticdc-drain's admission "
-		"webhook was down, or whether a policy or another Helm release changes new pods. "
-		"For the rollout's next step: kubectl get sidecartemplates",
+		"the SidecarTemplate (attempt %u of %d). For the pod's name, and whether the "
+		"rollout tries again: kubectl get sidecartemplates. To check ticdc-drain's "
+		"admission webhook: kubectl ticdc-drain check. If that passes, look for a policy "
+		"or another Helm release that changes new pods",
 		count, TD_REPLACEMENTS_MAX);
 }
 
