@@ -217,7 +217,8 @@ add -n NAMESPACE. To install a release:" \
   install="$(helm_install "${helm_release:-$release}") --set sidecarTemplate.rollout"
   problem="Helm release $release was uninstalled, so new pods get no sidecar. \
 These pods still have theirs: $(names_of "$orphans")\
-${BREAK}Install the release again with ONE of these commands, and add its former values (-f FILE).\
+${BREAK}Install the release again with ONE of these commands. \
+If it had Helm values of your own, append -f FILE with them, or they are lost.\
 ${BREAK}To keep the sidecars: $install=NewPods\
 ${BREAK}To remove the sidecars, which drains and replaces the pods: $install=Remove"
   [ "$command" = check ] || die "The $problem"
@@ -417,7 +418,8 @@ check_release() {
   crd_cure=$system_cure
   [ -z "$is_before_1_30" ] ||
     crd_cure="in the unpacked chart or a checkout, $kubectl apply -f manifests/crd.yaml"
-  expect "DrainRequests can be read" "DrainRequests cannot be read" "$crd_cure" \
+  expect "DrainRequests can be read" "DrainRequests cannot be read" \
+    "see the error with $kubectl get drains. Only if the CRD is missing: $crd_cure" \
     kube get drainrequests.drain.ticdc.dev
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
@@ -443,10 +445,11 @@ check_template_exists() {
     wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
   elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
     cure="A Helm upgrade without --reset-then-reuse-values can delete the SidecarTemplate. \
-If your last upgrade lacked that flag, undo it: helm rollback $helm_release$helm_options"
+If sidecarTemplate.rollout is now missing from helm get values $helm_release$helm_options, \
+undo that whole upgrade: helm rollback $helm_release$helm_options"
     [ -z "$release_owner" ] ||
       cure="If sidecarTemplate.rollout is missing from the values of $release_owner, \
-add it back with its former mode (Look, NewPods or AllPods)."
+add it back with its former mode: Look, NewPods or AllPods (which also replaces outdated pods)."
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
 $BREAK$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
 outdated pods: $plugin rollout"
@@ -571,7 +574,9 @@ END
     note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
-    wrong "no pod has the labels $selector" \
+    hint=${likely:+". The command below sets those of a StatefulSet with a container $container"}
+    hint=${hint:-". Put a label of your TiCDC pods in place of TICDC_POD_LABEL=VALUE below"}
+    wrong "no pod has the labels $selector$hint" \
       "$(how_to_set "podSelector=${likely:-TICDC_POD_LABEL=VALUE}")"
   elif [ "$foreign_pods" ] && [ -z "$example" ]; then
     wrong "no pod has a container $container. Containers of$foreign_pods: $their_containers" \
@@ -621,8 +626,8 @@ because $manager manages that StatefulSet. Instead:$manager_cure"
 $(its_hook)${BREAK}1. If you still need your command, put it into the Helm value ticdc.hook, \
 together with ticdc-drain's curl command (copy that from preStop in ticdc-drain's file \
 manifests/statefulset.yaml).\
-${BREAK}2. Needed or not, remove your hook from the StatefulSet: \
-$kubectl edit statefulset $set" ;;
+${BREAK}2. In either case, remove your hook from the StatefulSet \
+(with RollingUpdate, that restarts the pods undrained): $kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
     "a rollout would switch the pods from the ServiceAccount $its_account to $account, \
@@ -676,9 +681,11 @@ check_pods() {
       # The request goes through the API server, which has no certificate that TiCDC would accept.
       [ "$tls" ] || [ -z "$options" ] || {
         find_ports
-        cure=" To fix it: $(how_to_set "ticdc.port=$its_port")"
+        cure=" Its container declares port $its_port. If TiCDC listens there: \
+$(how_to_set "ticdc.port=$its_port")"
         [ "$its_port" != "$asked_port" ] ||
-          cure="${BREAK}If TiCDC uses another port: $(how_to_set ticdc.port=PORT)\
+          cure=" First see whether it runs, and how: \
+$kubectl logs $pod -c $container${BREAK}If TiCDC uses another port: $(how_to_set ticdc.port=PORT)\
 ${BREAK}If TiCDC requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
         path=$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status
         if response=$(kube get --raw "$path" 2>&1); then
@@ -709,7 +716,8 @@ To renew the token:$(how_to_renew_token "${token:-$release-token}")"
 $all_pods
 END
   [ -z "$paused" ] ||
-    wrong "the Cluster $paused is paused: TiDB Operator creates no pods" "$(how_to_unpause)"
+    report_wrong "the Cluster $paused is paused: TiDB Operator creates no pods. \
+If the pause is no longer needed, end it: $(how_to_unpause)"
   if [ "$pod_count" -lt "$wanted" ] && [ -z "$paused" ]; then
     why=$(last_create_failure)
     cure=${why:+"Kubernetes cannot create the missing pod, and retries by itself once you have \
@@ -849,7 +857,8 @@ To update them without a restart of TiCDC: $plugin upgrade${target:+ $target}"
     say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
 have an outdated sidecar. To drain and replace them: $plugin rollout${target:+ $target}"
     [ -z "$managed" ] ||
-      say "       To preview the rollout: $(how_to_set sidecarTemplate.rollout=Look)"
+      say "       Optional, before that: to preview the rollout, which changes no TiCDC pod: \
+$(how_to_set sidecarTemplate.rollout=Look)"
   elif has_preflight; then
     say "NEXT   wait for the controller, which is needed to drain pods without a sidecar: \
 $kubectl rollout status deployment $release-preflight"
@@ -1114,7 +1123,8 @@ replace() {
 To delete it anyway, add --force"
   [ -z "$paused" ] ||
     die "$pod is not replaced, since the Cluster $paused is paused, \
-and TiDB Operator would create no new pod. To unpause the Cluster: $(how_to_unpause)"
+and TiDB Operator would create no new pod. If the pause is no longer needed, end it with this \
+command, then run the rollout again: $(how_to_unpause)"
   dry_run_new_pod "$added_patch" || [ "$force" ] ||
     die "$pod is not replaced, since a new pod would be refused. The rollout has stopped. \
 Fix this error, then run the same command again: $answer"
@@ -1124,7 +1134,8 @@ Fix this error, then run the same command again: $answer"
   body=$(printf '{"kind":"DeleteOptions","apiVersion":"v1","preconditions":{"uid":"%s"}}' "$uid")
   response=$(say "$body" | kube delete --raw "$path" -f - 2>&1) || case $response in
     *NotFound* | *Conflict*) ;;
-    *) die "$pod could not be deleted: $response" ;;
+    *) die "$pod could not be deleted. If it was drained, it gets no work until it restarts. \
+Fix this error, then run the same command again: $response" ;;
   esac
   # A sidecar reports the drain itself. For a pod without one, the request is the only record.
   ! has_sidecar || kube delete drainrequest "rollout-$pod" --ignore-not-found
@@ -1162,13 +1173,16 @@ END
   elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
     kube delete drainrequest "rollout-$pod"
     say "$pod: its sidecar has not answered the DrainRequest. Deleting the pod anyway, because \
-its preStop hook also starts a drain. The sidecar's log: $kubectl logs $pod -c ticdc-drain"
+its preStop hook also starts a drain, and that needs no DrainRequest. \
+To see whether it worked: $plugin explain $pod${BREAK}The sidecar's log, until the pod is gone: \
+$kubectl logs $pod -c ticdc-drain"
     return
   elif has_preflight; then
     response="the controller did not pick up the DrainRequest. The controller's image may be \
-too old. If the Helm value image.tag pins an old image, reset that value: $(how_to_follow_chart)"
+too old (see $plugin check). If the Helm value image.tag pins an old image, reset that value: \
+$(how_to_follow_chart)"
   else
-    response="no sidecar picked up the DrainRequest. To let the controller drain the pod: \
+    response="no sidecar picked up the DrainRequest. First let the controller drain the pod: \
 $(how_to_set preflight.enabled=true)"
   fi
   case $response in
@@ -1181,8 +1195,9 @@ $(how_to_set preflight.enabled=true)"
     *": $pod was NOT drained"*) say "${response#*: }" ;;
     *) say "$pod was NOT drained: $response" ;;
   esac
-  [ "$force" ] || die "To retry the drain, run the same command again (kubectl ticdc-drain ...). \
-To replace $pod undrained, add --force to that command"
+  [ "$force" ] || die "The rollout has stopped, and $pod was not replaced. \
+To retry the drain, run the same command again (kubectl ticdc-drain ...). \
+Only if the pod must go undrained, which stalls its replication, add --force to that command"
 }
 
 # await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
@@ -1258,8 +1273,8 @@ END
   origin=${origin:-"the StatefulSet's source (such as Git or a chart)"}
   manager_cure="${BREAK}1. Print the sidecar's YAML: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'\
-${BREAK}2. Add that YAML to $origin. \
-There, also set the update strategy of the TiCDC pods to OnDelete.\
+${BREAK}2. Set the update strategy of the TiCDC pods to OnDelete in $origin, \
+so that no pod restarts undrained. Then add that YAML there.\
 ${BREAK}3. Drain and replace the pods: $plugin rollout $set"
   [ -z "$remove$unmerge" ] ||
     manager_cure="${BREAK}1. Remove the sidecar's YAML from $origin, \
@@ -1350,8 +1365,9 @@ roll_merged() {
 because its former value is not known. You can lower terminationGracePeriodSeconds yourself."
 }
 replace_old_of_set() {
-  within 60 is_observed || die "Timed out: Kubernetes has not processed the change of the \
-StatefulSet $set yet. Wait, and run the same command again."
+  within 60 is_observed || die "Timed out: Kubernetes has not processed the new pod template of \
+the StatefulSet $set yet. This command has not touched its pods. \
+Wait, and run the same command again."
   revision=$(of_set .status.updateRevision) && [ "$revision" ] ||
     die "Cannot tell which pods are outdated: the StatefulSet $set has no status.updateRevision \
 yet. Wait, and run the same command again."
@@ -1367,7 +1383,9 @@ is_observed() {
 # The first steps of each command that changes pods.
 begin_change() {
   read_state
-  trap 'say "Interrupted. To continue, run the same command again." >&2; exit 130' INT TERM
+  trap 'say "Interrupted: the $command is not complete. A drain that has begun goes on, and its" \
+    "pod then gets no work until it restarts." \
+    "To continue, run the same command again." >&2; exit 130' INT TERM
   [ "$remove" ] || [ "$template_text$merge" ] ||
     die "The ConfigMap of the release $release is gone. To install the release again: \
 $(helm_install "$helm_release")"
@@ -1418,8 +1436,8 @@ To install it: $system_cure"
   fi
   [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $sets_to_merge)" ] ||
     say "Writing the sidecar into the StatefulSet$sets_to_merge. Its pods are then drained and \
-replaced, one at a time. No action is needed: this is the normal way if the system chart is not in \
-use, or if you have no permission to read SidecarTemplates."
+replaced, one at a time. No action is needed. \
+(SidecarTemplates cannot be used: the system chart is not in use, or you may not read them.)"
   for set in $sets_to_merge; do
     [ "$remove$unmerge" ] || added_patch=$(addition)
     roll_merged
@@ -1527,7 +1545,8 @@ with_image() {
 # Gives the sidecar of $pod the new image, waits for its restart, and marks the pod as new.
 update_sidecar() {
   within "$grace" has_no_active_drain ||
-    die "$pod is being drained by a DrainRequest. When that is done, run the same command again."
+    die "The upgrade has stopped: $pod is being drained by a DrainRequest \
+(see $kubectl get drains). When that is done, run the same command again."
   started=$sidecar_runs before=$its_image
   [ "$before" = "$image" ] || kube patch pod "$pod" -p "$(
     without_image_hash

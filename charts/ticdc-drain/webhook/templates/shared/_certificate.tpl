@@ -32,7 +32,7 @@
 {{- if not $secret -}}
 {{- fail "certificate.caBundle is set, but certificate.secretName is missing: set it to the Secret with tls.crt and tls.key" -}}
 {{- else if .Values.certificate.issuer -}}
-{{- fail (printf "certificate.secretName is %s, and certificate.issuer is set, too: remove one of them" $secret) -}}
+{{- fail (printf "certificate.secretName is %s, and certificate.issuer is set, too: remove one of them. Keep secretName to use your own certificate, or issuer to have cert-manager create one" $secret) -}}
 {{- else if eq $secret .name -}}
 {{- fail (printf "The Helm value certificate.secretName must not be %s: the chart uses that name for its own Secret, and an upgrade would delete yours. Give your Secret another name" $secret) -}}
 {{- else if not $given -}}
