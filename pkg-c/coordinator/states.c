@@ -174,8 +174,9 @@ static void request_resignation(struct td_core *core, int64_t pause_ms)
 	if (coordinator_is_unknown)
 		return;
 	/* If the local capture resigned for a peer that does not respond, TiCDC would have no
-	 * coordinator until that peer's lease ends. */
-	if (is_coordinator(core) && !td_peer_loss_has_live_peer(core))
+	 * coordinator until that peer's lease ends. Without a live peer, the local capture is the
+	 * only possible coordinator, whatever its last status says. */
+	if (!td_peer_loss_has_live_peer(core))
 		return;
 	td_poll_every(core, TD_REQUEST_RESIGN, td_backoff_ms(core->resigns + 1, pause_ms, max_ms));
 }

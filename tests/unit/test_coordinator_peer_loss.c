@@ -179,6 +179,24 @@ static void a_coordinator_resigns_only_for_a_peer_that_responds(void **state)
 	}
 }
 
+/* The local capture may have won an election that its last status does not show yet. */
+static void the_drain_slot_is_not_freed_while_no_peer_responds(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.left = 1;
+	s.others.slot_pod_stays = s.others.has_unresponsive = true;
+	s.peers = (struct td_peer_probe){.starting = true};
+	script_delete(&s);
+	script_pass(&s, 10000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	s.peers.alive = true;
+	script_pass(&s, 2000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
+}
+
 /* A resignation is forwarded to the current coordinator, which may be the successor of a dead capture. */
 static void no_resignation_is_requested_while_the_coordinator_is_unknown(void **state)
 {
@@ -388,6 +406,7 @@ int main(void)
 		cmocka_unit_test(a_coordinator_that_responds_is_a_live_peer),
 		cmocka_unit_test(peers_that_are_only_listed_are_lost),
 		cmocka_unit_test(a_coordinator_resigns_only_for_a_peer_that_responds),
+		cmocka_unit_test(the_drain_slot_is_not_freed_while_no_peer_responds),
 		cmocka_unit_test(no_resignation_is_requested_while_the_coordinator_is_unknown),
 		cmocka_unit_test(an_earlier_probe_does_not_vouch_for_a_capture_that_appears),
 		cmocka_unit_test(a_capture_that_replicates_waits_for_a_pod_that_is_starting),
