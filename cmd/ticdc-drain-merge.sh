@@ -1274,7 +1274,7 @@ END
   manager_cure="${BREAK}1. Print the sidecar's YAML: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'\
 ${BREAK}2. Set the update strategy of the TiCDC pods to OnDelete in $origin, \
-so that no pod restarts undrained. Then add that YAML there.\
+so that no pod restarts undrained. Then merge that YAML into their pod spec there.\
 ${BREAK}3. Drain and replace the pods: $plugin rollout $set"
   [ -z "$remove$unmerge" ] ||
     manager_cure="${BREAK}1. Remove the sidecar's YAML from $origin, \

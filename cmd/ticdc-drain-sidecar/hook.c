@@ -28,11 +28,12 @@ int wait_at_gate(const char *port)
 		code = curl_easy_perform(curl);
 	}
 	if (code != CURLE_OK)
-		(void)fprintf(stderr,
-			      "ticdc-drain-sidecar: the preStop hook gives up waiting for the "
-			      "sidecar at %s (%s), so this container stops now. To see whether the "
-			      "pod was drained: kubectl get drains\n",
-			      url, curl_easy_strerror(code));
+		(void)fprintf(
+			stderr,
+			"ticdc-drain-sidecar: the container ticdc-drain stops now, because its "
+			"preStop hook got no response from %s (%s). This hook does not stop TiCDC. "
+			"To see whether the pod was drained: kubectl get drains\n",
+			url, curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;
 }

@@ -49,7 +49,11 @@ int main(int argc, char **argv)
 	if (argc >= 2 && strcmp(argv[1], "wait") == 0)
 		return wait_at_gate(argc > 2 ? argv[2] : "8321");
 	if (td_config_load(&config, argc, argv, &show_help, &show_version, &err) != TD_OK) {
-		(void)fprintf(stderr, "ticdc-drain-sidecar: %s\n", err.text);
+		(void)fprintf(stderr,
+			      "ticdc-drain-sidecar: %s\nThe program has not started. Correct its "
+			      "arguments in the pod's spec, or the Helm value that they come from "
+			      "(docs/reference/values.md).\n",
+			      err.text);
 	} else if (show_help) {
 		td_config_print_help(stdout);
 		status = 0;
