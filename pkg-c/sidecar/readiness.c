@@ -459,7 +459,8 @@ static void describe_lag(struct td_readiness *readiness, bool is_over, const str
 				 wait_s, lag);
 	else if (is_over)
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
-				 "the pod becomes Ready although replication has not caught up, "
+				 "the sidecar stops waiting for replication to catch up, and lets "
+				 "the pod become Ready, "
 				 "because %s. %s. If the lag stays, check that changefeed's sink",
 				 is_late ? "the longest allowed wait (Helm value "
 					   "replicationWaitSeconds) is over"

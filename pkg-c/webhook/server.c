@@ -97,10 +97,9 @@ static void enqueue(struct pending_review *pending)
 static void respond_with_error(struct pending_review *pending, int status, const char *message)
 {
 	td_log(TD_LOG_WARN, "review_failed", "error", message, "message",
-	       "the webhook could not process a pod. To see whether a TiCDC pod has started "
-	       "without a sidecar: kubectl get events -A --field-selector reason=NoSidecar. If "
-	       "none has, no pod needs replacing. If one has, it would stop undrained: fix the "
-	       "error, then drain and replace it with the plugin's rollout command",
+	       "the webhook could not process a request, so a new TiCDC pod may have started "
+	       "without a sidecar. To list such pods: kubectl get events -A --field-selector "
+	       "reason=NoSidecar",
 	       NULL);
 	td_http_reply(pending->exchange, status, "text/plain", message, strlen(message));
 	pending_free(pending);
