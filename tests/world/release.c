@@ -115,7 +115,7 @@ void release_apply(enum mode mode, struct version version)
 	release->changed_ms = sim_now_ms();
 	if (release->template && is_controller_without_watch()) {
 		sim_count("helm: a new spec, which no watch delivers");
-		world.has_had_mishap = true;
+		release->missed_ms = sim_now_ms();
 	}
 	if (has_fault(FAULT_TEMPLATE_DELETED))
 		(void)api_delete("sidecartemplates", RELEASE);

@@ -229,6 +229,7 @@ struct release {
 	struct version version;
 	int64_t changed_ms;
 	const json_t *template; /* NULL: there is none */
+	int64_t missed_ms;	/* when a new spec last came while the controller had no watch, or 0 */
 	struct webhook_cache webhook_cache;
 };
 

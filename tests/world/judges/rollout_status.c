@@ -4,9 +4,10 @@
 
 #include <string.h>
 
-#define REPEAT_MS SECONDS(180) /* a stall that comes back this soon needs no second Event */
-#define NOTICE_MS SECONDS(10)  /* to report what a watch shows */
-#define OWNERS_MS SECONDS(35)  /* no watch shows the owners: a rollout lists them every 20 s, and waits 15 s for a list */
+#define WATCH_RECOVERY_MS SECONDS(120) /* a restart of the API server, and the backoff of a watch and a list */
+#define REPEAT_MS SECONDS(180)	       /* a stall that comes back this soon needs no second Event */
+#define NOTICE_MS SECONDS(10)	       /* to report what a watch shows */
+#define OWNERS_MS SECONDS(35) /* no watch shows the owners: a rollout lists them every 20 s, and waits 15 s for a list */
 
 static bool has_condition(const json_t *template, const char *type, const char *status)
 {
@@ -55,6 +56,9 @@ void judge_event(const json_t *event)
 	/* These follow from the mode and the traits alone. */
 	bool needs_no_fault =
 		is_equal(reason, "NoSidecar") || is_equal(reason, "ProtectionLost") || is_equal(reason, "NotRemoved");
+	/* Until its watch is back, the controller's writes conflict with a spec that it has missed. */
+	bool follows_missed_spec = is_equal(reason, "NotReady") && world.release.missed_ms &&
+				   is_recent(world.release.missed_ms, WATCH_RECOVERY_MS);
 	struct warning *warning = find_warning(reason);
 
 	sim_trace("event", "%s %s: %s", text_at(event, "type"), reason, text_at(event, "message"));
@@ -64,7 +68,7 @@ void judge_event(const json_t *event)
 		warning = &judge.warnings[judge.warning_count++];
 	if (warning)
 		*warning = (struct warning){reason, sim_now_ms()};
-	if (!world.has_had_mishap && !needs_no_fault && !world.traits.refuses_image_updates)
+	if (!world.has_had_mishap && !needs_no_fault && !follows_missed_spec && !world.traits.refuses_image_updates)
 		sim_fail("rule 3: a Warning %s, but nothing is wrong: %s", reason, text_at(event, "message"));
 }
 
