@@ -105,6 +105,7 @@ static bool is_sidecar_refused(const struct td_status_report *report,
 			       const struct td_stored_status *stored)
 {
 	const struct td_snapshot *snapshot = report->snapshot;
+	const struct td_condition *last_admitted = &report->checks[TD_CONDITION_POD_ADMITTED];
 	const struct td_condition *admitted =
 		snapshot->checks.conditions[TD_CONDITION_POD_ADMITTED];
 
@@ -117,9 +118,11 @@ static bool is_sidecar_refused(const struct td_status_report *report,
 	    (snapshot->values_are_in_doubt && stored->template.sidecar_refused))
 		return true;
 	/* The stored mark may be for a missing TLS Secret. This status no longer asks for that
-	 * Secret, so the mark would now also hit the pods that need none. */
-	if (!admitted && snapshot->values_suit_other_pods)
-		admitted = &report->checks[TD_CONDITION_POD_ADMITTED];
+	 * Secret, so the mark would now also hit the pods that need none. The last result of
+	 * the check, if there is any, tells whether the API server refuses the sidecar, too. */
+	if (!admitted && snapshot->values_suit_other_pods &&
+	    last_admitted->status != TD_STATUS_UNSET)
+		admitted = last_admitted;
 	return admitted ? admitted->cause == TD_CAUSE_SIDECAR_REFUSED
 			: stored->template.sidecar_refused;
 }
